@@ -249,7 +249,7 @@ describe("API functions", () => {
 		for (const target of ["haproxy", "nginx", "iptables", "nftables", "f5"]) {
 			const { text, warnings } = await ids(target);
 			expect(text).toBe(served);
-			expect(warnings.at(-1)).toMatch(/"admin" .* is left out: its route asks for protection \(ROUTE_AUTH\)/);
+			expect(warnings.at(-1)).toMatch(/"admin" .* is left out: its route requires protection \(ROUTE_AUTH\)/);
 		}
 		expect((await ids("prometheus")).text).toBe("plain public admin ");
 	});

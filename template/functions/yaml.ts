@@ -20,21 +20,24 @@ import type { FunctionFamily } from "./context.ts";
 import { floatText, withoutJsonNumber } from "./number-text.ts";
 import { elementsOf, entriesOf, fieldOf, numberOf, structTypeOf, textOf } from "./values.ts";
 
-/** The YAML reader, after `loadYaml` has loaded it. */
+/** The YAML parser; undefined until `loadYaml` has loaded it. */
 let yaml: typeof import("../../lib/yaml/index.ts") | undefined;
 
-/** Loads the YAML reader. */
+/** Loads the YAML parser, which only templates that call `parseYAML` need. */
 export async function loadYaml(): Promise<void> {
 	yaml = await import("../../lib/yaml/index.ts");
 }
 
-/** Functions that read and write YAML like yaml.v2, the library of consul-template. */
+/** Functions that read and write YAML like yaml.v2, the library that consul-template uses. */
 export const yamlFunctions: FunctionFamily = {
 	parseYAML: goFunc("func(string) (any, error)", (text: string) => (text === "" ? new Map() : parseYaml(text))),
 	toYAML: goFunc("func(any) (string, error)", (value: GoValue) => writeYaml(outputOf(value)).trim()),
 };
 
-/** Reads YAML. `yes` is true, `010` is 8, dates are strings, and maps have the type `map[interface {}]interface {}`. */
+/**
+ * Parses YAML by the rules of yaml.v2: `yes` is true, `010` is 8, dates are strings, and maps have the type
+ * `map[interface {}]interface {}`.
+ */
 function parseYaml(text: string): GoValue {
 	if (yaml === undefined) throw new Error("the YAML parser was not loaded");
 	if (wellFormed(text) !== text) throw new Error("yaml: invalid leading UTF-8 octet");
@@ -46,6 +49,7 @@ function goValueOf(value: YamlValue): GoValue {
 	if (typeof value === "number") return goFloat(value);
 	if (Array.isArray(value)) return value.map(goValueOf);
 	if (!(value instanceof Map)) return value as string | boolean | null;
+
 	const entries = [...(value as ReadonlyMap<YamlValue, YamlValue>)];
 	return goMap(anyType, anyType, new Map(entries.map(([key, item]) => [goValueOf(key), goValueOf(item)])));
 }
@@ -53,11 +57,13 @@ function goValueOf(value: YamlValue): GoValue {
 function outputOf(value: GoValue): YamlOutput {
 	const elements = elementsOf(value);
 	if (elements !== undefined) return elements.map(outputOf);
+
 	const struct = structTypeOf(value);
 	if (struct !== undefined && (value as Typed).raw !== undefined) {
 		// yaml.v2 writes the names of struct fields in lower case, and keeps their order.
 		return new Map([...struct.fields.keys()].map((name) => [name.toLowerCase(), outputOf(fieldOf(value, name))]));
 	}
+
 	const entries = entriesOf(value);
 	if (entries === undefined) return scalarOf(withoutJsonNumber(value));
 	return new Map(entries.sort(([a], [b]) => compareKeys(a, b)).map(([key, item]) => [scalarOf(key), outputOf(item)]));
@@ -68,8 +74,11 @@ function compareKeys(a: GoValue, b: GoValue): number {
 	const [left, right] = [textOf(a), textOf(b)];
 	if (left !== undefined && right !== undefined) return compareYamlKeys(left, right);
 	if (left !== undefined || right !== undefined) return left === undefined ? -1 : 1;
+
 	const [one, other] = [sizeOf(a), sizeOf(b)];
-	return one === other ? Number(kindOf(b) === "bool") - Number(kindOf(a) === "bool") : one < other ? -1 : 1;
+	if (one !== other) return one < other ? -1 : 1;
+	// A boolean sorts before the number with the same value.
+	return Number(kindOf(b) === "bool") - Number(kindOf(a) === "bool");
 }
 
 function sizeOf(value: GoValue): number {
@@ -80,9 +89,11 @@ function sizeOf(value: GoValue): number {
 function scalarOf(value: GoValue): YamlOutput {
 	const text = textOf(value) ?? durationText(value);
 	if (text !== undefined) return wellFormed(text) === text ? text : bytesOfText(text);
+
 	const number = numberOf(value);
 	if (number !== undefined)
 		return new PlainWord(kindOf(value) === "float64" ? floatWord(Number(number)) : String(number));
+
 	if (value === undefined || value === null) return null;
 	return new PlainWord(String(value instanceof Typed ? (value.raw ?? "null") : value));
 }

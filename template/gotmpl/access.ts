@@ -1,4 +1,4 @@
-/** Reads the insides of values: elements, entries, fields, and the targets of pointers. */
+/** Accesses the contents of values: elements, entries, fields, and the targets of pointers. */
 import { byteLength, compareTexts } from "./bytes.ts";
 import { compareKeys } from "./map-order.ts";
 import { anyType, type GoType, stringType } from "./types.ts";
@@ -11,8 +11,8 @@ export function itemsOf(value: GoValue): readonly unknown[] {
 }
 
 /**
- * Returns the element type of a slice, map or channel, or the type that a pointer points to; `interface {}` for values without a
- * declared type.
+ * Returns the element type of a slice, map or channel, or the type that a pointer points to; `interface {}` for values
+ * without a declared type.
  */
 export function elementType(value: GoValue): GoType {
 	return value instanceof Typed && "elem" in value.type ? value.type.elem : anyType;
@@ -32,6 +32,7 @@ export function elementAt(value: GoValue, index: number): GoValue {
 export function lengthOf(value: GoValue): number {
 	if (typeof value === "string") return byteLength(value);
 	if (!(value instanceof Typed)) return value instanceof Map ? value.size : itemsOf(value).length;
+
 	const { kind } = value.type;
 	if (kind === "string") return byteLength(value.raw as string);
 	if (kind === "map") return mapSize(value.raw as RawMap | undefined);
@@ -51,16 +52,18 @@ function rawMap(value: GoValue): RawMap {
 	return value instanceof Map ? value : {};
 }
 
-/** Returns the element under `key`, which must have the map's key type; undefined if the map does not have that key. */
+/** Returns the element under `key`, which must have the map's key type. Returns undefined if the key is missing. */
 export function mapElement(value: GoValue, key: GoValue): { readonly found: GoValue } | undefined {
 	const raw = rawMap(value);
 	const rawKey = key instanceof Typed && keyType(value).kind !== "interface" ? key.raw : key;
+
 	if (!(raw instanceof Map)) {
 		const name = String(rawKey);
 		return Object.hasOwn(raw, name)
 			? { found: goValue(elementType(value), (raw as Readonly<Record<string, unknown>>)[name]) }
 			: undefined;
 	}
+
 	if (raw.has(rawKey)) return { found: goValue(elementType(value), raw.get(rawKey)) };
 	if (!(rawKey instanceof Typed)) return undefined;
 	for (const [known, element] of raw) {
@@ -77,17 +80,19 @@ export function entriesOf(value: GoValue): readonly (readonly [GoValue, GoValue]
 	const key = keyType(value);
 	const elem = elementType(value);
 	const entries = raw instanceof Map ? [...raw] : Object.entries(raw);
+
 	if (key === stringType) {
 		return (entries as [string, unknown][])
 			.sort((a, b) => compareTexts(a[0], b[0]))
 			.map(([name, element]) => [name, goValue(elem, element)] as const);
 	}
+
 	return (entries as [unknown, unknown][])
 		.map(([rawKey, element]) => [goValue(key, rawKey), goValue(elem, element)] as const)
 		.sort((a, b) => compareKeys(a[0], b[0]));
 }
 
-/** Returns the fields of a struct in the order of their declaration. */
+/** Returns the fields of a struct in declaration order. */
 export function fieldsOf(value: GoValue): readonly (readonly [string, GoValue])[] {
 	if (!(value instanceof Typed) || value.type.kind !== "struct") return [];
 	const raw = value.raw as Readonly<Record<string, unknown>>;

@@ -23,12 +23,14 @@ export function checkArgument(state: State, value: GoValue, type: GoType): GoVal
 		return goValue(type, undefined);
 	}
 	if (type === anyType) return value;
+
 	const from = typeOf(value) ?? anyType;
 	if (assignable(from, type)) return value;
 	if (from.kind === "pointer" && assignable(from.elem, type)) {
 		const target = pointee(value);
 		return target === undefined ? fail(state, `dereference of nil pointer of type ${type.text}`) : target;
 	}
+
 	if (type === pointerTo(from)) return goValue(type, rawOf(value));
 	return fail(state, `wrong type for value; expected ${type.text}; got ${from.text}`);
 }
@@ -40,16 +42,20 @@ export function nilArgument(state: State, type: GoType): GoValue {
 	return goValue(type, undefined);
 }
 
-/** Returns a literal as a value of the parameter's type, if it can be one: `1` is a float64 for a function of floats. */
+/**
+ * Converts a literal to the parameter's type, if possible. For example, `1` becomes a float64 for a float parameter.
+ */
 export function literalArgument(
 	state: State,
 	node: Extract<Operand, { readonly kind: "bool" | "number" | "string" }>,
 	type: GoType,
 ): GoValue {
 	if (type === anyType || type === valueType) return literal(state, node);
+
 	const { kind } = type;
 	if (kind === "bool") return node.kind === "bool" ? goValue(type, node.value) : expected(state, "bool", node);
 	if (kind === "string") return node.kind === "string" ? goValue(type, node.value) : expected(state, "string", node);
+
 	const forms = node.kind === "number" ? node.forms : undefined;
 	if (kind === "float64") return numberArgument(state, node, type, "float", forms?.float);
 	if (kind === "complex128") return numberArgument(state, node, type, "complex", forms?.complex);
@@ -82,16 +88,17 @@ export function literal(
 }
 
 /**
- * Returns the default type's value of an untyped constant, as in Go: `1` is an int, `1.0` and `1e3` are float64, `'a'` is an int,
- * `1i` is complex.
+ * Converts an untyped constant to its default type, as in Go: `1` is an int, `1.0` and `1e3` are float64, `'a'` is an
+ * int, and `1i` is complex.
  */
 function untypedNumber(state: State, node: NumberLiteral): GoValue {
 	const { forms, text } = node;
 	if (forms.complex !== undefined) return new Typed(complex128Type, forms.complex);
+
 	const isHexInteger = /^0[xX]/.test(text) && !/[pP]/.test(text);
-	if (forms.float !== undefined && !isHexInteger && !text.startsWith("'") && /[.eEpP]/.test(text)) {
-		return goFloat(forms.float);
-	}
+	const isWrittenAsFloat = !isHexInteger && !text.startsWith("'") && /[.eEpP]/.test(text);
+	if (forms.float !== undefined && isWrittenAsFloat) return goFloat(forms.float);
+
 	if (forms.int !== undefined) return forms.int;
 	return fail(state, `${text} overflows int`);
 }

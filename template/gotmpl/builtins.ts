@@ -1,4 +1,4 @@
-/** Go's own functions, which every template can call. */
+/** The signature of the binary comparison functions. */
 import { indirect } from "./access.ts";
 import { joinTexts } from "./bytes.ts";
 import { callRaw, parameterType } from "./call.ts";
@@ -13,10 +13,10 @@ import { type GoFunction, type GoValue, goFunc, rawOf, Typed, typeText } from ".
 const comparison = "func(reflect.Value, reflect.Value) bool";
 
 /**
- * Go's predefined functions by name.
+ * Go's built-in functions by name.
  *
- * `and` and `or` are listed only for their signatures: the executor evaluates them itself, because they stop at the first
- * argument that decides. The executor passes `call` the source text of its first argument, for the error texts.
+ * `and` and `or` are listed only for their signatures. The executor evaluates them itself, because they short-circuit.
+ * The executor also passes `call` the source text of its first argument, for use in error messages.
  */
 export const builtins: ReadonlyMap<string, GoFunction> = new Map<string, GoFunction>([
 	["and", goFunc("func(reflect.Value, ...reflect.Value) reflect.Value", (first: GoValue) => first)],
@@ -51,25 +51,30 @@ function isLessOrEqual(a: GoValue, b: GoValue): boolean {
 }
 
 /**
- * Returns the text that an escaper escapes: the arguments as `print` writes them, except that nil is `<no value>` as in the
- * output.
+ * Returns the input for an escaping function: the arguments as `print` formats them, except that nil becomes
+ * `<no value>`, as it does in a template's output.
  */
 function argumentText(values: readonly GoValue[]): string {
 	return joinTexts(printValues(values.map((value) => (value === null ? "<no value>" : indirect(value)))));
 }
 
-/** Implements `call f 1 2`; `name` is the source of `f`. Throws an Error if `f` is not a function or the arguments do not fit. */
+/**
+ * Implements `call f 1 2`; `name` is the source text of `f`. Throws an Error if `f` is not a function or the arguments
+ * do not match its signature.
+ */
 export function callFunction(name: string, callee: GoValue, values: readonly GoValue[]): GoValue {
 	if (callee === undefined || callee === null) throw new Error("call of nil");
 	if (!(callee instanceof Typed) || callee.type.kind !== "func") {
 		throw new Error(`non-function ${name} of type ${typeText(callee)}`);
 	}
+
 	const { type } = callee;
 	const wanted = type.parameters.length;
 	if (type.variadic ? values.length < wanted - 1 : values.length !== wanted) {
 		const least = type.variadic ? `at least ${wanted - 1}` : wanted;
 		throw new Error(`wrong number of args for ${name}: got ${values.length} want ${least}`);
 	}
+
 	const converted = values.map((value, i) => {
 		try {
 			return convertArgument(value, parameterType(type, i));

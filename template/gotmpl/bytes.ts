@@ -1,33 +1,37 @@
 /**
- * Go's strings are bytes, ours are UTF-16. A byte that is not part of valid UTF-8 (`slice "é" 0 1`, `"\xff"`) is kept as the lone
- * surrogate U+DC00 + byte, so that lengths, indexes and joined halves are the same as in Go.
+ * Go strings are bytes, while JavaScript strings are UTF-16. A byte that is not part of valid UTF-8 (`slice "é" 0 1`,
+ * `"\xff"`) is stored as an "escaped byte": the lone surrogate U+DC00 + byte. That way, lengths, indexes and rejoined
+ * halves of a character are the same as in Go.
  */
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-/** For shorter texts our own loop is faster than a call of the platform's encoder. */
+/** Below these lengths, our own loops are faster than calling the platform's encoder and decoder. */
 const encodedLengthMin = 64;
 const decodedLengthMin = 256;
 
-/** Returns the number of UTF-8 bytes of a text. */
+/** Returns the length of a string in UTF-8 bytes. */
 export function byteLength(text: string): number {
 	let bytes = text.length;
 	for (let i = 0; i < text.length; i++) {
 		const unit = text.charCodeAt(i);
 		if (unit < 0x80) continue;
+
 		if (unit < 0x800) bytes += 1;
 		else if (isHigh(unit) && isLow(text.charCodeAt(i + 1))) {
 			bytes += 2;
 			i++;
 		} else if (!isEscapedByte(unit)) bytes += 2;
 	}
+
 	return bytes;
 }
 
-/** Returns the bytes of a text, as they are written to a file: UTF-8, and each escaped byte as itself. */
+/** Encodes a string as it is written to a file: as UTF-8, with each escaped byte restored to its original value. */
 export function bytesOfText(text: string): Uint8Array {
-	// Most texts have no escaped bytes, so the platform's faster encoder can be used.
+	// Most strings have no escaped bytes, so the platform's faster encoder can be used.
 	if (text.length >= encodedLengthMin && isWellFormed(text)) return encoder.encode(text);
+
 	const bytes = new Uint8Array(byteLength(text));
 	let at = 0;
 	for (let i = 0; i < text.length; i++) {
@@ -40,6 +44,7 @@ export function bytesOfText(text: string): Uint8Array {
 			at = putRune(bytes, at, code);
 		}
 	}
+
 	return bytes;
 }
 
@@ -54,13 +59,14 @@ function putRune(bytes: Uint8Array, start: number, code: number): number {
 		}
 		bytes[at++] = 0x80 | ((code >> 6) & 0x3f);
 	}
+
 	bytes[at++] = 0x80 | (code & 0x3f);
 	return at;
 }
 
-/** Returns the text of bytes; bytes that are not valid UTF-8 are escaped one by one. */
+/** Decodes UTF-8. Each byte that is not valid UTF-8 becomes an escaped byte. */
 export function textOfBytes(bytes: Uint8Array): string {
-	// An error of the decoder takes as long as our own loop needs for a thousand bytes.
+	// An exception from the decoder costs as much as decoding a thousand bytes with our own loop.
 	if (bytes.length < decodedLengthMin) return escapedText(bytes);
 	try {
 		return decoder.decode(bytes);
@@ -77,30 +83,47 @@ function escapedText(bytes: Uint8Array): string {
 		units[end++] = unit;
 		units[end++] = unit >> 8;
 	};
+
 	for (let at = 0; at < bytes.length; ) {
 		const code = runeAt(bytes, at);
 		if (code > 0xffff) put(0xd7c0 + (code >> 10));
 		put(code > 0xffff ? 0xdc00 + (code & 0x3ff) : code);
-		at += code < 0x80 || isEscapedByte(code) ? 1 : code < 0x800 ? 2 : code <= 0xffff ? 3 : 4;
+		at += encodedSize(code);
 	}
+
 	return units.toString("utf16le", 0, end);
+}
+
+/** Returns the number of bytes that a code point, or an escaped byte, takes up. */
+function encodedSize(code: number): number {
+	if (code < 0x80 || isEscapedByte(code)) return 1;
+	if (code < 0x800) return 2;
+	return code <= 0xffff ? 3 : 4;
 }
 
 /** Returns the code point (or escaped byte) of the rune that starts at `at` (Unicode 15, table 3-7). */
 function runeAt(bytes: Uint8Array, at: number): number {
 	const first = bytes[at] ?? 0;
 	if (first < 0x80) return first;
-	const size =
-		first >= 0xc2 && first < 0xe0 ? 2 : first >= 0xe0 && first < 0xf0 ? 3 : first >= 0xf0 && first < 0xf5 ? 4 : 0;
+
+	const size = sequenceSize(first);
 	let code = size === 2 ? first & 0x1f : size === 3 ? first & 0x0f : first & 0x07;
 	for (let i = 1; i < size; i++) {
 		const next = bytes[at + i] ?? 0;
 		if ((next & 0xc0) !== 0x80) return 0xdc00 + first;
 		code = (code << 6) | (next & 0x3f);
 	}
+
 	const smallest = size === 3 ? 0x800 : size === 4 ? 0x10000 : 0x80;
 	const valid = size > 0 && code >= smallest && code <= 0x10ffff && !(code >= 0xd800 && code <= 0xdfff);
 	return valid ? code : 0xdc00 + first;
+}
+
+/** Returns the length of the multi-byte UTF-8 sequence that starts with this byte; 0 if no valid sequence does. */
+function sequenceSize(first: number): number {
+	if (first >= 0xc2 && first < 0xe0) return 2;
+	if (first >= 0xe0 && first < 0xf0) return 3;
+	return first >= 0xf0 && first < 0xf5 ? 4 : 0;
 }
 
 /** Returns the bytes from `from` up to, but not including, `to`. */
@@ -109,27 +132,27 @@ export function sliceBytes(text: string, from: number, to: number): string {
 	return textOfBytes(bytesOfText(text).subarray(from, to));
 }
 
-/** Returns the byte at `index`, which must be within the text. */
+/** Returns the byte at `index`, which must be within bounds. */
 export function byteAt(text: string, index: number): number {
 	if (isAscii(text)) return text.charCodeAt(index);
 	return bytesOfText(text)[index] ?? 0;
 }
 
-/** Joins texts. Halves of a character that had been cut apart become one character again. */
+/** Joins strings. The halves of a character that was split become one character again. */
 export function joinTexts(texts: readonly string[]): string {
 	const joined = texts.join("");
 	return !isWellFormed(joined) && hasEscapedBytes(joined) ? textOfBytes(bytesOfText(joined)) : joined;
 }
 
 /**
- * Returns whether the text has no lone surrogate, and therefore no escaped byte. Node 20 has this method, but the compiler's
- * library does not declare it yet.
+ * Returns whether the string has no lone surrogate, and therefore no escaped byte. Node 20 has this method, but
+ * TypeScript's library does not declare it yet.
  */
 function isWellFormed(text: string): boolean {
 	return (text as string & { isWellFormed(): boolean }).isWellFormed();
 }
 
-/** Returns the text as Go's encoding/json writes it: each byte that is not valid UTF-8 becomes U+FFFD. */
+/** Replaces each byte that is not valid UTF-8 with U+FFFD, as Go's encoding/json does. */
 export function wellFormed(text: string): string {
 	return text.replace(/\p{Surrogate}/gu, "\ufffd");
 }
@@ -139,7 +162,7 @@ function isAscii(text: string): boolean {
 }
 
 function hasEscapedBytes(text: string): boolean {
-	// The first test is cheap and rules out texts without characters beyond U+FFFF.
+	// The first test is cheap and rules out most strings. The second rules out valid surrogate pairs.
 	return /[\udc80-\udcff]/.test(text) && /\p{Surrogate}/u.test(text);
 }
 
@@ -151,14 +174,18 @@ function isLow(unit: number): boolean {
 	return unit >= 0xdc00 && unit < 0xe000;
 }
 
-/** Returns whether a UTF-16 unit that is not part of a pair represents a byte. */
+/** Returns whether an unpaired UTF-16 code unit is an escaped byte. */
 export function isEscapedByte(unit: number): boolean {
 	return unit >= 0xdc80 && unit <= 0xdcff;
 }
 
-/** Compares two texts byte by byte, which for UTF-8 is the order of code points: negative, 0 or positive. */
+/**
+ * Compares two strings byte by byte, which for UTF-8 is code point order. Returns a negative number, 0 or a positive
+ * number.
+ */
 export function compareTexts(left: string, right: string): number {
 	if (left === right) return 0;
+
 	const common = Math.min(left.length, right.length);
 	for (let i = 0; i < common; i++) {
 		const a = left.charCodeAt(i);
@@ -167,6 +194,7 @@ export function compareTexts(left: string, right: string): number {
 		if (a < 0xd800 && b < 0xd800) return a - b;
 		return compareBytes(bytesOfText(left), bytesOfText(right));
 	}
+
 	return left.length - right.length;
 }
 

@@ -12,8 +12,8 @@ export function parameterType(type: FuncType, index: number): GoType {
 }
 
 /**
- * Fails if the number of arguments is wrong. `written` is the number of arguments in the template's text, without the value of
- * the pipeline.
+ * Fails if the number of arguments is wrong. `count` includes the piped value, if any; `written` counts only the
+ * arguments in the template's source.
  */
 export function checkCount(state: State, name: string, type: FuncType, count: number, written: number): void {
 	const wanted = type.parameters.length;
@@ -33,6 +33,7 @@ export function invoke(
 ): GoValue {
 	const { type } = target;
 	state.onCall?.(target.node.at, state.shared.get(state.executing));
+
 	try {
 		return callRaw(type, target.call, receiver, values);
 	} catch (thrown) {
@@ -41,7 +42,9 @@ export function invoke(
 	}
 }
 
-/** Calls a function with values of its parameters' types. Errors of the function are passed on. */
+/**
+ * Calls a function with values that already have the types of its parameters. Errors from the function are not caught.
+ */
 export function callRaw(
 	type: FuncType,
 	call: unknown,

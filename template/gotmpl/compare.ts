@@ -24,8 +24,8 @@ function areIntegers(left: Basic | undefined, right: Basic | undefined): boolean
 }
 
 /**
- * Returns whether `left` equals one of `permissions`. Throws an Error if two values cannot be compared; values after the first match
- * are not checked.
+ * Returns whether `left` equals one of `candidates`. Throws an Error if two values cannot be compared. Candidates after
+ * the first match are not checked.
  */
 export function equalsAny(left: GoValue, permissions: readonly GoValue[]): boolean {
 	if (permissions.length === 0) throw new Error("missing argument for comparison");
@@ -36,12 +36,15 @@ function equals(left: GoValue, right: GoValue): boolean {
 	const leftKind = basicKind(left);
 	const rightKind = basicKind(right);
 	if (areIntegers(leftKind, rightKind)) return sameNumber(rawOf(left), rawOf(right));
+
 	if (leftKind !== rightKind) {
 		if (isAbsent(left) || isAbsent(right)) return false;
 		throw incompatible(left, right);
 	}
+
 	if (leftKind === undefined) return equalsOther(left, right);
 	if (leftKind !== "complex") return rawOf(left) === rawOf(right);
+
 	const [a, b] = rawOf(left) as readonly [number, number];
 	const [c, d] = rawOf(right) as readonly [number, number];
 	return a === c && b === d;
@@ -52,12 +55,13 @@ function equalsOther(left: GoValue, right: GoValue): boolean {
 	if (kindOf(left) !== kindOf(right) && !isAbsent(left) && !isAbsent(right)) {
 		throw new Error(`non-comparable types ${shown(left)}: ${typeText(left)}, ${typeText(right)}: ${plainText(right)}`);
 	}
+
 	if (isNilValue(left) || isNilValue(right)) return isNilValue(left) === isNilValue(right);
 	if (!isComparable(typeOf(right))) throw new Error(`non-comparable type ${shown(right)}: ${typeText(right)}`);
 	return identical(left, right);
 }
 
-/** A struct is comparable if all its fields are (Go's specification, Comparison operators). */
+/** A struct is comparable if all of its fields are (see "Comparison operators" in the Go specification). */
 function isComparable(type: GoType | undefined): boolean {
 	if (type?.kind === "struct") return [...type.fields.values()].every((field) => isComparable(field.type));
 	return type?.kind !== "slice" && type?.kind !== "map" && type?.kind !== "func";
@@ -70,8 +74,10 @@ function identical(left: GoValue, right: GoValue): boolean {
 	if (leftType?.kind !== "struct" || rightType?.kind !== "struct") {
 		return leftType === rightType && rawOf(left) === rawOf(right);
 	}
+
 	// Unnamed struct types with the same fields are the same type.
 	if (leftType !== rightType && (leftType.named || leftType.text !== rightType.text)) return false;
+
 	const others = fieldsOf(right);
 	return fieldsOf(left).every(([, field], i) => identical(field, others[i]?.[1]));
 }
@@ -80,12 +86,13 @@ function shown(value: GoValue): string {
 	return formatValue(value, "s", plainFlags);
 }
 
-/** Returns whether `left` is smaller than `right`. Throws an Error if the values have no order. */
+/** Returns whether `left` is less than `right`. Throws an Error if the values cannot be ordered. */
 export function isLess(left: GoValue, right: GoValue): boolean {
 	const leftKind = orderedKind(left);
 	const rightKind = orderedKind(right);
 	if (areIntegers(leftKind, rightKind)) return (rawOf(left) as number) < (rawOf(right) as number);
 	if (leftKind !== rightKind) throw incompatible(left, right);
+
 	if (leftKind === "string") return compareTexts(rawOf(left) as string, rawOf(right) as string) < 0;
 	if (leftKind === "float") return (rawOf(left) as number) < (rawOf(right) as number);
 	throw new Error("invalid type for comparison");
@@ -97,6 +104,7 @@ function orderedKind(value: GoValue): Basic {
 	return kind;
 }
 
+/** Uses `<=` and `>=` because, unlike `===`, they can compare a number with a bigint. */
 function sameNumber(left: unknown, right: unknown): boolean {
 	const a = left as number | bigint;
 	const b = right as number | bigint;

@@ -57,7 +57,7 @@ function floatOf(v: unknown): number {
 	return Number(String(v).replace("Inf", "Infinity"));
 }
 
-/** Makes a struct with a type of its own, in which each field has the type of its value. */
+/** Creates a struct with a new anonymous type, in which each field has the type of its value. */
 function structData(
 	v: unknown,
 	make: (type: StructType, fields: Readonly<Record<string, unknown>>) => GoValue,

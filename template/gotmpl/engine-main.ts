@@ -1,10 +1,11 @@
 /**
- * Runs the template language for the conformance cases: reads one JSON object per line (`template`, `data`, `options`) from stdin
- * and writes one per line (`{"output"}` or `{"error"}`). Formats: test/conformance/template/README.md.
+ * Runs the template language for the conformance cases: reads one JSON object per line (`template`, `data`, `options`)
+ * from stdin and writes one per line (`{"output"}` or `{"error"}`). Formats: test/conformance/template/README.md.
  */
 import { type EngineRequest, response } from "./engine.ts";
 
-// The readline of newer versions of Node also ends lines at U+2028 and U+2029. So it cannot read the requests, and answers escape both.
+// In newer versions of Node, readline also ends lines at U+2028 and U+2029. So we split the input ourselves, and escape
+// both characters in the output.
 const escaped = (json: string) => json.replaceAll("\u2028", "\\u2028").replaceAll("\u2029", "\\u2029");
 
 let unfinished = "";

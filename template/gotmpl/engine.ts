@@ -1,4 +1,4 @@
-/** Answers one conformance case; see test/conformance/template/README.md for the formats. */
+/** Runs one conformance case; see test/conformance/template/README.md for the formats. */
 import { wellFormed } from "./bytes.ts";
 import { engineData } from "./engine-data.ts";
 import { engineFunctions } from "./engine-functions.ts";
@@ -17,11 +17,12 @@ export type EngineRequest = {
 };
 
 /**
- * Returns `{ output }`, or `{ error }` with the parts that are compared: kind, line and message, and for execution errors also
- * template, col and at.
+ * Returns `{ output }`, or `{ error }` with the fields that the test compares: `kind`, `line` and `message`, and for
+ * execution errors also `template`, `col` and `at`.
  */
 export function response(request: EngineRequest): unknown {
 	const { template, data, options = {} } = request;
+
 	try {
 		const parsed = parse({
 			name: options.name ?? "t",
@@ -30,6 +31,7 @@ export function response(request: EngineRequest): unknown {
 			leftDelimiter: options.left ?? "",
 			rightDelimiter: options.right ?? "",
 		});
+
 		const output = parsed.execute({
 			data: engineData(data),
 			functions: engineFunctions,
@@ -38,6 +40,7 @@ export function response(request: EngineRequest): unknown {
 		return { output: wellFormed(output) };
 	} catch (thrown) {
 		if (!(thrown instanceof TemplateError)) throw thrown;
+
 		const { kind, line, reason } = thrown;
 		if (kind === "parse") return { error: { kind, line, message: reason } };
 		const { executing, column, at } = thrown;

@@ -1,16 +1,18 @@
 import { DiscoError } from "../../lib/errors.ts";
 
-/** Says where and why a template failed. The error's `message` is the whole line as Go prints it. */
+/** Describes where and why a template failed. The error's `message` is the whole line as Go prints it. */
 export type TemplateErrorDetails = {
-	/** `parse`: the text is not a valid template. `exec`: the template is valid, but could not be executed with this data. */
+	/**
+	 * `parse`: the text is not a valid template. `exec`: the template is valid, but could not be executed with this data.
+	 */
 	readonly kind: "parse" | "exec";
 	/** Name of the template text, as passed to `parse`. */
 	readonly name: string;
-	/** Line in that text, from 1; 0 if an execution error has no position. */
+	/** One-based line number in that text; 0 if an execution error has no position. */
 	readonly line: number;
 	/** The reason without the position. */
 	readonly reason: string;
-	/** Byte offset in the line, from 0 (execution errors only). */
+	/** Zero-based byte offset in the line (execution errors only). */
 	readonly column?: number;
 	/** The defined template that was being executed (execution errors only). */
 	readonly executing?: string;
@@ -29,11 +31,11 @@ export class TemplateError extends DiscoError {
 	readonly kind: "parse" | "exec";
 	/** Name of the template text. */
 	readonly template: string;
-	/** Line in the text, from 1. */
+	/** One-based line number in the text. */
 	readonly line: number;
 	/** The reason without the position. */
 	readonly reason: string;
-	/** Byte offset in the line, from 0; undefined for parse errors. */
+	/** Zero-based byte offset in the line; undefined for parse errors. */
 	readonly column: number | undefined;
 	/** Name of the defined template that was being executed. */
 	readonly executing: string | undefined;
@@ -58,7 +60,7 @@ export function parseError(name: string, line: number, reason: string): Template
 	return new TemplateError({ kind: "parse", name, line, reason }, `template: ${name}:${line}: ${reason}`);
 }
 
-/** The cause of an execution error about a field that a struct does not have. */
+/** The `cause` of the execution error for a struct field that does not exist. */
 export class UnknownField extends Error {
 	readonly field: string;
 	readonly known: readonly string[];

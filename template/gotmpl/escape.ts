@@ -11,7 +11,7 @@ const htmlEscapes: Readonly<Record<string, string>> = {
 	"\0": "\ufffd",
 };
 
-/** Escapes a text for use in HTML. */
+/** Escapes a string for use in HTML. */
 export function escapeHtml(text: string): string {
 	return text.replace(/["'&<>\0]/g, (character) => htmlEscapes[character] ?? character);
 }
@@ -26,7 +26,7 @@ const jsEscapes: Readonly<Record<string, string>> = {
 	"=": "\\u003D",
 };
 
-/** Escapes a text for use between quotes in JavaScript. */
+/** Escapes a string for use between quotes in JavaScript. */
 export function escapeJs(text: string): string {
 	return replaceCharacters(text, /[\\'"<>&=]|[^ -~]/gu, (character) => {
 		const code = character.codePointAt(0) ?? 0;
@@ -36,8 +36,8 @@ export function escapeJs(text: string): string {
 }
 
 /**
- * Escapes a text for use in the query of a URL: a space becomes `+`, and all other bytes except letters, digits and `-_.~` become
- * `%XX`.
+ * Escapes a string for use in a URL query: a space becomes `+`, and all other bytes except letters, digits and `-_.~`
+ * become `%XX`.
  */
 export function escapeQuery(text: string): string {
 	return replaceCharacters(text, /[^\w.~-]/gu, (character) =>

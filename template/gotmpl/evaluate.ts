@@ -21,15 +21,18 @@ import { isTrue } from "./truth.ts";
 import { anyType, assignable, type FuncType, type GoType, stringType } from "./types.ts";
 import { type GoFunction, type GoValue, goValue, rawOf, Typed, typeOf, typeText } from "./values.ts";
 
-/** Means that no value was piped into this command. `undefined` cannot say that, because it is a value. */
+/**
+ * Marks that no value was piped into a command. `undefined` cannot serve as this marker, because it is a valid
+ * `GoValue`.
+ */
 const nothing = Symbol("no value from the pipeline");
 type Piped = GoValue | typeof nothing;
 
 const noWords: readonly Operand[] = [];
 
 /**
- * Returns the value of a pipeline and assigns it to the pipeline's variables. Nil becomes "no value", because Go unwraps
- * interfaces here.
+ * Returns the value of a pipeline and assigns it to the pipeline's variables. Nil becomes "no value", because Go
+ * unwraps interfaces here.
  */
 export function evaluatePipe(state: State, dot: GoValue, pipe: Pipe): GoValue {
 	state.node = pipe;
@@ -38,6 +41,7 @@ export function evaluatePipe(state: State, dot: GoValue, pipe: Pipe): GoValue {
 		value = evaluateCommand(state, dot, command, value);
 		if (value === null) value = undefined;
 	}
+
 	const result = value as GoValue;
 	for (const name of pipe.variables) {
 		if (pipe.assigns) {
@@ -46,6 +50,7 @@ export function evaluatePipe(state: State, dot: GoValue, pipe: Pipe): GoValue {
 			binding.seenAs = undefined;
 		} else state.bindings.push({ name, value: result, seenAs: undefined });
 	}
+
 	return result;
 }
 
@@ -131,14 +136,20 @@ function evaluatePath(
 		value = evaluateField(state, dot, value, receiver, seenAs, node, path[i] as string, noWords, nothing);
 		seenAs = declaredType(receiver, path[i] as string);
 	}
+
 	return evaluateField(state, dot, value, indirect(value), seenAs, node, path[last] as string, words, piped);
 }
 
-/** Returns the interface type that a map, field or method declares for its value; undefined if it declares another kind of type. */
+/**
+ * Returns the interface type that a map, field or method declares for its value; undefined if it declares another kind
+ * of type.
+ */
 function declaredType(container: GoValue, name: string): GoType | undefined {
 	const type = typeOf(container);
-	const declared =
-		type?.kind === "struct" ? type.fields.get(name)?.type : type?.kind === "map" ? elementType(container) : undefined;
+	let declared: GoType | undefined;
+	if (type?.kind === "struct") declared = type.fields.get(name)?.type;
+	else if (type?.kind === "map") declared = elementType(container);
+
 	return interfaceType(declared ?? type?.methods.get(name)?.type.result);
 }
 
@@ -146,7 +157,7 @@ function interfaceType(type: GoType | undefined): GoType | undefined {
 	return type?.kind === "interface" ? type : undefined;
 }
 
-/** Evaluates a method, a field or the element under a key. `receiver` is `value` with its pointers followed. */
+/** Evaluates a method, a field or a map key. `receiver` is `value` with its pointers dereferenced. */
 function evaluateField(
 	state: State,
 	dot: GoValue,
@@ -162,13 +173,16 @@ function evaluateField(
 		if (state.missingKey === "error") fail(state, `nil data; no entry for key ${quote(name)}`);
 		return undefined;
 	}
+
 	const typeName = seenAs?.text ?? typeOf(value)?.text ?? anyType.text;
 	if (value === null) return fail(state, `nil pointer evaluating ${typeName}.${name}`);
+
 	const method = receiver instanceof Typed ? receiver.type.methods.get(name) : undefined;
 	if (method !== undefined && !isNilValue(receiver)) {
 		const values = evaluateArguments(state, dot, name, method.type, words, piped);
 		return invoke(state, { name, node, type: method.type, call: method.call }, [rawOf(receiver)], values);
 	}
+
 	const hasArguments = words.length > 1 || piped !== nothing;
 	const type = typeOf(receiver);
 	if (type?.kind === "struct") {
@@ -183,10 +197,12 @@ function evaluateField(
 			return evaluateKey(state, receiver, name);
 		}
 	} else if (type?.kind === "pointer") {
-		// At this point only a nil pointer is still a pointer. If its type does not have the field, the error says that instead.
+		// Only a nil pointer is still a pointer at this point. If its type has no such field, that error is reported
+		// instead.
 		const known = type.elem.kind !== "struct" || type.elem.fields.has(name) || method !== undefined;
 		if (known) fail(state, `nil pointer evaluating ${typeName}.${name}`);
 	}
+
 	const cause = type?.kind === "struct" ? new UnknownField(name, [...type.fields.keys()]) : undefined;
 	return fail(state, `can't evaluate field ${name} in type ${typeName}`, cause);
 }
@@ -200,7 +216,7 @@ function evaluateKey(state: State, map: GoValue, name: string): GoValue {
 
 // ---------------------------------------------------------------------------------------------- functions
 
-/** Evaluates `name arguments...`. Errors of the function itself are reported at `node`. */
+/** Evaluates `name arguments...`. Errors thrown by the function itself are reported at `node`. */
 function evaluateFunction(
 	state: State,
 	dot: GoValue,
@@ -214,26 +230,32 @@ function evaluateFunction(
 	const isBuiltin = state.isBuiltin(name);
 	const target: GoFunction | undefined = isBuiltin ? builtins.get(name) : state.functions.get(name);
 	if (target === undefined) return fail(state, `${quote(name)} is not a defined function`);
+
 	const { type } = target;
 	if (isBuiltin && (name === "and" || name === "or")) {
 		checkArgumentCount(state, name, type, words, piped);
 		return evaluateLogic(state, dot, name === "or", words, piped);
 	}
+
 	const values = evaluateArguments(state, dot, name, type, words, piped);
 	if (isBuiltin && name === "call") {
 		const callee = words.length > 1 ? describe(words[1] as Operand) : describeValue(values[0]);
 		const call = (f: GoValue, ...rest: GoValue[]): GoValue => callFunction(callee, f, rest);
 		return invoke(state, { name, node, type, call }, [], values);
 	}
+
 	return invoke(state, { name, node, type, call: target.raw }, [], values);
 }
 
-/** Returns how Go names a function that came through the pipeline (`reflect.Value.String`). */
+/** Returns the name that Go's errors use for a function that was piped in (`reflect.Value.String`). */
 function describeValue(value: GoValue): string {
 	return typeof value === "string" ? value : `<${value === undefined ? "invalid" : typeText(value)} Value>`;
 }
 
-/** Evaluates `and` and `or`: returns the first argument that decides, or else the last one. Arguments after it are not evaluated. */
+/**
+ * Evaluates `and` and `or` with short-circuiting: returns the first argument that decides the result, or else the last
+ * argument.
+ */
 function evaluateLogic(
 	state: State,
 	dot: GoValue,
@@ -254,7 +276,10 @@ function checkArgumentCount(state: State, name: string, type: FuncType, words: r
 	checkCount(state, name, type, written + (piped === nothing ? 0 : 1), written);
 }
 
-/** Evaluates the words after the first, and adds the pipeline's value as the last argument. Each is converted for its parameter. */
+/**
+ * Evaluates the words after the first, and appends the piped value as the last argument. Each argument is converted to
+ * the type of its parameter.
+ */
 function evaluateArguments(
 	state: State,
 	dot: GoValue,
@@ -264,6 +289,7 @@ function evaluateArguments(
 	piped: Piped,
 ): readonly GoValue[] {
 	checkArgumentCount(state, name, type, words, piped);
+
 	const values: GoValue[] = [];
 	for (let i = 1; i < words.length; i++) {
 		values.push(evaluateArgument(state, dot, words[i] as Operand, parameterType(type, i - 1)));

@@ -1,6 +1,6 @@
 /**
- * Executes statements: the part of execution that writes output. It keeps its own stack instead of using JavaScript's, so that an
- * execution can pause between two statements, and templates can be nested as deep as in Go.
+ * Executes statements: the part of execution that writes output. It keeps its own stack instead of using JavaScript's,
+ * so that an execution can pause between two statements, and templates can be nested as deeply as in Go.
  */
 import { indirect, itemsOf } from "./access.ts";
 import { evaluatePipe } from "./evaluate.ts";
@@ -31,17 +31,20 @@ type Frame = {
 	/** Index of the next statement. */
 	next: number;
 	dot: GoValue;
-	/** See `Binding.seenAs`; here for dot. */
+	/** Like `Binding.seenAs`, but for dot. */
 	seenAs: GoType | undefined;
 	/** Number of variables that exist outside the list. */
 	readonly variables: number;
 	/** Set if the list is the body of a loop. */
 	readonly loop?: Loop | undefined;
-	/** Set if the whole loop's text is cached when the loop ends. */
+	/** Set if the output of the whole loop is cached when the loop ends. */
 	readonly recording?: Recording | undefined;
 	/** Set if the loop's iterations are cached one by one. */
-	readonly turns?: Turns | undefined;
-	/** Set for the `else` part of a `range`. As in Go, a break in it ends this range, and a continue continues the enclosing one. */
+	readonly iterations?: Turns | undefined;
+	/**
+	 * Set for the `else` part of a `range`. As in Go, a `break` there ends this range, while a `continue` applies to the
+	 * enclosing one.
+	 */
 	readonly elseOfRange?: true;
 	/** Set for a `{{template}}`: the caller's state, which is restored when it ends. */
 	readonly caller?: { readonly executing: string; readonly bindings: Binding[] };
@@ -49,6 +52,7 @@ type Frame = {
 
 type Recording = { readonly end: () => void };
 
+/** The state for caching the iterations of one loop individually. */
 type Turns = {
 	readonly node: Branch;
 	readonly captured: Captured;
@@ -59,7 +63,7 @@ type Turns = {
 /** The stack of an execution in progress. */
 export type Frames = Frame[];
 
-/** Returns the stack for executing `list`; `advance` executes it. */
+/** Creates the stack for executing `list`. Pass it to `advance`. */
 export function framesOf(dot: GoValue, list: List): Frames {
 	return [{ list, next: 0, dot, seenAs: undefined, variables: 1 }];
 }
@@ -73,9 +77,11 @@ export function advance(state: State, frames: Frames, pause?: () => boolean): bo
 	for (;;) {
 		const frame = frames[frames.length - 1];
 		if (frame === undefined) return true;
+
 		state.dotSeenAs = frame.seenAs;
 		if (frame.next < frame.list.length) executeStatement(state, frames, frame, frame.list[frame.next++] as Statement);
 		else endOfList(state, frames, frame);
+
 		if (pause !== undefined && --untilLook === 0) {
 			if (pause()) return false;
 			untilLook = sliceSteps;
@@ -127,18 +133,23 @@ function leave(state: State, frames: Frames, frame: Frame): void {
 		state.executing = frame.caller.executing;
 		state.budget.depthLeft++;
 	}
-	// An iteration that a break has left is not cached: besides writing its text, it also ended the loop.
-	frame.turns?.end?.(false);
+
+	// An iteration that ended with a `break` is not cached, because replaying its output would not end the loop.
+	frame.iterations?.end?.(false);
 	frame.recording?.end();
 }
 
-/** Leaves the lists inside the loop. Then a break leaves the loop too, and a continue acts as if the body had ended. */
+/**
+ * Unwinds the frames inside the loop. A `break` then leaves the loop too, while a `continue` skips to the end of its
+ * body.
+ */
 function jump(state: State, frames: Frames, { kind }: Jump): void {
 	for (let frame = frames.at(-1); frame !== undefined; frame = frames.at(-1)) {
 		if (kind === "continue" && frame.loop !== undefined) {
 			frame.next = frame.list.length;
 			return;
 		}
+
 		leave(state, frames, frame);
 		if (kind === "break" && (frame.loop !== undefined || frame.elseOfRange === true)) return;
 	}
@@ -151,8 +162,10 @@ function executeAction(state: State, dot: GoValue, node: Action): void {
 		write(state, text);
 		return;
 	}
+
 	const value = evaluatePipe(state, dot, node.pipe);
 	if (node.pipe.variables.length > 0) return;
+
 	state.node = node;
 	const shown = indirect(value);
 	const type = typeOf(shown);
@@ -163,17 +176,19 @@ function executeAction(state: State, dot: GoValue, node: Action): void {
 }
 
 /**
- * Returns the text of an action like `{{ .Name }}` if the field has a text or a whole number. Most actions of large loops are of this kind,
- * and this takes a fraction of the time of `evaluatePipe`. Returns undefined for all others.
+ * Fast path for an action like `{{ .Name }}` whose field is a string or an integer. Most actions in large loops are of
+ * this kind, and this takes a fraction of the time that `evaluatePipe` takes. Returns undefined for all other actions.
  */
 function fieldText(dot: GoValue, { variables, commands }: Pipe): string | undefined {
 	const words = (commands[0] as Command).words;
 	const field = words[0] as Operand;
 	if (field.kind !== "field" || words.length > 1 || commands.length > 1 || variables.length > 0) return undefined;
 	if (field.path.length > 1 || !(dot instanceof Typed)) return undefined;
+
 	const type = dot.type.kind === "pointer" ? dot.type.elem : dot.type;
 	const name = field.path[0] as string;
 	if (type.kind !== "struct" || type.methods.has(name)) return undefined;
+
 	const declared = type.fields.get(name)?.type;
 	const raw = (dot.raw as Readonly<Record<string, unknown>> | undefined)?.[name];
 	if (declared === stringType && typeof raw === "string") return raw;
@@ -184,11 +199,15 @@ function executeCondition(state: State, frames: Frames, frame: Frame, node: Bran
 	const variables = state.bindings.length;
 	const value = evaluatePipe(state, frame.dot, node.pipe);
 	const { dot, seenAs } = frame;
-	if (!isTrue(value)) {
-		if (node.otherwise === undefined) state.bindings.length = variables;
-		else frames.push({ list: node.otherwise, next: 0, dot, seenAs, variables });
-	} else if (node.kind === "if") frames.push({ list: node.body, next: 0, dot, seenAs, variables });
-	else frames.push({ list: node.body, next: 0, dot: value, seenAs: undefined, variables });
+
+	if (isTrue(value)) {
+		if (node.kind === "if") frames.push({ list: node.body, next: 0, dot, seenAs, variables });
+		else frames.push({ list: node.body, next: 0, dot: value, seenAs: undefined, variables });
+		return;
+	}
+
+	if (node.otherwise === undefined) state.bindings.length = variables;
+	else frames.push({ list: node.otherwise, next: 0, dot, seenAs, variables });
 }
 
 /** Executes `{{template "name" pipe}}`. The template does not see the caller's variables. */
@@ -197,6 +216,7 @@ function executeInvocation(state: State, frames: Frames, dot: GoValue, node: Inv
 	if (list === undefined) fail(state, `template ${quote(node.name)} not defined`);
 	const { budget, executing, bindings } = state;
 	if (budget.depthLeft === 0) fail(state, `exceeded maximum template depth (${budget.limits.depth})`);
+
 	const value = node.pipe === undefined ? undefined : evaluatePipe(state, dot, node.pipe);
 	budget.depthLeft--;
 	frames.push({
@@ -207,6 +227,7 @@ function executeInvocation(state: State, frames: Frames, dot: GoValue, node: Inv
 		variables: bindings.length,
 		caller: { executing, bindings },
 	});
+
 	state.executing = node.name;
 	state.bindings = [{ name: "$", value, seenAs: undefined }];
 }
@@ -220,8 +241,9 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 		state.bindings.length = variables;
 		return;
 	}
+
 	const loop = startLoop(state, node, value);
-	const turns = recording === undefined && loop !== undefined ? turnsOf(state, node, value) : undefined;
+	const iterations = recording === undefined && loop !== undefined ? turnsOf(state, node, value) : undefined;
 	const frame: Frame = {
 		list: node.body,
 		next: 0,
@@ -230,12 +252,14 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 		variables,
 		loop,
 		recording,
-		turns,
+		iterations,
 	};
+
 	if (loop !== undefined && nextTurn(state, frame, loop)) {
 		frames.push(frame);
 		return;
 	}
+
 	recording?.end();
 	if (node.otherwise === undefined) state.bindings.length = variables;
 	else {
@@ -246,15 +270,17 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 
 /** Prepares the frame for the next element; returns false if there is none. */
 function nextTurn(state: State, frame: Frame, loop: Loop): boolean {
-	const { turns } = frame;
-	turns?.end?.(true);
+	const { iterations } = frame;
+	iterations?.end?.(true);
 	if (!loop.next()) return false;
 	step(state);
-	if (turns !== undefined && recallOrRecordTurn(state, turns, loop)) {
+
+	if (iterations !== undefined && recallOrRecordTurn(state, iterations, loop)) {
 		// Skip the body, as if it had been executed. `pause` is called before the next iteration.
 		frame.next = frame.list.length;
 		return true;
 	}
+
 	bind(state, loop.pipe, loop.inner, loop.index, loop.element, loop.seenAs);
 	frame.dot = loop.element;
 	frame.seenAs = loop.seenAs;
@@ -262,24 +288,30 @@ function nextTurn(state: State, frame: Frame, loop: Loop): boolean {
 	return true;
 }
 
-/** Writes the text that the loop wrote before, if it is known. Otherwise starts to record the loop if its text can be reused. */
+/**
+ * Writes the loop's cached output, if there is any. Otherwise starts recording the loop if its output can be reused.
+ */
 function recallOrRecord(state: State, node: Branch, value: GoValue): Recording | "written" | undefined {
 	const { memo, budget, output } = state;
 	if (memo === undefined || state.recording) return undefined;
 	const list = rawOf(value);
 	if (typeOf(value)?.kind !== "slice" || itemsOf(value).length === 0 || typeof list !== "object") return undefined;
+
 	const names = memo.captures(node);
 	const captured = names && capturedValues(names, (name) => findBinding(state, name));
 	if (captured === undefined) return undefined;
+
 	const known = memo.recall(node, list as object, captured);
 	if (known !== undefined) {
 		step(state, known.steps);
 		write(state, known.text);
 		return "written";
 	}
+
 	const start = output.length;
 	const stepsBefore = budget.stepsLeft;
 	state.recording = true;
+
 	return {
 		end() {
 			state.recording = false;
@@ -293,37 +325,43 @@ function recallOrRecord(state: State, node: Branch, value: GoValue): Recording |
 function turnsOf(state: State, node: Branch, value: GoValue): Turns | undefined {
 	const { memo } = state;
 	if (memo?.reads === undefined || state.recording || typeOf(value)?.kind !== "slice") return undefined;
+
 	const names = memo.turnCaptures(node);
 	const captured = names && capturedValues(names, (name) => findBinding(state, name));
 	return captured && { node, captured, end: undefined };
 }
 
 /**
- * Writes the iteration's text and returns true if the text is known. Otherwise starts to record the iteration if its text can be
- * reused.
+ * Writes the iteration's cached output and returns true, if there is any. Otherwise starts recording the iteration if
+ * its output can be reused.
  */
-function recallOrRecordTurn(state: State, turns: Turns, loop: Loop): boolean {
+function recallOrRecordTurn(state: State, iterations: Turns, loop: Loop): boolean {
 	const { memo, budget, output } = state;
 	const over = recordOf(loop.element);
 	if (memo?.reads === undefined || over === undefined) return false;
-	const { node } = turns;
+
+	const { node } = iterations;
 	const { reads } = memo;
-	const captured = loop.pipe.variables.length > 1 ? [...turns.captured, loop.index] : turns.captured;
+	const captured = loop.pipe.variables.length > 1 ? [...iterations.captured, loop.index] : iterations.captured;
+
 	const known = memo.recall(node, over, captured);
 	if (known !== undefined && reads.same(known.reads)) {
 		step(state, known.steps);
 		write(state, known.text);
 		return true;
 	}
+
 	const start = output.length;
 	const stepsBefore = budget.stepsLeft;
 	state.recording = true;
 	reads.begin();
-	turns.end = (keep) => {
-		turns.end = undefined;
+
+	iterations.end = (keep) => {
+		iterations.end = undefined;
 		state.recording = false;
 		const read = reads.end();
 		if (!keep || read === undefined) return;
+
 		const text = output.splice(start).join("");
 		output.push(text);
 		memo.keep(node, over, { captured, text, steps: stepsBefore - budget.stepsLeft, reads: read });
@@ -331,7 +369,10 @@ function recallOrRecordTurn(state: State, turns: Turns, loop: Loop): boolean {
 	return false;
 }
 
-/** With two variables the first one gets the index; a single variable gets the element. */
+/**
+ * Assigns the loop variables. A single variable receives the element; with two variables, the first one receives the
+ * index.
+ */
 function bind(
 	state: State,
 	pipe: Pipe,
@@ -342,6 +383,7 @@ function bind(
 ): void {
 	const { variables, assigns } = pipe;
 	if (variables.length === 0) return;
+
 	const { bindings } = state;
 	const elementName = variables[variables.length - 1] as string;
 	const target = assigns ? findBinding(state, elementName) : bindings[inner - 1];
@@ -349,6 +391,7 @@ function bind(
 		target.value = element;
 		target.seenAs = seenAs;
 	}
+
 	if (variables.length < 2) return;
 	const indexTarget = assigns ? findBinding(state, variables[0] as string) : bindings[inner - 2];
 	if (indexTarget !== undefined) indexTarget.value = index;

@@ -5,8 +5,8 @@ import { assignable, canBeNil, type GoType, isInteger, uint8Type } from "./types
 import { type GoValue, goValue, kindOf, rawOf, Typed, typeOf, typeText } from "./values.ts";
 
 /**
- * Implements `index x 1 2`: `x[1][2]`. Throws an Error if a slice or string does not have that element; a missing key of a map
- * returns the zero value.
+ * Implements `index x 1 2`, which is `x[1][2]`. Throws an Error if an index is out of range for a slice or string. A
+ * missing map key returns the zero value.
  */
 export function index(container: GoValue, keys: readonly GoValue[]): GoValue {
 	if (isAbsent(container)) throw new Error("index of untyped nil");
@@ -16,46 +16,54 @@ export function index(container: GoValue, keys: readonly GoValue[]): GoValue {
 function indexOnce(item: GoValue, key: GoValue): GoValue {
 	const kind = kindOf(item);
 	if (kind === "invalid" || (kind === "pointer" && isNilValue(item))) throw new Error("index of nil pointer");
+
 	if (kind === "slice") {
 		const at = position(key, lengthOf(item));
 		if (at === lengthOf(item)) throw new Error("reflect: slice index out of range");
 		return elementAt(item, at);
 	}
+
 	if (kind === "string") {
 		const text = rawOf(item) as string;
 		const at = position(key, lengthOf(text));
 		if (at === lengthOf(text)) throw new Error("reflect: string index out of range");
 		return goValue(uint8Type, byteAt(text, at));
 	}
+
 	if (kind !== "map") throw new Error(`can't index item of type ${typeText(item)}`);
 	const element = mapElement(item, convertArgument(key, keyType(item)));
 	return element === undefined ? goValue(elementType(item), undefined) : element.found;
 }
 
-/** Checks an index or slice bound: an integer from 0 up to and including `max`. */
+/** Validates an index or slice bound, which must be an integer from 0 to `max` inclusive. */
 function position(value: GoValue, max: number): number {
 	const kind = kindOf(value);
 	if (kind === "invalid") throw new Error("cannot index slice/array with nil");
 	if (!isInteger(kind)) throw new Error(`cannot index slice/array with type ${typeText(value)}`);
+
 	const at = rawOf(value) as number | bigint;
 	// Go prints an unsigned index as a signed one.
 	if (at < 0 || at > max) throw new Error(`index out of range: ${BigInt.asIntN(64, BigInt(at))}`);
 	return Number(at);
 }
 
-/** Converts a value for a parameter or key of `type`: any integer to the wanted integer type, and nil to the nil of the type. */
+/**
+ * Converts a value for a parameter or key of `type`. Any integer is converted to the required integer type, and nil to
+ * that type's nil.
+ */
 export function convertArgument(value: GoValue, type: GoType): GoValue {
 	const from = typeOf(value);
 	if (from === undefined) {
 		if (!canBeNil(type)) throw new Error(`value is nil; should be of type ${type.text}`);
 		return goValue(type, undefined);
 	}
+
 	if (assignable(from, type)) return value;
 	if (isInteger(from.kind) && isInteger(type.kind)) return goValue(type, rawOf(value));
 	throw new Error(`value has type ${from.text}; should be ${type.text}`);
 }
 
-/** Implements `slice x 1 2`: `x[1:2]` for slices and strings (by bytes). */
+/** Implements `slice x 1 2`, which is `x[1:2]`, for slices and strings. Strings are sliced by bytes. */
 export function slice(value: GoValue, bounds: readonly GoValue[]): GoValue {
 	if (isAbsent(value)) throw new Error("slice of untyped nil");
 	const item = indirect(value);
@@ -64,19 +72,22 @@ export function slice(value: GoValue, bounds: readonly GoValue[]): GoValue {
 	if (bounds.length > 3) throw new Error(`too many slice indexes: ${bounds.length}`);
 	if (kind === "string" && bounds.length === 3) throw new Error("cannot 3-index slice a string");
 	if (kind !== "string" && kind !== "slice") throw new Error(`can't slice item of type ${typeText(item)}`);
+
 	const length = lengthOf(item);
 	const [from = 0, to = length, capacity = length] = bounds.map((bound) => position(bound, length));
 	if (from > to) throw new Error(`invalid slice index: ${from} > ${to}`);
 	if (to > capacity) throw new Error(`invalid slice index: ${to} > ${capacity}`);
+
 	if (kind === "string") {
 		const part = sliceBytes(rawOf(item) as string, from, to);
 		return item instanceof Typed ? goValue(item.type, part) : part;
 	}
+
 	const items = itemsOf(item).slice(from, to);
 	return item instanceof Typed ? goValue(item.type, items) : (items as readonly GoValue[]);
 }
 
-/** Implements `len`: the number of bytes of a string, or of elements of a slice or map. */
+/** Implements `len`: returns the number of bytes in a string, or the number of elements in a slice or map. */
 export function length(value: GoValue): number {
 	if (value === undefined) throw new Error("reflect: call of reflect.Value.Type on zero Value");
 	const item = indirect(value);

@@ -1,4 +1,4 @@
-/** Implements Go's text/template language: parse a template once, then execute it often. Synchronous and pure. */
+/** Implements Go's text/template language: parse a template once, then execute it many times. Synchronous and pure. */
 export { builtins } from "./builtins.ts";
 export { bytesOfText, textOfBytes, wellFormed } from "./bytes.ts";
 export { TemplateError, type TemplateErrorDetails, UnknownField } from "./error.ts";

@@ -1,18 +1,18 @@
 import { nameRune, quote } from "./format/quote.ts";
 import { type Keyword, keywords, type Token, type TokenType } from "./token.ts";
 
-/** Options for splitting a text into tokens. */
+/** Options for splitting a template into tokens. */
 export type LexOptions = {
 	readonly left: string;
 	readonly right: string;
-	/** Keywords that are ordinary names here: `break` and `continue`, if functions have these names. */
+	/** Keywords to treat as ordinary names: `break` and `continue`, if functions with these names exist. */
 	readonly notKeywords: ReadonlySet<string>;
 };
 
 const spaces = " \t\r\n";
 const trimMarkerLength = 2;
 
-/** Splits a template text into tokens; the last one is `eof` or `error`. */
+/** Splits a template into tokens. The last token is `eof` or `error`. */
 export function lex(text: string, options: LexOptions): Token[] {
 	const scan: Scan = { text, ...options, tokens: [], at: 0, line: 1, lineAt: 0, parens: 0 };
 	let step: Step = lexText;
@@ -31,7 +31,7 @@ type Scan = LexOptions & {
 	parens: number;
 };
 
-/** The next step. The lexer is a state machine, because text has another meaning after each delimiter. */
+/** The next state of the lexer. It is a state machine, because the meaning of the input changes at each delimiter. */
 type Step = ((scan: Scan) => Step) | "done";
 
 function emit(scan: Scan, type: TokenType, start: number, value = scan.text.slice(start, scan.at)): void {
@@ -53,10 +53,12 @@ function lexText(scan: Scan): Step {
 		emit(scan, "eof", scan.at);
 		return "done";
 	}
+
 	scan.at = next;
 	if (isLeftTrim(scan, next + scan.left.length)) {
 		while (scan.at > start && isSpace(scan.text[scan.at - 1])) scan.at--;
 	}
+
 	if (scan.at > start) emit(scan, "text", start);
 	scan.at = next;
 	return lexLeftDelimiter;
@@ -70,6 +72,7 @@ function lexLeftDelimiter(scan: Scan): Step {
 		scan.at = afterMarker;
 		return lexComment;
 	}
+
 	scan.at = inside;
 	emit(scan, "leftDelimiter", start);
 	scan.at = afterMarker;
@@ -81,13 +84,17 @@ function lexComment(scan: Scan): Step {
 	const start = scan.at;
 	const end = scan.text.indexOf("*/", start + 2);
 	if (end === -1) return fail(scan, start, "unclosed comment");
+
 	scan.at = end + 2;
 	if (!isRightDelimiter(scan)) return fail(scan, start, "comment ends before closing delimiter");
 	closeAction(scan);
 	return lexText;
 }
 
-/** Skips the right delimiter, its trim marker and the whitespace that the marker removes; returns the delimiter's offset. */
+/**
+ * Skips the right delimiter, its trim marker and the whitespace that the marker removes; returns the delimiter's
+ * offset.
+ */
 function closeAction(scan: Scan): number {
 	const trims = isRightTrim(scan, scan.at);
 	const start = scan.at + (trims ? trimMarkerLength : 0);
@@ -104,10 +111,12 @@ function lexAction(scan: Scan): Step {
 		emit(scan, "rightDelimiter", delimiterAt, scan.right);
 		return lexText;
 	}
+
 	const character = characterAt(scan.text, start);
 	if (character === "") return fail(scan, start, "unclosed action");
 	if (isSpace(character)) return lexSpace;
 	if (isAlphanumeric(character) && !isDigit(character)) return lexWord;
+
 	scan.at += character.length;
 	switch (character) {
 		case "=":
@@ -143,6 +152,7 @@ function lexAction(scan: Scan): Step {
 		default:
 			break;
 	}
+
 	if (character === "+" || character === "-" || isDigit(character)) return lexNumber(scan, start);
 	if (character > " " && character < "\x7f") {
 		emit(scan, "char", start);
@@ -155,6 +165,7 @@ function lexAction(scan: Scan): Step {
 function lexSpace(scan: Scan): Step {
 	const start = scan.at;
 	while (isSpace(scan.text[scan.at])) scan.at++;
+
 	const last = scan.at - 1;
 	if (isRightTrim(scan, last) && scan.text.startsWith(scan.right, last + trimMarkerLength)) scan.at = last;
 	if (scan.at > start) emit(scan, "space", start);
@@ -166,18 +177,23 @@ function lexWord(scan: Scan): Step {
 	const start = scan.at;
 	skipAlphanumeric(scan);
 	const word = scan.text.slice(start, scan.at);
+
 	if (!isTerminator(scan)) return badCharacter(scan, start);
 	if (keywords.has(word) && !scan.notKeywords.has(word)) emit(scan, word as Keyword, start);
 	else emit(scan, word === "true" || word === "false" ? "bool" : "identifier", start);
 	return lexAction;
 }
 
-/** Reads `.name` or `$name`, whose first character was already read. Without a name they are the dot and the variable `$`. */
+/**
+ * Reads `.name` or `$name`, whose first character has already been consumed. A bare `.` is the dot, and a bare `$` is
+ * the variable `$`.
+ */
 function lexPath(scan: Scan, start: number, type: "field" | "variable"): Step {
 	if (isTerminator(scan)) {
 		emit(scan, type === "field" ? "dot" : "variable", start);
 		return lexAction;
 	}
+
 	skipAlphanumeric(scan);
 	if (!isTerminator(scan)) return badCharacter(scan, start);
 	emit(scan, type, start);
@@ -198,28 +214,34 @@ function lexQuoted(scan: Scan): Step {
 	const start = scan.at;
 	const mark = scan.text[start] ?? "";
 	const raw = mark === "`";
+
 	for (scan.at++; ; scan.at++) {
 		let character = scan.text[scan.at];
 		if (character === mark) break;
 		if (character === "\\" && !raw) character = scan.text[++scan.at];
 		if (character === undefined || (character === "\n" && !raw)) return fail(scan, start, unterminated[mark] ?? "");
 	}
+
 	scan.at++;
 	emit(scan, mark === "'" ? "number" : "string", start);
 	return lexAction;
 }
 
-/** Finds the end of a number; the parser reads its value. `1+2i` has no spaces and ends in `i`. */
+/**
+ * Finds the end of a number; the parser computes its value. A complex number such as `1+2i` has no spaces and ends in
+ * `i`.
+ */
 function lexNumber(scan: Scan, start: number): Step {
 	scan.at = start;
 	let valid = scanNumber(scan);
 	if (valid && /^[+-]$/.test(scan.text[scan.at] ?? "")) valid = scanNumber(scan) && scan.text[scan.at - 1] === "i";
+
 	if (!valid) return fail(scan, start, `bad number syntax: ${quote(scan.text.slice(start, scan.at))}`);
 	emit(scan, "number", start);
 	return lexAction;
 }
 
-/** Skips characters that can be a number. Returns false, and skips one character more, if a letter or digit follows. */
+/** Consumes the characters of a number. If a letter or digit follows, consumes that too and returns false. */
 function scanNumber(scan: Scan): boolean {
 	accept(scan, "+-");
 	let digits = "0123456789_";
@@ -228,13 +250,16 @@ function scanNumber(scan: Scan): boolean {
 		else if (accept(scan, "oO")) digits = "01234567_";
 		else if (accept(scan, "bB")) digits = "01_";
 	}
+
 	acceptRun(scan, digits);
 	if (accept(scan, ".")) acceptRun(scan, digits);
+	// Only decimal numbers (11 allowed characters) and hexadecimal numbers (23) can have an exponent.
 	const exponent = digits.length === 11 ? "eE" : digits.length === 23 ? "pP" : "";
 	if (accept(scan, exponent)) {
 		accept(scan, "+-");
 		acceptRun(scan, "0123456789_");
 	}
+
 	accept(scan, "i");
 	const next = characterAt(scan.text, scan.at);
 	if (!isAlphanumeric(next)) return true;

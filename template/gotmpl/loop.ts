@@ -16,7 +16,7 @@ export type Loop = {
 	/** Index (or key) and element of the current iteration. */
 	index: GoValue;
 	element: GoValue;
-	/** The interface type through which elements are seen; see `Binding.seenAs`. */
+	/** The interface type that the elements were declared with, if any; see `Binding.seenAs`. */
 	readonly seenAs: GoType | undefined;
 };
 
@@ -26,11 +26,13 @@ type Pair = readonly [index: GoValue, element: GoValue];
 export function startLoop(state: State, { pipe }: Branch, value: GoValue): Loop | undefined {
 	const type = typeOf(value);
 	if (type === undefined) return undefined;
+
 	const inner = state.bindings.length;
 	const common = { pipe, inner };
 	if (type.kind === "slice") return sliceLoop(common, value);
 	if (type.kind === "map") return pairLoop(common, entriesOf(value), interfaceElement(value));
 	if (type.kind === "chan") return isNilValue(value) ? undefined : pairLoop(common, received(value, type.elem));
+
 	if (type.kind === "func" && type.yields !== 0) {
 		if (type.yields === 1) refusePair(state, pipe, value, "");
 		return pairLoop(common, yielded(value, type.parameters, type.yields, pipe.variables.length > 1));
@@ -39,6 +41,7 @@ export function startLoop(state: State, { pipe }: Branch, value: GoValue): Loop 
 		refusePair(state, pipe, value, "to ");
 		return pairLoop(common, counted(value, type));
 	}
+
 	return fail(state, `range can't iterate over ${plainText(value)}`);
 }
 
@@ -53,6 +56,7 @@ function sliceLoop({ pipe, inner }: Common, value: GoValue): Loop {
 	const items = itemsOf(value);
 	const elem = elementType(value);
 	let at = 0;
+
 	const loop: Loop = {
 		pipe,
 		inner,
@@ -71,6 +75,7 @@ function sliceLoop({ pipe, inner }: Common, value: GoValue): Loop {
 
 function pairLoop({ pipe, inner }: Common, pairs: Iterable<Pair>, seenAs?: GoType): Loop {
 	const source = pairs[Symbol.iterator]();
+
 	return {
 		pipe,
 		inner,
@@ -104,6 +109,7 @@ function* yielded(value: GoValue, elements: readonly GoType[], yields: 1 | 2, bo
 			yield [undefined, goValue(first, item)];
 			continue;
 		}
+
 		const [key, element] = item as readonly [unknown, unknown];
 		const keyValue = goValue(first, key);
 		yield both ? [keyValue, goValue(second, element)] : [undefined, keyValue];
@@ -111,8 +117,8 @@ function* yielded(value: GoValue, elements: readonly GoType[], yields: 1 | 2, bo
 }
 
 /**
- * Fails if two variables are used with a number or an iterator of single values, which have no index. Go's two messages differ in
- * one word (`to`).
+ * Fails if two variables are used with an integer or a single-value iterator, because neither has an index. Go's
+ * messages for the two cases differ by one word, which the caller passes as `to`.
  */
 function refusePair(state: State, pipe: Pipe, value: GoValue, to: string): void {
 	if (pipe.variables.length > 1) fail(state, `can't use ${plainText(value)} ${to}iterate over more than one variable`);

@@ -3,19 +3,20 @@ import { isInteger } from "./types.ts";
 import { type GoValue, kindOf, rawOf, typeText } from "./values.ts";
 
 /**
- * Order of keys of different kinds in a map whose keys can have any type. Go does not define it; this is the order in
- * consul-template 0.42.
+ * The order of keys of different kinds, in a map whose keys can have any type. Go does not define it; this is the order
+ * in consul-template 0.42.
  */
 const kindRanks = ["invalid", "string", "uint64", "integer", "float64", "bool"] as const;
 
 /**
- * Compares keys in the order in which Go prints and visits the entries of a map (internal/fmtsort): NaN, then numbers by size;
- * strings by bytes; false before true.
+ * Compares keys in the order in which Go prints and visits the entries of a map (internal/fmtsort). Numbers sort by
+ * value with NaN first, strings sort by bytes, and false comes before true.
  */
 export function compareKeys(left: GoValue, right: GoValue): number {
 	const leftRank = rank(left);
 	const rightRank = rank(right);
 	if (leftRank !== rightRank) return leftRank - rightRank;
+
 	const a = rawOf(left);
 	const b = rawOf(right);
 	if (typeof a === "string" && typeof b === "string") return compareTexts(a, b);

@@ -1,12 +1,12 @@
 /**
- * Caches the text that loops have written, for the next execution. A loop over the same list writes the same text again if its
- * body reads only the element, its own variables, and a few outer variables that still have the same values. Lists never change;
- * new data is a new list.
+ * Caches the output of loops for the next execution. A loop over the same list produces the same output if its body
+ * reads only the element, its own variables, and outer variables whose values have not changed. Lists are immutable, so
+ * new data is always a new list.
  *
  * If one of a thousand services has changed, only that service's loop is executed again.
  *
- * A loop whose body asks for data (`Reads`) is cached by iteration: an iteration over the same element writes the same text
- * again if the data that it read has not changed.
+ * A loop whose body reads external data (`Reads`) is cached per iteration: an iteration over the same element produces
+ * the same output if the data that it read has not changed.
  */
 import { indirect } from "./access.ts";
 import type { Branch, List, Operand, Pipe, Statement } from "./nodes.ts";
@@ -14,24 +14,27 @@ import { type GoValue, Typed, typeOf } from "./values.ts";
 
 /** The cached loops of one template; pass it to every execution of that template. */
 export type Memo = {
-	/** Returns the outer variables that the loop's body reads; undefined if its text also depends on something else. */
+	/** Returns the outer variables that the loop's body reads; undefined if its output also depends on something else. */
 	captures(loop: Branch): readonly string[] | undefined;
 	/**
-	 * Returns the same for a single iteration, whose body may read data. Also undefined if it is better to cache the loops
-	 * inside the body.
+	 * Like `captures`, but for a single iteration, whose body may read external data. Also returns undefined if it is
+	 * better to cache the loops inside the body.
 	 */
 	turnCaptures(loop: Branch): readonly string[] | undefined;
-	/** Returns what was cached; `over` is the loop's list, or the element of an iteration. */
+	/** Returns the cached result, if any. `over` is the loop's list, or the element of an iteration. */
 	recall(loop: Branch, over: object, captured: Captured): CachedLoop | undefined;
 	keep(loop: Branch, over: object, cached: CachedLoop): void;
 	readonly reads: Reads | undefined;
 };
 
-/** Records which outside data the template's functions read. The provider of the functions implements it. */
+/** Records which external data the template's functions read. The code that provides the functions implements it. */
 export type Reads = {
 	/** Returns whether the function's result depends only on its arguments and on data that is recorded here. */
 	isRead(name: string): boolean;
-	/** Returns whether a call of the function makes `end` return undefined. Iterations that do not reach the call are still cached. */
+	/**
+	 * Returns whether calling the function makes `end` return undefined. Iterations that do not reach the call are still
+	 * cached.
+	 */
 	isUnrecorded?(name: string): boolean;
 	/** Starts recording. */
 	begin(): void;
@@ -46,7 +49,7 @@ export type CachedLoop = {
 	readonly captured: Captured;
 	readonly text: string;
 	/**
-	 * Steps that are subtracted from the budget, so that a limit is reached at the same place whether or not the loop is
+	 * The steps to subtract from the budget, so that a limit is reached at the same place whether or not the loop is
 	 * cached.
 	 */
 	readonly steps: number;
@@ -58,8 +61,8 @@ export type CachedLoop = {
 export type Captured = readonly unknown[];
 
 /**
- * Creates a memo. `isPure` returns whether a function returns equal results for equal arguments, has no side effects and does not
- * change its arguments.
+ * Creates a memo. `isPure` returns whether a function returns equal results for equal arguments, has no side effects
+ * and does not change its arguments.
  */
 export function newMemo(
 	definitions: ReadonlyMap<string, List>,
@@ -69,23 +72,28 @@ export function newMemo(
 	const captures = withCache((loop) => capturedBy(loop, definitions, isPure));
 	const turnCaptures = withCache((loop) => {
 		if (reads === undefined || captures(loop) !== undefined) return undefined;
+
 		// An inner loop whose body reads data caches its own iterations, which are smaller.
 		const readsNothing = (name: string) => isPure(name) || reads.isUnrecorded?.(name) === true;
 		const allowed = (inner: Branch) => capturedBy(inner, definitions, readsNothing) !== undefined;
 		return capturedBy(loop, definitions, (name) => readsNothing(name) || reads.isRead(name), allowed);
 	});
-	/** The inner maps are keyed by list, so that the texts are freed together with the data. */
+
+	/** The inner maps are keyed by list, so that the cached output is freed together with the data. */
 	const byLoop = new Map<Branch, WeakMap<object, CachedLoop>>();
+
 	return {
 		captures,
 		turnCaptures,
 		reads,
+
 		recall(loop, over, captured) {
 			const cached = byLoop.get(loop)?.get(over);
 			if (cached === undefined) return undefined;
 			for (let at = 0; at < captured.length; at++) if (cached.captured[at] !== captured[at]) return undefined;
 			return cached;
 		},
+
 		keep(loop, over, cached) {
 			const byList = byLoop.get(loop) ?? new WeakMap<object, CachedLoop>();
 			byLoop.set(loop, byList.set(over, cached));
@@ -95,6 +103,7 @@ export function newMemo(
 
 function withCache(find: (loop: Branch) => readonly string[] | undefined) {
 	const found = new Map<Branch, readonly string[] | null>();
+
 	return (loop: Branch) => {
 		let known = found.get(loop);
 		if (known === undefined) {
@@ -105,7 +114,10 @@ function withCache(find: (loop: Branch) => readonly string[] | undefined) {
 	};
 }
 
-/** Returns the values of these variables, or of their fields (`$a.Name`); undefined if one of them can change while it stays the same object. */
+/**
+ * Returns the values of these variables, or of their fields (`$a.Name`). Returns undefined if any of them can be
+ * mutated in place.
+ */
 export function capturedValues(
 	names: readonly string[],
 	find: (name: string) => { readonly value: GoValue },
@@ -114,6 +126,7 @@ export function capturedValues(
 	for (const name of names) {
 		const dot = name.indexOf(".");
 		const value: GoValue = find(dot < 0 ? name : name.slice(0, dot)).value;
+
 		if (typeof value !== "object" || value === null) values.push(value);
 		else if (value instanceof Typed && isImmutable(value)) values.push(value.raw);
 		else {
@@ -122,17 +135,18 @@ export function capturedValues(
 			values.push(typeOf(value), field);
 		}
 	}
+
 	return values;
 }
 
-/** Returns the field of an immutable record if it is a primitive or a list of texts. */
+/** Returns a field of an immutable record if it is a primitive or a list of strings. */
 function plainField(value: GoValue, name: string): unknown {
 	const raw = (recordOf(value) as Readonly<Record<string, unknown>> | undefined)?.[name];
 	const isTexts = Array.isArray(raw) && raw.every((item) => typeof item === "string");
 	return isTexts || ["string", "number", "boolean"].includes(typeof raw) ? raw : undefined;
 }
 
-/** Returns the immutable record of an element, or of the element that it points to; undefined for all other values. */
+/** Returns the immutable record that an element is or points to; undefined for all other values. */
 export function recordOf(element: GoValue): object | undefined {
 	const target = indirect(element);
 	if (!(target instanceof Typed) || !isImmutable(target)) return undefined;
@@ -140,16 +154,17 @@ export function recordOf(element: GoValue): object | undefined {
 }
 
 /**
- * Structs without methods are records from outside, which never change. Maps can be changed by `sprig_set`, and stores by their
- * methods.
+ * Structs without methods are external records, which never change. Maps can be changed by `sprig_set`, and stores by
+ * their methods.
  */
 function isImmutable({ type }: Typed): boolean {
 	return type.kind === "struct" && type.methods.size === 0;
 }
 
-/** Thrown and caught only inside the analysis. */
+/** Aborts the analysis in `findCaptures` when a loop cannot be cached. It never leaves that function. */
 class Impure extends Error {}
 
+/** Returns the outer variables that a loop's body reads; undefined if the loop cannot be cached. */
 function capturedBy(
 	loop: Branch,
 	definitions: ReadonlyMap<string, List>,
@@ -218,5 +233,6 @@ function capturedBy(
 		if (thrown instanceof Impure) return undefined;
 		throw thrown;
 	}
+
 	return [...captured];
 }

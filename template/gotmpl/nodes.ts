@@ -1,9 +1,13 @@
 import { quote } from "./format/quote.ts";
 import type { NumberForms } from "./number-literal.ts";
 
-/** The syntax tree. `at` is the UTF-16 offset that errors refer to; `describe` returns a node's source in a normalized form. */
+/**
+ * The node types of the syntax tree. `at` is the UTF-16 offset that errors refer to, and `describe` returns a node's
+ * source in a normalized form.
+ */
 export type Text = { readonly kind: "text"; readonly at: number; readonly text: string };
 export type Action = { readonly kind: "action"; readonly at: number; readonly pipe: Pipe };
+
 /** `if`, `with` and `range`; they differ only in how they use the value of their pipeline. */
 export type Branch = {
 	readonly kind: "if" | "with" | "range";
@@ -12,14 +16,17 @@ export type Branch = {
 	readonly body: List;
 	readonly otherwise: List | undefined;
 };
+
 export type Jump = { readonly kind: "break" | "continue"; readonly at: number };
-/** `{{template "name" pipe}}`. A `block` also becomes one. */
+
+/** `{{template "name" pipe}}`. A `block` is also parsed into this node. */
 export type Invocation = {
 	readonly kind: "template";
 	readonly at: number;
 	readonly name: string;
 	readonly pipe: Pipe | undefined;
 };
+
 export type Statement = Text | Action | Branch | Jump | Invocation;
 export type List = readonly Statement[];
 
@@ -33,11 +40,13 @@ export type Pipe = {
 	readonly assigns: boolean;
 	readonly commands: readonly Command[];
 };
+
 export type Command = { readonly kind: "command"; readonly at: number; readonly words: readonly Operand[] };
 
 export type Identifier = { readonly kind: "identifier"; readonly at: number; readonly name: string };
 /** `.a.b` */
 export type Field = { readonly kind: "field"; readonly at: number; readonly path: readonly string[] };
+
 /** `$x.a.b`; `name` includes the `$`. */
 export type Variable = {
 	readonly kind: "variable";
@@ -45,6 +54,7 @@ export type Variable = {
 	readonly name: string;
 	readonly path: readonly string[];
 };
+
 /** `(pipe).a.b` or `function.a` */
 export type Chain = {
 	readonly kind: "chain";
@@ -52,21 +62,25 @@ export type Chain = {
 	readonly start: Operand;
 	readonly path: readonly string[];
 };
+
 export type Dot = { readonly kind: "dot"; readonly at: number };
 export type Nil = { readonly kind: "nil"; readonly at: number };
 export type BoolLiteral = { readonly kind: "bool"; readonly at: number; readonly value: boolean };
+
 export type NumberLiteral = {
 	readonly kind: "number";
 	readonly at: number;
 	readonly text: string;
 	readonly forms: NumberForms;
 };
+
 export type StringLiteral = {
 	readonly kind: "string";
 	readonly at: number;
 	readonly quoted: string;
 	readonly value: string;
 };
+
 export type Operand =
 	| Identifier
 	| Field
@@ -78,11 +92,12 @@ export type Operand =
 	| NumberLiteral
 	| StringLiteral
 	| Pipe;
+
 export type Node = Statement | Command | Operand;
 
 /**
- * Returns the node as source text. Text nodes are written as they are, so that trimmed whitespace stays trimmed when the result
- * is parsed again.
+ * Returns the node as source text. Text nodes are written unchanged, so that trimmed whitespace stays trimmed when the
+ * result is parsed again.
  */
 export function describe(node: Node): string {
 	switch (node.kind) {
@@ -141,7 +156,9 @@ function dotted(path: readonly string[]): string {
 	return path.map((name) => `.${name}`).join("");
 }
 
-/** Returns whether a template contains only whitespace. Such a definition is replaced by another one with the same name. */
+/**
+ * Returns whether a template contains only whitespace. Such a definition is replaced by another one with the same name.
+ */
 export function isEmptyList(list: List): boolean {
 	return list.every((node) => node.kind === "text" && node.text.trim() === "");
 }

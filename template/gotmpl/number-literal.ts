@@ -2,7 +2,7 @@ import { quote } from "./format/quote.ts";
 import { unquoteCharacter } from "./unquote.ts";
 import { integer } from "./values.ts";
 
-/** The types that a number in a template can have. Where it is used decides which one it gets. */
+/** The values of a number literal in each type that can represent it. The context in which it is used selects one. */
 export type NumberForms = {
 	/** Value as a signed 64-bit integer; a bigint only if it is not a safe integer. */
 	readonly int?: number | bigint;
@@ -15,7 +15,7 @@ export type NumberForms = {
 const intMin = -(2n ** 63n);
 const intMax = 2n ** 63n - 1n;
 const uintMax = 2n ** 64n - 1n;
-/** Nearly all literals are like this, and need no bigint. */
+/** Matches a plain decimal integer, which needs no bigint. Nearly all literals are of this kind. */
 const plainInteger = /^(?:0|[1-9]\d{0,14})$/;
 
 /** Reads a number or character literal; returns the reason if it is not valid. */
@@ -24,17 +24,22 @@ export function readNumber(text: string): NumberForms | { readonly reason: strin
 		const value = Number(text);
 		return { int: value, uint: value, float: value };
 	}
+
 	if (text.startsWith("'")) {
 		const code = unquoteCharacter(text);
 		return typeof code === "number" ? { int: code, uint: code, float: code } : code;
 	}
+
 	if (text.endsWith("i")) {
 		const complex = readComplex(text);
 		if (complex !== undefined) return { complex, ...(complex[1] === 0 ? formsOfFloat(complex[0]) : {}) };
 	}
+
 	const whole = readInteger(text);
 	const int = whole !== undefined && whole >= intMin && whole <= intMax ? whole : undefined;
-	const uint = whole !== undefined && !/^[+-]/.test(text) && whole <= uintMax ? whole : int === 0n ? 0n : undefined;
+	const fitsUint = whole !== undefined && !/^[+-]/.test(text) && whole <= uintMax;
+	// Zero is a valid unsigned integer even if it has a sign.
+	const uint = fitsUint || int === 0n ? whole : undefined;
 	const known = int ?? uint;
 	if (known !== undefined) {
 		return {
@@ -43,13 +48,14 @@ export function readNumber(text: string): NumberForms | { readonly reason: strin
 			float: Number(known),
 		};
 	}
+
 	const float = readFloat(text);
 	if (float === undefined) return { reason: `illegal number syntax: ${quote(text)}` };
 	if (!/[.eEpP]/.test(text)) return { reason: `integer overflow: ${quote(text)}` };
 	return formsOfFloat(float);
 }
 
-/** Returns the forms of a float; one with a whole value can also be used as an integer. */
+/** Returns the forms of a float. A float without a fraction can also be used as an integer. */
 function formsOfFloat(float: number): NumberForms {
 	if (!Number.isInteger(float)) return { float };
 	const whole = BigInt(float);
@@ -66,6 +72,7 @@ function readInteger(text: string): bigint | undefined {
 	const digits = withoutUnderscores(body ?? "");
 	if (digits === undefined || !/^(?:0[xX][\da-fA-F]+|0[oO]?[0-7]+|0[bB][01]+|0|[1-9]\d*)$/.test(digits))
 		return undefined;
+
 	const size = BigInt(/^0[0-7]/.test(digits) ? `0o${digits.slice(1)}` : digits.toLowerCase());
 	return sign === "-" ? -size : size;
 }
@@ -75,6 +82,7 @@ function readFloat(text: string): number | undefined {
 	const [, sign, body] = /^([+-]?)(.*)$/s.exec(text) ?? [];
 	const digits = withoutUnderscores(body ?? "");
 	if (digits === undefined) return undefined;
+
 	const hex = /^0[xX]([\da-fA-F]*)(?:\.([\da-fA-F]*))?[pP]([+-]?\d+)$/.exec(digits);
 	let size: number;
 	if (hex !== null) {
@@ -85,6 +93,7 @@ function readFloat(text: string): number | undefined {
 		if (!/^(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/.test(digits)) return undefined;
 		size = Number(digits);
 	}
+
 	if (!Number.isFinite(size)) return undefined;
 	return sign === "-" ? -size : size;
 }
@@ -94,6 +103,7 @@ function readComplex(text: string): readonly [number, number] | undefined {
 	const body = text.slice(0, -1);
 	const alone = readFloat(body) ?? wholeFloat(body);
 	if (alone !== undefined) return [0, alone];
+
 	for (let at = body.length - 1; at > 0; at--) {
 		const sign = body[at];
 		if (sign !== "+" && sign !== "-") continue;
@@ -109,7 +119,9 @@ function wholeFloat(text: string): number | undefined {
 	return whole === undefined ? undefined : Number(whole);
 }
 
-/** Removes underscores, which are allowed only between digits and after a prefix; returns undefined if one is elsewhere. */
+/**
+ * Removes underscores, which are allowed only between digits and after a prefix. Returns undefined if one is misplaced.
+ */
 function withoutUnderscores(digits: string): string | undefined {
 	if (!digits.includes("_")) return digits;
 	const misplaced = /^_|_$|__|_[^\da-fA-F]|[^\da-fA-FxXoObB]_/.test(digits);

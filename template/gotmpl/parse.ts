@@ -25,13 +25,14 @@ export type ParserOptions = {
 };
 
 /**
- * Maximum nesting of parentheses and control structures. Go limits only parentheses, and allows more; with this limit, no
- * function that walks the tree can overflow the stack.
+ * Maximum nesting of parentheses and control structures. It ensures that no function that walks the tree can overflow
+ * the stack. Go limits only parentheses, and allows deeper nesting.
  */
 const depthMax = 250;
 
 /**
- * Parses a text and returns the templates that it defines by name, including the text itself under its own name.
+ * Parses a text and returns the templates that it defines, keyed by name. The text itself is included under its own
+ * name.
  *
  * @throws TemplateError `TEMPLATE_PARSE`
  */
@@ -47,6 +48,7 @@ export function parseTemplates(options: ParserOptions): Map<string, List> {
 		definitions: new Map(),
 		scope: newScope(),
 	};
+
 	const statements: Statement[] = [];
 	while (peek(parser).type !== "eof") {
 		if (startsDefinition(parser)) parseDefinition(parser);
@@ -56,6 +58,7 @@ export function parseTemplates(options: ParserOptions): Map<string, List> {
 			statements.push(item);
 		}
 	}
+
 	define(parser, options.name, statements);
 	return parser.definitions;
 }
@@ -73,12 +76,15 @@ type Parser = ParserOptions & {
 	scope: Scope;
 };
 
-/** The state that each definition has for itself: its variables, and the number of enclosing `range` loops. */
+/** The state that is local to each definition: its variables, and the number of enclosing `range` loops. */
 type Scope = { readonly variables: string[]; ranges: number };
 
 const newScope = (): Scope => ({ variables: ["$"], ranges: 0 });
 
-/** `{{end}}` or `{{else}}`, which end a list of statements. `follows` is the `if` or `with` in `{{else if` or `{{else with`. */
+/**
+ * `{{end}}` or `{{else}}`, which end a list of statements. `follows` is the `if` or `with` in `{{else if` or
+ * `{{else with`.
+ */
 type End = { readonly kind: "end" | "else"; readonly follows: Token | undefined };
 
 function isEnd(item: Statement | End): item is End {
@@ -130,20 +136,22 @@ function expect(parser: Parser, type: TokenType, context: string): Token {
 function unexpected(parser: Parser, token: Token, context: string): never {
 	if (token.type !== "error") return fail(parser, `unexpected ${describeToken(token)} in ${context}`);
 	if (parser.actionLine === 0 || parser.actionLine === token.line) return fail(parser, token.value);
+
 	const place = `started at ${parser.name}:${parser.actionLine}`;
 	return fail(parser, `${token.value} ${token.value.endsWith(" action") ? place : `in action ${place}`}`);
 }
 
-/** Enters a part that can be nested, and fails if the nesting is too deep. The caller lowers the depth afterwards. */
+/** Enters a nested construct, and fails if the nesting is too deep. The caller decrements the depth afterwards. */
 function descend(parser: Parser): void {
 	if (++parser.depth > depthMax) fail(parser, "max expression depth exceeded");
 }
 
 // -------------------------------------------------------------------------------------------- definitions
 
-/** Reads `{{define` if it comes next; otherwise reads nothing and returns false. */
+/** Consumes `{{define` and returns true if it comes next. Otherwise consumes nothing. */
 function startsDefinition(parser: Parser): boolean {
 	if (peek(parser).type !== "leftDelimiter") return false;
+
 	const start = parser.next;
 	read(parser);
 	if (readNonSpace(parser).type === "define") return true;
@@ -162,8 +170,10 @@ function parseDefinition(parser: Parser): void {
 function parseDefinedList(parser: Parser, context: string): List {
 	const outer = parser.scope;
 	parser.scope = newScope();
+
 	const { list, end } = parseList(parser);
 	if (end.kind !== "end") fail(parser, `unexpected ${describeEnd(end)} in ${context}`);
+
 	parser.scope = outer;
 	return list;
 }
@@ -186,6 +196,7 @@ function parseTemplateName(parser: Parser, context: string): string {
 function parseList(parser: Parser): { readonly list: List; readonly end: End } {
 	descend(parser);
 	const list: Statement[] = [];
+
 	while (peekNonSpace(parser).type !== "eof") {
 		const item = parseItem(parser);
 		if (isEnd(item)) {
@@ -194,6 +205,7 @@ function parseList(parser: Parser): { readonly list: List; readonly end: End } {
 		}
 		list.push(item);
 	}
+
 	return fail(parser, "unexpected EOF");
 }
 
@@ -201,6 +213,7 @@ function parseItem(parser: Parser): Statement | End {
 	const token = readNonSpace(parser);
 	if (token.type === "text") return { kind: "text", at: token.at, text: token.value };
 	if (token.type !== "leftDelimiter") return unexpected(parser, token, "input");
+
 	parser.actionLine = token.line;
 	const item = parseAction(parser);
 	parser.actionLine = 0;
@@ -217,6 +230,7 @@ function parseAction(parser: Parser): Statement | End {
 	if (type === "template") return parseInvocation(parser);
 	if (type === "block") return parseBlock(parser);
 	if (type === "break" || type === "continue") return parseJump(parser, token, type);
+
 	parser.next--;
 	return { kind: "action", at: token.at, pipe: parsePipe(parser, "command", "rightDelimiter") };
 }
@@ -246,6 +260,7 @@ function parseInvocation(parser: Parser): Statement {
 	const context = "template clause";
 	const { at } = peekNonSpace(parser);
 	const name = parseTemplateName(parser, context);
+
 	if (readNonSpace(parser).type === "rightDelimiter") return { kind: "template", at, name, pipe: undefined };
 	parser.next--;
 	return { kind: "template", at, name, pipe: parsePipe(parser, context, "rightDelimiter") };
@@ -262,15 +277,17 @@ function parseBlock(parser: Parser): Statement {
 }
 
 /**
- * Parses the rest of `{{if`, `{{with` or `{{range` up to its `{{end}}`. Variables that are declared inside are not visible after
- * it.
+ * Parses the rest of `{{if`, `{{with` or `{{range` up to its `{{end}}`. Variables that are declared inside go out of
+ * scope there.
  */
 function parseBranch(parser: Parser, kind: "if" | "with" | "range"): Statement {
 	const variables = parser.scope.variables.length;
 	const pipe = parsePipe(parser, kind, "rightDelimiter");
+
 	if (kind === "range") parser.scope.ranges++;
 	const { list: body, end } = parseList(parser);
 	if (kind === "range") parser.scope.ranges--;
+
 	const otherwise = end.kind === "else" ? parseOtherwise(parser, kind, end) : undefined;
 	parser.scope.variables.length = variables;
 	return { kind, at: pipe.at, pipe, body, otherwise };
@@ -284,6 +301,7 @@ function parseOtherwise(parser: Parser, kind: "if" | "with" | "range", start: En
 		parser.depth--;
 		return [branch];
 	}
+
 	const { list, end } = parseList(parser);
 	if (end.kind !== "end") fail(parser, `expected end; found ${describeEnd(end)}`);
 	return list;
@@ -291,12 +309,13 @@ function parseOtherwise(parser: Parser, kind: "if" | "with" | "range", start: En
 
 // ---------------------------------------------------------------------------------------------- pipelines
 
-/** Operands that are only values: they have no fields and cannot receive the value of the previous command. */
+/** Operands that are plain values: they have no fields and cannot receive the value of the previous command. */
 const notExecutable: ReadonlySet<Operand["kind"]> = new Set(["bool", "dot", "nil", "number", "string"]);
 
 function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rightParen"): Pipe {
 	const { at } = peekNonSpace(parser);
 	const { variables, assigns } = parseVariables(parser, context);
+
 	const commands: Command[] = [];
 	for (;;) {
 		const token = readNonSpace(parser);
@@ -305,6 +324,7 @@ function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rig
 		parser.next--;
 		commands.push(parseCommand(parser));
 	}
+
 	if (commands.length === 0) fail(parser, `missing value for ${context}`);
 	commands.forEach((command, i) => {
 		const first = command.words[0];
@@ -312,6 +332,7 @@ function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rig
 			fail(parser, `non executable command in pipeline stage ${i + 1}`);
 		}
 	});
+
 	return { kind: "pipe", at, variables, assigns, commands };
 }
 
@@ -325,6 +346,7 @@ function parseVariables(
 		const start = parser.next;
 		const variable = peekNonSpace(parser);
 		if (variable.type !== "variable") return { variables, assigns: false };
+
 		read(parser);
 		const next = readNonSpace(parser);
 		if (next.type === "assign" || next.type === "declare") {
@@ -332,10 +354,12 @@ function parseVariables(
 			parser.scope.variables.push(variable.value);
 			return { variables, assigns: next.type === "assign" };
 		}
+
 		if (next.type !== "char" || next.value !== ",") {
 			parser.next = start;
 			return { variables, assigns: false };
 		}
+
 		variables.push(variable.value);
 		parser.scope.variables.push(variable.value);
 		if (context !== "range" || variables.length > 1) fail(parser, `too many declarations in ${context}`);
@@ -346,7 +370,7 @@ function parseVariables(
 	}
 }
 
-/** Parses operands separated by spaces, up to a `|` (which is read) or the end of the pipeline (which is not). */
+/** Parses operands separated by spaces, up to a `|` (which is consumed) or the end of the pipeline (which is not). */
 function parseCommand(parser: Parser): Command {
 	const { at } = peekNonSpace(parser);
 	const words: Operand[] = [];
@@ -354,12 +378,14 @@ function parseCommand(parser: Parser): Command {
 		const first = peekNonSpace(parser);
 		const term = first.type === "leftParen" ? parseParenthesized(parser) : parseTerm(parser);
 		if (term !== undefined) words.push(withFields(parser, term));
+
 		const token = read(parser);
 		if (token.type === "space") continue;
 		if (token.type === "rightDelimiter" || token.type === "rightParen") parser.next--;
 		else if (token.type !== "pipe") unexpected(parser, token, "operand");
 		break;
 	}
+
 	if (words.length === 0) fail(parser, "empty command");
 	return { kind: "command", at, words };
 }
@@ -375,9 +401,11 @@ function parseParenthesized(parser: Parser): Pipe {
 /** Parses the fields after a term: `$x.a.b`, `(f 1).c`. */
 function withFields(parser: Parser, term: Operand): Operand {
 	if (peek(parser).type !== "field") return term;
+
 	const { at } = peek(parser);
 	const path: string[] = [];
 	while (peek(parser).type === "field") path.push(read(parser).value.slice(1));
+
 	if (notExecutable.has(term.kind)) fail(parser, `unexpected . after term ${quote(describe(term))}`);
 	if (term.kind === "field") return { kind: "field", at, path: [...term.path, ...path] };
 	if (term.kind === "variable") return { kind: "variable", at, name: term.name, path: [...term.path, ...path] };
@@ -398,15 +426,18 @@ const termReaders: Readonly<Partial<Record<TokenType, (parser: Parser, token: To
 		if (!parser.isFunction(value)) fail(parser, `function ${quote(value)} not defined`);
 		return { kind: "identifier", at, name: value };
 	},
+
 	dot: (_parser, { at }) => ({ kind: "dot", at }),
 	nil: (_parser, { at }) => ({ kind: "nil", at }),
 	bool: (_parser, { at, value }) => ({ kind: "bool", at, value: value === "true" }),
 	variable: (parser, token) => knownVariable(parser, token),
 	field: (_parser, { at, value }) => ({ kind: "field", at, path: [value.slice(1)] }),
+
 	number: (parser, { at, value }) => {
 		const forms = readNumber(value);
 		return "reason" in forms ? fail(parser, forms.reason) : { kind: "number", at, text: value, forms };
 	},
+
 	string: (parser, { at, value }) => {
 		const text = unquote(value) ?? fail(parser, "invalid syntax");
 		return { kind: "string", at, quoted: value, value: text };

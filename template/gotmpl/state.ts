@@ -7,11 +7,11 @@ import { describe, type List, type Node } from "./nodes.ts";
 import type { GoType } from "./types.ts";
 import type { GoFunction, GoValue } from "./values.ts";
 
-/** A variable, while its part of the template is being executed. */
+/** A variable that is currently in scope. */
 export type Binding = {
 	readonly name: string;
 	value: GoValue;
-	/** The interface type that the value was declared with, if any. It only changes the texts of errors. */
+	/** The interface type that the value was declared with, if any. It only affects error messages. */
 	seenAs: GoType | undefined;
 };
 
@@ -22,7 +22,7 @@ export type State = {
 	readonly text: string;
 	readonly definitions: ReadonlyMap<string, List>;
 	readonly functions: ReadonlyMap<string, GoFunction>;
-	/** Returns whether a name refers to Go's own function here, so that none of `functions` replaces it. */
+	/** Returns whether a name refers to a Go built-in that is not overridden in `functions`. */
 	readonly isBuiltin: (name: string) => boolean;
 	/** The sources of defined templates that are not in `text`, by template name. */
 	readonly shared: ReadonlyMap<string, Source>;
@@ -37,15 +37,15 @@ export type State = {
 	node: Node | undefined;
 	/** Variables; the innermost one is last. */
 	bindings: Binding[];
-	/** See `Binding.seenAs`; here for dot. */
+	/** Like `Binding.seenAs`, but for dot. */
 	dotSeenAs: GoType | undefined;
-	/** The texts that loops wrote in earlier executions. */
+	/** The cached output of loops from earlier executions. */
 	readonly memo: Memo | undefined;
 	/** Whether an enclosing loop is being recorded; loops inside it are then not recorded separately. */
 	recording: boolean;
 };
 
-/** A text with its name. */
+/** A template's source text and its name. */
 export type Source = { readonly name: string; readonly text: string };
 
 /** Stops the execution with an error at the current node. */
@@ -55,11 +55,13 @@ export function fail(state: State, reason: string, cause?: unknown): never {
 	if (node === undefined) {
 		throw new TemplateError({ kind: "exec", name, line: 0, reason, executing, cause }, `template: ${name}: ${reason}`);
 	}
+
 	const before = text.slice(0, node.at);
 	const lineStart = before.lastIndexOf("\n") + 1;
 	const line = before.split("\n").length;
 	const column = byteLength(before.slice(lineStart));
 	const at = describe(node);
+
 	throw new TemplateError(
 		{ kind: "exec", name, line, column, executing, at, reason, cause },
 		`template: ${name}:${line}:${column}: executing ${quote(executing)} at <${at}>: ${reason}`,

@@ -13,19 +13,19 @@ import type { GoFunction, GoValue } from "./values.ts";
 /** Names of the functions that a template may call: a `Set`, or the `Map` that is later passed to `execute`. */
 export type FunctionNames = { has(name: string): boolean };
 
-/** The functions by name. Go's own (`printf`, `eq`, ...) are always available and can be replaced. */
+/** The functions by name. Go's built-ins (`printf`, `eq`, ...) are always available, and can be overridden. */
 export type TemplateFunctions = ReadonlyMap<string, GoFunction>;
 
 /** Options of `parse`. */
 export type ParseOptions = {
-	/** Name of the template, used in error texts and by `{{template "NAME"}}`; may be empty. */
+	/** Name of the template, used in error messages and by `{{template "NAME"}}`; may be empty. */
 	readonly name: string;
 	readonly text: string;
-	/** Functions that the text may call in addition to Go's own. Calling any other function is a parse error. */
+	/** Functions that the text may call in addition to Go's built-ins. Calling any other function is a parse error. */
 	readonly functions?: FunctionNames;
 	/**
-	 * Further texts, each a template with its own name, whose definitions can be called. If several texts define the same
-	 * template, the last one applies, and `text` overrides all (unless its definition is empty, as in Go).
+	 * Additional named templates whose definitions can be called. If several sources define the same template, the last
+	 * one wins, and `text` overrides them all (unless its definition is empty, as in Go).
 	 */
 	readonly shared?: readonly Source[];
 	/** Left delimiter; `{{` if absent or empty. */
@@ -34,7 +34,7 @@ export type ParseOptions = {
 	readonly rightDelimiter?: string;
 };
 
-/** The result for a missing key of a map: no value, the zero value of the map's element type, or an error. */
+/** What a missing map key evaluates to: no value, the zero value of the map's element type, or an error. */
 export type MissingKey = "default" | "invalid" | "zero" | "error";
 
 /** Options of `execute`. */
@@ -48,49 +48,50 @@ export type ExecuteOptions = {
 	/** Name of the defined template to execute; the text itself if absent. */
 	readonly template?: string;
 	/**
-	 * Called before each function call, after its arguments were evaluated, with the call's offset in the text (or in the text of
-	 * `shared`).
+	 * Called before each function call, after its arguments were evaluated, with the call's offset in the text (or in the
+	 * text of `shared`).
 	 */
 	readonly onCall?: (offset: number, shared: Source | undefined) => void;
 	/**
-	 * The memo that this template's `memo` returned: loops over lists that it knows are not executed again. Values must then
-	 * never change.
+	 * A memo from this template's `memo` method. Loops over lists that it has cached are not executed again. With a memo,
+	 * values must never be mutated.
 	 */
 	readonly memo?: Memo;
 };
 
-/** An execution that can be paused and continued. */
+/** An execution that can be paused and resumed. */
 export type Execution = {
 	/**
-	 * Executes until the end (returns true), or until `pause` returns true (returns false). `pause` is called every few hundred statements.
+	 * Executes until the end (returns true), or until `pause` returns true (returns false). `pause` is called every few
+	 * hundred statements.
 	 *
 	 * @throws TemplateError `TEMPLATE_EXECUTE`
 	 */
 	advance(pause?: () => boolean): boolean;
-	/** Returns the output; call it after the end. */
+	/** Returns the output. Call it after the execution has finished. */
 	output(): string;
 };
 
-/** A parsed template. It does not change and can be executed any number of times. */
+/** A parsed template. It is immutable and can be executed any number of times. */
 export type Template = {
 	readonly name: string;
 	/** Names of all templates that can be executed (`define`, `block`, and the text itself), in byte order. */
 	readonly templates: readonly string[];
 	/**
-	 * Executes the template and returns its output. A function that executes templates (consul-template's `executeTemplate`)
-	 * starts another execution with `template` and the same `budget`.
+	 * Executes the template and returns its output. A function that executes templates (consul-template's
+	 * `executeTemplate`) starts another execution with `template` and the same `budget`.
 	 *
 	 * @throws TemplateError `TEMPLATE_EXECUTE`
 	 */
 	execute(options?: ExecuteOptions): string;
-	/** Starts an execution that the caller continues step by step. */
+	/** Starts an execution that the caller advances step by step. */
 	start(options?: ExecuteOptions): Execution;
 	/**
-	 * Creates a memo for `ExecuteOptions.memo`. `isPure` returns whether a function returns equal results for equal arguments and
-	 * changes nothing. With `reads`, loops that read data are cached by iteration.
+	 * Creates a memo for `ExecuteOptions.memo`. `isPure` returns whether a function returns equal results for equal
+	 * arguments and has no side effects. With `reads`, loops that read external data are cached per iteration.
 	 */
 	memo(isPure: (name: string) => boolean, reads?: Reads): Memo;
-	/** Returns the text as the parser understood it; parsing it again returns the same tree. */
+	/** Returns the template in normalized form. Parsing the result produces the same tree. */
 	toString(): string;
 };
 
@@ -104,6 +105,7 @@ export function parse(options: ParseOptions): Template {
 	const definitions = new Map<string, List>();
 	const shared = new Map<string, Source>();
 	const main = { name, text };
+
 	for (const source of [...(options.shared ?? []), main]) {
 		const parsed = parseTemplates({
 			...source,
@@ -111,6 +113,7 @@ export function parse(options: ParseOptions): Template {
 			right: options.rightDelimiter || "}}",
 			isFunction: (word) => builtins.has(word) || (options.functions?.has(word) ?? false),
 		});
+
 		for (const [defined, list] of parsed) {
 			if (defined !== name && isEmptyList(list) && definitions.has(defined)) continue;
 			definitions.set(defined, list);
@@ -118,6 +121,7 @@ export function parse(options: ParseOptions): Template {
 			else shared.set(defined, source);
 		}
 	}
+
 	const start = (how: ExecuteOptions): Execution => startExecution(main, { definitions, shared }, how);
 	return {
 		name,
@@ -160,19 +164,21 @@ function startExecution(
 		memo: options.memo,
 		recording: false,
 	};
+
 	const list = definitions.get(template);
 	if (list === undefined) return fail(state, `no template ${quote(template)} associated with template ${quote(name)}`);
 	const frames = framesOf(data, list);
+
 	return {
 		advance(pause) {
 			try {
 				return advance(state, frames, pause);
 			} catch (thrown) {
 				if (thrown instanceof TemplateError) throw thrown;
-				// V8 reports an overflowing stack only as a RangeError. It happens with functions that execute templates
-				// recursively without end.
+				// V8 reports a stack overflow as a plain RangeError. It happens when a function executes templates in an
+				// infinite recursion.
 				if (thrown instanceof RangeError)
-					return fail(state, "exceeded maximum template depth (stack is used up)", thrown);
+					return fail(state, "exceeded maximum template depth (stack overflow)", thrown);
 				throw thrown;
 			}
 		},
@@ -180,7 +186,7 @@ function startExecution(
 	};
 }
 
-/** Returns the source of all templates. The text itself comes last; `define` writes nothing. */
+/** Returns the source of all templates: the `define` blocks, which produce no output, followed by the main template. */
 function describeTemplates(name: string, definitions: ReadonlyMap<string, List>): string {
 	const parts: string[] = [];
 	for (const [defined, list] of definitions) {

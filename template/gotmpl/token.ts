@@ -43,7 +43,7 @@ export type Token = {
 	readonly value: string;
 	/** UTF-16 offset in the text. */
 	readonly at: number;
-	/** Line on which the token starts, from 1. */
+	/** One-based number of the line on which the token starts. */
 	readonly line: number;
 };
 
@@ -61,7 +61,7 @@ export const keywords: ReadonlySet<string> = new Set<Keyword>([
 	"with",
 ]);
 
-/** Returns a token as errors name it: `<if>`, `"}"`, `EOF`. */
+/** Formats a token for an error message: `<if>`, `"}"`, `EOF`. */
 export function describeToken(token: Token): string {
 	if (token.type === "eof") return "EOF";
 	if (token.type === "error") return token.value;

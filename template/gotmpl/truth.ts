@@ -1,7 +1,10 @@
 import { lengthOf } from "./access.ts";
 import { type GoValue, Typed } from "./values.ts";
 
-/** Returns whether `if` takes the branch. False, 0, nil and empty strings, slices and maps are false; structs are always true. */
+/**
+ * Returns whether `if` treats the value as true. False, 0, nil, and empty strings, slices and maps are false. Structs
+ * are always true.
+ */
 export function isTrue(value: GoValue): boolean {
 	if (typeof value !== "object") return isPlainTrue(value);
 	if (value === null) return false;

@@ -38,27 +38,27 @@ const predeclared: ReadonlyMap<string, GoType> = new Map<string, GoType>([
 	["any", anyType],
 ]);
 
-/** Named types that the text of a type can refer to, by name. */
+/** The named types that a type expression can refer to. */
 export type NamedTypes = Readonly<Record<string, GoType>>;
 
 /**
- * Returns the type that a text in Go's notation describes: `map[string][]int`, `*dependency.Node`, `func(string, ...any) (string,
- * error)`.
+ * Parses a type in Go's notation, such as `map[string][]int`, `*dependency.Node` or
+ * `func(string, ...any) (string, error)`.
  *
- * Names that Go does not declare are looked up in `named`. The text comes from our own code, so a mistake in it fails an
- * assertion.
+ * Names that Go does not predeclare are looked up in `named`. The input comes from our own code, so a mistake in it
+ * fails an assertion.
  */
 export function goType(text: string, named: NamedTypes = {}): GoType {
 	const reader = { text, at: 0, named };
 	const type = readType(reader);
-	assert(reader.at === text.length, `type "${text}" ends at ${reader.at}`);
+	assert(reader.at === text.length, `type "${text}": unexpected characters at ${reader.at}`);
 	return type;
 }
 
-/** Returns the type of a function's signature; see `goType`. */
+/** Parses a function signature; see `goType`. */
 export function goSignature(text: string, named: NamedTypes = {}): FuncType {
 	const type = goType(text, named);
-	assert(type.kind === "func", `"${text}" is the signature of a function`);
+	assert(type.kind === "func", `"${text}" must be a function signature`);
 	return type;
 }
 
@@ -75,6 +75,7 @@ function readType(reader: Reader): GoType {
 		expect(reader, "]");
 		return mapOf(key, readType(reader));
 	}
+
 	const name = /^[\w.]+/.exec(reader.text.slice(reader.at))?.[0] ?? "";
 	const type = Object.hasOwn(reader.named, name) ? reader.named[name] : predeclared.get(name);
 	assert(type !== undefined, `type "${reader.text}": unknown name "${name}" at ${reader.at}`);
@@ -88,10 +89,11 @@ function readSignature(reader: Reader): FuncType {
 	let variadic = false;
 	while (!took(reader, ")")) {
 		if (parameters.length > 0) expect(reader, ", ");
-		assert(!variadic, `type "${reader.text}": only the last parameter is variadic`);
+		assert(!variadic, `type "${reader.text}": only the last parameter can be variadic`);
 		variadic = took(reader, "...");
 		parameters.push(readType(reader));
 	}
+
 	expect(reader, " ");
 	const pair = took(reader, "(");
 	const result = readType(reader);

@@ -1,7 +1,7 @@
 /**
- * Go's types, as far as a template can see them: what `%T` prints, which types can be assigned to which, and their fields and
- * methods. Each unnamed type exists only once (`sliceOf(stringType) === sliceOf(stringType)`), so types can be compared with
- * `===`.
+ * Go's types, as far as a template can see them: what `%T` prints, which types are assignable to which, and their
+ * fields and methods. Unnamed types are interned (`sliceOf(stringType) === sliceOf(stringType)`), so types can be
+ * compared with `===`.
  */
 
 /** Kinds of numbers, strings and booleans. */
@@ -39,6 +39,7 @@ export type MapType = Common & { readonly kind: "map"; readonly key: GoType; rea
 export type PointerType = Common & { readonly kind: "pointer"; readonly elem: GoType };
 export type ChanType = Common & { readonly kind: "chan"; readonly elem: GoType };
 export type StructType = Common & { readonly kind: "struct"; readonly fields: ReadonlyMap<string, GoField> };
+
 export type FuncType = Common & {
 	readonly kind: "func";
 	/** Types of the parameters. If `variadic`, the last one is the type of each remaining argument. */
@@ -48,11 +49,12 @@ export type FuncType = Common & {
 	/** Number of values that an iterator yields at a time (`iter.Seq`: 1, `iter.Seq2`: 2); 0 for other functions. */
 	readonly yields: 0 | 1 | 2;
 };
+
 export type GoType = BasicType | InterfaceType | SliceType | MapType | PointerType | ChanType | StructType | FuncType;
 
 const noMethods: ReadonlyMap<string, GoMethod> = new Map();
 
-/** The properties of a type that not all types have. */
+/** The properties that are specific to one kind of type. */
 type Shape<T extends GoType> = T extends GoType ? Omit<T, keyof Common> : never;
 
 /** Creates a type that is its own `underlying`, which an object literal cannot express. */
@@ -86,8 +88,8 @@ export const stringType = basic("string");
 export const anyType = makeType<InterfaceType>("interface {}", false, { kind: "interface" });
 export const errorType = makeType<InterfaceType>("error", true, { kind: "interface" });
 /**
- * The parameter type of functions that examine the value itself, as Go's own `index`, `len` and `eq` do. It is like `interface
- * {}`, except that it keeps an absent value (`undefined`) and nil (`null`) apart.
+ * The parameter type of functions that inspect the value itself, as Go's built-in `index`, `len` and `eq` do.
+ * It is like `interface {}`, except that it distinguishes an absent value (`undefined`) from nil (`null`).
  */
 export const valueType = makeType<InterfaceType>("reflect.Value", true, { kind: "interface" });
 
@@ -116,6 +118,7 @@ export function mapOf(key: GoType, elem: GoType): MapType {
 		byElem = new WeakMap();
 		maps.set(key, byElem);
 	}
+
 	return once(byElem, elem, () => makeType<MapType>(`map[${key.text}]${elem.text}`, false, { kind: "map", key, elem }));
 }
 
@@ -140,6 +143,7 @@ export function funcType(
 ): FuncType {
 	const variadic = options.variadic ?? false;
 	const list = parameters.map((p, i) => (variadic && i === parameters.length - 1 ? `...${p.text}` : p.text));
+
 	return makeType<FuncType>(`func(${list.join(", ")}) ${result.text}`, false, {
 		kind: "func",
 		parameters,
@@ -165,12 +169,13 @@ export function iteratorType(...elements: readonly [GoType] | readonly [GoType, 
 export type Methods = Readonly<Record<string, GoMethod>>;
 
 /**
- * Creates a struct type. `name` is what `%T` prints (`dependency.KeyPair`); without a name it prints `struct { A int }`. Fields
- * are printed in the order of their declaration.
+ * Creates a struct type. `name` is what `%T` prints (`dependency.KeyPair`); for an empty name, it prints
+ * `struct { A int }`. Fields are printed in declaration order.
  */
 export function structType(name: string, fields: Readonly<Record<string, GoType>>, methods: Methods = {}): StructType {
 	const list = Object.entries(fields);
 	const text = name === "" ? `struct { ${list.map(([n, t]) => `${n} ${t.text}`).join("; ")} }` : name;
+
 	const type = makeType<StructType>(text, name !== "", {
 		kind: "struct",
 		fields: new Map(list.map(([fieldName, fieldType]) => [fieldName, { name: fieldName, type: fieldType }])),
@@ -178,12 +183,15 @@ export function structType(name: string, fields: Readonly<Record<string, GoType>
 	return { ...type, methods: new Map(Object.entries(methods)), underlying: type };
 }
 
-/** Creates a type with its own name and the same values, such as `type ServiceTags []string`. */
+/** Creates a named type based on another type, such as `type ServiceTags []string`. */
 export function namedType<T extends GoType>(name: string, of: T, methods: Methods = {}): T {
 	return { ...of, text: name, named: true, methods: new Map(Object.entries(methods)), underlying: of.underlying };
 }
 
-/** Returns whether a value of type `from` can be passed where `to` is expected (Go's specification, Assignability). */
+/**
+ * Returns whether a value of type `from` can be passed where `to` is expected (see "Assignability" in the Go
+ * specification).
+ */
 export function assignable(from: GoType, to: GoType): boolean {
 	if (from === to || to === anyType || to === valueType) return true;
 	if (to.kind === "interface") return from.methods.has("Error");

@@ -12,9 +12,10 @@ const escapes: ReadonlyMap<string, number> = new Map([
 	["\\", 92],
 ]);
 
-/** Returns the text of a Go string literal (`"..."` or back quotes); undefined if it is not valid. */
+/** Returns the value of a Go string literal in double quotes or backquotes; undefined if the literal is invalid. */
 export function unquote(literal: string): string | undefined {
 	if (literal.startsWith("`")) return literal.slice(1, -1).replaceAll("\r", "");
+
 	const parts: string[] = [];
 	const end = literal.length - 1;
 	for (let at = 1; at < end; ) {
@@ -23,10 +24,11 @@ export function unquote(literal: string): string | undefined {
 		parts.push(read.isByte ? textOfBytes(Uint8Array.of(read.code)) : runeText(read.code));
 		at = read.next;
 	}
+
 	return joinTexts(parts);
 }
 
-/** Returns the code of a character literal, or the reason why it is not valid. */
+/** Returns the code point of a character literal, or the reason why the literal is invalid. */
 export function unquoteCharacter(literal: string): number | { readonly reason: string } {
 	const read = readCharacter(literal, 1, "'");
 	if (read === undefined) return { reason: "invalid syntax" };
@@ -36,10 +38,14 @@ export function unquoteCharacter(literal: string): number | { readonly reason: s
 
 type Character = { readonly code: number; readonly next: number; readonly isByte: boolean };
 
-/** Reads one character or escape (Go's specification, Rune literals). In a string, `\x` and octal escapes are bytes. */
+/**
+ * Reads one character or escape (see "Rune literals" in the Go specification). In a string, `\x` and octal escapes are
+ * bytes.
+ */
 function readCharacter(literal: string, at: number, quote: string): Character | undefined {
 	const first = literal[at];
 	if (first === undefined || first === quote || first === "\n") return undefined;
+
 	if (first !== "\\") {
 		const code = literal.codePointAt(at) ?? 0;
 		const isByte = code >= 0xdc80 && code <= 0xdcff;
@@ -47,6 +53,7 @@ function readCharacter(literal: string, at: number, quote: string): Character | 
 			? { code: bytesOfText(first)[0] ?? 0, next: at + 1, isByte }
 			: { code, next: at + (code > 0xffff ? 2 : 1), isByte };
 	}
+
 	const letter = literal[at + 1] ?? "";
 	const simple = letter === quote ? quote.charCodeAt(0) : escapes.get(letter);
 	if (simple !== undefined) return { code: simple, next: at + 2, isByte: false };
@@ -59,6 +66,7 @@ function readCharacter(literal: string, at: number, quote: string): Character | 
 function readDigits(literal: string, at: number, count: number, radix: 8 | 16, isByte: boolean): Character | undefined {
 	const digits = literal.slice(at, at + count);
 	if (digits.length < count || !(radix === 8 ? /^[0-7]+$/ : /^[0-9a-fA-F]+$/).test(digits)) return undefined;
+
 	const code = Number.parseInt(digits, radix);
 	const valid = isByte ? code <= 0xff : code <= 0x10ffff && !(code >= 0xd800 && code <= 0xdfff);
 	return valid ? { code, next: at + count, isByte: isByte && code >= 0x80 } : undefined;

@@ -13,8 +13,9 @@
  * | array | `[]interface {}` |
  * | `Map` with string keys | `map[string]interface {}` |
  *
- * All other values are a `Typed`: a Go type and the plain data that it describes ("raw"). Raw data contains no wrappers, because
- * the types of elements and fields are known from the outer type when they are read. So API answers can be passed on unchanged.
+ * All other values are a `Typed`: a Go type and the plain data that it describes ("raw"). Raw data contains no
+ * wrappers, because the types of elements and fields are known from the outer type when they are read. So API responses
+ * can be passed on unchanged.
  *
  * | kind of type | raw |
  * |---|---|
@@ -25,7 +26,8 @@
  * | map | `Map` from raw keys, or a plain object, to raw elements |
  * | struct | plain object with the fields (a missing one is the zero value) |
  * | pointer | raw data of its target |
- * | func | JavaScript function from raw arguments to a raw result; for an iterator a function that returns an iterable |
+ * | func | JavaScript function from raw arguments to a raw result; for an iterator a function that returns an iterable
+ * |
  * | chan | iterable of raw elements |
  * | interface | any value of this table (`GoValue`) |
  *
@@ -82,7 +84,10 @@ export type GoFunction = Typed & { readonly type: FuncType };
 export const anySliceType = sliceOf(anyType);
 const anyMapType = mapOf(stringType, anyType);
 
-/** Adds the type to raw data; the inverse of `rawOf`. Returns a plain JavaScript value if that already has the wanted type. */
+/**
+ * Wraps raw data in its type; the inverse of `rawOf`. Returns a plain JavaScript value if that already represents the
+ * type.
+ */
 export function goValue(type: GoType, raw: unknown): GoValue {
 	switch (type) {
 		case anyType:
@@ -107,7 +112,7 @@ function zeroRaw(kind: GoKind): unknown {
 	return kind === "struct" ? {} : undefined;
 }
 
-/** Returns the plain data of a value. A template function receives this for a parameter of that type. */
+/** Returns the raw data of a value. This is what a template function receives for a parameter of that type. */
 export function rawOf(value: GoValue): unknown {
 	return value instanceof Typed ? value.raw : value;
 }
@@ -119,6 +124,7 @@ export function typeOf(value: GoValue): GoType | undefined {
 		if (value instanceof Typed) return value.type;
 		return Array.isArray(value) ? anySliceType : anyMapType;
 	}
+
 	if (typeof value === "string") return stringType;
 	if (typeof value === "number") return Number.isSafeInteger(value) ? intType : float64Type;
 	if (typeof value === "boolean") return boolType;
@@ -135,7 +141,7 @@ export function typeText(value: GoValue): string {
 	return typeOf(value)?.text ?? "<nil>";
 }
 
-/** Returns a number as a bigint only if it is not a safe integer. */
+/** Normalizes an integer: a bigint becomes a number if it is a safe integer. */
 export function integer(value: number | bigint): number | bigint {
 	if (typeof value === "number") return value;
 	return value >= Number.MIN_SAFE_INTEGER && value <= Number.MAX_SAFE_INTEGER ? Number(value) : value;
@@ -148,7 +154,7 @@ export function goInt(value: number | bigint): GoValue {
 
 /** Creates an integer of another type, such as `int64Type` or `uint8Type`. */
 export function goInteger(type: GoType, value: number | bigint): GoValue {
-	assert(isInteger(type.kind), `${type.text} is no integer type`);
+	assert(isInteger(type.kind), `${type.text} is not an integer type`);
 	return goValue(type, integer(value));
 }
 
@@ -182,11 +188,12 @@ export function goPointer(elem: GoType, target: unknown): GoValue {
 }
 
 /**
- * Creates a function that templates can call from its Go signature: `goFunc("func(string, ...int) string", (s, ...n) => ...)`.
+ * Creates a template function from a Go signature: `goFunc("func(string, ...int) string", (s, ...n) => ...)`.
  *
- * `call` receives raw arguments, already checked against the signature, and returns a raw result, so it is written in plain
- * JavaScript: a parameter `[]string` is an array of strings, `int64` a number (or a bigint beyond 2^53), `any` a `GoValue`. To
- * fail, it throws: the message becomes `error calling NAME: MESSAGE`, and the error itself the `cause`.
+ * `call` receives raw arguments that have been checked against the signature, and returns a raw result, so it is
+ * written in plain JavaScript: a `[]string` parameter is an array of strings, an `int64` is a number (or a bigint
+ * beyond 2^53), and an `any` is a `GoValue`. To fail, it throws. The template error then says
+ * `error calling NAME: MESSAGE` and has the thrown error as its `cause`.
  */
 export function goFunc(
 	signature: string | FuncType,
@@ -198,8 +205,8 @@ export function goFunc(
 }
 
 /**
- * Creates a method for `structType` or `namedType`. It works like `goFunc`, but `call` receives the raw receiver as its first
- * argument.
+ * Creates a method for `structType` or `namedType`. It works like `goFunc`, but `call` receives the raw receiver as its
+ * first argument.
  */
 export function goMethod(
 	signature: string | FuncType,

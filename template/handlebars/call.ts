@@ -11,7 +11,7 @@ import {
 	typeOf,
 } from "../gotmpl/index.ts";
 
-/** Calls a template function with values. As in a Go template, the number and types of the arguments are checked. */
+/** Calls a template function. As in a Go template, the number and types of the arguments are checked. */
 export function callFunction(name: string, call: GoFunction, args: readonly GoValue[]): GoValue {
 	const { type } = call;
 	const least = type.parameters.length - (type.variadic ? 1 : 0);
@@ -19,6 +19,7 @@ export function callFunction(name: string, call: GoFunction, args: readonly GoVa
 		const wanted = type.variadic ? `at least ${least}` : String(least);
 		throw new Error(`wrong number of args for ${name}: want ${wanted} got ${args.length}`);
 	}
+
 	const raws = args.map((arg, position) => argument(arg, parameterType(type, position)));
 	const result = (call.raw as (...raw: unknown[]) => unknown)(...raws);
 	return goValue(type.result, result);
@@ -29,11 +30,15 @@ function parameterType(type: FuncType, position: number): GoType {
 	return type.parameters[Math.min(position, last)] as GoType;
 }
 
-/** Returns the raw argument for a parameter. If the type does not match, it tries the few conversions that plain data needs. */
+/**
+ * Returns the raw argument for a parameter. If the type does not match, it tries the few conversions that plain data
+ * needs.
+ */
 function argument(value: GoValue, wanted: GoType): unknown {
 	if (wanted.kind === "interface") return value;
 	const type = typeOf(value);
 	if (type !== undefined && assignable(type, wanted)) return rawOf(value);
+
 	const converted = convert(value, wanted);
 	if (converted === undefined)
 		throw new Error(`wrong type for value; expected ${wanted.text}; got ${type?.text ?? "nil"}`);
@@ -41,8 +46,8 @@ function argument(value: GoValue, wanted: GoType): unknown {
 }
 
 /**
- * Converts a value to another type, because Handlebars does not have Go's types of numbers and lists. Returns undefined if there
- * is no sensible conversion.
+ * Converts a value to another type, because Handlebars lacks Go's distinct number and list types. Returns undefined if
+ * there is no sensible conversion.
  */
 function convert(value: GoValue, wanted: GoType): unknown {
 	if (wanted.kind === "string") return textOf(value);

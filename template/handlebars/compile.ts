@@ -5,7 +5,10 @@ import { refuseDeepNesting } from "./nesting.ts";
 
 type MissingListener = (parent: unknown, name: string) => void;
 
-/** The part of a compiled template that we use. All its blocks read properties through the container that `main` receives. */
+/**
+ * The part of a compiled template that we use. All of its blocks read properties through the container that `main`
+ * receives.
+ */
 interface Specification {
 	readonly main: (
 		container: { lookupProperty: (parent: unknown, name: string) => unknown },
@@ -13,7 +16,10 @@ interface Specification {
 	) => string;
 }
 
-/** Compiles a template, which needs up to 15 ms for each KiB. `name` is its name in errors. Error: `TEMPLATE_PARSE`. */
+/**
+ * Compiles a template, which takes up to 15 ms per KiB. `name` identifies the template in errors. Error:
+ * `TEMPLATE_PARSE`.
+ */
 export function compile(
 	engine: typeof Handlebars,
 	name: string,
@@ -22,7 +28,8 @@ export function compile(
 	onMissing: MissingListener,
 ): Handlebars.TemplateDelegate {
 	try {
-		// `engine.compile` would report mistakes only at the first rendering. Without `srcName`, the result is a text.
+		// `engine.compile` would not report errors until the first rendering. Without `srcName`, `precompile` returns a
+		// string.
 		const code = Handlebars.precompile(text, options) as unknown as string;
 		return engine.template(reportingMissing(runInThisContext(`(${code})`) as Specification, onMissing));
 	} catch (error) {
@@ -30,7 +37,7 @@ export function compile(
 	}
 }
 
-/** Reports reads of missing properties, for which Handlebars itself has no hook. */
+/** Wraps a template so that it reports reads of missing properties. Handlebars has no hook for this. */
 function reportingMissing(specification: Specification, onMissing: MissingListener): Specification {
 	return {
 		...specification,
@@ -54,10 +61,12 @@ function reportingMissing(specification: Specification, onMissing: MissingListen
 function parseError(name: string, error: unknown): DiscoError {
 	const message = errorMessage(error);
 	const line = lineOf(error) ?? /line (\d+)/.exec(message)?.[1] ?? "0";
+
 	const unknown = /unknown helper (\S+)/.exec(message)?.[1];
 	if (unknown !== undefined) {
 		return new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: function "${unknown}" not defined`);
 	}
+
 	const lines = message.replace(/^Parse error on line \d+:\n/, "").split("\n");
 	const reason = lines
 		.map((part) => part.trim())
@@ -66,40 +75,50 @@ function parseError(name: string, error: unknown): DiscoError {
 	return new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: ${reason}`, { cause: error });
 }
 
-/** Returns the line that an error of Handlebars names. */
+/** Returns the line number of a Handlebars error, if it has one. */
 export function lineOf(error: unknown): number | undefined {
 	if (typeof error !== "object" || error === null || !("lineNumber" in error)) return undefined;
 	return typeof error.lineNumber === "number" ? error.lineNumber : undefined;
 }
 
-/** Returns the names in `{{> name}}`, except for partials that the text itself defines inline. Error: `TEMPLATE_PARSE`. */
+/**
+ * Returns the names used in `{{> name}}`, except for partials that the template defines inline. Error:
+ * `TEMPLATE_PARSE`.
+ */
 export function partialNames(name: string, text: string): readonly string[] {
 	refuseDeepNesting(name, text);
-	// Parsing takes most of the time of loading a template.
+
+	// Skip parsing if possible, because it takes most of the time of loading a template.
 	if (!/\{\{~?>/.test(text)) return [];
+
 	let program: hbs.AST.Program;
 	try {
 		program = Handlebars.parse(text);
 	} catch (error) {
 		throw parseError(name, error);
 	}
+
 	const used = new Set<string>();
 	const inline = new Set<string>();
 	const visitor = new Handlebars.Visitor();
 	const enter = (node: hbs.AST.Node, children: (node: never) => void) => children.call(visitor, node as never);
 	const { PartialStatement, PartialBlockStatement, DecoratorBlock } = visitor;
+
 	visitor.PartialStatement = (node) => {
 		if ("original" in node.name) used.add(String(node.name.original));
 		enter(node, PartialStatement as (node: never) => void);
 	};
+
 	visitor.PartialBlockStatement = (node) => {
 		enter(node, PartialBlockStatement as (node: never) => void);
 	};
+
 	visitor.DecoratorBlock = (node) => {
 		const first = node.params[0];
 		if (first !== undefined && "value" in first) inline.add(String(first.value));
 		enter(node, DecoratorBlock as (node: never) => void);
 	};
+
 	visitor.accept(program);
 	return [...used].filter((each) => !inline.has(each) && each !== "@partial-block");
 }

@@ -70,10 +70,10 @@ describe("Handlebars templates", () => {
 	});
 
 	it("end if they run for too long", async () => {
-		await expect(render("{{#each (loop 1000000000)}}x{{/each}}")).rejects.toThrow("more than 500000 rounds");
+		await expect(render("{{#each (loop 1000000000)}}x{{/each}}")).rejects.toThrow("more than 500000 iterations");
 		await expect(
 			render("{{#with (loop 60000) as |l|}}{{#each (loop 9)}}{{#each l}}{{/each}}{{/each}}{{/with}}"),
-		).rejects.toThrow("more than 500000 rounds");
+		).rejects.toThrow("more than 500000 iterations");
 	});
 
 	it.each([
@@ -136,7 +136,7 @@ describe("Handlebars templates", () => {
 		['a\n\n  {{parseInt "x"}}', {}, /t\.hbs: execute: template: :3:2: .*parsing "x": invalid syntax/],
 		["{{key}}", {}, /wrong number of args for key: want 1 got 0/],
 		['{{env "X"}}', { functionDenylist: ["env"] }, /function is disabled/],
-		["{{x}}", { leftDelimiter: "<<" }, /cannot have other delimiters/],
+		["{{x}}", { leftDelimiter: "<<" }, /do not support custom delimiters/],
 		["a\n{{x}}", { errorOnMissingKey: true }, /:2: .*"x" not defined/],
 		[`a\n${"{{#if 1}}".repeat(100_000)}`, {}, /:2: nested more than 1000 levels/],
 		[`{{#if 1}}${"{{else if 1}}".repeat(100_000)}{{/if}}`, {}, /nested more than 1000 levels/],
@@ -147,7 +147,7 @@ describe("Handlebars templates", () => {
 
 	it("errors name partials that include themselves", async () => {
 		writeFileSync(join(dir, "self.hbs"), "{{> self}}");
-		await expect(render("{{> self}}")).rejects.toThrow("partials include each other too deeply");
+		await expect(render("{{> self}}")).rejects.toThrow("partials are nested too deeply");
 	});
 
 	it("cannot access methods and prototypes", async () => {

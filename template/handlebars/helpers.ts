@@ -6,18 +6,18 @@ import type { GoFunction, GoValue } from "../gotmpl/index.ts";
 import { callFunction } from "./call.ts";
 import { goOf, keysInOrder, plainOf, roundsMax } from "./plain.ts";
 
-/** The options that Handlebars passes to a helper after its arguments; `loc` exists since 4.7. */
+/** The options that Handlebars passes to a helper after its arguments. `loc` was added in Handlebars 4.7. */
 type Options = HelperOptions & {
 	readonly loc?: { readonly start: { readonly line: number; readonly column: number } };
 };
 
-/** An error of a helper with its position, in the format of Go's execution errors. */
+/** An error from a helper. Its message includes the position, in the format of Go's execution errors. */
 export class HelperError extends Error {}
 
 /**
- * Returns each template function as a helper. Used as a block, a helper acts like `each` for a list and like `with` for other
- * values. Without arguments, a field with the same name in the context takes precedence, so that data can have fields called
- * `key` or `html`; the same applies to `@index` and `@key`.
+ * Wraps each template function in a Handlebars helper. Used as a block, a helper acts like `each` for a list and like
+ * `with` for other values. If a helper is called without arguments, a context field with the same name takes
+ * precedence, so that data can have fields called `key` or `html`. The same applies to `@index` and `@key`.
  */
 export function functionHelpers(
 	functions: ReadonlyMap<string, GoFunction>,
@@ -30,23 +30,25 @@ export function functionHelpers(
 			const options = given.pop() as Options;
 			const field = given.length === 0 ? ownField(name, this, options) : undefined;
 			if (field !== undefined) return field.value;
+
 			const { line = 0, column = 0 } = options.loc?.start ?? {};
 			onCall({ line, column: column + 1 });
 			const result = located(name, options, () => plainOf(callFunction(name, call, given.map(goOf))));
 			return typeof options.fn === "function" ? asBlock(result, this, options, work) : result;
 		};
 	}
+
 	return helpers;
 }
 
 /**
- * Returns the context's field with the helper's name. Handlebars calls the helper `index` also for `{{@index}}`, and for a field
- * with its name.
+ * Returns the context or data field that has the same name as a helper. This is needed because Handlebars calls the
+ * helper `index` even for `{{@index}}` or for a field named `index`.
  */
 function ownField(name: string, context: unknown, options: Options): { readonly value: unknown } | undefined {
-	for (const place of [context, options.data]) {
-		if (isObject(place) && Object.hasOwn(place, name))
-			return { value: (place as Readonly<Record<string, unknown>>)[name] };
+	for (const scope of [context, options.data]) {
+		if (isObject(scope) && Object.hasOwn(scope, name))
+			return { value: (scope as Readonly<Record<string, unknown>>)[name] };
 	}
 	return undefined;
 }
@@ -77,15 +79,15 @@ export function logHelper(log: Logger, template: string): Record<string, HelperD
 	};
 }
 
-/** The state of a rendering in progress. */
+/** The loop budget of the rendering in progress. */
 export interface Work {
-	/** Number of iterations that all loops of a rendering may still execute; each rendering starts with a new count. */
+	/** Number of iterations that remain for all loops together. It is reset for each rendering. */
 	roundsLeft: number;
 }
 
 /**
- * Returns `each`, which differs from Handlebars' own by visiting maps in Go's order of keys; and `raw`, whose block is printed
- * unchanged: `{{{{raw}}}} {{name}} {{{{/raw}}}}`. A field called `raw` takes precedence.
+ * Returns the helpers `each` and `raw`. Our `each` differs from the built-in one in that it visits maps in Go's key
+ * order. `raw` prints its block unchanged: `{{{{raw}}}} {{name}} {{{{/raw}}}}`. A field called `raw` takes precedence.
  */
 export function eachHelper(work: Work): Record<string, HelperDelegate> {
 	return {
@@ -95,6 +97,7 @@ export function eachHelper(work: Work): Record<string, HelperDelegate> {
 			if (typeof options.fn !== "function") return field?.value;
 			return field === undefined ? options.fn(this) : asBlock(field.value, this, options, work);
 		},
+
 		each(this: unknown, ...given: unknown[]): string {
 			const options = given.pop() as Options;
 			const value = given[0];
@@ -107,8 +110,10 @@ export function eachHelper(work: Work): Record<string, HelperDelegate> {
 function eachItem(value: unknown, context: unknown, options: Options, work: Work): string {
 	const items = itemsOf(value);
 	if (items.length === 0) return options.inverse(context);
+
 	work.roundsLeft -= items.length;
-	if (work.roundsLeft < 0) throw new Error(`the loops of a rendering have more than ${roundsMax} rounds`);
+	if (work.roundsLeft < 0) throw new Error(`the template's loops run for more than ${roundsMax} iterations in total`);
+
 	// All iterations share one frame, as in Handlebars' own `each`.
 	const data = Object.assign(Object.create(null) as object, options.data, { _parent: options.data });
 	let text = "";
@@ -138,6 +143,7 @@ function located<T>(name: string, options: Options, run: () => T): T {
 		return run();
 	} catch (error) {
 		if (error instanceof HelperError) throw error;
+
 		const { line, column } = options.loc?.start ?? { line: 0, column: 0 };
 		throw new HelperError(
 			`:${line}:${column}: executing "" at <${name}>: error calling ${name}: ${errorMessage(error)}`,

@@ -1,2 +1,2 @@
-/** Loads templates in Handlebars, with the functions of Go templates as helpers. */
+/** Loads Handlebars templates, with the functions of Go templates available as helpers. */
 export { loadHandlebarsTemplate } from "./load.ts";

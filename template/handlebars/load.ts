@@ -13,10 +13,10 @@ import { compile, lineOf, partialNames } from "./compile.ts";
 import { eachHelper, functionHelpers, HelperError, logHelper, scratchHelpers, type Work } from "./helpers.ts";
 import { plainOf, recordFields, roundsMax } from "./plain.ts";
 
-/** Handlebars' own helpers, which templates can use in addition to ours. */
+/** Handlebars' built-in helpers, which templates can use in addition to ours. */
 const ownHelpers = ["if", "unless", "each", "with", "lookup", "log"];
 
-/** Names for which Handlebars' own helper is used, although Go has a function with the same name. */
+/** Template functions that are hidden by the built-in Handlebars helper with the same name. */
 const shadowed = new Set(["with", "if"]);
 
 /**
@@ -33,13 +33,15 @@ export async function loadHandlebarsTemplate(
 	if (config.leftDelimiter !== "{{" || config.rightDelimiter !== "}}") {
 		throw new DiscoError(
 			"TEMPLATE_PARSE",
-			`${name}: parse: Handlebars templates cannot have other delimiters; remove left_delimiter and right_delimiter`,
+			`${name}: parse: Handlebars templates do not support custom delimiters; remove left_delimiter and right_delimiter`,
 		);
 	}
+
 	const engine = Handlebars.create();
 	const partials = namedPartials(name, text, config);
 	const wholeText = [text, ...Object.values(partials)].join("\n");
 	await preloadFunctions(wholeText);
+
 	const recorder = createRecorder(deps, {
 		text,
 		template: { text: wholeText, destination: config.destination },
@@ -48,9 +50,11 @@ export async function loadHandlebarsTemplate(
 			throw new Error(`executeTemplate ${JSON.stringify(template)}: use {{> ${template}}} in Handlebars`);
 		},
 	});
+
 	const goFunctions = createFunctions(recorder.context, config.functionDenylist);
 	const functions = new Map([...builtins, ...goFunctions]);
 	for (const own of shadowed) functions.delete(own);
+
 	const work: Work = { roundsLeft: roundsMax };
 	const helpers = {
 		...functionHelpers(functions, recorder.called, work),
@@ -59,12 +63,14 @@ export async function loadHandlebarsTemplate(
 		...eachHelper(work),
 	};
 	engine.registerHelper(helpers);
+
 	const options = {
 		noEscape: true,
 		strict: config.errorOnMissingKey,
 		knownHelpersOnly: true,
 		knownHelpers: Object.fromEntries([...ownHelpers, ...Object.keys(helpers)].map((known) => [known, true])),
 	};
+
 	const reportedFields = new Set<string>();
 	const compiled = compile(engine, name, text, options, (parent, field) => {
 		const known = reportedFields.has(field) ? undefined : recordFields(parent);
@@ -73,9 +79,11 @@ export async function loadHandlebarsTemplate(
 		reportedFields.add(field);
 		deps.log.warn(`${name}: the field ${field} does not exist and is rendered as empty; ${fieldAdvice(field, known)}`);
 	});
-	// Handlebars compiles a partial, and reports its mistakes, when it is first used, which may never happen.
+
+	// Handlebars does not compile a partial, or report its errors, until it is first used, which may never happen.
 	for (const [partial, source] of Object.entries(partials))
 		engine.registerPartial(partial, engine.compile(source, options));
+
 	return {
 		name,
 		text,
@@ -94,9 +102,10 @@ function executed<T>(name: string, run: () => T): T {
 		return run();
 	} catch (error) {
 		if (error instanceof RangeError && /call stack/.test(error.message)) {
-			const reason = "partials include each other too deeply; does one include itself?";
+			const reason = "partials are nested too deeply; does a partial include itself?";
 			throw new DiscoError("TEMPLATE_EXECUTE", `${name}: execute: template: ${reason}`, { cause: error });
 		}
+
 		const place = error instanceof HelperError ? "" : `:${lineOf(error) ?? 0}: `;
 		throw new DiscoError("TEMPLATE_EXECUTE", `${name}: execute: template: ${place}${errorMessage(error)}`, {
 			cause: error,
@@ -105,16 +114,18 @@ function executed<T>(name: string, run: () => T): T {
 }
 
 /**
- * Returns the texts of all partials that the template and its partials use. They come from `partials`, or from `NAME.hbs` next to
- * the template.
+ * Returns the source of every partial that the template uses, directly or indirectly. Each comes from the `partials`
+ * setting, or from `NAME.hbs` next to the template.
  */
 function namedPartials(name: string, text: string, config: TemplateConfig): Record<string, string> {
 	const shared = new Map(readPartials(config).map((file) => [file.name.replace(/\.[^.]+$/, ""), file.text]));
 	const found: Record<string, string> = {};
+
 	const open = [text];
 	for (let source = open.pop(); source !== undefined; source = open.pop()) {
 		for (const partial of partialNames(name, source)) {
 			if (Object.hasOwn(found, partial)) continue;
+
 			const path = join(dirname(name), `${partial}.hbs`);
 			try {
 				found[partial] = shared.get(partial) ?? readSourceText(path);
@@ -124,5 +135,6 @@ function namedPartials(name: string, text: string, config: TemplateConfig): Reco
 			open.push(found[partial] ?? "");
 		}
 	}
+
 	return found;
 }

@@ -1,12 +1,17 @@
 import { elementsOf, entriesOf, fieldOf, structTypeOf } from "../functions/index.ts";
 import { type GoType, type GoValue, goValue, rawOf, Typed, typeOf } from "../gotmpl/index.ts";
 
-// Plain values have the next two members under symbols, which templates do not see. In a WeakMap, a hundred thousand of them would
-// make each garbage collection take a second.
+// The next two properties are stored on plain values under symbols, which templates cannot see. With a WeakMap, a
+// hundred thousand values would make each garbage collection take a second.
 
-/** The order in which Go visits a map. It is stored separately, because JavaScript objects have number-like keys first. */
+/**
+ * The order in which Go visits a map. It is stored separately, because JavaScript objects list integer-like keys first.
+ */
 const visitOrder = Symbol("order");
-/** The template value from which a plain value was made, so that it keeps its Go type when it is passed to a function. */
+/**
+ * The template value that a plain value was converted from, so that it keeps its Go type when it is passed to a
+ * function.
+ */
 const origin = Symbol("origin");
 
 interface Marked {
@@ -14,17 +19,27 @@ interface Marked {
 	[origin]?: GoValue;
 }
 
-/** The prototype of plain objects has no names that templates could use. One that is printed gets JavaScript's usual text. */
+/**
+ * The prototype of plain objects. It has no properties that templates could reach, and makes an object print as usual
+ * in JavaScript.
+ */
 const printable: object = Object.create(null, { [Symbol.toPrimitive]: { value: () => "[object Object]" } });
 
-/** Maximum number of iterations of all loops in a rendering. Go templates are limited by their number of steps instead. */
+/**
+ * Maximum number of iterations of all loops in a rendering. Go templates are limited by their number of steps instead.
+ */
 export const roundsMax = 500_000;
 
-/** Converts a template value to the plain data that Handlebars uses: objects without inherited names, arrays, strings, numbers. */
+/**
+ * Converts a template value to the plain data that Handlebars uses: objects without inherited properties, arrays,
+ * strings and numbers.
+ */
 export function plainOf(value: GoValue): unknown {
 	if (typeof value !== "object" || value === null) return value ?? null;
+
 	const elements = elementsOf(value);
 	if (elements !== undefined) return withOrigin(elements.map(plainOf), value);
+
 	const entries = entriesOf(value);
 	if (entries !== undefined) {
 		const keys = entries.map(([key]) => String(rawOf(key)));
@@ -32,14 +47,16 @@ export function plainOf(value: GoValue): unknown {
 		plain[visitOrder] = keys;
 		return withOrigin(plain, value);
 	}
+
 	const struct = structTypeOf(value);
 	if (struct !== undefined) {
 		if ((value as Typed).raw === undefined) return null;
-		// Handlebars has no methods, so it could not print such an item.
+		// Go prints such an item through a method, which Handlebars cannot call, so use its value instead.
 		if (struct.text === "dependency.NomadVarItem") return fieldOf(value, "Value");
 		const plain = plainObject(struct.fields.keys(), (name) => fieldOf(value, name));
 		return withOrigin(plain, value);
 	}
+
 	if (value instanceof Typed && value.type.kind === "chan")
 		return Array.from(received(value.raw, value.type.elem), plainOf);
 	return typeOf(value)?.kind === "func" ? null : rawOf(value);
@@ -49,7 +66,7 @@ export function plainOf(value: GoValue): unknown {
 function* received(channel: unknown, type: GoType): Generator<GoValue> {
 	let count = 0;
 	for (const raw of (channel ?? []) as Iterable<unknown>) {
-		if (++count > roundsMax) throw new Error(`a loop has more than ${roundsMax} rounds`);
+		if (++count > roundsMax) throw new Error(`a loop runs for more than ${roundsMax} iterations`);
 		yield goValue(type, raw);
 	}
 }
@@ -66,10 +83,14 @@ function withOrigin<T extends object>(plain: T, value: GoValue): T {
 	return plain;
 }
 
-/** Converts plain data to a template value: the one it was made from, or else the one that corresponds to its JavaScript type. */
+/**
+ * Converts plain data back to the template value that it came from, or else to the one that corresponds to its
+ * JavaScript type.
+ */
 export function goOf(plain: unknown): GoValue {
 	if (plain === undefined || plain === null) return null;
 	if (typeof plain !== "object") return plain as GoValue;
+
 	const original = (plain as Marked)[origin];
 	if (original !== undefined) return original;
 	if (Array.isArray(plain)) return plain.map(goOf);
@@ -81,7 +102,10 @@ export function keysInOrder(object: object): readonly string[] {
 	return (object as Marked)[visitOrder] ?? Object.keys(object);
 }
 
-/** Returns the fields of a record, such as an instance; undefined for maps and other values, whose keys depend on the data. */
+/**
+ * Returns the fields of a record, such as an instance; undefined for maps and other values, whose keys depend on the
+ * data.
+ */
 export function recordFields(plain: unknown): readonly string[] | undefined {
 	const original = (plain as Marked)[origin];
 	const struct = original === undefined ? undefined : structTypeOf(original);

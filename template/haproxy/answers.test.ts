@@ -59,7 +59,7 @@ describe("answers of the Runtime API", () => {
 	});
 
 	it.each([
-		["2\n# a b\n", /^unexpected answer to "show servers state": .*; expected format version "1"/],
+		["2\n# a b\n", /^unexpected reply to "show servers state": .*; expected format version "1"/],
 		["1\n# be_name srv_name\napi s1\n\n", /expected a column srv_admin_state in each line/],
 		[states.replace(" 9001 ", " x "), /expected a number in column srv_port/],
 		["Permission denied\n\n", /: "Permission denied"; expected/],
@@ -77,7 +77,7 @@ describe("answers of the Runtime API", () => {
 			stopping: false,
 		});
 		expect(() => parseInfo("Version: 2.6\nPid: x\n\n")).toThrow(/"Pid: NUMBER"/);
-		expect(() => parseInfo("\n")).toThrow(/unexpected answer to "show info": ""/);
+		expect(() => parseInfo("\n")).toThrow(/unexpected reply to "show info": ""/);
 	});
 
 	it("reads all backends, including HAProxy's own", () => {

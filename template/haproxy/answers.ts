@@ -7,11 +7,11 @@ export interface ProcessInfo {
 	readonly version: string;
 	readonly pid: number;
 	readonly uptimeS: number;
-	/** The process was replaced and only finishes its current requests. */
+	/** Whether the process has been replaced and is only finishing its current requests. */
 	readonly stopping: boolean;
 }
 
-/** Reads the answer to `show info`. Error: `HAPROXY_ANSWER`. */
+/** Parses the reply to `show info`. Error: `HAPROXY_ANSWER`. */
 export function parseInfo(text: string): ProcessInfo {
 	const field = (name: string) => new RegExp(`^${name}: (.*)`, "m").exec(text)?.[1];
 	const number = (name: string) => {
@@ -19,6 +19,7 @@ export function parseInfo(text: string): ProcessInfo {
 		if (!/^\d+$/.test(value)) throw unexpected("show info", `a line "${name}: NUMBER"`, text);
 		return Number(value);
 	};
+
 	const version = field("Version");
 	if (version === undefined) throw unexpected("show info", 'a line "Version: ..."', text);
 	const stopping = field("Stopping");
@@ -30,7 +31,7 @@ export function parseInfo(text: string): ProcessInfo {
 	};
 }
 
-/** Reads the answer to `show backend` and returns the names. Error: `HAPROXY_ANSWER`. */
+/** Parses the reply to `show backend` and returns the backend names. Error: `HAPROXY_ANSWER`. */
 export function parseBackends(text: string): readonly string[] {
 	const [header, ...names] = text.split("\n").filter((line) => line !== "");
 	if (header?.trim() !== "# name") throw unexpected("show backend", 'the header "# name"', text);
@@ -38,29 +39,36 @@ export function parseBackends(text: string): readonly string[] {
 }
 
 /**
- * Masks of `srv_admin_state` (management guide, "show servers state"). 0x04 is left out: it only means that the configuration
- * file disabled the server.
+ * Bit masks for `srv_admin_state` (management guide, "show servers state"). 0x04 is omitted, because it only means that
+ * the configuration file disabled the server.
  */
 const maintenanceBits = 0x01 | 0x02 | 0x20;
 const drainBits = 0x08 | 0x10;
-/** Masks of `srv_check_state` and `srv_agent_state`. */
+
+/** Bit masks for `srv_check_state` and `srv_agent_state`. */
 const checkConfigured = 0x02;
 const checkEnabled = 0x04;
 
-/** Reads the answer to `show servers state` by its column names and returns the servers by backend. Error: `HAPROXY_ANSWER`. */
+/**
+ * Parses the reply to `show servers state`, using its column names, and returns the servers by backend. Error:
+ * `HAPROXY_ANSWER`.
+ */
 export function parseServers(text: string): ReadonlyMap<string, readonly RunningServer[]> {
 	const lines = text.split("\n").filter((line) => line !== "");
 	const what = "show servers state";
 	if (lines[0] !== "1") throw unexpected(what, 'format version "1" on the first line', text);
+
 	const columns = new Map(
 		(lines[1] ?? "")
 			.replace(/^#\s*/, "")
 			.split(" ")
 			.map((name, index) => [name, index]),
 	);
+
 	const backends = new Map<string, RunningServer[]>();
 	for (const line of lines.slice(2)) {
 		if (line.startsWith("#")) continue;
+
 		const cells = line.split(" ");
 		const cell = (name: string) => {
 			const value = cells[columns.get(name) ?? -1];
@@ -72,8 +80,8 @@ export function parseServers(text: string): ReadonlyMap<string, readonly Running
 			if (!Number.isInteger(value)) throw unexpected(what, `a number in column ${name}`, line);
 			return value;
 		};
-		const admin = number("srv_admin_state");
-		const state: AdminState = admin & maintenanceBits ? "maint" : admin & drainBits ? "drain" : "ready";
+
+		const state = adminState(number("srv_admin_state"));
 		const backend = cell("be_name");
 		const list = backends.get(backend) ?? [];
 		backends.set(backend, list);
@@ -88,7 +96,13 @@ export function parseServers(text: string): ReadonlyMap<string, readonly Running
 			initialWeight: number("srv_iweight"),
 		});
 	}
+
 	return backends;
+}
+
+function adminState(bits: number): AdminState {
+	if (bits & maintenanceBits) return "maint";
+	return bits & drainBits ? "drain" : "ready";
 }
 
 function checkState(bits: number): CheckState {
@@ -96,24 +110,27 @@ function checkState(bits: number): CheckState {
 	return bits & checkEnabled ? "on" : "off";
 }
 
-/** Returns an IPv6 address in our spelling, because addresses are compared as text and IPv6 has several spellings. */
+/**
+ * Normalizes an IP address, because addresses are compared as strings and an IPv6 address can be written in several
+ * ways.
+ */
 function plainAddress(text: string): string {
 	const address = parseIpAddress(text);
 	return address === undefined ? text : formatIpAddress(address);
 }
 
-/** HAProxy's answers to commands that succeeded; any other answer is a refusal. */
+/** HAProxy's replies to commands that succeeded. Any other reply means that the command was rejected. */
 const successes = [
 	/^$/,
 	// Since version 3.4, warnings about the server's options can come before this line.
 	/(?:^|\n)New server registered\.$/,
 	/^Server deleted\.$/,
-	// The answer to `set server ... addr`, which reports address and port in one sentence.
+	// The reply to `set server ... addr`, which reports the address and the port in one sentence.
 	/^(?:IP changed from|no need to change the addr|nothing changed)\b/,
 	/^port changed from\b/,
 ];
 
-/** Returns whether the answer to a command that changes something means success. */
+/** Returns whether the reply to a state-changing command indicates success. */
 export function isDone(reply: string): boolean {
 	return successes.some((success) => success.test(reply.trim()));
 }
@@ -122,6 +139,6 @@ function unexpected(command: string, wanted: string, text: string): DiscoError {
 	const shown = text.trim().slice(0, 200);
 	return new DiscoError(
 		"HAPROXY_ANSWER",
-		`unexpected answer to "${command}": ${JSON.stringify(shown)}; expected ${wanted}`,
+		`unexpected reply to "${command}": ${JSON.stringify(shown)}; expected ${wanted}`,
 	);
 }

@@ -5,44 +5,52 @@ import { nowhere, type Section, sectionText } from "./section.ts";
 import type { RunningServer, Server } from "./server.ts";
 import { parseServerOptions } from "./server-options.ts";
 
-/** The wanted state of one backend: the instances of its service and their places. Deterministic; no I/O. */
+/**
+ * The desired state of one backend: the instances of its service and the servers assigned to them. Deterministic; no
+ * I/O.
+ */
 export interface Backend {
 	/**
-	 * Takes over the servers that HAProxy has, or else those in its file, so that no server changes when this program starts.
-	 * `addsServers` says whether HAProxy can add servers; undefined if that is not known yet.
+	 * Adopts the servers of the running HAProxy, or else those in its configuration file, so that no server changes when
+	 * disco-template starts. `addsServers` is whether HAProxy can add servers; undefined if that is not known yet.
 	 */
 	adopt(running: readonly RunningServer[] | undefined, section: Section | undefined, addsServers?: boolean): void;
 	/**
-	 * Excludes servers of the backend that are not ours: they are not changed, and no instance gets their names. Returns whether
-	 * this changed the backend.
+	 * Reserves the names of servers that we do not manage. These servers are never changed, and no instance is given
+	 * their names. Returns whether this changed the backend.
 	 */
 	reserve(names: ReadonlySet<string>): boolean;
-	/** Sets whether HAProxy can add servers, when this becomes known or changes. Returns whether this changed the backend. */
+	/**
+	 * Sets whether HAProxy can add servers, when this becomes known or changes. Returns whether this changed the backend.
+	 */
 	learn(addsServers: boolean): boolean;
 	/** Records that servers cannot be added to this backend, and why. Returns whether this changed the backend. */
 	refuseAdding(reason: string): boolean;
 	/** Sets the instances of the service. */
 	update(instances: readonly Instance[]): void;
-	/** Returns the wanted servers; undefined until the service's instances are known. */
+	/** Returns the desired servers; undefined until the service's instances are known. */
 	servers(): readonly Server[] | undefined;
-	/** Returns the lines for the file; undefined until the service's instances are known. */
+	/** Returns the server lines for the configuration file; undefined until the service's instances are known. */
 	text(): string | undefined;
 	status(): BackendState;
 }
 
 export interface BackendState {
 	readonly mode: "dynamic" | "slots";
-	/** Why the backend has slots although its mode is `auto`. */
+	/** Why the backend uses slots although its configured mode is `auto`. */
 	readonly reason: string | undefined;
 	/** Number of slots; 0 if the mode is `dynamic`. */
 	readonly slots: number;
-	/** Number of instances without a place. */
+	/** Number of instances for which no server was available. */
 	readonly homeless: number;
-	/** Whether servers can be added while HAProxy runs. */
+	/** Whether servers can be added while HAProxy is running. */
 	readonly mayAdd: boolean;
 }
 
-/** Creates a backend. `owned` means that disco-template writes its server lines in HAProxy's file, so it can create slots. */
+/**
+ * Creates a backend. `owned` means that disco-template writes the backend's server lines in HAProxy's configuration
+ * file, so it can create slots.
+ */
 export function createBackend(config: HaproxyBackendConfig, owned: boolean): Backend {
 	let places: readonly Place[] = [];
 	let instances: readonly Instance[] | undefined;
@@ -50,6 +58,7 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 	let mode: "dynamic" | "slots" = owned && config.mode !== "slots" ? "dynamic" : "slots";
 	let reason: string | undefined = owned ? undefined : "its server lines are not written by disco-template";
 	let slots = mode === "slots" && owned ? config.slots : 0;
+
 	let adds: boolean | undefined;
 	const { notOnSocket } = parseServerOptions(config.serverLine);
 	let refused = notOnSocket !== undefined;
@@ -68,26 +77,30 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 		useSlots(`server_line cannot be sent to a running HAProxy: ${notOnSocket}`);
 	}
 
-	/** Adds the slots that are still missing. */
 	function fill(): void {
 		const names = new Set([...reserved, ...places.map(({ name }) => name)]);
 		let count = places.filter(({ slot }) => slot).length;
 		const added: Place[] = [];
+
 		for (let number = 1; count < slots; number++) {
 			const name = `${config.name}${number}`;
 			if (names.has(name)) continue;
 			added.push({ name, slot: true, ...nowhere });
 			count++;
 		}
+
 		places = [...places, ...added];
 	}
 
+	/** Assigns the instances to servers, and adds slots if there are too few. */
 	function settle(): void {
 		fill();
 		if (instances === undefined) return;
+
 		({ places, homeless } = assign(places, instances, mode === "dynamic" || mayAdd(), reserved));
 		if (homeless.length === 0 || !owned) return;
-		// At least double the number of slots, because HAProxy must be reloaded each time it grows.
+
+		// At least double the number of slots, because each increase requires a reload of HAProxy.
 		slots = Math.max(slots * 2, slots + homeless.length);
 		fill();
 		({ places, homeless } = assign(places, instances, false, reserved));
@@ -102,35 +115,43 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 			settle();
 			return true;
 		},
+
 		adopt(all, section, addsServers) {
 			const running = all?.filter(({ name }) => !reserved.has(name));
 			adds = addsServers;
+
 			if (section !== undefined && section.slots > 0 && config.mode === "auto") {
 				slots = section.slots;
-				useSlots("its file has slots");
+				useSlots("the configuration file already uses slots");
 			} else if (config.mode === "auto" && owned && addsServers === false) useSlots(tooOld);
 			if (section !== undefined && section.slots > slots && mode === "slots") slots = section.slots;
+
 			const found = running ?? section?.servers ?? [];
 			const slot = mode === "slots";
 			const keys = new Map(places.map(({ name, key }) => [name, key]));
 			places = found
 				.filter(({ state }) => slot || state !== "maint")
 				.map(({ name, address, port }) => ({ name, slot, key: keys.get(name), address, port }));
+
 			if (slot && running !== undefined && section !== undefined) {
 				const names = new Set(places.map(({ name }) => name));
 				const more = section.servers.filter(({ name }) => !names.has(name));
 				places = [...places, ...more.map(({ name, address, port }) => ({ name, slot, address, port }))];
 			}
+
 			settle();
 		},
+
 		learn(addsServers) {
 			if (adds === addsServers) return false;
 			adds = addsServers;
+
 			if (addsServers || mode === "slots" || config.mode === "dynamic") return false;
 			useSlots(tooOld);
 			settle();
 			return true;
 		},
+
 		refuseAdding(why) {
 			if (refused || config.mode === "dynamic") return false;
 			refused = true;
@@ -138,21 +159,25 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 			settle();
 			return true;
 		},
+
 		update(now) {
 			instances = now;
 			settle();
 		},
+
 		servers: () => (instances === undefined ? undefined : serversOf(places, instances)),
+
 		text() {
 			if (instances === undefined) return undefined;
 			const servers = serversOf(places, instances);
 			return sectionText({ backend: config.name, slots, options: config.serverLine, servers });
 		},
+
 		status: () => ({ mode, reason, slots, homeless: homeless.length, mayAdd: mayAdd() }),
 	};
 }
 
-const tooOld = "this version of HAProxy cannot add servers while it runs";
+const tooOld = "this version of HAProxy cannot add servers at run time";
 
 function serversOf(places: readonly Place[], instances: readonly Instance[]): readonly Server[] {
 	const byKey = new Map(instances.map((instance) => [instance.key, instance]));
@@ -166,7 +191,10 @@ function serversOf(places: readonly Place[], instances: readonly Instance[]): re
 
 let collator: Intl.Collator | undefined;
 
-/** Sorts `api2` before `api10`. Creating the collator takes a sixth of the program's start, so it waits for its first use. */
+/**
+ * Sorts `api2` before `api10`. The collator is created lazily, because creating it would take a sixth of the program's
+ * startup time.
+ */
 function compareNames(one: string, other: string): number {
 	collator ??= new Intl.Collator("en", { numeric: true });
 	return collator.compare(one, other);

@@ -10,22 +10,26 @@ export interface CatalogSettings {
 	readonly waitMs: number;
 	/** Reads the instances of the service. */
 	readonly dependency: Pick<Dependency, "fetch">;
-	/** How long to ignore an empty answer after the agent has lost its data. */
+	/** How long to ignore an empty result after the agent has lost its data. */
 	readonly emptyHoldMs: number;
-	/** Whether HAProxy had servers of this service before the first answer. */
+	/** Whether HAProxy had servers for this service before the first result arrived. */
 	readonly hadServers: boolean;
 	readonly signal: AbortSignal;
 	readonly onInstances: (records: readonly ServiceInstanceRecord[], index: number) => void;
-	/** Called with a message when a query has failed and will be repeated, and with undefined when a query succeeds. */
+	/** Called with a message when a query has failed and will be retried, and with undefined when a query succeeds. */
 	readonly onError: (message: string | undefined) => void;
-	/** Called when an empty answer is ignored for now. */
+	/** Called when an empty result is temporarily ignored. */
 	readonly onHeld: () => void;
 }
 
-/** Follows the instances of a service until `signal` is aborted. It retries after every failure, and keeps the last known instances meanwhile. */
+/**
+ * Watches the instances of a service until `signal` is aborted. It retries after every failure, and keeps the last
+ * known instances in the meantime.
+ */
 export async function followInstances(settings: CatalogSettings): Promise<void> {
 	const { client, clock, random, waitMs, signal, dependency } = settings;
 	const hold = new EmptyHold(clock, settings.emptyHoldMs, settings.hadServers);
+
 	const replies = watch(
 		async (query) => {
 			const reply = await dependency.fetch({ client, clock }, { ...query, consistency: "default" });
@@ -37,7 +41,7 @@ export async function followInstances(settings: CatalogSettings): Promise<void> 
 			random,
 			signal,
 			waitMs,
-			// These pauses are short, because the load balancer misses every change during a pause.
+			// The backoff is short, because the load balancer sees no changes while we wait.
 			backoff: { firstMs: 100, maxMs: 5_000 },
 			onError: ({ error }) => {
 				settings.onError(error.message);
@@ -45,6 +49,7 @@ export async function followInstances(settings: CatalogSettings): Promise<void> 
 			},
 		},
 	);
+
 	signal.addEventListener("abort", () => hold.cancel(), { once: true });
 	for await (const { value, index } of replies) {
 		const records = value as readonly ServiceInstanceRecord[];

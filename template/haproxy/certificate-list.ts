@@ -1,7 +1,10 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { refused, socketWord, type Tell } from "./map.ts";
 
-/** A `crt-list` of the running HAProxy. Each certificate is known by the path of its file, which HAProxy does not read for changes. */
+/**
+ * A `crt-list` in the running HAProxy. Each certificate is identified by its file path, but HAProxy does not watch the
+ * file for changes.
+ */
 export class RuntimeCertificates {
 	readonly #list: string;
 	readonly #tell: Tell;
@@ -12,28 +15,30 @@ export class RuntimeCertificates {
 		this.#tell = tell;
 	}
 
-	/** The names for which each file is used. */
+	/** The host names that each file is used for. */
 	get files(): ReadonlyMap<string, string> {
 		return this.#files;
 	}
 
-	/** Reads from HAProxy which files are in the list. Error: `HAPROXY_REFUSED`. */
+	/** Reads the list of files from HAProxy. Error: `HAPROXY_REFUSED`. */
 	async read(): Promise<void> {
 		const command = `show ssl crt-list ${this.#list}`;
 		const reply = await this.#tell(command);
 		if (!reply.startsWith("# ")) throw refused(command, reply);
+
 		const lines = reply.split("\n").slice(1);
 		this.#files = new Map(lines.map((line) => [line.replace(/ .*/, ""), line.replace(/^\S* */, "").trim()]));
 	}
 
-	/** Adds or replaces the certificate of a host. `pem` must have no empty lines. Error: `HAPROXY_REFUSED`. */
+	/** Adds or replaces the certificate for a host. `pem` must not contain empty lines. Error: `HAPROXY_REFUSED`. */
 	async set(file: string, host: string, pem: string): Promise<void> {
 		const name = socketWord(file);
 		const created = this.#files.has(file)
 			? ""
 			: await this.#expect(`new ssl cert ${name}`, /^New empty|already exists/);
-		// HAProxy may have been reloaded with this file since the list was read, and would accept a second entry.
+		// HAProxy may have been reloaded with this file since we read the list, and it would accept a duplicate entry.
 		if (created.includes("already exists")) await this.read();
+
 		const isListed = this.#files.has(file);
 		try {
 			await this.#beginTransaction(`set ssl cert ${name} <<\n${pem.trim()}\n`);
@@ -43,28 +48,37 @@ export class RuntimeCertificates {
 			await this.#tell(`abort ssl cert ${name}`);
 			throw error;
 		}
+
 		if (!isListed) await this.#expect(`add ssl crt-list ${this.#list} <<\n${file} ${host}\n`, /Success!$/);
 		this.#files.set(file, host);
 	}
 
-	/** HAProxy 2.6 keeps the first certificate of its list until it is reloaded, so that one stays in `files`. Error: `HAPROXY_REFUSED`. */
+	/**
+	 * Deletes a certificate. HAProxy 2.6 keeps the first certificate in its list until it is reloaded, so that
+	 * certificate stays in `files`. Error: `HAPROXY_REFUSED`.
+	 */
 	async delete(file: string): Promise<void> {
 		const name = socketWord(file);
 		const remove = (entry: string, success: RegExp) =>
 			this.#expect(`del ssl crt-list ${this.#list} ${socketWord(entry)}`, success);
 		let replies = await remove(file, /deleted|default certificate|several entries/);
-		// A reload in the middle of `set` leaves two entries, which must be named by their lines.
+
+		// A reload in the middle of `set` leaves two entries, which must be deleted by line number.
 		if (replies.includes("several entries")) {
 			const words = (await this.#expect(`show ssl crt-list -n ${this.#list}`, /^# /)).split(/\s/);
 			for (const entry of words.filter((word) => word.startsWith(`${file}:`)))
 				replies += await remove(entry, /deleted|default certificate/);
 		}
+
 		if (replies.includes("default certificate")) return;
 		this.#files.delete(file);
 		await this.#expect(`del ssl cert ${name}`, /deleted/);
 	}
 
-	/** HAProxy has only one transaction. That of another file is left over if its `abort` was lost, too. */
+	/**
+	 * Begins a certificate transaction. HAProxy allows only one at a time, so this first aborts any transaction for
+	 * another file, which can be left open if its `abort` command was lost.
+	 */
 	async #beginTransaction(command: string): Promise<void> {
 		const begun = /^Transaction (?:created|updated)/;
 		const reply = await this.#tell(command);
@@ -80,10 +94,10 @@ export class RuntimeCertificates {
 		const reply = await this.#tell(command);
 		if (success.test(reply)) return reply;
 
-		// These commands report their progress in one line, and their outcome in the next.
+		// These commands report their progress on one line and their outcome on the next.
 		const isCutOff = /^(?:Committing|Inserting) [^\n]*$/.test(reply) && !reply.includes("Failed");
 		if (!isCutOff) throw refused(command, reply);
-		const message = `"${command.split("\n")[0]}" failed: the answer was cut off`;
+		const message = `"${command.split("\n")[0]}" failed: the reply was cut off`;
 		throw new DiscoError("HAPROXY_UNREACHABLE", message, { retryable: true });
 	}
 }

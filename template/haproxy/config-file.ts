@@ -5,19 +5,24 @@ import { textOfBytes } from "../gotmpl/index.ts";
 import { hasSections, parseSections, structureOf } from "./section.ts";
 
 /**
- * Remembers the structure of each file that HAProxy has loaded, so that HAProxy is reloaded when the structure changes, but not
- * when servers come and go.
+ * Tracks the structure of each file that HAProxy has loaded, so that HAProxy is reloaded when the structure changes,
+ * but not when servers come and go.
  *
- * A marker file (`.NAME.reload`, next to the file) exists from before a file with another structure is written until the command
- * that loads it has succeeded. If the program is killed in between, the marker remains, and the next run executes the command.
+ * Before a file with a different structure is written, a marker file (`.NAME.reload`) is created next to it. The marker
+ * is removed when the reload command has succeeded. If the program is killed in between, the marker remains, and the
+ * next run executes the command.
  */
 export interface ConfigFiles {
 	/**
-	 * Compares the structure of the new text with the one that HAProxy has loaded. Call it before the file is written. `foreign`
-	 * means that the text has no server lines of ours. `marks` says that a command follows, so the marker is written.
+	 * Compares the structure of the new text with the structure that HAProxy has loaded. Call it before the file is
+	 * written. The result `foreign` means that the text has no server lines that we manage. Set `writeMarker` if a reload
+	 * command will follow.
 	 */
 	compare(destination: string, text: string, marks: boolean): Promise<"foreign" | "same" | "other">;
-	/** Records that the command for these files has succeeded. `previous` means that the previous files had been restored before. */
+	/**
+	 * Records that the reload command for these files has succeeded. `previous` means that it ran after the previous
+	 * versions of the files were restored.
+	 */
 	loaded(destinations: readonly string[], previous?: boolean): Promise<void>;
 }
 
@@ -27,11 +32,13 @@ export function createConfigFiles(): ConfigFiles {
 	async function stateOf(destination: string) {
 		const before = known.get(destination);
 		if (before !== undefined) return before;
+
 		const marked = await readFile(markOf(destination)).then(
 			() => true,
 			() => false,
 		);
 		const text = marked ? undefined : await readFile(destination).then(textOfBytes, () => undefined);
+
 		const state = { loaded: text === undefined ? undefined : structureOf(text), written: undefined };
 		known.set(destination, state);
 		return state;
@@ -40,20 +47,24 @@ export function createConfigFiles(): ConfigFiles {
 	return {
 		async compare(destination, text, marks) {
 			if (!hasSections(text)) return "foreign";
+
 			const state: { loaded: string | undefined; written: string | undefined } = await stateOf(destination);
 			const structure = structureOf(text);
 			if (structure === state.loaded) return "same";
+
 			state.written = structure;
 			if (marks) await writeFileAtomic(markOf(destination), "", { mode: 0o600 });
 			return "other";
 		},
+
 		async loaded(destinations, previous = false) {
 			for (const destination of destinations) {
 				const state = known.get(destination);
 				if (state?.written === undefined) continue;
+
 				if (!previous) state.loaded = state.written;
 				state.written = undefined;
-				// If a crash brings the marker back, HAProxy is only reloaded once more than necessary.
+				// If a crash brings the marker back, the only cost is one unnecessary reload.
 				await unlink(markOf(destination)).catch(() => undefined);
 			}
 		},
@@ -61,8 +72,9 @@ export function createConfigFiles(): ConfigFiles {
 }
 
 /**
- * Returns whether the file contains these server lines, so that a reload would load them. Returns false while the command that
- * loads the file is still running (its marker is younger than `commandMaxMs`), because another reload would only interfere.
+ * Returns whether the file contains these server lines, so that a reload would load them. Returns false while the
+ * reload command is still running (its marker is newer than `commandMaxMs`), because another reload would only
+ * interfere.
  */
 export async function isFileReady(
 	destination: string,
@@ -74,6 +86,7 @@ export async function isFileReady(
 		() => Number.NEGATIVE_INFINITY,
 	);
 	if (nowMs - markedAtMs < commandMaxMs) return false;
+
 	const text = await readFile(destination).then(textOfBytes, () => "");
 	const written = new Set(parseSections(text).map((section) => JSON.stringify(section)));
 	return lines.flatMap(parseSections).every((section) => written.has(JSON.stringify(section)));

@@ -1,57 +1,61 @@
 import { refused } from "./map.ts";
 
-/** The counters of a backend or server since its process started. */
+/** The counters of a backend or server since the HAProxy process started. */
 export interface Counters {
 	readonly backend: string;
 	/** Undefined for the whole backend. */
 	readonly server: string | undefined;
 	/** Whether HAProxy would choose the server for a new request. */
 	readonly inRotation: boolean;
-	/** A server counts each attempt. */
+	/** Number of requests. A server counts each attempt. */
 	readonly requests: number;
-	/** The attempts that the balancing algorithm sent here, as opposed to a cookie. */
+	/** The attempts that were routed here by the balancing algorithm rather than by a cookie. */
 	readonly balanced: number;
 	readonly retries: number;
-	/** Responses with a status from 200. A server counts one when its headers arrive, and a backend when it ends. */
+	/**
+	 * Responses with a status of 200 or higher. A server counts a response when its headers arrive, and a backend when it
+	 * ends.
+	 */
 	readonly responses: number;
 	readonly clientErrors: number;
 	readonly serverErrors: number;
-	/** Responses with a status from 600. */
+	/** Responses with a status of 600 or higher. */
 	readonly otherStatuses: number;
 	/** Upgrades such as WebSockets. A server also counts each interim response, such as 100 and 103. */
 	readonly informational: number;
 	/** Failed connections that were not retried. */
 	readonly connectErrors: number;
-	/** Resets, time-outs and invalid data before the response headers. HAProxy counts some of them twice. */
+	/** Resets, timeouts and invalid data before the response headers. HAProxy counts some of them twice. */
 	readonly headerErrors: number;
 	readonly clientAborts: number;
 	/** Requests in progress. */
 	readonly open: number;
-	/** Connections that failed, also those that were retried. */
+	/** Failed connections, including those that were retried. */
 	readonly failedConnections: number;
-	/** The moving average of the last 1,024 response times, and the longest of all. */
+	/** The moving average of the last 1,024 response times. */
 	readonly averageMs: number;
+	/** The longest response time so far. */
 	readonly slowestMs: number;
 }
 
-/** Asks for a backend and its servers. */
+/** Returns the command that reads the counters of a backend and its servers. */
 export const backendCountersCommand = (backend: string) => `show stat ${backend} 6 -1`;
 
-/** Asks for all backends and servers, but not for frontends. */
+/** The command that reads the counters of all backends and servers, but not of frontends. */
 export const countersCommand = backendCountersCommand("-1");
 
 export const frontendCountersCommand = "show stat -1 1 -1";
 
 const statusColumns = ["hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx", "hrsp_other"];
 
-/** Reads the answer to `countersCommand`. Error: `HAPROXY_REFUSED`. */
+/** Parses the reply to `countersCommand`. Error: `HAPROXY_REFUSED`. */
 export function parseCounters(text: string): readonly Counters[] {
 	const [header = "", ...lines] = text.trim().split("\n");
 	if (!header.startsWith("# pxname,svname,")) throw refused(countersCommand, header);
 
 	const columns = new Map(header.split(",").map((name, at) => [name, at]));
 	const width = (columns.get("rtime_max") ?? columns.size) + 1;
-	// The output of a check is quoted if it has a comma.
+	// Remove quoted cells before splitting, because the output of a check is quoted if it contains a comma.
 	return lines.map((line) => parseRow(line.replaceAll(/"[^"]*"/g, "").split(",", width), columns));
 }
 
@@ -76,7 +80,7 @@ function parseRow(cells: readonly string[], columns: ReadonlyMap<string, number>
 		otherStatuses: number("hrsp_other"),
 		informational: number("hrsp_1xx"),
 		connectErrors: number("econ"),
-		// `srv_abrt` also counts complete responses that leave the request's body unread, so it is not a failure.
+		// `srv_abrt` also counts complete responses that leave the request body unread, so it is not treated as a failure.
 		headerErrors: isHttp ? number("eresp") - number("srv_abrt") : 0,
 		clientAborts: number("cli_abrt"),
 		open: number("scur"),

@@ -26,34 +26,39 @@ export interface DriverDependencies {
 	readonly random: Random;
 	readonly log: Logger;
 	readonly waitMs: number;
-	/** Only read from HAProxy, and never send it commands that change something (`-dry`, `-no-commands`). */
+	/**
+	 * If set, the driver only reads from HAProxy and never sends commands that change its state (`-dry`, `-no-commands`).
+	 */
 	readonly passive: boolean;
-	/** The program ends after one rendering (`-once`), so the first answer is accepted as it is. */
+	/** Set if the program exits after one rendering (`-once`). The first result is then accepted even if it is empty. */
 	readonly once: boolean;
-	/** Called when all HAProxies have a change. Times are by the clock's `monotonicMs`. */
+	/** Called when every HAProxy has applied a change. Times come from the clock's `monotonicMs`. */
 	readonly onApplied?: (change: AppliedChange) => void;
-	/** Makes the HAProxies of this configuration read their file again; undefined if no command is configured. */
+	/** Reloads the HAProxy processes of this block; undefined if no reload command is configured. */
 	readonly reload: (() => Promise<void>) | undefined;
 }
 
-/** Keeps the HAProxies of one `haproxy` block up to date. */
+/** Keeps the HAProxy processes of one `haproxy` block up to date. */
 export interface Driver {
 	readonly config: HaproxyConfig;
 	start(): void;
 	/**
-	 * Adds a backend that a template has declared, until `signal` is aborted. It follows the service with exactly this name, and has the
-	 * settings of the block's first backend.
+	 * Adds a backend that a template has declared, and removes it when `signal` is aborted. The backend watches the
+	 * service with exactly this name, and uses the settings of the block's first backend.
 	 */
 	declare(backend: string, service: string, signal: AbortSignal): void;
-	/** Waits for lines newer than `version` and returns them; returns undefined after `waitMs` or when `signal` is aborted. */
+	/**
+	 * Waits for lines newer than `version` and returns them; returns undefined after `waitMs` or when `signal` is
+	 * aborted.
+	 */
 	lines(backend: string, version: number, waitMs: number, signal: AbortSignal): Promise<ServerLines | undefined>;
 	/** Returns why a backend has no lines yet; undefined if it has lines, or does not belong to this block. */
 	waitsFor(backend: string): string | undefined;
-	/** Called before this text is written to the HAProxies' file. */
+	/** Called before this text is written to HAProxy's configuration file. */
 	rendered(text: string): void;
-	/** Called after the HAProxies were told to read their file again. */
+	/** Called after HAProxy has been reloaded. */
 	reloaded(): void;
-	/** Resolves when every reachable HAProxy has the newest state, or after `timeoutMs`. */
+	/** Resolves when every reachable HAProxy has the latest state, or after `timeoutMs`. */
 	settled(timeoutMs: number): Promise<void>;
 	status(): HaproxyStatus;
 	close(): Promise<void>;
@@ -62,15 +67,15 @@ export interface Driver {
 /** A socket of HAProxy's Runtime API. */
 interface Socket {
 	readonly name: string;
-	/** Sends one command and returns the answer. */
+	/** Sends one command and returns the reply. */
 	readonly ask: (command: string) => Promise<string>;
 }
 
-/** The servers that HAProxy and its file have, by backend. */
+/** The servers that exist in the running HAProxy and in its configuration file, by backend. */
 interface Found {
 	readonly running: Awaited<ReturnType<typeof firstReply>>;
 	readonly sections: ReadonlyMap<string, Section>;
-	/** The servers that users wrote next to ours. */
+	/** The servers that users added by hand next to ours. */
 	readonly others: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
@@ -82,7 +87,7 @@ export function createDriver(config: HaproxyConfig, deps: DriverDependencies): D
 class BlockDriver implements Driver {
 	readonly config: HaproxyConfig;
 	readonly #deps: DriverDependencies;
-	/** Whether disco-template writes the server lines in HAProxy's file. */
+	/** Whether disco-template writes the server lines in HAProxy's configuration file. */
 	readonly #isOwned: boolean;
 	readonly #sockets: readonly Socket[];
 	readonly #backends = new Map<string, PublishedBackend>();
@@ -92,13 +97,13 @@ class BlockDriver implements Driver {
 	readonly #abort = new AbortController();
 	/** Whether the HAProxy at each socket can add servers. */
 	readonly #adds = new Map<string, boolean>();
-	/** The functions that remove the backends that templates have declared. */
+	/** One cleanup function for each backend that a template has declared. */
 	readonly #declared = new Set<() => void>();
-	/** The loops that follow the services of the backends. */
+	/** Background work that `close` waits for, such as the loops that watch the backends' services. */
 	readonly #following = new Set<Promise<void>>();
-	/** The servers that HAProxy and its file had at the start. */
+	/** The servers that existed at startup. */
 	#found: Promise<Found> | undefined;
-	/** Whether a file was rendered. Backends that are declared later are new, and take over no servers. */
+	/** Whether a file has been rendered. Backends that are declared after that are new, so they adopt no servers. */
 	#isRendered = false;
 
 	constructor(config: HaproxyConfig, deps: DriverDependencies) {
@@ -106,22 +111,25 @@ class BlockDriver implements Driver {
 		this.config = config;
 		this.#deps = deps;
 		this.#isOwned = config.file !== undefined;
+
 		this.#sockets = config.sockets.map((address) => ({
 			name: socketText(address),
 			ask: (command: string) => nodeHaproxyClient.ask(address, command, config.timeoutMs),
 		}));
 		for (const backend of config.backends) this.#add(backend, instancesDependency(backend.service));
+
 		this.#waiters = createWaiters(clock);
 		this.#reloader = createReloader({
 			config,
 			clock,
 			log,
 			reload: deps.reload,
-			linesOf: (lacking) => this.#linesOf(lacking),
+			requiredLines: (lacking) => this.#linesOf(lacking),
 			onReloaded: () => {
 				for (const target of this.#targets) target.reloaded();
 			},
 		});
+
 		this.#targets = this.#sockets.map((socket) => createTarget(this.#targetSettings(socket)));
 	}
 
@@ -135,6 +143,7 @@ class BlockDriver implements Driver {
 			pollMs: this.config.pollMs,
 			goals: () => this.#goals(),
 			others: async () => otherServers(await this.#fileText()),
+
 			onServers: (servers) => {
 				if (this.#isOwned) return;
 				for (const backend of this.#backends.values()) {
@@ -142,31 +151,37 @@ class BlockDriver implements Driver {
 					this.#publish(backend);
 				}
 			},
+
 			onProcess: (info, { addsServers }) => {
 				this.#adds.set(socket, addsServers);
 				this.#reloader.processChanged(socket);
 				log.debug(`haproxy at ${socket}: version ${info.version}, pid ${info.pid}`);
+
 				for (const backend of this.#backends.values()) {
 					if (backend.wanted.learn(this.#canAdd() ?? false)) this.#publish(backend);
 				}
 			},
+
 			onApplied: (name, generation) => {
 				if (this.#backends.get(name)?.applied(socket, generation) === true) this.#waiters.wake();
 			},
+
 			onAddRefused: (name, reply) => {
 				const backend = this.#backends.get(name);
-				const reason = `HAProxy refuses to add servers to this backend: ${reply}`;
+				const reason = `HAProxy refused to add a server to this backend: ${reply}`;
 				if (backend?.wanted.refuseAdding(reason) !== true) return;
-				log.warn(`haproxy backend ${name}: switching to slots, because HAProxy refuses to add servers: ${reply}`);
+
+				log.warn(`haproxy backend ${name}: switching to slots, because HAProxy refused to add a server: ${reply}`);
 				this.#publish(backend);
 			},
+
 			onFailed: () => this.#waiters.wake(),
 			canReload: reload !== undefined,
 			onLacking: (lacking) => void this.#reloader.lacking(socket, lacking),
 		};
 	}
 
-	/** Returns whether all HAProxies can add servers; undefined if none has answered yet. */
+	/** Returns whether every HAProxy can add servers; undefined if none has replied yet. */
 	#canAdd(): boolean | undefined {
 		return this.#adds.size === 0 ? undefined : [...this.#adds.values()].every((can) => can);
 	}
@@ -181,7 +196,7 @@ class BlockDriver implements Driver {
 		this.#waiters.wake();
 	}
 
-	/** Returns the server lines of the backends that these entries (`api`, `api/s1`) belong to. */
+	/** Returns the server lines of the backends that these missing entries (`api`, `api/s1`) belong to. */
 	#linesOf(lacking: readonly string[]): readonly string[] {
 		const names = new Set(lacking.map((one) => one.split("/")[0] ?? ""));
 		return [...this.#backends].flatMap(([name, { lines }]) =>
@@ -189,7 +204,10 @@ class BlockDriver implements Driver {
 		);
 	}
 
-	/** Returns the text of HAProxy's file; empty if the file does not exist or is not written by disco-template. */
+	/**
+	 * Returns the contents of HAProxy's configuration file; empty if it does not exist or is not written by
+	 * disco-template.
+	 */
 	async #fileText(): Promise<string> {
 		return this.config.file === undefined ? "" : readFile(this.config.file).then(textOfBytes, () => "");
 	}
@@ -204,8 +222,10 @@ class BlockDriver implements Driver {
 
 	start(): void {
 		if (this.#found !== undefined) return;
+
 		this.#found = this.#find();
 		for (const backend of this.#backends.values()) this.#keep(backend, this.#found, this.#abort.signal);
+
 		this.#run(
 			this.#found.then(() => {
 				if (!this.#deps.passive) for (const target of this.#targets) target.start();
@@ -217,6 +237,7 @@ class BlockDriver implements Driver {
 		if (signal.aborted) return;
 		this.start();
 		const backend = this.#add({ ...this.config.declared, name, service }, namedInstancesDependency(service));
+
 		const ended = new AbortController();
 		const remove = () => {
 			ended.abort();
@@ -225,12 +246,13 @@ class BlockDriver implements Driver {
 			// The name may belong to another service by now.
 			if (this.#backends.get(name) === backend) this.#backends.delete(name);
 		};
+
 		signal.addEventListener("abort", remove);
 		this.#declared.add(remove);
 		this.#keep(backend, this.#isRendered ? undefined : this.#found, ended.signal);
 	}
 
-	/** Reads the servers that HAProxy and its file have. */
+	/** Reads the existing servers from the running HAProxy and from its configuration file. */
 	async #find(): Promise<Found> {
 		const running = await firstReply(this.#sockets, this.#deps.log);
 		const file = await this.#fileText();
@@ -238,7 +260,7 @@ class BlockDriver implements Driver {
 		return { running, sections, others: otherServers(file) };
 	}
 
-	/** Takes over the servers that were found for a backend, and follows its service until `signal` is aborted. */
+	/** Adopts a backend's existing servers, and then watches its service until `signal` is aborted. */
 	#keep(backend: PublishedBackend, finding: Promise<Found> | undefined, signal: AbortSignal): void {
 		const { name } = backend.config;
 		this.#run(
@@ -247,18 +269,19 @@ class BlockDriver implements Driver {
 				const section = found?.sections.get(name);
 				backend.wanted.reserve(found?.others.get(name) ?? new Set());
 				backend.wanted.adopt(running, section, this.#canAdd() ?? found?.running?.addsServers);
+
 				const servers: readonly Server[] = running ?? section?.servers ?? [];
 				return this.#follow(backend, servers.some(takesRequests), signal);
 			}),
 		);
 	}
 
-	/** Logs the failure of work in the background, and lets `close` wait for its end. */
+	/** Tracks background work, so that `close` can wait for it, and logs any failure. */
 	#run(work: Promise<void>): void {
-		const ended = work
+		const task = work
 			.catch((error: unknown) => this.#deps.log.error(`haproxy: ${errorMessage(error)}`))
-			.finally(() => this.#following.delete(ended));
-		this.#following.add(ended);
+			.finally(() => this.#following.delete(task));
+		this.#following.add(task);
 	}
 
 	#follow(backend: PublishedBackend, hadServers: boolean, signal: AbortSignal): Promise<void> {
@@ -284,12 +307,14 @@ class BlockDriver implements Driver {
 	async lines(name: string, version: number, waitMs: number, signal: AbortSignal): Promise<ServerLines | undefined> {
 		const backend = this.#backends.get(name);
 		if (backend === undefined) {
-			throw new DiscoError("HAPROXY_BACKEND_UNKNOWN", `no haproxy block has a backend "${name}"`);
+			throw new DiscoError("HAPROXY_BACKEND_UNKNOWN", `no haproxy block defines backend "${name}"`);
 		}
+
 		const seen = () => {
 			const { lines } = backend;
 			return lines !== undefined && lines.version > version ? lines : undefined;
 		};
+
 		await this.#waiters.until(() => seen() !== undefined, waitMs, signal);
 		return seen();
 	}
@@ -312,11 +337,13 @@ class BlockDriver implements Driver {
 
 	async settled(timeoutMs: number): Promise<void> {
 		if (this.#deps.passive) return;
+
 		const isSettled = () => {
 			const failed = this.#targets.map((target) => target.status()).filter(({ error }) => error !== undefined);
 			const unreached = new Set(failed.map(({ socket }) => socket));
 			return [...this.#backends.values()].every((backend) => backend.isSettled(unreached));
 		};
+
 		await this.#waiters.until(isSettled, timeoutMs, this.#abort.signal);
 	}
 
@@ -337,7 +364,7 @@ class BlockDriver implements Driver {
 	}
 }
 
-/** Returns the servers of the first HAProxy that answers; undefined if none does. */
+/** Returns the servers of the first HAProxy that replies; undefined if none does. */
 async function firstReply(sockets: readonly Socket[], log: Logger) {
 	for (const { ask } of sockets) {
 		try {

@@ -1,9 +1,10 @@
 import type { Clock, Timer } from "../../lib/env/index.ts";
 
 /**
- * Delays doubtful empty answers about one service. An empty answer with a lower index than an earlier one comes from an agent that has lost its
- * data (it was restarted, or restored from an old snapshot). The services will register again soon, so the last known instances are kept until
- * then. In the same way, an empty first answer does not remove the servers that HAProxy already has.
+ * Delays suspicious empty results for one service. An empty result with a lower index than an earlier one comes from an
+ * agent that has lost its data, because it was restarted or restored from an old snapshot. The services will register
+ * again soon, so the last known instances are kept until then. Likewise, an empty first result does not remove the
+ * servers that HAProxy already has.
  */
 export class EmptyHold {
 	readonly #clock: Clock;
@@ -19,17 +20,23 @@ export class EmptyHold {
 		this.#had = hadServers;
 	}
 
-	/** Calls `accept` for an answer with `count` instances. Returns true if it does so only after `holdMs` without another answer. */
+	/**
+	 * Handles a result with `count` instances. Normally it calls `accept` immediately and returns false. For a suspicious
+	 * empty result it returns true, and calls `accept` after `holdMs` unless another result arrives first.
+	 */
 	delays(count: number, index: number, accept: () => void): boolean {
 		const give = () => {
 			this.#had = count > 0;
 			accept();
 		};
+
 		this.cancel();
-		if (count === 0 && this.#had && index < this.#indexMax && this.#holdMs > 0) {
+		const mayHaveLostData = count === 0 && this.#had && index < this.#indexMax;
+		if (mayHaveLostData && this.#holdMs > 0) {
 			this.#timer = this.#clock.after(this.#holdMs, give);
 			return true;
 		}
+
 		this.#indexMax = index;
 		give();
 		return false;

@@ -7,9 +7,9 @@ export interface Features {
 }
 
 /**
- * Returns the features of a version (`2.6.12-1+deb12u4`). HAProxy 2.4 introduced `add server`, but without health checks, and
- * `del server` only for servers that had been added. So we use them from 2.5 on, where they are still experimental; since 2.6
- * they are not. If the version cannot be read, no feature is used.
+ * Returns the features of a version such as `2.6.12-1+deb12u4`. HAProxy 2.4 introduced `add server`, but without health
+ * checks, and its `del server` only worked for servers added that way. So we use these commands from 2.5 on. They are
+ * experimental in 2.5 and stable since 2.6. If the version cannot be parsed, no feature is used.
  */
 export function featuresOf(version: string): Features {
 	const [, major, minor] = /^(\d+)\.(\d+)/.exec(version) ?? [];

@@ -7,19 +7,20 @@ import type { HaproxyStatus } from "./status.ts";
 
 /** Manages all `haproxy` blocks of a configuration. */
 export interface Haproxy {
-	/** Takes over the servers that HAProxy has, and starts to follow the catalog. */
+	/** Adopts the servers that HAProxy already has, and starts watching the catalog. */
 	start(): void;
 	/**
-	 * Returns the dependency that provides the server lines of a backend for its file. `text` is the name of a backend in a block, or
-	 * `BACKEND=SERVICE` for one that exists as long as a template uses it. Error: `HAPROXY_BACKEND_UNKNOWN`.
+	 * Returns the dependency that provides a backend's server lines for the configuration file. `text` is either the name
+	 * of a backend in a block, or `BACKEND=SERVICE` for a backend that exists only while a template uses it. Error:
+	 * `HAPROXY_BACKEND_UNKNOWN`.
 	 */
 	dependency(text: string): Dependency;
 	/** Returns why the dependency with this id has no data yet; undefined if it has data, or is not one of ours. */
 	waitsFor(id: string): string | undefined;
 	readonly files: ConfigFiles;
-	/** Called when the command that makes HAProxy read these files again has succeeded. */
+	/** Called when the reload command for these files has succeeded. */
 	reloaded(destinations: readonly string[]): void;
-	/** Resolves when every reachable HAProxy has the newest state, or after `timeoutMs`. */
+	/** Resolves when every reachable HAProxy has the latest state, or after `timeoutMs`. */
 	settled(timeoutMs: number): Promise<void>;
 	status(): readonly HaproxyStatus[];
 	close(): Promise<void>;
@@ -52,10 +53,14 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 		if (driver.config.file === undefined) {
 			throw new DiscoError(
 				"HAPROXY_BACKEND_UNKNOWN",
-				`haproxyServers: the haproxy block of backend "${backend}" has no config; set it to this template's destination`,
+				`haproxyServers: the haproxy block of backend "${backend}" does not set "config"; set it to this template's destination`,
 			);
 		}
-		/** The signal of the watch for which the backend was declared. It is aborted when no template uses the backend any more. */
+
+		/**
+		 * The signal of the watch that the backend was declared for. It is aborted when no template uses the backend
+		 * anymore.
+		 */
 		let declaredFor: AbortSignal | undefined;
 		return {
 			id: serversId(text),
@@ -66,7 +71,8 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 					declaredFor = signal;
 					driver.declare(backend, service, signal);
 				}
-				// Until the first lines are known, answer without a value, because the first query must not block.
+
+				// The first query must not block, so it returns no value if the lines are not known yet.
 				const lines = await driver.lines(backend, index, index === 0 ? 0 : waitMs, signal);
 				return { value: lines?.text, index: lines?.version ?? Math.max(1, index), lastContactMs: 0 };
 			},
@@ -77,13 +83,16 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 		start() {
 			for (const driver of drivers) driver.start();
 		},
+
 		dependency,
+
 		waitsFor(id) {
 			const text = /^haproxy\.servers\((.*)\)$/s.exec(id)?.[1];
 			if (text === undefined) return undefined;
 			const { backend } = parseServersText(text);
 			return drivers.map((driver) => driver.waitsFor(backend)).find((reason) => reason !== undefined);
 		},
+
 		files: {
 			...files,
 			compare(destination, text, marks) {
@@ -91,14 +100,17 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 				return files.compare(destination, text, marks);
 			},
 		},
+
 		reloaded(destinations) {
 			for (const driver of drivers) {
 				if (driver.config.file !== undefined && destinations.includes(driver.config.file)) driver.reloaded();
 			}
 		},
+
 		async settled(timeoutMs) {
 			await Promise.all(drivers.map((driver) => driver.settled(timeoutMs)));
 		},
+
 		status: () => drivers.map((driver) => driver.status()),
 		async close() {
 			await Promise.all(drivers.map((driver) => driver.close()));
@@ -106,7 +118,7 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 	};
 }
 
-/** Reads `BACKEND` or `BACKEND=SERVICE`. Names of backends cannot contain `=`, but names of services can. */
+/** Parses `BACKEND` or `BACKEND=SERVICE`. Backend names cannot contain `=`, but service names can. */
 function parseServersText(text: string): { readonly backend: string; readonly service?: string } {
 	const equals = text.indexOf("=");
 	return equals < 0 ? { backend: text } : { backend: text.slice(0, equals), service: text.slice(equals + 1) };
@@ -115,18 +127,20 @@ function parseServersText(text: string): { readonly backend: string; readonly se
 /** Returns the driver for a backend that no block lists. Error: `HAPROXY_BACKEND_UNKNOWN`. */
 function declaringDriver(drivers: readonly Driver[], backend: string, service: string | undefined): Driver {
 	const refusal = (text: string) => new DiscoError("HAPROXY_BACKEND_UNKNOWN", `haproxyServers: ${text}`);
+
 	if (service === undefined) {
-		throw refusal(`no haproxy block has a backend "${backend}"; add backend "${backend}" { } to one`);
+		throw refusal(`no haproxy block defines backend "${backend}"; add backend "${backend}" { } to a block`);
 	}
 	if (!/^[A-Za-z0-9_.:-]+$/.test(backend) || service === "") {
 		throw refusal(
-			`${JSON.stringify(`${backend}=${service}`)} is not BACKEND=SERVICE; the name of a backend has only letters, digits, "-", "_", "." and ":"`,
+			`${JSON.stringify(`${backend}=${service}`)} is not a valid BACKEND=SERVICE; a backend name can contain only letters, digits, "-", "_", "." and ":"`,
 		);
 	}
+
 	const [driver, another] = drivers.filter(({ config }) => config.file !== undefined);
 	if (driver === undefined || another !== undefined) {
 		throw refusal(
-			`BACKEND=SERVICE needs exactly one haproxy block with config; add backend "${backend}" { } to a block`,
+			`BACKEND=SERVICE requires exactly one haproxy block that sets "config"; add backend "${backend}" { } to a block`,
 		);
 	}
 	return driver;

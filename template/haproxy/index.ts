@@ -1,4 +1,7 @@
-/** Keeps HAProxy's servers equal to the catalog through its Runtime API, without reloads (docs/reference/load-balancing.md). */
+/**
+ * Keeps HAProxy's servers in sync with the catalog through its Runtime API, without reloads
+ * (docs/reference/load-balancing.md).
+ */
 
 export { parseServers } from "./answers.ts";
 export { RuntimeCertificates } from "./certificate-list.ts";

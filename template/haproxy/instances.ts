@@ -2,13 +2,13 @@ import { crc32 } from "../../lib/checksum/index.ts";
 import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
 import type { ServiceInstanceRecord } from "../dependencies/index.ts";
 
-/** An instance of a service, as a backend needs it. */
+/** A service instance, reduced to the fields that a backend needs. */
 export interface Instance {
 	/** Identifies the instance as long as it exists. */
 	readonly key: string;
-	/** A server name made from the service id. Instances on two nodes can have the same. */
+	/** A server name derived from the service ID. Instances on different nodes can have the same label. */
 	readonly label: string;
-	/** A server name made from service id and node, for the case that another server already has `label`. */
+	/** A server name derived from the service ID and the node. It is used if another server is already named `label`. */
 	readonly longLabel: string;
 	readonly address: string;
 	readonly port: number;
@@ -23,19 +23,19 @@ const portMax = 65_535;
 /** HAProxy's maximum weight. */
 const weightMax = 256;
 /**
- * With agent checks, weights are multiplied by this factor if they stay below the maximum. Agents report a percentage of the
- * weight, and HAProxy rounds 75 % of 1 down to 0, which would stop the server.
+ * With agent checks, weights are multiplied by this factor as long as they stay below the maximum. Agents report a
+ * percentage of the weight, and HAProxy rounds 75% of 1 down to 0, which would take the server out of rotation.
  */
 export const agentWeightFactor = 10;
-/** Longer service ids are cut; a checksum keeps them unique. */
+/** Longer service IDs are truncated; a checksum keeps them unique. */
 const labelLengthMax = 100;
 
 /**
- * Returns the instances that belong in a backend, and a message about each one that HAProxy cannot have.
+ * Returns the instances that belong in a backend, and a message for each one that HAProxy cannot use.
  *
- * Passing and warning instances receive requests, with their weight for that state. Instances in maintenance are drained.
- * Critical ones are left out. If a weight exceeds 256, all are scaled so that the greatest is 256. For `agentChecked` see
- * `agentWeightFactor`.
+ * Passing and warning instances receive requests, with their weight for that state. Instances in maintenance are
+ * drained. Critical instances are omitted. If a weight exceeds 256, all weights are scaled so that the largest is 256.
+ * For `agentChecked`, see `agentWeightFactor`.
  */
 export function instancesOf(
 	records: readonly InstanceRecord[],
@@ -49,20 +49,22 @@ export function instancesOf(
 	for (const record of records) {
 		const { Node, ID, Address, Port, Status, Weights } = record;
 		if (Status === "critical") continue;
+
 		const address = parseIpAddress(Address);
-		const reason =
-			address === undefined
-				? `its address ${JSON.stringify(Address)} is not an IP address, and HAProxy accepts nothing else while it runs`
-				: !(Port >= 1 && Port <= portMax)
-					? `its port ${Port} is not between 1 and ${portMax}`
-					: undefined;
-		if (address === undefined || reason !== undefined) {
+		const isPortValid = Port >= 1 && Port <= portMax;
+		if (address === undefined || !isPortValid) {
+			const reason =
+				address === undefined
+					? `its address ${JSON.stringify(Address)} is not an IP address, and HAProxy accepts only IP addresses at run time`
+					: `its port ${Port} is not between 1 and ${portMax}`;
 			leftOut.push(`service ${JSON.stringify(ID)} on node ${JSON.stringify(Node)} is left out: ${reason}`);
 			continue;
 		}
+
 		const weight = Math.max(0, Status === "warning" ? Weights.Warning : Weights.Passing);
 		taken.push({ record, address: formatIpAddress(address), weight });
 	}
+
 	const scale = Math.min(
 		agentChecked ? agentWeightFactor : 1,
 		weightMax / Math.max(1, ...taken.map(({ weight }) => weight)),
@@ -76,12 +78,13 @@ export function instancesOf(
 		weight: weight === 0 ? 0 : Math.max(1, Math.round(weight * scale)),
 		draining: record.Status === "maintenance",
 	}));
+
 	return { instances, leftOut };
 }
 
 /**
- * Returns a server name with only the characters that HAProxy allows. If characters were replaced, a checksum keeps the name
- * unique, whatever other ids exist.
+ * Returns a server name that contains only characters that HAProxy allows. If characters were replaced, a checksum
+ * keeps the name unique, regardless of which other IDs exist.
  */
 function labelOf(id: string): string {
 	const label = id.replace(/[^A-Za-z0-9_.:-]/gu, "_");

@@ -1,15 +1,15 @@
 import { DiscoError } from "../../lib/errors.ts";
 
-/** Sends a command that changes something, and returns the trimmed answer. */
+/** Sends a command to HAProxy and returns the trimmed reply. */
 export type Tell = (command: string) => Promise<string>;
 
-/** A map of the running HAProxy. Its keys and values must have no spaces, semicolons or backslashes. */
+/** A map in the running HAProxy. Its keys and values must not contain spaces, semicolons or backslashes. */
 export class RuntimeMap {
 	readonly #name: string;
 	readonly #tell: Tell;
 	#entries = new Map<string, string>();
 
-	/** `name` is the map's file, as HAProxy's configuration has it. */
+	/** `name` is the path of the map's file, exactly as it appears in HAProxy's configuration. */
 	constructor(name: string, tell: Tell) {
 		this.#name = socketWord(name);
 		this.#tell = tell;
@@ -19,7 +19,7 @@ export class RuntimeMap {
 		return this.#entries;
 	}
 
-	/** Returns those of these entries that HAProxy lacks, or has with another value. */
+	/** Returns the entries of `wanted` that are missing from HAProxy or have a different value there. */
 	differing(wanted: ReadonlyMap<string, string>): [key: string, value: string][] {
 		const found: [string, string][] = [];
 		wanted.forEach((value, key) => {
@@ -38,16 +38,17 @@ export class RuntimeMap {
 			if (key === undefined) throw refused(command, line);
 			entries.set(key, value);
 		}
+
 		this.#entries = entries;
 	}
 
-	/** Error: `HAPROXY_REFUSED`. */
+	/** Adds or updates an entry. Error: `HAPROXY_REFUSED`. */
 	async set(key: string, value: string): Promise<void> {
 		await this.#change(`${this.#entries.has(key) ? "set" : "add"} map ${this.#name} ${key} ${value}`);
 		this.#entries.set(key, value);
 	}
 
-	/** Error: `HAPROXY_REFUSED`. */
+	/** Deletes an entry. Error: `HAPROXY_REFUSED`. */
 	async delete(key: string): Promise<void> {
 		await this.#change(`del map ${this.#name} ${key}`);
 		this.#entries.delete(key);
@@ -59,7 +60,10 @@ export class RuntimeMap {
 	}
 }
 
-/** Returns the text of a map's file. Longer keys come first, because some versions choose the first prefix that matches. */
+/**
+ * Returns the contents of a map file. Longer keys come first, because some HAProxy versions use the first prefix that
+ * matches.
+ */
 export function mapText(entries: ReadonlyMap<string, string>): string {
 	return [...entries]
 		.sort(([a], [b]) => b.length - a.length || (a < b ? -1 : 1))

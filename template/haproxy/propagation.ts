@@ -1,6 +1,8 @@
 import { histogramLimits } from "../../lib/metrics/index.ts";
 
-/** Statistics of how long changes took from the agent's answer until the last HAProxy had them. */
+/**
+ * Statistics on how long changes took to propagate, from the agent's response until the last HAProxy had applied them.
+ */
 export interface Propagation {
 	readonly Count: number;
 	readonly SumSeconds: number;
@@ -9,11 +11,13 @@ export interface Propagation {
 	readonly Buckets: readonly { readonly LimitSeconds: number; readonly Count: number }[];
 }
 
+/** Creates a histogram of propagation times. */
 export function createPropagation() {
 	const counts = histogramLimits.map(() => 0);
 	let count = 0;
 	let sumS = 0;
 	let lastS: number | null = null;
+
 	return {
 		observe(seconds: number): void {
 			count++;
@@ -23,6 +27,7 @@ export function createPropagation() {
 				if (seconds <= limitS) counts[position] = (counts[position] ?? 0) + 1;
 			}
 		},
+
 		read: (): Propagation => ({
 			Count: count,
 			SumSeconds: sumS,

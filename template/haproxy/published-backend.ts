@@ -23,27 +23,28 @@ interface Options {
 	readonly config: HaproxyBackendConfig;
 	/** Reads the instances of the service. */
 	readonly dependency: Dependency;
-	/** Whether disco-template writes the server lines in HAProxy's file. */
+	/** Whether disco-template writes the server lines in HAProxy's configuration file. */
 	readonly owned: boolean;
-	/** Names of the sockets that must get the servers. */
+	/** Names of the sockets that must receive the servers. */
 	readonly sockets: readonly string[];
 	readonly clock: Clock;
 	readonly log: Logger;
 	readonly onApplied: ((change: AppliedChange) => void) | undefined;
 }
 
-/** A change of a service that all HAProxies have. */
+/** A change to a service that every HAProxy has applied. */
 export interface AppliedChange {
-	/** ID of the dependency that follows the service. */
+	/** ID of the dependency that watches the service. */
 	readonly dependency: string;
 	readonly backend: string;
-	/** Index of the answer before the first one with the change, and of the last one. */
+	/** Index of the last result before the change. */
 	readonly since: number;
+	/** Index of the latest result. */
 	readonly index: number;
 	readonly receivedMs: number;
 }
 
-/** A backend with what was published about it: the goal for the sockets, and the lines for the file. */
+/** A backend and its published state: the goal for the sockets, and the server lines for the configuration file. */
 export class PublishedBackend {
 	readonly config: HaproxyBackendConfig;
 	readonly dependency: Dependency;
@@ -57,10 +58,12 @@ export class PublishedBackend {
 	/** Messages that were already logged, so that an instance that comes and goes is not logged each time. */
 	readonly #logged = new BoundedMap<string, true>({ entriesMax: loggedMax });
 	#catalogError: string | undefined;
-	/** When the last answer of the catalog arrived, and when the one arrived that led to the current goal. */
+	/** When the latest result from the catalog arrived. */
 	#receivedAtMs = 0;
+	/** See `AppliedChange.since`. */
 	#since = 0;
 	#index = 0;
+	/** When the result that led to the current goal arrived. */
 	#changedAtMs = 0;
 	/** Sockets whose HAProxy does not have the current goal yet. */
 	#open = new Set<string>();
@@ -73,7 +76,7 @@ export class PublishedBackend {
 		this.wanted = createBackend(options.config, options.owned);
 	}
 
-	/** The wanted state; undefined until the service's instances are known. */
+	/** The desired state; undefined until the service's instances are known. */
 	get goal(): BackendGoal | undefined {
 		return this.#goal;
 	}
@@ -83,21 +86,25 @@ export class PublishedBackend {
 		return this.#lines;
 	}
 
-	/** Uses new instances of the service. */
+	/** Updates the backend with the latest instances of the service. */
 	received(records: readonly ServiceInstanceRecord[], index: number): void {
-		// While a change is on its way to HAProxy, further answers belong to it.
+		// Results that arrive while a change is still being applied count as part of that change.
 		if (this.#open.size === 0) this.#since = this.#index;
 		this.#index = index;
+
 		const { clock, log, config } = this.#options;
 		const { instances, leftOut } = instancesOf(records, parseServerOptions(config.serverLine).agentChecked);
 		this.#reportLeftOut(leftOut);
 		this.#catalogError = undefined;
 		this.#receivedAtMs = clock.monotonicMs();
-		const { slots } = this.wanted.status();
+
+		const slotsBefore = this.wanted.status().slots;
 		this.wanted.update(instances);
-		const { slots: now } = this.wanted.status();
-		if (now > slots && slots > 0) {
-			log.warn(`haproxy backend ${config.name}: ${slots} slots are too few for its instances; using ${now}`);
+		const slotsAfter = this.wanted.status().slots;
+		if (slotsAfter > slotsBefore && slotsBefore > 0) {
+			log.warn(
+				`haproxy backend ${config.name}: ${slotsBefore} slots are not enough for its instances; increasing to ${slotsAfter}`,
+			);
 		}
 	}
 
@@ -110,7 +117,7 @@ export class PublishedBackend {
 		}
 	}
 
-	/** Records that the instances could not be read; undefined if they can be read again. */
+	/** Records why the instances could not be read. Pass undefined when they can be read again. */
 	catalogFailed(message: string | undefined): void {
 		if (message !== undefined && message !== this.#catalogError) {
 			this.#options.log.warn(
@@ -120,22 +127,25 @@ export class PublishedBackend {
 		this.#catalogError = message;
 	}
 
-	/** Records that an empty answer of the agent is not accepted yet. */
+	/** Records that an empty result from the agent is being held back. */
 	held(): void {
 		this.#catalogError =
-			"the agent returned no instances and may have lost its data; keeping the current servers for empty_hold";
+			"the agent returned no instances and may have lost its data; keeping the current servers until empty_hold expires";
 		this.#options.log.warn(`haproxy backend ${this.config.name}: ${this.#catalogError}`);
 	}
 
-	/** Updates goal and lines from the wanted servers. Returns whether the sockets have a new goal. */
+	/** Updates the goal and the lines from the desired servers. Returns whether the sockets have a new goal. */
 	publish(): boolean {
 		const servers = this.wanted.servers();
 		const text = this.wanted.text();
 		if (servers === undefined || text === undefined) return false;
+
 		if (this.#lines?.text !== text) this.#lines = { text, version: (this.#lines?.version ?? 1) + 1 };
+
 		const { mayAdd } = this.wanted.status();
 		const before = this.#goal;
 		if (before !== undefined && before.mayAdd === mayAdd && isSame(before.servers, servers)) return false;
+
 		const options = parseServerOptions(this.config.serverLine);
 		this.#goal = { servers, mayAdd, options, generation: (before?.generation ?? 0) + 1 };
 		this.#changedAtMs = this.#receivedAtMs;
@@ -143,12 +153,17 @@ export class PublishedBackend {
 		return true;
 	}
 
-	/** Records that the HAProxy at this socket has the goal of this generation. Returns whether all have it now. */
+	/**
+	 * Records that the HAProxy at this socket has applied the goal of this generation. Returns whether all of them have
+	 * now applied it.
+	 */
 	applied(socket: string, generation: number): boolean {
 		const { clock } = this.#options;
 		if (this.#goal?.generation !== generation || !this.#open.delete(socket) || this.#open.size > 0) return false;
+
 		this.#appliedAtMs = clock.nowMs();
 		this.#propagation.observe((clock.monotonicMs() - this.#changedAtMs) / 1000);
+
 		this.#options.onApplied?.({
 			dependency: this.dependency.id,
 			backend: this.config.name,
@@ -159,12 +174,12 @@ export class PublishedBackend {
 		return true;
 	}
 
-	/** Returns whether all HAProxies have the newest goal, except for those at these sockets. */
+	/** Returns whether every HAProxy has the latest goal, ignoring the unreachable sockets. */
 	isSettled(unreached: ReadonlySet<string>): boolean {
 		return this.#goal !== undefined && [...this.#open].every((socket) => unreached.has(socket));
 	}
 
-	/** Returns why there are no lines yet; undefined if there are some. */
+	/** Returns why there are no lines yet; undefined if they are available. */
 	waitsFor(): string | undefined {
 		if (this.#lines !== undefined) return undefined;
 		return this.#catalogError ?? "the agent has not returned the instances of the service yet";
@@ -173,6 +188,7 @@ export class PublishedBackend {
 	status(): BackendStatus {
 		const { mode, reason, slots, homeless } = this.wanted.status();
 		const count = (state: string) => (this.#goal?.servers ?? []).filter((server) => server.state === state).length;
+
 		return {
 			Name: this.config.name,
 			Service: this.config.service,

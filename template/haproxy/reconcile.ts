@@ -10,50 +10,52 @@ export type Step =
 	| { readonly kind: "weight"; readonly name: string; readonly weight: number }
 	| { readonly kind: "state"; readonly name: string; readonly state: Server["state"] };
 
-/** The wanted servers of a backend, and which changes are possible. */
+/** The desired servers of a backend, and which changes are possible. */
 export interface Goal {
 	readonly servers: readonly Server[];
 	/** Servers can be added at run time. */
 	readonly canAdd: boolean;
 	/** The server lines enable health checks. */
 	readonly checked: boolean;
-	/** The server lines enable agent checks. Agents also set weights, so we do not change these. */
+	/** The server lines enable agent checks. Agents also set the weights, so we leave those alone. */
 	readonly agentChecked: boolean;
-	/** The backend has dynamic cookies, which HAProxy does not compute for an added server by itself. */
+	/** The backend uses dynamic cookies, which HAProxy does not automatically compute for an added server. */
 	readonly hasCookies?: boolean;
 	/** The backend holds requests by retrying them while no server accepts connections. */
 	readonly holdsRequests?: boolean;
-	/** The balancing algorithm accepts only the weight 0 and the initial weight of a server. */
+	/** The balancing algorithm accepts only two weights for a server: 0 and its initial weight. */
 	readonly staticWeights?: boolean;
 	/**
-	 * Servers that have been ready in this process. If such a server is no longer ready, its agent has changed that, and we leave
-	 * it so.
+	 * Servers that have been ready in this process. If such a server is no longer ready, its agent has changed the state,
+	 * and we do not override that.
 	 */
 	readonly seenReady?: ReadonlySet<string>;
 }
 
-/** The steps to take, and the differences that remain while HAProxy runs. */
+/** The steps to take, and the differences that cannot be resolved at run time. */
 export interface Plan {
 	readonly steps: readonly Step[];
-	/** Servers that HAProxy lacks and that cannot be added. */
+	/** Servers that are missing from HAProxy and cannot be added. */
 	readonly missing: readonly string[];
-	/** Servers whose weight cannot be set to the wanted value: `api1 weight 5`. */
+	/** Servers whose weight cannot be set to the desired value, in the form `api1 weight 5`. */
 	readonly weights: readonly string[];
-	/** Servers that are no longer wanted and can be removed when their last request has ended. */
+	/** Servers that are no longer needed and can be removed once their last request has finished. */
 	readonly removable: readonly string[];
 }
 
 /**
- * Returns the steps from `running` to `goal`. Steps that let servers receive requests come before steps that stop others. So if
- * both states have a server that receives requests, there is also one after each step. `withoutOverlap` is the exception.
+ * Plans the steps from `running` to `goal`. Steps that put servers into rotation come before steps that take others
+ * out. So if both states have a server in rotation, there is also one after every step. `withoutOverlap` is the
+ * exception.
  *
- * A server that is no longer wanted is put into maintenance, where its current requests can finish.
+ * A server that is no longer needed is put into maintenance, where its current requests can finish.
  */
 export function plan(running: readonly RunningServer[], goal: Goal): Plan {
 	const gaining: Step[] = [];
 	const losing: Step[] = [];
 	const missing: string[] = [];
 	const weights: string[] = [];
+
 	const known = new Map(running.map((server) => [server.name, server]));
 	for (const wanted of goal.servers) {
 		const has = known.get(wanted.name);
@@ -63,6 +65,7 @@ export function plan(running: readonly RunningServer[], goal: Goal): Plan {
 			if (wanted.state !== "maint") missing.push(wanted.name);
 		} else gaining.push({ kind: "add", server: wanted }, ...afterAdding(wanted, goal));
 	}
+
 	const wantedNames = new Set(goal.servers.map(({ name }) => name));
 	const removable = running.filter(({ name }) => !wantedNames.has(name));
 	for (const has of removable) stop(has, "maint", losing);
@@ -72,8 +75,9 @@ export function plan(running: readonly RunningServer[], goal: Goal): Plan {
 }
 
 /**
- * Stops the only active server without a check just before its successor starts. HAProxy does not pause between retries while
- * two servers are up, so a held request would fail at once if neither listens. In the gap, a request waits for its next retry.
+ * Orders the steps so that the only active server without a check stops just before its successor starts. HAProxy does
+ * not pause between retries while two servers are up, so a held request would fail immediately if neither is listening.
+ * During the gap, a request waits for its next retry.
  */
 function withoutOverlap(
 	gaining: readonly Step[],
@@ -97,7 +101,10 @@ function hasCheck({ options }: Server, goal: Goal): boolean {
 	return options?.split(" ").includes("check") ?? goal.checked;
 }
 
-/** HAProxy adds servers in maintenance and with disabled checks. */
+/**
+ * Returns the steps that activate a new server, because HAProxy adds servers in maintenance and with their checks
+ * disabled.
+ */
 function afterAdding(server: Server, goal: Goal): readonly Step[] {
 	const { name, state } = server;
 	const { agentChecked, hasCookies } = goal;
@@ -109,6 +116,10 @@ function afterAdding(server: Server, goal: Goal): readonly Step[] {
 	];
 }
 
+/**
+ * Appends the steps that bring a running server to its desired state. Weights that cannot be set are appended to
+ * `weights`.
+ */
 function change(has: RunningServer, wanted: Server, goal: Goal, steps: Step[], weights: string[]): void {
 	const { name, address, port, weight, state } = wanted;
 	if (state === "maint") {
@@ -116,36 +127,45 @@ function change(has: RunningServer, wanted: Server, goal: Goal, steps: Step[], w
 		stop(has, state, steps);
 		return;
 	}
+
 	if (has.checks === "off") steps.push({ kind: "check", name });
 	if (has.address !== address || has.port !== port) steps.push({ kind: "address", name, address, port });
-	// A pass may have failed just after it had added the server.
+	// An earlier pass may have failed right after adding the server.
 	if (goal.hasCookies && has.state === "maint") steps.push({ kind: "cookie", name });
 	if (state === "drain") {
 		stop(has, state, steps);
 		return;
 	}
-	// A draining server keeps its weight: raising it before draining would send it requests, and afterwards it has no effect.
+
+	// A draining server keeps its weight. Raising it before the drain would send it requests, and afterwards it has no
+	// effect.
 	if (goal.agentChecked) {
-		// The server was draining in the file, with weight 0. Agents report a percentage of that initial weight, so the weight
-		// stays 0 until a reload.
+		// The server was draining when the file was written, so its initial weight is 0. Agents report a percentage of that
+		// weight, so it stays 0 until a reload.
 		if (weight > 0 && has.initialWeight === 0) weights.push(`${name} weight ${weight}`);
 	} else if (has.weight !== weight) {
 		if (goal.staticWeights === true && weight !== 0 && weight !== has.initialWeight) {
 			weights.push(`${name} weight ${weight}`);
 		} else steps.push({ kind: "weight", name, weight });
 	}
+
 	const isAgents = has.agent === "on" && goal.seenReady?.has(name) === true;
 	if (has.state !== state && !isAgents) steps.push({ kind: "state", name, state });
 	if (has.agent === "off") steps.push({ kind: "agent", name, enabled: true });
 }
 
-/** Disable the agent check first, because the agent could make the server ready again. */
+/**
+ * Appends the steps that take a server out of rotation. The agent check is disabled first, because the agent could make
+ * the server ready again.
+ */
 function stop({ name, agent, state: now }: RunningServer, state: "drain" | "maint", steps: Step[]): void {
 	if (agent === "on") steps.push({ kind: "agent", name, enabled: false });
 	if (now !== state) steps.push({ kind: "state", name, state });
 }
 
-/** Returns the step as a command for HAProxy. `options` returns the text that follows the weight on the server's line. */
+/**
+ * Returns the step as a command for HAProxy. `options` returns the text that follows the weight on the server's line.
+ */
 export function commandOf(backend: string, step: Step, options: (name: string) => string): string {
 	switch (step.kind) {
 		case "add": {

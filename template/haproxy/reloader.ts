@@ -5,15 +5,15 @@ import type { HaproxyConfig } from "../config/index.ts";
 import { isFileReady } from "./config-file.ts";
 import { createReloads } from "./reloads.ts";
 
-/** Makes HAProxies read their file again when the running process lacks something that the file has. */
+/** Reloads HAProxy when the running process is missing something that is in its configuration file. */
 export interface Reloader {
-	/** Called when another process answers at this socket. */
+	/** Called when a different process replies on this socket. */
 	processChanged(socket: string): void;
-	/** Called when a process lacks backends or servers (`api`, `api/s1`). Reloads if that can help. */
+	/** Called when a process is missing backends or servers (`api`, `api/s1`). Reloads HAProxy if that can help. */
 	lacking(socket: string, names: readonly string[]): Promise<void>;
-	/** Called after the template's command has made HAProxy read the file again. */
+	/** Called after the template's command has reloaded HAProxy. */
 	reloaded(): void;
-	/** Returns how often HAProxy was told to read the file again. */
+	/** Returns how many times HAProxy has been reloaded. */
 	count(): number;
 }
 
@@ -23,30 +23,37 @@ export function createReloader(options: {
 	readonly log: Logger;
 	/** Runs the reload command; undefined if none is configured. */
 	readonly reload: (() => Promise<void>) | undefined;
-	/** Returns the lines that the file must have before a reload can help. */
-	readonly linesOf: (lacking: readonly string[]) => readonly string[];
+	/** Returns the lines that the file must contain before a reload can help. */
+	readonly requiredLines: (lacking: readonly string[]) => readonly string[];
 	/** Called after each reload. */
 	readonly onReloaded: () => void;
 }): Reloader {
 	const { config, clock, log, reload } = options;
 	const decisions = createReloads(clock, (socket, lacking) => {
-		log.error(`haproxy at ${socket}: still lacks ${shown(lacking)} after a reload; does it read ${config.file}?`);
+		log.error(
+			`haproxy at ${socket}: still missing ${shown(lacking)} after a reload; is HAProxy configured to read ${config.file}?`,
+		);
 	});
+
 	let reloads = 0;
 	let isReloading = false;
+
 	return {
 		processChanged: decisions.processChanged,
+
 		async lacking(socket, names) {
 			if (reload === undefined || isReloading) return;
 			const wanted = decisions.worthTrying(socket, names);
 			if (wanted.length === 0) return;
+
 			isReloading = true;
 			try {
 				// Do not reload if the template has not written the lines yet, or is running the command itself.
 				const times = { nowMs: clock.nowMs(), commandMaxMs: config.reloadTimeoutMs };
-				if (!(await isFileReady(config.file ?? "", options.linesOf(wanted), times))) return;
+				if (!(await isFileReady(config.file ?? "", options.requiredLines(wanted), times))) return;
+
 				decisions.begin(socket, wanted);
-				log.warn(`haproxy: reloading, because the running process lacks ${shown(wanted)}`);
+				log.warn(`haproxy: reloading, because the running process is missing ${shown(wanted)}`);
 				await reload();
 				reloads++;
 				options.onReloaded();
@@ -56,11 +63,13 @@ export function createReloader(options: {
 				isReloading = false;
 			}
 		},
+
 		reloaded() {
 			reloads++;
 			decisions.reset();
 			options.onReloaded();
 		},
+
 		count: () => reloads,
 	};
 }

@@ -5,8 +5,8 @@ import { type Features, featuresOf } from "./features.ts";
 import type { RunningServer } from "./server.ts";
 
 /**
- * A process with another start time is another process, even if its pid is the same (as in containers). The tolerance is needed
- * because HAProxy reports its uptime in whole seconds.
+ * A different start time means a different process, even if the PID is the same (as it often is in containers). The
+ * tolerance is needed because HAProxy reports its uptime in whole seconds.
  */
 export const startToleranceMs = 2_500;
 
@@ -15,13 +15,13 @@ export type ServersByBackend = ReadonlyMap<string, readonly RunningServer[]>;
 
 interface Options {
 	readonly clock: Clock;
-	/** Sends one command and returns the answer; fails if there is no answer. */
+	/** Sends one command and returns the reply. Fails if there is no reply. */
 	readonly ask: (command: string) => Promise<string>;
-	/** Returns the servers that are not ours, by backend. Called when another process is found. */
+	/** Returns the servers that we do not manage, by backend. Called when a new process is detected. */
 	readonly others?: (backends: readonly string[]) => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
 }
 
-/** The HAProxy process that answers at a socket. Another one can take its place at any time. */
+/** The HAProxy process that currently replies on a socket. Another process can replace it at any time. */
 export class RunningProcess {
 	readonly #options: Options;
 	#info: ProcessInfo | undefined;
@@ -35,7 +35,7 @@ export class RunningProcess {
 		this.#options = options;
 	}
 
-	/** The process's description of itself; undefined if none has answered yet. */
+	/** The process's `show info`; undefined until a process has replied. */
 	get info(): ProcessInfo | undefined {
 		return this.#info;
 	}
@@ -54,8 +54,8 @@ export class RunningProcess {
 	}
 
 	/**
-	 * Checks which process answers. Returns the servers of the process if it is another one than before, otherwise undefined.
-	 * Error: `HAPROXY_STOPPING`.
+	 * Checks which process replies on the socket. If it is a new process, returns its servers; otherwise returns
+	 * undefined. Error: `HAPROXY_STOPPING`.
 	 */
 	async look(): Promise<ServersByBackend | undefined> {
 		const { ask, clock, others } = this.#options;
@@ -65,15 +65,18 @@ export class RunningProcess {
 				retryable: true,
 			});
 		}
+
 		const startedAtMs = clock.monotonicMs() - info.uptimeS * 1000;
 		const isSame = this.#info?.pid === info.pid && Math.abs(startedAtMs - this.#startedAtMs) < startToleranceMs;
 		if (isSame) {
 			this.#info = info;
 			return undefined;
 		}
+
 		const backends = parseBackends(await ask("show backend"));
 		this.#others = (await others?.(backends)) ?? new Map();
 		const servers = await this.servers();
+
 		this.#info = info;
 		this.#startedAtMs = startedAtMs;
 		this.#features = featuresOf(info.version);
@@ -81,7 +84,7 @@ export class RunningProcess {
 		return servers;
 	}
 
-	/** Returns the servers of all backends, or of one, without those that are not ours. */
+	/** Returns the servers of one backend or of all backends, excluding the servers that we do not manage. */
 	async servers(backend?: string): Promise<ServersByBackend> {
 		const command = `show servers state${backend === undefined ? "" : ` ${backend}`}`;
 		const all = parseServers(await this.#options.ask(command));
@@ -90,7 +93,10 @@ export class RunningProcess {
 		);
 	}
 
-	/** Sends a command that changes something. `experimental`: some versions accept it only in their experimental mode. */
+	/**
+	 * Sends a state-changing command. Set `experimental` for a command that some versions accept only in experimental
+	 * mode.
+	 */
 	async tell(command: string, { experimental }: { readonly experimental: boolean }): Promise<string> {
 		this.#commands++;
 		const prefix = experimental && this.#features.experimental ? "experimental-mode on; " : "";

@@ -2,13 +2,13 @@ import { agentWeightFactor } from "./instances.ts";
 import { endpointText, type Server } from "./server.ts";
 import { parseServerOptions } from "./server-options.ts";
 
-/** Address of a slot without an instance; its server is disabled. */
+/** The placeholder address of a slot without an instance. Its server is disabled. */
 export const nowhere = { address: "127.0.0.1", port: 1 } as const;
 
-/** The server lines of one backend in HAProxy's file, between two comments. */
+/** The server lines of one backend in HAProxy's configuration file, between two marker comments. */
 export interface Section {
 	readonly backend: string;
-	/** Number of slots; 0 if servers are added and removed while HAProxy runs. */
+	/** Number of slots; 0 if servers are added and removed at run time. */
 	readonly slots: number;
 	/** The text that follows the weight on each line. */
 	readonly options: string;
@@ -27,6 +27,7 @@ export function sectionText({ backend, slots, options, servers }: Section): stri
 	const each = options === "" ? "" : `; each: ${options}`;
 	const { fileText, agentChecked } = parseServerOptions(options);
 	const freeWeight = agentChecked ? agentWeightFactor : 1;
+
 	return [
 		`# disco-template: servers of ${backend}${inSlots}${each}`,
 		...servers.map((one) => serverLine(one, one.options ?? fileText(one.name), freeWeight)),
@@ -39,9 +40,11 @@ export function sectionText({ backend, slots, options, servers }: Section): stri
 function serverLine(one: Server, options: string, freeWeight: number): string {
 	const free = one.state === "maint";
 	const at = endpointText(free ? nowhere : one);
-	// In the file, weight 0 has the effect of draining at run time: no new clients, but clients that are bound to the server can
-	// continue.
-	const weight = one.state === "ready" ? one.weight : free ? freeWeight : 0;
+	// In the file, weight 0 has the same effect as draining at run time: the server gets no new clients, but sticky
+	// sessions continue.
+	const inactiveWeight = free ? freeWeight : 0;
+	const weight = one.state === "ready" ? one.weight : inactiveWeight;
+
 	return [`server ${one.name} ${at} weight ${weight}`, options, free ? "disabled" : ""]
 		.filter((part) => part !== "")
 		.join(" ");
@@ -50,10 +53,11 @@ function serverLine(one: Server, options: string, freeWeight: number): string {
 /** Returns whether a line begins or ends a section. */
 function markOf(line: string): "begin" | "end" | undefined {
 	if (!line.includes("# disco-template: ")) return undefined;
-	return begin.test(line) ? "begin" : end.test(line) ? "end" : undefined;
+	if (begin.test(line)) return "begin";
+	return end.test(line) ? "end" : undefined;
 }
 
-/** Returns the sections of a file that was written before; skips everything else. */
+/** Parses the sections in a previously written file, and skips everything else. */
 export function parseSections(text: string): readonly Section[] {
 	const sections: Section[] = [];
 	let open: { backend: string; slots: number; options: string; servers: Server[] } | undefined;
@@ -65,27 +69,32 @@ export function parseSections(text: string): readonly Section[] {
 			open = { backend, slots: Number(slots), options, servers: [] };
 			continue;
 		}
+
 		if (open === undefined) continue;
 		if (mark === "end" && end.exec(line)?.groups?.["backend"] === open.backend) {
 			sections.push(open);
 			open = undefined;
 			continue;
 		}
+
 		const parsed = parseServerLine(line, open.options);
 		if (parsed !== undefined) open.servers.push(parsed);
 	}
+
 	return sections;
 }
 
 /**
- * Reads a server line. `options` are those of the section, because they can end with the name of a server that is called
- * "disabled".
+ * Parses a server line. The section's `options` are needed to recognize a free slot, because they can end with the
+ * server's name, and a server can be named "disabled".
  */
 function parseServerLine(line: string, options: string): Server | undefined {
 	const groups = line.includes("server ") ? server.exec(line)?.groups : undefined;
 	if (groups === undefined) return undefined;
+
 	const { name = "", endpoint = "", port, weight, rest = "" } = groups;
 	const free = / disabled$/.test(rest) && rest.trim() !== parseServerOptions(options).fileText(name);
+
 	return {
 		name,
 		address: endpoint.replace(/^\[(.*)\]$/, "$1"),
@@ -95,7 +104,10 @@ function parseServerLine(line: string, options: string): Server | undefined {
 	};
 }
 
-/** Returns the part of the file that HAProxy reads only when it is reloaded: everything except the server lines of our sections. */
+/**
+ * Returns the part of the file that can only be changed by a reload: everything except the server lines in our
+ * sections.
+ */
 export function structureOf(text: string): string {
 	let inside = false;
 	const kept = text.split("\n").filter((line) => {
@@ -104,36 +116,43 @@ export function structureOf(text: string): string {
 		else if (inside) return !(line.includes("server ") && server.test(line));
 		return true;
 	});
+
 	return kept.join("\n");
 }
 
-/** Returns whether the file has server lines that disco-template keeps equal to the running state. */
+/** Returns whether the file has server lines that disco-template keeps in sync with the running state. */
 export function hasSections(text: string): boolean {
 	return text.includes("# disco-template: servers of ");
 }
 
-/** Matches the start of a section that can have servers. The next line matches the start of any section. */
+/** Matches the start of an HAProxy section that can contain servers. */
 const proxy = /^(?:backend|listen)\s+(?<name>\S+)/;
+/** Matches the start of any HAProxy section. */
 const otherSection = /^[a-z][a-z0-9-]*(?:\s|$)/;
 const otherServer = /^\s+(?<kind>server|server-template)\s+(?<name>\S+)(?:\s+(?:(?<first>\d+)-)?(?<last>\d+)\s)?/;
+/** Limits the number of names that a `server-template` line is expanded to. */
 const templateMax = 10_000;
 
 /**
- * Returns the servers that users wrote next to our lines (`server sorry ... backup`), by backend. They are not instances and are
- * not changed. Backends without our lines are left out, because their servers are taken over when our lines are added.
+ * Returns the servers that users added by hand next to our lines (`server sorry ... backup`), by backend. They are not
+ * instances, and we never change them. Backends without our lines are skipped, because their servers are adopted when
+ * our lines are added.
  */
 export function otherServers(text: string): ReadonlyMap<string, ReadonlySet<string>> {
 	const ours = new Set(parseSections(text).map(({ backend }) => backend));
 	const found = new Map<string, Set<string>>();
 	if (ours.size === 0) return found;
+
 	let backend = "";
 	let inside = false;
 	for (const line of text.split("\n")) {
 		if (otherSection.test(line)) backend = proxy.exec(line)?.groups?.["name"] ?? "";
 		const mark = markOf(line);
 		if (mark !== undefined) inside = mark === "begin";
+
 		const groups = inside || !ours.has(backend) ? undefined : otherServer.exec(line)?.groups;
 		if (groups === undefined) continue;
+
 		const names = found.get(backend) ?? new Set();
 		found.set(backend, names);
 		const { kind, name = "", first = "1", last = "1" } = groups;
@@ -143,5 +162,6 @@ export function otherServers(text: string): ReadonlyMap<string, ReadonlySet<stri
 			for (let number = Number(first); number <= to; number++) names.add(`${name}${number}`);
 		}
 	}
+
 	return found;
 }

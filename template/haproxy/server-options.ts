@@ -1,14 +1,20 @@
 import { socketWord } from "./map.ts";
 
-/** The options of a server (`server_line`), parsed once, and written in the syntax of each place where HAProxy reads them. */
+/**
+ * The parsed options of a server (`server_line`). They can be formatted for the configuration file or for the Runtime
+ * API.
+ */
 export interface ServerOptions {
 	/** The options enable health checks. */
 	readonly checked: boolean;
 	/** The options enable agent checks. Agents also set weights. */
 	readonly agentChecked: boolean;
-	/** Returns the options for HAProxy's file. */
+	/** Returns the options for HAProxy's configuration file. */
 	fileText(server: string): string;
-	/** Returns the options for `add server` on the Runtime API, which has no quotes; undefined if `notOnSocket` is set. */
+	/**
+	 * Returns the options for `add server` on the Runtime API, which does not support quotes; undefined if `notOnSocket`
+	 * is set.
+	 */
 	socketText(server: string): string | undefined;
 	/** Why the options can only be written to the file; undefined if they can also be sent to the Runtime API. */
 	readonly notOnSocket: string | undefined;
@@ -17,11 +23,15 @@ export interface ServerOptions {
 /** Placeholder for the server's name, as in `cookie {name}`. */
 const nameMark = "{name}";
 
-/** Parses options. `text` has the syntax of HAProxy's configuration file: quotes, backslashes, variables in double quotes. */
+/**
+ * Parses options. `text` has the syntax of HAProxy's configuration file: quotes, backslashes, variables in double
+ * quotes.
+ */
 export function parseServerOptions(text: string): ServerOptions {
 	const { words, problem } = wordsOf(text);
 	const unsendable = words.some((word) => word === "" || /[\n\r\0]/.test(word));
-	const notOnSocket = problem ?? (unsendable ? "it has an empty word or a line break" : undefined);
+	const notOnSocket = problem ?? (unsendable ? "it contains an empty word or a line break" : undefined);
+
 	return {
 		checked: words.includes("check"),
 		agentChecked: words.includes("agent-check"),
@@ -36,8 +46,8 @@ export function parseServerOptions(text: string): ServerOptions {
 
 const spaces = /\s/;
 /**
- * Characters that a backslash produces outside of single quotes, by the character that follows it. Before other characters the
- * backslash is kept.
+ * The escape sequences outside single quotes, keyed by the character after the backslash. Before any other character,
+ * the backslash is kept.
  */
 const escapes: Readonly<Record<string, string>> = {
 	" ": " ",
@@ -50,32 +60,43 @@ const escapes: Readonly<Record<string, string>> = {
 	r: "\r",
 };
 
-/** Splits a line in the same way as HAProxy splits its configuration file (management guide and `parse_line`). */
+/**
+ * Splits a line into words the way HAProxy splits its configuration file (see the management guide and `parse_line`).
+ */
 function wordsOf(text: string): { readonly words: readonly string[]; readonly problem?: string } {
 	const words: string[] = [];
 	let word: string | undefined;
 	let quote = "";
+
 	for (let at = 0; at < text.length; at++) {
 		const character = text[at] ?? "";
 		const next = text[at + 1] ?? "";
-		if (quote === "" ? character === "'" || character === '"' : character === quote) {
+
+		const togglesQuote = quote === "" ? character === "'" || character === '"' : character === quote;
+		if (togglesQuote) {
 			quote = quote === "" ? character : "";
 			word ??= "";
 		} else if (character === "\\" && quote !== "'") {
 			const hex = next === "x" ? /^[0-9a-f]{2}/i.exec(text.slice(at + 2))?.[0] : undefined;
-			if (next === "x" && hex === undefined) return { words, problem: "it has \\x without two hexadecimal digits" };
+			if (next === "x" && hex === undefined)
+				return { words, problem: "\\x must be followed by two hexadecimal digits" };
+
 			const isEscape = Object.hasOwn(escapes, next) || (next === "$" && quote === '"');
 			const meant = hex === undefined ? (escapes[next] ?? next) : String.fromCharCode(Number.parseInt(hex, 16));
 			word = (word ?? "") + (hex !== undefined || isEscape ? meant : character);
 			if (hex !== undefined) at += 3;
 			else if (isEscape) at++;
 		} else if (character === "$" && quote === '"') {
-			return { words, problem: "it has an environment variable, which only HAProxy's file can have" };
+			return {
+				words,
+				problem: "it uses an environment variable, which HAProxy expands only in its configuration file",
+			};
 		} else if (quote === "" && spaces.test(character)) {
 			if (word !== undefined) words.push(word);
 			word = undefined;
 		} else word = (word ?? "") + character;
 	}
-	if (quote !== "") return { words, problem: `a ${quote} is not closed` };
+
+	if (quote !== "") return { words, problem: `a closing ${quote} is missing` };
 	return { words: word === undefined ? words : [...words, word] };
 }

@@ -1,7 +1,9 @@
-/** Which requests HAProxy sends to a server: all, only those of current and bound clients, or none. */
+/**
+ * Which requests HAProxy sends to a server: all of them, only those from current clients and sticky sessions, or none.
+ */
 export type AdminState = "ready" | "drain" | "maint";
 
-/** A server of a backend in its wanted state. */
+/** The desired state of a server in a backend. */
 export interface Server {
 	/** Unique in its backend. */
 	readonly name: string;
@@ -10,14 +12,16 @@ export interface Server {
 	/** From 0 to 256; with 0 the server gets no new requests. */
 	readonly weight: number;
 	readonly state: AdminState;
-	/** Replaces the options of its backend. Its words must need no quotes. */
+	/** Overrides the backend's server options. None of its words may require quoting. */
 	readonly options?: string;
 }
 
-/** A server in its current state in HAProxy. */
+/** The current state of a server in the running HAProxy. */
 export interface RunningServer extends Server {
 	readonly checks: CheckState;
-	/** State of the agent check (`agent-check`), with which an agent next to the server sets its weight and state. */
+	/**
+	 * State of the agent check (`agent-check`), which lets an agent next to the server set the server's weight and state.
+	 */
 	readonly agent: CheckState;
 	/** The weight that the server was started with. */
 	readonly initialWeight: number;

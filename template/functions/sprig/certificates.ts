@@ -17,17 +17,18 @@ const types = { "sprig.certificate": structType("sprig.certificate", { Cert: str
 type List = readonly GoValue[] | undefined;
 
 /**
- * Returns the functions that create certificates for servers and clients, and authorities that sign them. Each call creates new
- * ones.
+ * Returns the functions that generate server and client certificates, and the CAs that sign them. Each call generates a
+ * new certificate.
  */
 export function sprigCertificateFunctions({ nowMs }: FunctionContext): FunctionFamily {
 	const fn = (parameters: string, call: (...raw: never[]) => Pair) =>
 		goFunc(`func(${parameters}) (sprig.certificate, error)`, call, types);
 
-	function ca(name: string, days: number, key: KeyObject): Pair {
+	function createCa(name: string, days: number, key: KeyObject): Pair {
 		const publicKey = publicKeyOf(key);
 		const usages = ["server", "client"] as const;
 		const content = { publicKey, days, nowMs: nowMs(), usages };
+
 		return {
 			Cert: createCertificate({ ...content, subject: [["CN", name]], authority: { permittedDomains: [] } }, key),
 			Key: pemOf(key),
@@ -47,14 +48,15 @@ export function sprigCertificateFunctions({ nowMs }: FunctionContext): FunctionF
 			usages: ["server", "client"] as const,
 			...(issuer === undefined ? {} : { issuer: issuer.certificate }),
 		};
+
 		return { Cert: createCertificate(content, issuer?.key ?? key), Key: pemOf(key) };
 	}
 
 	return {
 		buildCustomCert: fn("string, string", customCertificate),
-		genCA: fn("string, int", (name: string, days: number) => ca(name, days, newCertificateKey())),
+		genCA: fn("string, int", (name: string, days: number) => createCa(name, days, newCertificateKey())),
 		genCAWithKey: fn("string, int, string", (name: string, days: number, key: string) =>
-			ca(name, days, parsedKey(key)),
+			createCa(name, days, parsedKey(key)),
 		),
 		genSelfSignedCert: fn("string, []any, []any, int", (name: string, ips: List, names: List, days: number) =>
 			leaf(name, ips, names, days, newCertificateKey()),
@@ -88,10 +90,11 @@ function issuerOf({ Cert, Key }: Pair) {
 	};
 }
 
-/** Returns an existing certificate and key; both are passed as base64 of PEM. */
+/** Validates and returns an existing certificate and key. Both are passed as base64-encoded PEM. */
 function customCertificate(encodedCertificate: string, encodedKey: string): Pair {
 	const Cert = decoded(encodedCertificate, "certificate");
 	const Key = decoded(encodedKey, "private key");
+
 	issuerOf({ Cert, Key });
 	return { Cert, Key };
 }
@@ -101,6 +104,7 @@ function decoded(encoded: string, what: string): string {
 	if (!/^[A-Za-z0-9+/]*={0,2}$/.test(plain) || plain.length % 4 !== 0) {
 		throw new Error(`unable to decode base64 ${what}`);
 	}
+
 	return Buffer.from(plain, "base64").toString("utf8");
 }
 

@@ -1,4 +1,4 @@
-/** The tolerant conversions of sprig's functions, which accept everything that looks like a number or a string. */
+/** The lenient conversions behind sprig's functions, which accept anything that looks like a number or a string. */
 import { type GoValue, kindOf, plainText, Typed } from "../../gotmpl/index.ts";
 import { elementsOf, entriesOf, numberOf, structTypeOf, textOf, typeName } from "../values.ts";
 
@@ -7,7 +7,7 @@ export function textValue(value: GoValue): string {
 	return textOf(value) ?? plainText(value);
 }
 
-/** Implements `toInt64`: converts numbers, booleans and strings that contain a number; everything else is 0. */
+/** Implements `toInt64`: converts numbers, booleans and numeric strings. Everything else becomes 0. */
 export function wholeValue(value: GoValue): bigint {
 	const number = numberOf(value);
 	if (number !== undefined) {
@@ -15,15 +15,17 @@ export function wholeValue(value: GoValue): bigint {
 		// A float that does not fit in an int64 becomes the same value as in Go.
 		return Math.abs(number) < 2 ** 63 ? BigInt(Math.trunc(number)) : -(2n ** 63n);
 	}
+
 	if (value === true) return 1n;
 	const text = textOf(value)?.replace(/\.0*$/, "");
 	if (text === undefined || !/^[+-]?(?:0[xX][0-9a-fA-F]+|0[oO]?[0-7]*|0[bB][01]+|[1-9]\d*)$/.test(text)) return 0n;
+
 	const digits = text.replace(/^[+-]/, "").replace(/^0(?=[0-7])/, "0o");
 	const magnitude = BigInt(digits === "" ? 0 : digits);
 	return BigInt.asIntN(64, text.startsWith("-") ? -magnitude : magnitude);
 }
 
-/** Returns the same as a JavaScript number, for counts and positions. */
+/** Like `int64Value`, but returns a JavaScript number, for use as a count or an index. */
 export function countValue(value: GoValue): number {
 	return Number(wholeValue(value));
 }
@@ -33,11 +35,12 @@ export function floatValue(value: GoValue): number {
 	const number = numberOf(value);
 	if (number !== undefined) return Number(number);
 	if (value === true) return 1;
+
 	const parsed = Number(textOf(value)?.trim() || "0");
 	return Number.isNaN(parsed) ? 0 : parsed;
 }
 
-/** Returns the elements of a list; `what` is the function's name in the error. */
+/** Returns the elements of a list. For any other value, it throws an error that names the operation `what`. */
 export function listValue(value: GoValue, what: string): GoValue[] {
 	const elements = elementsOf(value);
 	if (elements === undefined) throw new Error(`Cannot ${what} on type ${kindText(value)}`);
@@ -45,8 +48,8 @@ export function listValue(value: GoValue, what: string): GoValue[] {
 }
 
 /**
- * Implements `strslice`: returns the elements of a list as strings, without nil elements. A value that is not a list becomes a
- * list with one element, and nil an empty list.
+ * Implements `strslice`: returns the elements of a list as strings, skipping nil elements. Nil becomes an empty list,
+ * and any other value that is not a list becomes a list with one element.
  */
 export function textList(value: GoValue): string[] {
 	if (value === null || value === undefined) return [];
@@ -55,15 +58,21 @@ export function textList(value: GoValue): string[] {
 	return elements.filter((element) => element !== null && element !== undefined).map(textValue);
 }
 
-/** Implements `empty`: returns whether a value is the zero value of its kind or has no elements; structs are never empty. */
+/**
+ * Implements `empty`: returns whether a value is the zero value of its kind or has no elements; structs are never
+ * empty.
+ */
 export function isEmpty(value: GoValue): boolean {
 	if (value === undefined || value === null || value === false || value === "") return true;
+
 	const number = numberOf(value);
 	if (number !== undefined) return Number(number) === 0;
+
 	const elements = elementsOf(value);
 	if (elements !== undefined) return elements.length === 0;
 	const entries = entriesOf(value);
 	if (entries !== undefined) return entries.length === 0;
+
 	if (structTypeOf(value) !== undefined) return kindOf(value) === "pointer" && (value as Typed).raw === undefined;
 	return textOf(value) === "" || (value instanceof Typed && value.raw === false);
 }
@@ -77,11 +86,13 @@ export function kindText(value: GoValue): string {
 /** Implements Go's `reflect.DeepEqual`: values are equal if they have the same type and content. */
 export function deepEqual(a: GoValue, b: GoValue): boolean {
 	if (typeName(a) !== typeName(b)) return false;
+
 	const lists = [elementsOf(a), elementsOf(b)] as const;
 	if (lists[0] !== undefined && lists[1] !== undefined) {
 		const other = lists[1];
 		return lists[0].length === other.length && lists[0].every((item, at) => deepEqual(item, other[at]));
 	}
+
 	const maps = [entriesOf(a), entriesOf(b)] as const;
 	if (maps[0] !== undefined && maps[1] !== undefined) {
 		const other = maps[1];
@@ -90,6 +101,7 @@ export function deepEqual(a: GoValue, b: GoValue): boolean {
 			maps[0].every(([key, item], at) => deepEqual(key, other[at]?.[0]) && deepEqual(item, other[at]?.[1]))
 		);
 	}
+
 	const numbers = [numberOf(a), numberOf(b)] as const;
 	// biome-ignore lint/suspicious/noDoubleEquals: 1n == 1
 	if (numbers[0] !== undefined && numbers[1] !== undefined) return numbers[0] == numbers[1];

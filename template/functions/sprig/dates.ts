@@ -28,11 +28,12 @@ export const timeType = structType(
 		String: goMethod("func() string", ({ ms }: Time) => formatTime(ms, "2006-01-02 15:04:05 -0700 MST")),
 	},
 );
+
 const types = { "time.Time": timeType };
-/** Go's zero time, the first moment of the year 1. */
+/** Go's zero time: midnight on January 1 of year 1. */
 const zeroTimeMs = -62_135_596_800_000;
 
-/** Returns the functions for times and durations, without sprig's `now` and `date` (FUNCTIONS.md). */
+/** Returns the functions for times and durations. They do not include sprig's `now` and `date` (see FUNCTIONS.md). */
 export function sprigDateFunctions({ nowMs }: FunctionContext): FunctionFamily {
 	const toDate = goFunc("func(string, string) (time.Time, error)", timeOf, types);
 	const modify = goFunc(
@@ -40,6 +41,7 @@ export function sprigDateFunctions({ nowMs }: FunctionContext): FunctionFamily {
 		(duration: string, time: Time) => ({ ms: time.ms + parseDurationMs(duration, "time") }),
 		types,
 	);
+
 	return {
 		mustToDate: toDate,
 		toDate: goFunc(
@@ -56,6 +58,7 @@ export function sprigDateFunctions({ nowMs }: FunctionContext): FunctionFamily {
 		mustDateModify: modify,
 		must_date_modify: modify,
 		unixEpoch: goFunc("func(time.Time) string", ({ ms }: Time) => String(Math.floor(ms / 1000)), types),
+
 		ago: goFunc("func(any) string", (date: GoValue) =>
 			formatDuration(Math.trunc((nowMs() - dateMs(date, nowMs())) / 1000) * 1000),
 		),
@@ -65,8 +68,8 @@ export function sprigDateFunctions({ nowMs }: FunctionContext): FunctionFamily {
 }
 
 /**
- * Returns a number of seconds. As in sprig, only strings and int64 are accepted. An int, such as a plain number in the template,
- * counts as 0.
+ * Converts a value to a number of seconds. As in sprig, only strings and int64 values are accepted. An int, such as a
+ * plain number in the template, counts as 0.
  */
 function secondsOf(value: GoValue): number {
 	const text = textOf(value);
@@ -96,6 +99,7 @@ function durationMs(value: GoValue, nowMs: number): number {
 			return 0;
 		}
 	}
+
 	if (value instanceof Typed && value.type === timeType) return nowMs - (value.raw as Time).ms;
 	return typeOf(value) === int64Type ? Number(numberOf(value)) / 1e6 : 0;
 }
@@ -111,6 +115,7 @@ function rounded(ms: number): string {
 		["m", 60],
 		["s", 1],
 	];
+
 	const unit = units.find(([, length]) => seconds >= length);
 	return unit === undefined ? "0s" : `${Math.floor(seconds / unit[1])}${unit[0]}`;
 }

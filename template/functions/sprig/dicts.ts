@@ -7,7 +7,9 @@ import { isEmpty, textValue } from "./convert.ts";
 
 type Dict = Map<string, GoValue>;
 
-/** Returns the map that a function changes in place: the template's own map. */
+/**
+ * Returns the template's own `Map`, so that a function can change it in place. Other values are converted to a `Map`.
+ */
 function dictOf(value: ReadonlyMap<string, GoValue> | undefined): Dict {
 	return value instanceof Map ? value : (textMap(value as unknown as GoValue) ?? new Map());
 }
@@ -16,7 +18,7 @@ function keep(dict: Dict, wanted: (key: string) => boolean): Dict {
 	return new Map([...dict].filter(([key]) => wanted(key)));
 }
 
-/** Merges maps into the first one, which is changed as in sprig. */
+/** Merges `sources` into `dict`, changing it in place as sprig does. `choose` resolves conflicts. */
 function mergeInto(dict: Dict, sources: readonly GoValue[], choose: (kept: GoValue, taken: GoValue) => GoValue): Dict {
 	for (const source of sources) {
 		for (const [key, value] of mergedMaps(dict, textMap(source) ?? new Map(), choose)) dict.set(key, value);
@@ -27,9 +29,11 @@ function mergeInto(dict: Dict, sources: readonly GoValue[], choose: (kept: GoVal
 const merge = goFunc("func(map[string]any, ...map[string]any) any", (dict: Dict, ...sources: GoValue[]) =>
 	mergeInto(dictOf(dict), sources, (kept, taken) => (isEmpty(kept) ? taken : kept)),
 );
+
 const mergeOverwrite = goFunc("func(map[string]any, ...map[string]any) any", (dict: Dict, ...sources: GoValue[]) =>
 	mergeInto(dictOf(dict), sources, (kept, taken) => (isEmpty(taken) ? kept : taken)),
 );
+
 const deepCopyFunction = goFunc("func(any) any", deepCopy);
 const mustFromJson = goFunc("func(string) (any, error)", (text: string) => parseJson(text));
 const fromJson = goFunc("func(string) any", (text: string) => {
@@ -39,7 +43,11 @@ const fromJson = goFunc("func(string) any", (text: string) => {
 		return null;
 	}
 });
-/** Returns a function that writes JSON. Without `must` in its name, it returns an empty string for values that JSON cannot express. */
+
+/**
+ * Returns a JSON encoder that returns an empty string for values that JSON cannot represent, as sprig's variants
+ * without `must` do.
+ */
 const forgivingJson = (style: Parameters<typeof toJson>[1]) =>
 	goFunc("func(any) string", (value: GoValue) => {
 		try {
@@ -48,6 +56,7 @@ const forgivingJson = (style: Parameters<typeof toJson>[1]) =>
 			return "";
 		}
 	});
+
 const json = (style: Parameters<typeof toJson>[1]) =>
 	goFunc("func(any) (string, error)", (value: GoValue) => toJson(value, style));
 
@@ -60,14 +69,17 @@ export const sprigDictFunctions: FunctionFamily = {
 		}
 		return dict;
 	}),
+
 	get: goFunc("func(map[string]any, string) any", (dict: Dict, key: string) => dictOf(dict).get(key) ?? ""),
 	set: goFunc("func(map[string]any, string, any) map[string]any", (dict: Dict, key: string, value: GoValue) =>
 		dictOf(dict).set(key, value),
 	),
+
 	unset: goFunc("func(map[string]any, string) map[string]any", (dict: Dict, key: string) => {
 		dictOf(dict).delete(key);
 		return dictOf(dict);
 	}),
+
 	hasKey: goFunc("func(map[string]any, string) bool", (dict: Dict, key: string) => dictOf(dict).has(key)),
 	keys: goFunc("func(...map[string]any) []string", (...dicts: Dict[]) =>
 		dicts.flatMap((dict) => [...dictOf(dict).keys()]),
@@ -76,14 +88,17 @@ export const sprigDictFunctions: FunctionFamily = {
 	pluck: goFunc("func(string, ...map[string]any) []any", (key: string, ...dicts: Dict[]) =>
 		dicts.filter((dict) => dictOf(dict).has(key)).map((dict) => asAny(dictOf(dict).get(key))),
 	),
+
 	pick: goFunc("func(map[string]any, ...string) map[string]any", (dict: Dict, ...keys: string[]) =>
 		keep(dictOf(dict), (key) => keys.includes(key)),
 	),
 	omit: goFunc("func(map[string]any, ...string) map[string]any", (dict: Dict, ...keys: string[]) =>
 		keep(dictOf(dict), (key) => !keys.includes(key)),
 	),
+
 	dig: goFunc("func(...any) (any, error)", (...path: GoValue[]) => {
 		if (path.length < 3) throw new Error("dig needs at least three arguments");
+
 		let level: GoValue = path.at(-1);
 		for (const key of path.slice(0, -2)) {
 			const dict = textMap(level);
@@ -93,12 +108,14 @@ export const sprigDictFunctions: FunctionFamily = {
 		}
 		return asAny(level);
 	}),
+
 	merge,
 	mustMerge: merge,
 	mergeOverwrite,
 	mustMergeOverwrite: mergeOverwrite,
 	deepCopy: deepCopyFunction,
 	mustDeepCopy: deepCopyFunction,
+
 	fromJson,
 	mustFromJson,
 	toJson: forgivingJson({}),
@@ -107,6 +124,7 @@ export const sprigDictFunctions: FunctionFamily = {
 	mustToPrettyJson: json({ indent: "  " }),
 	toRawJson: json({ html: false }),
 	mustToRawJson: json({ html: false }),
+
 	typeOf: goFunc("func(any) string", typeName),
 	typeIs: goFunc("func(string, any) bool", (name: string, value: GoValue) => typeName(value) === name),
 	typeIsLike: goFunc("func(string, any) bool", (name: string, value: GoValue) =>
@@ -114,7 +132,10 @@ export const sprigDictFunctions: FunctionFamily = {
 	),
 };
 
-/** Copies the maps and lists that can hold any value. A template cannot change those of other types. */
+/**
+ * Recursively copies `map[string]any` and `[]any`. Maps and lists of other types need no copy, because a template
+ * cannot change them.
+ */
 function deepCopy(value: GoValue): GoValue {
 	const type = typeName(value);
 	if (type === "map[string]interface {}")

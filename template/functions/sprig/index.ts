@@ -13,7 +13,7 @@ import { sprigSemverFunctions } from "./semver.ts";
 import { stringFunctions } from "./strings.ts";
 import { sprigUrlFunctions } from "./urls.ts";
 
-/** Returns all functions with their prefix. */
+/** Returns all sprig functions, keyed by their prefixed names. */
 export function sprigFunctions(context: FunctionContext): FunctionFamily {
 	const families: readonly FunctionFamily[] = [
 		sprigCertificateFunctions(context),
@@ -29,6 +29,7 @@ export function sprigFunctions(context: FunctionContext): FunctionFamily {
 		sprigUrlFunctions,
 		stringFunctions,
 	];
+
 	return Object.fromEntries(
 		families.flatMap((family) => Object.entries(family)).map(([name, call]) => [`sprig_${name}`, call]),
 	);

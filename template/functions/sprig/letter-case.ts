@@ -1,8 +1,8 @@
 import { withoutEnd, withoutEnds } from "../../../lib/text/index.ts";
 
 /**
- * Returns the words of a text in lower case. It is split at separators and where the case changes: `HTTPServer2` becomes `http`
- * and `server2`.
+ * Splits a string into lowercase words, at separators and where the case changes: `HTTPServer2` becomes `http` and
+ * `server2`.
  */
 export function words(text: string): string[] {
 	return text
@@ -13,13 +13,16 @@ export function words(text: string): string[] {
 		.map((word) => word.toLowerCase());
 }
 
-/** Removes the separators between words and capitalizes the first letter of each word. The other letters stay unchanged. */
+/**
+ * Removes the separators between words and capitalizes the first letter of each word. The other letters stay unchanged.
+ */
 export function camelCase(text: string): string {
 	const separator = /[\s_-]/;
 	const start = withoutEnd(text, separator);
 	const middle = withoutEnds(start, separator);
 	const before = start.slice(0, start.length - middle.length);
 	const after = text.slice(start.length);
+
 	const parts = middle.split(/[\s_-]+/).map((part) => {
 		const [first = "", ...rest] = part;
 		return first.toUpperCase() + rest.join("");

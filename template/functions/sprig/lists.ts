@@ -6,8 +6,8 @@ import { countValue, deepEqual, isEmpty, kindText, listValue } from "./convert.t
 type List = readonly GoValue[];
 
 /**
- * Returns a function under its plain name and with the prefix `must`. In sprig the plain one panics and the other one returns an
- * error; here both fail in the same way.
+ * Registers a function under its plain name and under the prefix `must`. In sprig, the plain variant panics and the
+ * `must` variant returns an error; here both fail in the same way.
  */
 function both(name: string, signature: string, call: (...raw: never[]) => unknown): FunctionFamily {
 	const made = goFunc(signature, call);
@@ -16,6 +16,7 @@ function both(name: string, signature: string, call: (...raw: never[]) => unknow
 
 const end = (what: string, pick: (list: List) => GoValue | undefined) => (list: GoValue) =>
 	asAny(pick(listValue(list, `find ${what}`)));
+
 const append = (list: GoValue, value: GoValue) => [...listValue(list, "push"), value];
 
 /** Functions for lists; none of them changes its argument. */
@@ -25,6 +26,7 @@ export const sprigListFunctions: FunctionFamily = {
 	...both("append", "func(any, any) []any", append),
 	...both("push", "func(any, any) []any", append),
 	...both("prepend", "func(any, any) []any", (list: GoValue, value: GoValue) => [value, ...listValue(list, "prepend")]),
+
 	...both(
 		"first",
 		"func(any) any",
@@ -35,6 +37,7 @@ export const sprigListFunctions: FunctionFamily = {
 		"func(any) any",
 		end("last", (list) => list.at(-1)),
 	),
+
 	...both("rest", "func(any) []any", (list: GoValue) => orNil(listValue(list, "find rest"), (items) => items.slice(1))),
 	...both("initial", "func(any) []any", (list: GoValue) =>
 		orNil(listValue(list, "find initial"), (items) => items.slice(0, -1)),
@@ -48,13 +51,16 @@ export const sprigListFunctions: FunctionFamily = {
 	...both("has", "func(any, any) bool", (wanted: GoValue, list: GoValue) =>
 		list === null ? false : listValue(list, "find has").some((item) => deepEqual(item, wanted)),
 	),
+
 	...both("slice", "func(any, ...any) any", (list: GoValue, ...bounds: GoValue[]) => {
 		const { length } = listValue(list, "slice");
 		if (length === 0) return null;
+
 		const [from = 0, to = length] = bounds.map(countValue);
 		if (from < 0 || from > to || to > length) throw new Error("reflect.Value.Slice: slice index out of bounds");
 		return goSlice(sliceTypeOf(list)?.elem ?? anyType, (rawOf(list) as readonly unknown[]).slice(from, to));
 	}),
+
 	...both("chunk", "func(int, any) any", (size: number, list: GoValue) => {
 		const items = listValue(list, "chunk");
 		const chunks: List[] = [];
@@ -62,10 +68,12 @@ export const sprigListFunctions: FunctionFamily = {
 		for (let at = 0; at < items.length; at += size) chunks.push(items.slice(at, at + size));
 		return goSlice(sliceOf(anyType), chunks);
 	}),
+
 	concat: goFunc("func(...any) any", (...lists: GoValue[]) => {
 		const all = lists.flatMap((list) => listValue(list, "concat"));
 		return all.length === 0 ? goSlice(anyType, undefined as never) : all;
 	}),
+
 	shuffle: goFunc("func(string) string", (text: string) => {
 		const runes = [...text];
 		for (let last = runes.length - 1; last > 0; last--) {
@@ -74,6 +82,7 @@ export const sprigListFunctions: FunctionFamily = {
 		}
 		return runes.join("");
 	}),
+
 	empty: goFunc("func(any) bool", isEmpty),
 	default: goFunc("func(any, ...any) any", (otherwise: GoValue, ...given: GoValue[]) =>
 		isEmpty(given[0]) ? otherwise : asAny(given[0]),
@@ -84,6 +93,7 @@ export const sprigListFunctions: FunctionFamily = {
 	ternary: goFunc("func(any, any, bool) any", (yes: GoValue, no: GoValue, condition: boolean) =>
 		condition ? yes : no,
 	),
+
 	deepEqual: goFunc("func(any, any) bool", deepEqual),
 	kindOf: goFunc("func(any) string", kindText),
 	kindIs: goFunc("func(string, any) bool", (kind: string, value: GoValue) => kindText(value) === kind),
@@ -92,7 +102,7 @@ export const sprigListFunctions: FunctionFamily = {
 	}),
 };
 
-/** Returns nil for an empty list, as sprig does. */
+/** Returns `part(items)`, or nil if the list is empty, as sprig does. */
 function orNil(items: List, part: (items: List) => List): List | undefined {
 	return items.length === 0 ? undefined : part(items);
 }

@@ -4,16 +4,19 @@ import type { FunctionFamily } from "../context.ts";
 import { textOf } from "../values.ts";
 import { countValue, floatValue, textValue, wholeValue } from "./convert.ts";
 
+/** Wraps a value around to 64 bits, as Go does on overflow. Returns a number if the result is a safe integer. */
 const whole = (value: bigint) => {
 	const wrapped = BigInt.asIntN(64, value);
 	return Number.isSafeInteger(Number(wrapped)) ? Number(wrapped) : wrapped;
 };
+
 const fold = (signature: string, combine: (a: bigint, b: bigint) => bigint) =>
 	goFunc(signature, (...values: GoValue[]) => whole(values.map(wholeValue).reduce(combine)));
+
 const foldFloat = (signature: string, combine: (a: number, b: number) => number) =>
 	goFunc(signature, (...values: GoValue[]) => decimal(values.map(floatValue).reduce((a, b) => combine(a, b))));
 
-/** Rounds to 15 digits, so that 0.1 + 0.2 is 0.3, because sprig computes with decimals. */
+/** Rounds to 15 significant digits, so that 0.1 + 0.2 is 0.3 as in sprig, which uses decimal arithmetic. */
 function decimal(value: number): number {
 	return Number.isFinite(value) ? Number(value.toPrecision(15)) : value;
 }
@@ -25,7 +28,7 @@ function nonZero(value: bigint): bigint {
 
 const greater = fold("func(any, ...any) int64", (a, b) => (a > b ? a : b));
 
-/** Functions for numbers; they accept everything that looks like a number. */
+/** Math functions. They accept anything that looks like a number. */
 export const sprigMathFunctions: FunctionFamily = {
 	atoi: goFunc("func(string) int", (text: string) => (/^[+-]?\d+$/.test(text) ? Number(text) : 0)),
 	int: goFunc("func(any) int", (value: GoValue) => whole(wholeValue(value))),
@@ -35,6 +38,7 @@ export const sprigMathFunctions: FunctionFamily = {
 		const text = textOf(value) ?? textValue(value);
 		return /^[+-]?[0-7]+$/.test(text) ? Number.parseInt(text, 8) : 0;
 	}),
+
 	add: goFunc("func(...any) int64", (...values: GoValue[]) =>
 		whole(values.map(wholeValue).reduce((a, b) => a + b, 0n)),
 	),
@@ -46,6 +50,7 @@ export const sprigMathFunctions: FunctionFamily = {
 	max: greater,
 	biggest: greater,
 	min: fold("func(any, ...any) int64", (a, b) => (a < b ? a : b)),
+
 	add1f: goFunc("func(any) float64", (value: GoValue) => decimal(floatValue(value) + 1)),
 	addf: goFunc("func(...any) float64", (...values: GoValue[]) =>
 		decimal(values.map(floatValue).reduce((a, b) => a + b, 0)),
@@ -58,6 +63,7 @@ export const sprigMathFunctions: FunctionFamily = {
 	}),
 	maxf: foldFloat("func(any, ...any) float64", Math.max),
 	minf: foldFloat("func(any, ...any) float64", Math.min),
+
 	ceil: goFunc("func(any) float64", (value: GoValue) => Math.ceil(floatValue(value))),
 	floor: goFunc("func(any) float64", (value: GoValue) => Math.floor(floatValue(value))),
 	round: goFunc("func(any, int, ...float64) float64", (value: GoValue, places: number, ...up: number[]) => {
@@ -67,6 +73,7 @@ export const sprigMathFunctions: FunctionFamily = {
 		const rest = decimal(scaled - below);
 		return (rest >= roundOn ? Math.ceil(scaled) : Math.floor(scaled)) / 10 ** places;
 	}),
+
 	randInt: goFunc("func(int, int) int", (from: number, to: number) => {
 		if (to <= from) throw new Error("invalid argument to Intn");
 		return randomInt(from, to);
@@ -76,12 +83,13 @@ export const sprigMathFunctions: FunctionFamily = {
 	seq: goFunc("func(...int) string", (...bounds: number[]) => sequence(bounds).join(" ")),
 };
 
-/** Maximum length of the lists from `until` and `seq`. */
+/** Maximum length of the lists that `until` and `seq` return. */
 const stepsMax = 10_000_000;
 
 function steps(start: number, stop: number, step: number): number[] {
 	if (step === 0 || (stop - start) / step <= 0) return [];
-	if ((stop - start) / step > stepsMax) throw new Error(`a list of more than ${stepsMax} numbers is too long`);
+	if ((stop - start) / step > stepsMax) throw new Error(`the list is too long: the limit is ${stepsMax} numbers`);
+
 	const numbers: number[] = [];
 	for (let value = start; step > 0 ? value < stop : value > stop; value += step) numbers.push(value);
 	return numbers;
@@ -91,9 +99,11 @@ function steps(start: number, stop: number, step: number): number[] {
 function sequence(bounds: readonly number[]): number[] {
 	const [first = 0, second = 0, third = 0] = bounds.map(countValue);
 	const upTo = (from: number, to: number, step: number) => steps(from, to + Math.sign(step), step);
+
 	if (bounds.length === 1) return upTo(1, first, first < 1 ? -1 : 1);
 	if (bounds.length === 2) return upTo(first, second, second < first ? -1 : 1);
 	if (bounds.length !== 3) return [];
+
 	const wrongWay = third < first ? second > 0 : second < 0;
 	return wrongWay ? [] : upTo(first, third, second);
 }

@@ -2,20 +2,20 @@ import { createHmac, scryptSync } from "node:crypto";
 import { bytesOfText, goFunc } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
 
-/** The function of the bcrypt package, after `loadBcrypt` has loaded it. */
+/** The hash function of the bcrypt package; undefined until `loadBcrypt` has loaded it. */
 let hashPassword: ((password: string, rounds: number) => string) | undefined;
 
-/** Loads the bcrypt package, which only templates with its functions need. */
+/** Loads the bcrypt package, which only templates that hash passwords need. */
 export async function loadBcrypt(): Promise<void> {
 	hashPassword = (await import("bcryptjs")).hashSync;
 }
 
-/** Cost of a hash, as in sprig, which uses Go's default. */
+/** The bcrypt cost. Like sprig, we use Go's default. */
 const bcryptRounds = 10;
-/** Maximum length of a password, because bcrypt silently ignores further bytes. */
+/** Maximum length of a password, because bcrypt silently ignores any additional bytes. */
 const bcryptBytesMax = 72;
 
-/** Functions that hash passwords and derive them from a main password. */
+/** Functions that hash passwords or derive them from a master password. */
 export const sprigPasswordFunctions: FunctionFamily = {
 	bcrypt: goFunc("func(string) string", bcrypt),
 	htpasswd: goFunc("func(string, string) string", (user: string, password: string) =>
@@ -29,7 +29,9 @@ function bcrypt(password: string): string {
 	if (bytesOfText(password).length > bcryptBytesMax) {
 		return `failed to encrypt string with bcrypt: bcrypt: password length exceeds ${bcryptBytesMax} bytes`;
 	}
-	// The versions 2a and 2b are equal for all valid texts, but programs that read consul-template's hashes may accept only 2a.
+
+	// Versions 2a and 2b produce the same hash for all valid input, but programs that read consul-template's hashes may
+	// accept only 2a.
 	return hashPassword(password, bcryptRounds).replace(/^\$2b\$/, "$2a$");
 }
 
@@ -63,13 +65,16 @@ const classes: Readonly<Record<string, string>> = {
 
 const scope = "com.lyndir.masterpassword";
 
+/** Derives a site's password with the Master Password algorithm. */
 function derivePassword(counter: number, kind: string, password: string, user: string, site: string): string {
 	const choices = Object.hasOwn(patterns, kind) ? patterns[kind] : undefined;
 	if (choices === undefined) return `cannot find password template ${kind}`;
+
 	const salt = Buffer.concat([Buffer.from(scope), counted(user)]);
 	const key = scryptSync(bytesOfText(password), salt, 64, { N: 32_768, r: 8, p: 2, maxmem: 128 * 1024 * 1024 });
 	const message = Buffer.concat([Buffer.from(scope), counted(site), unsigned32(counter)]);
 	const seed = createHmac("sha256", key).update(message).digest();
+
 	const pattern = choices[(seed[0] ?? 0) % choices.length] ?? "";
 	return [...pattern]
 		.map((one, position) => {

@@ -12,7 +12,10 @@ const path = {
 	isAbs: goFunc("func(string) bool", (name: string) => name.startsWith("/")),
 };
 
-/** Functions for paths with slashes. Those for the operating system's paths are the same on the systems where this program runs. */
+/**
+ * Functions for slash-separated paths. The `os` variants are aliases, because every supported operating system uses
+ * slashes.
+ */
 export const sprigPathFunctions: FunctionFamily = {
 	...path,
 	osBase: path.base,

@@ -8,8 +8,8 @@ import {
 import { errorMessage } from "../../../lib/errors.ts";
 
 /**
- * Creates a private key in PEM. As in sprig, an unknown kind does not fail, but returns a text that says so. RSA and DSA keys
- * take a second or more.
+ * Generates a private key in PEM. As in sprig, an unknown kind returns an error message instead of failing. RSA and DSA
+ * keys take a second or more to generate.
  */
 export function newPrivateKey(kind: string): string {
 	switch (kind) {
@@ -32,11 +32,12 @@ export function newCertificateKey(): KeyObject {
 	return generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey;
 }
 
-/** Returns the private key in a PEM text. If there is none, the error says what the text contains. */
+/** Parses a private key in PEM. If the input is not a private key, the error says what it contains instead. */
 export function privateKeyOf(pem: string): KeyObject {
 	const type = /-----BEGIN ([A-Z0-9 ]+)-----/.exec(pem)?.[1];
 	if (type === undefined) throw new Error("no PEM data in input");
 	if (!type.endsWith("PRIVATE KEY")) throw new Error(`no private key data in PEM block of type ${type}`);
+
 	try {
 		return createPrivateKey(pem);
 	} catch (error) {
@@ -44,14 +45,13 @@ export function privateKeyOf(pem: string): KeyObject {
 	}
 }
 
-/** Returns a private key in PEM, in the usual format for its kind. */
+/** Encodes a private key as PEM, in the usual format for its key type. */
 export function pemOf(key: KeyObject): string {
 	const { asymmetricKeyType } = key;
 	const type = asymmetricKeyType === "rsa" ? "pkcs1" : asymmetricKeyType === "ec" ? "sec1" : "pkcs8";
 	return String(key.export({ type, format: "pem" } as KeyExportOptions<"pem">));
 }
 
-/** Returns the public key. */
 export function publicKeyOf(key: KeyObject): KeyObject {
 	return createPublicKey(key);
 }

@@ -5,33 +5,38 @@ import { compileRegex, regexMatches, regexReplace, replaceMatches } from "../reg
 const match = goFunc("func(string, string) (bool, error)", (expression: string, text: string) =>
 	compileRegex(expression).matcher(text).find(),
 );
+
 const find = goFunc(
 	"func(string, string) (string, error)",
 	(expression: string, text: string) => regexMatches(expression, text, 1)[0]?.groups[0] ?? "",
 );
+
 const findAll = goFunc(
 	"func(string, string, int) ([]string, error)",
 	(expression: string, text: string, limit: number) =>
 		orNil(regexMatches(expression, text, limit).map(({ groups }) => groups[0] ?? "")),
 );
+
 const replaceAll = goFunc(
 	"func(string, string, string) (string, error)",
 	(expression: string, text: string, replacement: string) => regexReplace(expression, text, replacement),
 );
+
 const replaceLiteral = goFunc(
 	"func(string, string, string) (string, error)",
 	(expression: string, text: string, replacement: string) => replaceMatches(expression, text, () => replacement),
 );
+
 const split = goFunc("func(string, string, int) ([]string, error)", (expression: string, text: string, limit: number) =>
 	orNil(splitRegex(expression, text, limit)),
 );
 
-/** Returns nil for an empty list, as Go does if nothing was found. */
+/** Returns nil for an empty list, as Go does when nothing matches. */
 function orNil<T>(list: readonly T[]): readonly T[] | undefined {
 	return list.length === 0 ? undefined : list;
 }
 
-/** Functions for regular expressions, in which the text comes before the replacement. */
+/** Functions for regular expressions. In their arguments, the input comes before the replacement. */
 export const sprigRegexFunctions: FunctionFamily = {
 	regexMatch: goFunc("func(string, string) bool", (expression: string, text: string) => {
 		try {
@@ -40,6 +45,7 @@ export const sprigRegexFunctions: FunctionFamily = {
 			return false;
 		}
 	}),
+
 	mustRegexMatch: match,
 	regexFind: find,
 	mustRegexFind: find,
@@ -54,10 +60,14 @@ export const sprigRegexFunctions: FunctionFamily = {
 	regexQuoteMeta: goFunc("func(string) string", (text: string) => text.replace(/[\\.+*?()|[\]{}^$]/g, "\\$&")),
 };
 
-/** Splits a text like Go's `Regexp.Split`: into at most `limit` parts, into all if it is below 0, into none if it is 0. */
+/**
+ * Splits a string into at most `limit` parts, like Go's `Regexp.Split`. A negative `limit` returns all parts, and 0
+ * returns none.
+ */
 function splitRegex(expression: string, text: string, limit: number): string[] {
 	if (limit === 0) return [];
 	if (expression !== "" && text === "") return [""];
+
 	const parts: string[] = [];
 	let begin = 0;
 	let end = 0;
@@ -67,6 +77,7 @@ function splitRegex(expression: string, text: string, limit: number): string[] {
 		if (found.end !== 0) parts.push(text.slice(begin, end));
 		begin = found.end;
 	}
+
 	if (end !== text.length) parts.push(text.slice(begin));
 	return parts;
 }

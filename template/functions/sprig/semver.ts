@@ -4,7 +4,7 @@ import type { FunctionFamily } from "../context.ts";
 /** A version in the format of Semantic Versioning 2.0.0; missing minor and patch numbers are 0. */
 interface Version {
 	readonly numbers: readonly [number, number, number];
-	/** How many of the numbers the text contained. */
+	/** How many of the three numbers were specified. */
 	readonly written: number;
 	readonly prerelease: string;
 	readonly metadata: string;
@@ -39,6 +39,7 @@ const versionPattern = /^v?(\d+)(?:\.(\d+))?(?:\.(\d+))?(?:-([0-9A-Za-z.-]+))?(?
 function parseVersion(text: string): Version {
 	const match = versionPattern.exec(text);
 	if (match === null) throw new Error("Invalid Semantic Version");
+
 	const [, major, minor, patch, prerelease = "", metadata = ""] = match;
 	return {
 		numbers: [Number(major), Number(minor ?? 0), Number(patch ?? 0)],
@@ -53,9 +54,10 @@ function versionText({ numbers, prerelease, metadata }: Version): string {
 	return numbers.join(".") + (prerelease === "" ? "" : `-${prerelease}`) + (metadata === "" ? "" : `+${metadata}`);
 }
 
-/** Compares versions (semver.org, 11); metadata is ignored. */
+/** Compares versions by precedence (semver.org, section 11). Build metadata is ignored. */
 function compareVersions(a: Version, b: Version): number {
 	for (const at of [0, 1, 2] as const) if (a.numbers[at] !== b.numbers[at]) return a.numbers[at] - b.numbers[at];
+
 	if (a.prerelease === b.prerelease) return 0;
 	if (a.prerelease === "") return 1;
 	if (b.prerelease === "") return -1;
@@ -69,6 +71,7 @@ function comparePrereleases(a: readonly string[], b: readonly string[]): number 
 		if (left === undefined) return -1;
 		if (right === undefined) return 1;
 		if (left === right) continue;
+
 		const numeric = [/^\d+$/.test(left), /^\d+$/.test(right)] as const;
 		if (numeric[0] && numeric[1]) return Number(left) - Number(right);
 		if (numeric[0] !== numeric[1]) return numeric[0] ? -1 : 1;
@@ -78,8 +81,8 @@ function comparePrereleases(a: readonly string[], b: readonly string[]): number 
 }
 
 /**
- * Returns whether a version satisfies a constraint such as `^1.2 || >=3, <4`, `~1.2.3`, `1.x` or `1.2 - 2.3.4`: at least one of
- * the alternatives, with all of its parts.
+ * Returns whether a version satisfies a constraint such as `^1.2 || >=3, <4`, `~1.2.3`, `1.x` or `1.2 - 2.3.4`. The
+ * version must satisfy every part of at least one alternative.
  */
 function satisfies(version: Version, constraint: string): boolean {
 	return constraint.split("||").some((alternative) => {
@@ -89,6 +92,7 @@ function satisfies(version: Version, constraint: string): boolean {
 			.replace(/(?<![<>=!~^])([<>=!~^]+)\s+/g, "$1")
 			.split(/[\s,]+/)
 			.filter((part) => part !== "");
+
 		if (parts.length === 0) throw new Error(`improper constraint: ${constraint}`);
 		return parts.every((part) => holds(version, part, constraint));
 	});
@@ -97,16 +101,21 @@ function satisfies(version: Version, constraint: string): boolean {
 function holds(version: Version, part: string, constraint: string): boolean {
 	const match = /^(==|!=|>=|=>|<=|=<|~>|=|>|<|~|\^)?v?(.*)$/.exec(part);
 	const operator = match?.[1] ?? "";
-	const wild = (match?.[2] ?? "").replace(/(?:^|\.)[xX*](?:\.[xX*])*$/, "");
-	if (wild === "" && (match?.[2] ?? "") !== "") return version.prerelease === "" && operator !== "!=";
+	const operand = match?.[2] ?? "";
+	const wild = operand.replace(/(?:^|\.)[xX*](?:\.[xX*])*$/, "");
+	const isOnlyWildcards = wild === "" && operand !== "";
+	if (isOnlyWildcards) return version.prerelease === "" && operator !== "!=";
+
 	let wanted: Version;
 	try {
 		wanted = parseVersion(wild);
 	} catch {
 		throw new Error(`improper constraint: ${constraint}`);
 	}
+
 	// A pre-release satisfies only constraints that contain a pre-release.
 	if (version.prerelease !== "" && wanted.prerelease === "") return false;
+
 	const order = compareVersions(version, wanted);
 	const same = (count: number) => wanted.numbers.slice(0, count).every((number, at) => version.numbers[at] === number);
 	switch (operator) {
@@ -132,7 +141,7 @@ function holds(version: Version, part: string, constraint: string): boolean {
 	}
 }
 
-/** Returns how many of the numbers must be equal for `^`: all up to the first one that is not 0. */
+/** Returns how many leading numbers must be equal for `^`: all of them up to and including the first nonzero one. */
 function caretDigits({ numbers, written }: Version): number {
 	if (numbers[0] > 0 || written === 1) return 1;
 	return numbers[1] > 0 || written === 2 ? 2 : 3;

@@ -24,6 +24,7 @@ export const stringFunctions: FunctionFamily = {
 	snakecase: goFunc(text1, (text: string) => words(text).join("_")),
 	kebabcase: goFunc(text1, (text: string) => words(text).join("-")),
 	initials: goFunc(text1, (text: string) => (text.match(/(?<=^|\s)\S/gu) ?? []).join("")),
+
 	nospace: goFunc(text1, (text: string) => text.replace(/\s+/g, "")),
 	trim: goFunc(text1, trimSpace),
 	trimAll: goFunc(text2, (cutset: string, text: string) => trimSet(text, cutset)),
@@ -34,6 +35,7 @@ export const stringFunctions: FunctionFamily = {
 	trimSuffix: goFunc(text2, (suffix: string, text: string) =>
 		suffix !== "" && text.endsWith(suffix) ? text.slice(0, -suffix.length) : text,
 	),
+
 	contains: goFunc("func(string, string) bool", (part: string, text: string) => text.includes(part)),
 	hasPrefix: goFunc("func(string, string) bool", (prefix: string, text: string) => text.startsWith(prefix)),
 	hasSuffix: goFunc("func(string, string) bool", (suffix: string, text: string) => text.endsWith(suffix)),
@@ -41,6 +43,7 @@ export const stringFunctions: FunctionFamily = {
 	replace: goFunc("func(string, string, string) string", (from: string, to: string, text: string) =>
 		from === "" ? to + [...text].map((rune) => rune + to).join("") : text.replaceAll(from, () => to),
 	),
+
 	substr: goFunc("func(int, int, string) string", (start: number, end: number, text: string) =>
 		substring(text, start, end),
 	),
@@ -55,6 +58,7 @@ export const stringFunctions: FunctionFamily = {
 	abbrevboth: goFunc("func(int, int, string) string", (left: number, right: number, text: string) =>
 		right < 4 || (left > 0 && right < 7) ? text : abbreviated(text, left, right),
 	),
+
 	wrap: goFunc("func(int, string) string", (width: number, text: string) => wrapText(text, width, "\n", false)),
 	wrapWith: goFunc("func(int, string, string) string", (width: number, newline: string, text: string) =>
 		wrapText(text, width, newline === "" ? "\n" : newline, true),
@@ -64,6 +68,7 @@ export const stringFunctions: FunctionFamily = {
 	plural: goFunc("func(string, string, int) string", (one: string, many: string, count: number) =>
 		count === 1 ? one : many,
 	),
+
 	quote: goFunc("func(...any) string", (...values: GoValue[]) =>
 		present(values)
 			.map((value) => jsonString(textValue(value), false))
@@ -77,6 +82,7 @@ export const stringFunctions: FunctionFamily = {
 	cat: goFunc("func(...any) string", (...values: GoValue[]) => present(values).map(textValue).join(" ")),
 	toString: goFunc("func(any) string", textValue),
 	toStrings: goFunc("func(any) []string", textList),
+
 	join: goFunc("func(string, any) string", (separator: string, list: GoValue) => textList(list).join(separator)),
 	sortAlpha: goFunc("func(any) []string", (list: GoValue) =>
 		textList(list).sort((a, b) => (a < b ? -1 : a > b ? 1 : 0)),
@@ -91,10 +97,12 @@ export const stringFunctions: FunctionFamily = {
 		const rest = count > 0 && parts.length >= count ? [parts.slice(count - 1).join(separator)] : [];
 		return numbered(count < 0 ? parts : [...kept, ...rest]);
 	}),
+
 	b64enc: goFunc(text1, base64),
 	b64dec: goFunc(text1, (text: string) => orMessage(() => decodeBase64(text))),
 	b32enc: goFunc(text1, base32),
 	b32dec: goFunc(text1, (text: string) => orMessage(() => fromBase32(text))),
+
 	sha1sum: goFunc(text1, (text: string) => hashHex("sha1", text)),
 	sha256sum: goFunc(text1, (text: string) => hashHex("sha256", text)),
 	sha512sum: goFunc(text1, (text: string) => createHash("sha512").update(bytesOfText(text)).digest("hex")),
@@ -123,11 +131,12 @@ function notNegative(count: number): number {
 }
 
 /**
- * Implements `AbbreviateFull` of goutils: returns a part of the text that contains `offset`, with `...` at the ends that were cut
- * off.
+ * Implements `AbbreviateFull` from goutils: returns a part of the string that contains `offset`, with `...` at each end
+ * that was cut off.
  */
 function abbreviated(text: string, offset: number, width: number): string {
 	if (text.length <= width) return text;
+
 	const from = Math.min(offset, text.length, text.length - (width - 3));
 	if (offset === 0 || from <= 4) return `${text.slice(0, width - 3)}...`;
 	if (from + width - 3 < text.length) return `...${abbreviated(text.slice(from), 0, width - 3)}`;
@@ -143,7 +152,7 @@ function numbered(parts: readonly string[]): Map<string, string> {
 	return new Map(parts.map((part, at) => [`_${at}`, part]));
 }
 
-/** Returns the result of `run`, or the error's message as the result, as sprig does. */
+/** Returns the result of `run`. If it throws, returns the error message instead, as sprig does. */
 function orMessage(run: () => string): string {
 	try {
 		return run();
@@ -167,11 +176,13 @@ function fromBase32(text: string): string {
 	const digits = withoutEnd(encoded, /=/);
 	if (encoded.length % 8 !== 0)
 		throw new Error(`illegal base32 data at input byte ${encoded.length - (encoded.length % 8)}`);
+
 	const bits = [...digits].map((digit, at) => {
 		const value = base32Alphabet.indexOf(digit);
 		if (value < 0) throw new Error(`illegal base32 data at input byte ${at}`);
 		return value.toString(2).padStart(5, "0");
 	});
+
 	const bytes = bits.join("").match(/.{8}/g) ?? [];
 	return textOfBytes(Uint8Array.from(bytes, (byte) => Number.parseInt(byte, 2)));
 }

@@ -13,9 +13,11 @@ export const sprigUrlFunctions: FunctionFamily = {
 				/^:/.test(text) ? "missing protocol scheme" : "first path segment in URL cannot contain colon",
 			);
 		}
+
 		const parts =
 			/^(?:([a-zA-Z][a-zA-Z0-9+.-]*):)?(?:\/\/(?:([^@/?#]*)@)?([^/?#]*))?([^?#]*)(?:\?([^#]*))?(?:#(.*))?$/s.exec(text);
 		if (parts === null) throw new Error(`unable to parse url: ${JSON.stringify(text)}`);
+
 		const [, scheme = "", userinfo = "", host = "", path = "", query = "", fragment = ""] = parts;
 		const opaque = scheme !== "" && !text.includes("//") && !path.startsWith("/");
 		return new Map<string, GoValue>([
@@ -29,12 +31,15 @@ export const sprigUrlFunctions: FunctionFamily = {
 			["userinfo", userinfo],
 		]);
 	}),
+
 	urlJoin: goFunc("func(map[string]any) (string, error)", (given: ReadonlyMap<string, GoValue>) => {
 		const parts = textMap(given) ?? new Map<string, GoValue>();
 		const part = (name: string) => textValue(parts.get(name) ?? "");
+
 		const user = part("userinfo") === "" ? "" : `${part("userinfo")}@`;
 		const ca = part("host") === "" && user === "" ? "" : `//${user}${part("host")}`;
 		const slash = ca !== "" && part("path") !== "" && !part("path").startsWith("/") ? "/" : "";
+
 		return [
 			part("scheme") === "" ? "" : `${part("scheme")}:`,
 			part("opaque") || `${ca}${slash}${encodeURI(part("path"))}`,

@@ -1,13 +1,18 @@
-/** Implements `WrapCustom` of goutils: breaks lines at spaces. A word that is longer than a line is cut only with `cutWords`. */
+/**
+ * Implements `WrapCustom` from goutils: breaks lines at spaces. A word that is longer than a line is split only if
+ * `cutWords` is set.
+ */
 export function wrapText(text: string, width: number, newline: string, cutWords: boolean): string {
 	const limit = Math.max(1, width);
 	let offset = 0;
 	let wrapped = "";
+
 	while (text.length - offset > limit) {
 		if (text[offset] === " ") {
 			offset++;
 			continue;
 		}
+
 		const blank = text.slice(offset, offset + limit + 1).lastIndexOf(" ") + offset;
 		if (blank >= offset) {
 			wrapped += text.slice(offset, blank) + newline;
@@ -22,5 +27,6 @@ export function wrapText(text: string, width: number, newline: string, cutWords:
 			offset = next + 1;
 		}
 	}
+
 	return wrapped + text.slice(offset);
 }

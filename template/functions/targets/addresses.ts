@@ -1,34 +1,36 @@
 import { isIP } from "node:net";
 
 /**
- * The kind of address that a target can connect to. `resolved` means that the target accepts host names, but fails if one cannot
- * be resolved.
+ * The kind of address that a target can connect to. `resolved` is for a target that accepts host names but fails if one
+ * does not resolve, so the names are resolved for it.
  */
 export type AddressKind = "host" | "resolved" | "ip" | "ipv4";
 
-/** An address and port to connect to, or the reason why that is impossible. */
+/** An address and port to connect to, or the reason why they cannot be used. */
 export type Connection = { readonly host: string; readonly port: number } | { readonly problem: string };
 
 /**
- * Matches labels of letters, digits, `-` and `_`. The last label must not be a number, because that would be a malformed IP
- * address.
+ * Matches a host name whose labels consist of letters, digits, `-` and `_`. The last label must not be a number,
+ * because the name would then be a malformed IP address.
  */
 const hostName =
 	/^(?=.{1,253}$)(?:[A-Za-z0-9_](?:[A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?\.)*(?!\d+\.?$)[A-Za-z0-9_-]{1,63}\.?$/;
 
-/** Checks an address and a port from the catalog. */
+/** Validates an address and a port from the catalog for a target that accepts addresses of this `kind`. */
 export function connectionOf(kind: AddressKind, host: string, port: number): Connection {
 	const shown = JSON.stringify(host);
 	if (!Number.isInteger(port) || port < 1 || port > 65_535)
 		return { problem: `port ${port} is not between 1 and 65535` };
+
 	const version = isIP(host);
 	if (host === "") return { problem: "it has no address" };
 	if (version === 0 && !hostName.test(host)) {
 		return { problem: `address ${shown} is neither an IP address nor a host name` };
 	}
-	if (host.includes("%")) return { problem: `address ${shown} is valid on one machine only` };
+	if (host.includes("%")) return { problem: `address ${shown} has a zone ID, so it is only valid on one machine` };
 	if (kind === "ipv4" && version !== 4) return { problem: `address ${shown} is not an IPv4 address` };
 	if (kind === "ip" && version === 0) return { problem: `address ${shown} is not an IP address` };
+
 	return { host, port };
 }
 

@@ -29,7 +29,10 @@ import { hasRoute, mayServe } from "./protected.ts";
 import { quotes } from "./quoting.ts";
 import { reported, targetOf } from "./targets.ts";
 
-/** Returns the type of a record with more fields at its end. The types have no methods, so that loops over them can be remembered. */
+/**
+ * Returns a record type with additional string fields at the end. The type has no methods, so that loops over such
+ * records can be cached.
+ */
 function extended(type: StructType, ...names: readonly string[]): StructType {
 	const fields = [...type.fields.values()].map((field) => [field.name, field.type] as const);
 	return structType(type.text, Object.fromEntries([...fields, ...names.map((name) => [name, stringType] as const)]));
@@ -44,14 +47,19 @@ const endpointType = structType("disco.Endpoint", { Address: stringType, Port: i
 /** A record that has the additional fields of its extended type. */
 type Extended = Readonly<Record<string, unknown>>;
 
-/** Returns a function that adds fields to a record. The same data results in the same object, so that a loop can remember its text. */
+/**
+ * Returns a function that adds fields to a record. It returns the same object for the same data, so that a loop can
+ * cache its output.
+ */
 function createExtender(): (target: string, record: object, added: Readonly<Record<string, string>>) => Extended {
-	/** Extended records by their original. */
+	/** The extended records, keyed by the original record. */
 	const known = new WeakMap<object, Map<string, Extended>>();
+
 	return (target, record, added) => {
 		const id = `${target} ${Object.values(added).join(" ")}`;
 		const byId = known.get(record) ?? new Map<string, Extended>();
 		known.set(record, byId);
+
 		const made = byId.get(id) ?? { ...record, ...added };
 		byId.set(id, made);
 		return made;
@@ -59,13 +67,13 @@ function createExtender(): (target: string, record: object, added: Readonly<Reco
 }
 
 /**
- * Returns `entriesFor` and `endpointFor`, which return the part of the data that a target can read, because other people have
- * written the data.
+ * Returns `entriesFor` and `endpointFor`. They filter data down to what a target can parse, because other people write
+ * that data and it cannot be trusted to be valid.
  */
 export function entryFunctions(context: FunctionContext): FunctionFamily {
 	const extend = createExtender();
 
-	/** Adds a name to each entry, and leaves out entries that the target cannot represent. */
+	/** Adds a `SafeName` to each entry, and skips entries that the target cannot represent. */
 	function named<Entry extends object>(
 		target: string,
 		rule: NameRule,
@@ -74,21 +82,24 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 	): Extended[] {
 		const described = entries.map(describe);
 		const written = uniqueNames(rule, described);
+
 		return entries.flatMap((entry, at) => {
 			const { name, what, added } = described[at] as ReturnType<typeof describe>;
 			const { safe, clashes } = written[at] as (typeof written)[number];
+
 			if (clashes && targetOf(target).omitsClashes === true) {
-				context.warnOnce(`${target}: ${what} is left out because another one has the same name in this file`);
+				context.warnOnce(`${target}: ${what} is left out because another entry in this file has the same name`);
 				return [];
 			}
 			if (clashes || (safe !== name && reported.has(rule))) {
 				context.warnOnce(`${target}: ${what} is written as ${safe}`);
 			}
+
 			return [extend(target, entry, { SafeName: safe, ...added })];
 		});
 	}
 
-	/** Results for lists, if they depend on nothing else. */
+	/** Cached results by list and target. Only results that depend on no other data are cached. */
 	const lists = new WeakMap<object, Map<string, GoValue>>();
 
 	function remembered(target: string, list: object, make: () => GoValue): GoValue {
@@ -104,15 +115,20 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 			name: Name,
 			what: `service ${JSON.stringify(Name)}`,
 		}));
+
 		// A proxy that uses the first match must find "shop.api." before "shop.".
 		if (targetOf(target).services === hostNames) entries.sort(byLabels);
 		return goValue(sliceOf(pointerTo(serviceType)), entries);
 	}
 
-	/** Returns the address to write, or the reason why there is none; undefined until the host name has been looked up. */
+	/**
+	 * Returns the address to write, or the reason why it cannot be used. Returns undefined while the host name is being
+	 * resolved.
+	 */
 	function connect(kind: AddressKind, address: string, port: number) {
 		const connection = connectionOf(kind, address, port);
 		if ("problem" in connection || kind !== "resolved" || isIP(address) !== 0) return connection;
+
 		const host = context.data(hostAddressDependency(address)) as string | undefined;
 		if (host === undefined) return undefined;
 		return host === "" ? { problem: `address ${JSON.stringify(address)} does not resolve` } : { host, port };
@@ -123,16 +139,18 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		const places = new Map<ServiceInstanceRecord, string>();
 		const describe = ({ ID = "", Name = "", Node = "" }: Partial<ServiceInstanceRecord>) =>
 			`instance ${JSON.stringify(ID)} of service ${JSON.stringify(Name)} on node ${JSON.stringify(Node)}`;
+
 		for (const instance of list) {
 			const leaveOut = (reason: string) => context.warnOnce(`${target}: ${describe(instance)} is left out: ${reason}`);
 			if (serves === true && !mayServe(instance, context.data, leaveOut)) continue;
 
-			// Fields can be missing in the data of tests.
+			// Test fixtures may omit fields.
 			const connection = connect(address, instance.Address ?? "", instance.Port ?? 0);
 			if (connection === undefined) continue;
 			if ("problem" in connection) leaveOut(connection.problem);
 			else places.set(instance, hostPort(connection.host, connection.port));
 		}
+
 		const entries = named(target, rule, [...places.keys()], (instance) => ({
 			name: instance.ID ?? "",
 			distinction: instance.Node ?? "",
@@ -145,6 +163,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 	function isWritable(target: string, key: string, value: string): boolean {
 		const { quote } = targetOf(target);
 		if (quote === undefined) return true;
+
 		try {
 			quotes[quote](value);
 			return true;
@@ -161,14 +180,17 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 	): GoValue {
 		const { keys, nests } = targetOf(target);
 		const dirs = nests === true ? new Set(list.flatMap(({ Key }) => dirsOf(Key))) : new Set();
+
 		const writable = list.filter(({ Key, Value }) => {
 			if (Key === "" || Key.endsWith("/") || !isWritable(target, Key, Value)) return false;
 			if (!dirs.has(Key)) return true;
-			context.warnOnce(`${target}: key ${JSON.stringify(Key)} is left out because other keys are below it`);
+			context.warnOnce(`${target}: key ${JSON.stringify(Key)} is left out because other keys are nested under it`);
 			return false;
 		});
+
 		const entries = named(target, keys, writable, ({ Key }) => ({ name: Key, what: `key ${JSON.stringify(Key)}` }));
 		if (nests !== true || type !== pairType) return goValue(sliceOf(pointerTo(type)), entries);
+
 		const renamed = entries.map(({ SafeName, ...pair }) => ({ ...pair, Key: SafeName }));
 		return goValue(sliceOf(pointerTo(recordTypes["dependency.KeyPair"])), renamed);
 	}
@@ -177,6 +199,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		entriesFor: goFunc("func(string, any) (any, error)", (target: string, list: GoValue) => {
 			const { address, serves } = targetOf(target);
 			const { elem, raw } = listOf(list);
+
 			switch (elem) {
 				case "<nil>":
 					return [];
@@ -191,43 +214,48 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 				case "*dependency.KeyPair":
 					return pairs(target, pairType, raw as readonly KeyPairRecord[]);
 			}
+
 			const map = typeOf(list)?.kind === "map" ? textMap(list) : undefined;
 			if (map === undefined) throw new Error(`entriesFor: wrong argument type ${typeName(list)}`);
 			const items = [...map].map(([Key, value]) => ({ Key, Value: textOf(value) ?? String(rawOf(value)) }));
 			return pairs(target, itemType, items);
 		}),
+
 		endpointFor: goFunc("func(string, string) (any, error)", (target: string, text: string) => {
 			const { address } = targetOf(target);
 			const place = splitHostPort(text.trim());
 			const connection =
-				place === undefined ? { problem: "it is not ADDRESS:PORT" } : connect(address, place.host, place.port);
+				place === undefined ? { problem: "expected ADDRESS:PORT" } : connect(address, place.host, place.port);
+
 			if (connection === undefined) return null;
 			if ("problem" in connection) {
 				context.warnOnce(`${target}: ${JSON.stringify(text)} is left out: ${connection.problem}`);
 				return null;
 			}
+
 			const { host, port } = connection;
 			return goPointer(endpointType, { Address: host, Port: port, HostPort: hostPort(host, port) });
 		}),
 	};
 }
 
-/** Returns the records of a list and the name of their type, which is `<nil>` for an empty list without a type. */
+/** Returns the records of a list and the name of their type. The name is `<nil>` for an empty, untyped list. */
 function listOf(list: GoValue): { readonly elem: string; readonly raw: readonly object[] } {
 	const elements = list === null || list === undefined ? [] : elementsOf(list);
 	if (elements === undefined) return { elem: "", raw: [] };
+
 	const type = typeOf(list);
 	const elem = type?.kind === "slice" && type.elem.kind === "pointer" ? type.elem.text : typeName(elements[0]);
 	const raw = type?.kind === "slice" && type.elem.kind === "pointer" ? rawOf(list) : elements.map(rawOf);
 	return { elem, raw: (raw ?? []) as readonly object[] };
 }
 
-/** Returns the folders of a key: `a` and `a/b` for `a/b/c`. */
+/** Returns the parent directories of a key: `a` and `a/b` for `a/b/c`. */
 function dirsOf(key: string): readonly string[] {
 	return [...key.matchAll(/\//g)].map(({ index }) => key.slice(0, index));
 }
 
-/** Compares names by the parts between their dots, ignoring case. A longer name comes before the name with which it begins. */
+/** Compares names label by label, ignoring case. A name comes before any name that is a prefix of it. */
 function byLabels(a: Extended, b: Extended): number {
 	const [left, right] = [a, b].map(({ SafeName }) => String(SafeName).toLowerCase().split("."));
 	for (const [at, label] of (left ?? []).entries()) {

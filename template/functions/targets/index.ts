@@ -1,6 +1,6 @@
 /**
- * Functions that write names, addresses and texts from the catalog and from keys, which other people have typed, in the syntax of
- * a target.
+ * Functions that write names, addresses and values in the syntax of a target, such as HAProxy or nginx. The data comes
+ * from the catalog and the KV store, so other people have written it.
  */
 import { goFunc } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
@@ -8,7 +8,7 @@ import { quoteOf } from "./quoting.ts";
 
 export { entryFunctions } from "./entries.ts";
 
-/** The function `quoteFor`. */
+/** Provides the template function `quoteFor`. */
 export const quoteFunctions: FunctionFamily = {
 	quoteFor: goFunc("func(string, string) (string, error)", (target: string, text: string) => quoteOf(target)(text)),
 };

@@ -1,23 +1,23 @@
 import { createHash } from "node:crypto";
 
-/** The names that a target can read. */
+/** Describes which names a target accepts. */
 export interface NameRule {
 	/** Matches characters that must be replaced by `_`. */
 	readonly replaced: RegExp;
-	/** Changes the name before characters are replaced. */
+	/** Transforms the name before characters are replaced. */
 	readonly prepare?: (name: string) => string;
-	/** Returns the same text for names that the target treats as equal. */
+	/** Normalizes a name, so that names that the target treats as equal become identical. */
 	readonly same?: (name: string) => string;
-	/** Maximum length; longer names are cut. */
+	/** Maximum length; longer names are truncated. */
 	readonly lengthMax: number;
 }
 
 const lowerCase = (name: string) => name.toLowerCase();
 
-/** HAProxy refuses lines with more than 2,048 characters, and a line can contain a name several times. */
+/** HAProxy rejects lines with more than 2,048 characters, and a line can contain a name several times. */
 const lengthMax = 128;
 
-/** Names of services in the configuration of proxies, which also use them as the beginning of a host name. */
+/** Names of services in proxy configurations, where they are also used as the start of a host name. */
 export const hostNames: NameRule = {
 	replaced: /[^A-Za-z0-9_.-]|^[.-]|\.(?=\.|$)/g,
 	same: lowerCase,
@@ -51,10 +51,12 @@ export const iniNames: NameRule = {
 	lengthMax: 1_000,
 };
 
-/** Names that are written as quoted text, so that all characters are allowed. */
+/** Names that are written in quotes, so all characters are allowed. */
 export const anyNames: NameRule = { replaced: /(?!)/g, lengthMax: Number.POSITIVE_INFINITY };
 
-/** Returns the name in a form that the target can read; if it would have no letters or digits, returns its hash. */
+/**
+ * Returns the name in a form that the target accepts. If no letters or digits would remain, returns a hash of the name.
+ */
 function safeName(rule: NameRule, name: string): string {
 	const replaced = (rule.prepare?.(name) ?? name).replace(rule.replaced, "_");
 	if (rule !== anyNames && !/[\p{L}\p{N}]/u.test(replaced)) return `n${hashOf(name)}`;
@@ -65,32 +67,34 @@ function hashOf(text: string): string {
 	return createHash("sha256").update(text).digest("hex").slice(0, 8);
 }
 
-/** A name to write, and a text that distinguishes it from an equal one. */
+/** A name to write, and a suffix that distinguishes it from other entries with the same name. */
 export interface Named {
 	readonly name: string;
-	/** Added to the name if another entry has the same. */
+	/** Appended to the name if another entry has the same name. */
 	readonly distinction?: string;
 }
 
 /** The name under which an entry is written. */
 export interface Written {
 	readonly safe: string;
-	/** Whether another entry already has the name that this one would have had. */
+	/** Whether another entry had already taken the preferred name. */
 	readonly clashes: boolean;
 }
 
 /**
- * Returns a different safe name for each entry. Names that need no change are assigned first, and lower-case ones before others,
- * so that a new entry with an unusual name never renames an existing one.
+ * Returns a unique safe name for each entry. Names that need no change are assigned first, and among them the lowercase
+ * ones, so that a new entry with an unusual name never causes an existing one to be renamed.
  */
 export function uniqueNames(rule: NameRule, entries: readonly Named[]): readonly Written[] {
 	if (rule === anyNames) return entries.map(({ name }) => ({ safe: name, clashes: false }));
+
 	const wanted = entries.map(({ name }) => safeName(rule, name));
 	const rank = (at: number) => {
 		const name = entries[at]?.name ?? "";
 		if (wanted[at] !== name) return 2;
 		return name === name.toLowerCase() ? 0 : 1;
 	};
+
 	const taken = new Set<string>();
 	const take = (name: string) => {
 		const key = rule.same?.(name) ?? name;
@@ -98,6 +102,7 @@ export function uniqueNames(rule: NameRule, entries: readonly Named[]): readonly
 		taken.add(key);
 		return true;
 	};
+
 	const written: Written[] = [];
 	const order = entries.map((_, at) => at).sort((a, b) => rank(a) - rank(b) || a - b);
 	for (const at of order) {
@@ -112,5 +117,6 @@ export function uniqueNames(rule: NameRule, entries: readonly Named[]): readonly
 		}
 		written[at] = { safe, clashes };
 	}
+
 	return written;
 }

@@ -7,7 +7,7 @@ import {
 } from "../../dependencies/index.ts";
 import type { FunctionContext } from "../context.ts";
 
-/** Fields can be missing in the data of tests. */
+/** Returns the protection that an instance's route requires. Test fixtures may omit fields. */
 function protectionOf({ ServiceMeta, Tags }: Partial<ServiceInstanceRecord>) {
 	return routeProtection(ServiceMeta ?? {}, Tags ?? []);
 }
@@ -17,8 +17,8 @@ export function hasRoute(instance: ServiceInstanceRecord): boolean {
 }
 
 /**
- * Returns whether a proxy that knows nothing of routes may serve an instance. Otherwise it calls `onRefused` with the
- * reason, unless data is still missing.
+ * Returns whether a proxy that is unaware of routes may serve an instance. If it may not, `onRefused` is called with
+ * the reason, unless the data that decides this has not arrived yet.
  */
 export function mayServe(
 	instance: ServiceInstanceRecord,
@@ -30,14 +30,14 @@ export function mayServe(
 
 	const remedy = "which this file cannot enforce; serve it with disco-template balancer or disco-edge";
 	if (own.kind === "protected") {
-		onRefused(`its route asks for protection (${own.cause}), ${remedy}`);
+		onRefused(`its route requires protection (${own.cause}), ${remedy}`);
 		return false;
 	}
 
 	const byDefault = data(defaultProtectionDependency) as DefaultProtection | undefined;
-	if (byDefault === "protects") onRefused(`the default set of options protects its route, ${remedy}`);
+	if (byDefault === "protects") onRefused(`the default option set protects its route, ${remedy}`);
 	if (byDefault === "unknown") {
-		onRefused(`the default set of options may protect its route; give the token key:read on ${defaultSetKey}`);
+		onRefused(`the default option set may protect its route; grant the token key:read on ${defaultSetKey}`);
 	}
 	return byDefault === "open";
 }

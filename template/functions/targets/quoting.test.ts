@@ -68,6 +68,6 @@ describe("quoteFor", () => {
 		for (const target of ["ini", "compose", "dotenv", "docker"] as const) {
 			expect(() => quotes[target]("a\udcff")).toThrow("not UTF-8 text");
 		}
-		expect(() => quoteOf("word")).toThrow('unknown target "word"; known are compose, docker');
+		expect(() => quoteOf("word")).toThrow('unknown target "word"; valid targets are compose, docker');
 	});
 });

@@ -1,15 +1,15 @@
 import { bytesOfText, wellFormed } from "../../gotmpl/index.ts";
 import { jsonString } from "../json.ts";
 
-/** Writes a text so that its target reads exactly the same text. Throws if the target cannot represent it. */
+/** Quotes a string so that the target reads back exactly the same string. Throws if the target cannot represent it. */
 export type Quote = (text: string) => string;
 
 /** Matches characters that some programs treat as the end of a line. */
 const lineBreaks = /\r\n|(?!\t)[\p{Cc}\u2028\u2029]/gu;
 
 /**
- * Returns a function that writes double quotes, and a backslash before each character that `special` matches. `letters` contains
- * the letters that replace control characters.
+ * Returns a function that wraps a string in double quotes and puts a backslash before each character that `special`
+ * matches. `letters` maps control characters to their escape letters.
  */
 function quoted(special: RegExp, letters: Readonly<Record<string, string>> = {}): Quote {
 	return (text) => {
@@ -18,7 +18,7 @@ function quoted(special: RegExp, letters: Readonly<Record<string, string>> = {})
 	};
 }
 
-/** A variable in nginx that the file must define. */
+/** An nginx variable that expands to a dollar sign. The configuration file must define it. */
 const nginxDollar = ["$", "{dollar}"].join("");
 
 /** Quoting functions by target. Each is tested with the target's own program or parser. */
@@ -26,8 +26,8 @@ export const quotes = {
 	/** An argument in HAProxy's configuration file. */
 	haproxy: quoted(/["\\$\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" }),
 	/**
-	 * An argument in nginx's configuration file. nginx has no escape for a dollar sign, so the file needs `geo $dollar { default
-	 * "$"; }`.
+	 * An argument in nginx's configuration file. nginx cannot escape a dollar sign, so the file must contain
+	 * `geo $dollar { default "$"; }`.
 	 */
 	nginx: (text) => quoted(/["\\]/g)(text).replaceAll("$", () => nginxDollar),
 	/** A value in an INI file: one line without quotes, because most programs would keep the quotes. */
@@ -36,16 +36,16 @@ export const quotes = {
 	json: (text) => jsonString(text, false),
 	/** A word in a shell command; systemd's `EnvironmentFile` has the same syntax. */
 	shell: quoted(/["\\$`]/g),
-	/** A value in a unit file of systemd, such as `Environment=`. */
+	/** A value in a systemd unit file, for example after `Environment=`. */
 	systemd: (text) =>
 		quoted(/["\\\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" })(text)
 			.replaceAll("%", "%%")
 			.replace(/\p{Cc}/gu, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`),
 	dotenv,
-	/** A value in an env file of Docker Compose. */
+	/** A value in a Docker Compose env file. */
 	compose: (text) => quoted(/["\\$\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" })(textOnly(text)),
 	docker: dockerText,
-	/** The value of a label in Prometheus' text format and in PromQL. */
+	/** A label value in the Prometheus text format or in PromQL. */
 	prometheus: quoted(/["\\\n]/g, { "\n": "n" }),
 	zone: zoneText,
 } as const satisfies Readonly<Record<string, Quote>>;
@@ -55,10 +55,15 @@ export type QuoteTarget = keyof typeof quotes;
 /** Returns the quoting function of a target; throws if the target is unknown. */
 export function quoteOf(target: string): Quote {
 	if (Object.hasOwn(quotes, target)) return quotes[target as QuoteTarget];
-	throw new Error(`unknown target ${JSON.stringify(target)}; known are ${Object.keys(quotes).sort().join(", ")}`);
+	throw new Error(
+		`unknown target ${JSON.stringify(target)}; valid targets are ${Object.keys(quotes).sort().join(", ")}`,
+	);
 }
 
-/** Writes a text for YAML. YAML has all of JSON's escapes, but also requires escapes for unprintable characters. */
+/**
+ * Quotes a string for YAML. YAML supports all of JSON's escapes, but also requires unprintable characters to be
+ * escaped.
+ */
 function yamlText(text: string): string {
 	return jsonString(text, false).replace(
 		/[\p{Cc}\ufeff\ufffe\uffff]/gu,
@@ -67,26 +72,27 @@ function yamlText(text: string): string {
 }
 
 /**
- * Writes a value for Node's `--env-file` and the dotenv package. Neither has escapes, so it uses quotes that the text does not
- * contain.
+ * Quotes a value for Node's `--env-file` and the dotenv package. Neither supports escapes, so this picks a kind of
+ * quote that the value does not contain.
  */
 function dotenv(text: string): string {
 	const plain = textOnly(text).replaceAll("\0", "");
-	if (plain.includes("\r")) throw new Error("an env file cannot hold a carriage return");
+	if (plain.includes("\r")) throw new Error("a value in an env file cannot contain a carriage return");
+
 	if (!plain.includes("'")) return `'${plain}'`;
 	if (!/"|\\n/.test(plain)) return `"${plain}"`;
 	if (!plain.includes("`")) return `\`${plain}\``;
-	throw new Error("an env file cannot hold a text with all three kinds of quotes");
+	throw new Error("a value in an env file cannot contain all three kinds of quotes");
 }
 
 /** Writes a value for `docker run --env-file`, which reads the rest of the line unchanged. */
 function dockerText(text: string): string {
-	if (/[\n\r\0]/.test(text)) throw new Error("a file for docker run --env-file cannot hold line breaks");
+	if (/[\n\r\0]/.test(text)) throw new Error("a value for docker run --env-file cannot contain line breaks");
 	return textOnly(text);
 }
 
 /**
- * Returns the text; throws if it contains bytes that are not valid UTF-8, because one such value makes many programs refuse the
+ * Returns the string unchanged. Throws if it is not valid UTF-8, because one such value makes many programs reject the
  * whole file.
  */
 function textOnly(text: string): string {
@@ -94,10 +100,11 @@ function textOnly(text: string): string {
 	throw new Error("the value is not UTF-8 text");
 }
 
-/** Writes the strings of a TXT record in a zone file, with at most 255 bytes each. */
+/** Formats a value as the strings of a TXT record in a zone file, with at most 255 bytes each. */
 function zoneText(text: string): string {
 	const bytes = bytesOfText(text);
 	const strings: string[] = [];
+
 	for (let at = 0; at === 0 || at < bytes.length; at += 255) {
 		const characters = [...bytes.subarray(at, at + 255)].map((byte) => {
 			if (byte < 0x20 || byte > 0x7e) return `\\${String(byte).padStart(3, "0")}`;
@@ -105,5 +112,6 @@ function zoneText(text: string): string {
 		});
 		strings.push(`"${characters.join("")}"`);
 	}
+
 	return strings.join(" ");
 }

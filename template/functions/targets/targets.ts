@@ -2,20 +2,26 @@ import type { AddressKind } from "./addresses.ts";
 import { anyNames, hostNames, iniNames, labels, type NameRule, properties, serverNames, variables } from "./names.ts";
 import type { QuoteTarget } from "./quoting.ts";
 
-/** The rules of a target. */
+/** The rules for writing names, addresses and values for one target program or file format. */
 export interface Target {
 	readonly services: NameRule;
 	readonly instances: NameRule;
-	/** Names of keys, and of the keys in maps. */
+	/** The rule for the names of KV keys and of map keys. */
 	readonly keys: NameRule;
 	readonly address: AddressKind;
-	/** Set if keys whose name is already used are left out instead of renamed, because programs look for exactly these names. */
+	/**
+	 * If set, a key whose name is already taken is skipped instead of renamed, because programs look for exactly these
+	 * names.
+	 */
 	readonly omitsClashes?: true;
-	/** Quoting function of the values; keys whose value it refuses are left out. */
+	/** The quoting function for values. A key is skipped if this function rejects its value. */
 	readonly quote?: QuoteTarget;
-	/** Set if keys are nested by their slashes. Lists of keys then keep their type, so that `byKey` and `explode` accept them. */
+	/**
+	 * If set, the slashes in keys create nesting. Lists of keys then keep their type, so that `byKey` and `explode`
+	 * accept them.
+	 */
 	readonly nests?: true;
-	/** Set if the target lets clients reach the instances, so that those with protected routes are left out. */
+	/** Set if the target lets clients reach the instances. Instances with protected routes are then skipped. */
 	readonly serves?: true;
 }
 
@@ -40,12 +46,14 @@ const targets: Readonly<Record<string, Target>> = {
 	yaml: document,
 };
 
-/** Rules that rarely change a name, so that each changed name is logged as a warning. */
+/** The rules for which each changed name is logged as a warning, because they rarely change a name. */
 export const reported: ReadonlySet<NameRule> = new Set([hostNames, serverNames, iniNames]);
 
 /** Returns the rules of a target; throws if the target is unknown. */
 export function targetOf(name: string): Target {
 	const target = Object.hasOwn(targets, name) ? targets[name] : undefined;
 	if (target !== undefined) return target;
-	throw new Error(`unknown target ${JSON.stringify(name)}; known are ${Object.keys(targets).sort().join(", ")}`);
+	throw new Error(
+		`unknown target ${JSON.stringify(name)}; valid targets are ${Object.keys(targets).sort().join(", ")}`,
+	);
 }

@@ -36,7 +36,7 @@ export function newFlags(): Flags {
 /** The flags of a plain `%v`; frozen because they are shared. */
 export const plainFlags: Readonly<Flags> = Object.freeze(newFlags());
 
-/** Pads a text to the width, which counts characters. */
+/** Pads a string to the width, measured in characters. */
 export function pad(text: string, flags: Readonly<Flags>, zero = flags.zero): string {
 	if (flags.width === undefined) return text;
 	const missing = flags.width - characterCount(text);
@@ -51,7 +51,7 @@ function characterCount(text: string): number {
 	return count;
 }
 
-/** Cuts a text to the precision, which counts characters. */
+/** Truncates a string to the precision, measured in characters. */
 export function truncate(text: string, flags: Readonly<Flags>): string {
 	if (flags.precision === undefined || text.length <= flags.precision) return text;
 	return [...text].slice(0, flags.precision).join("");

@@ -1,14 +1,15 @@
-/** The formats of a float: Go's `%e %f %g %b %x`, before flags and width. */
+/** The float verbs of Go's fmt (`%e %f %g %b %x`), without flags and width. */
 export type FloatVerb = "e" | "f" | "g" | "b" | "x";
 
 /**
- * Formats a float64 as Go's strconv does. Without a `precision` it uses the fewest digits that identify the number.
+ * Formats a float64 as Go's strconv does. Without a `precision`, it uses the fewest digits that identify the number.
  *
- * The digits come from big integers, because Go rounds the exact value half to even and `toFixed` does not.
+ * The digits are computed with bigints, because Go rounds the exact value half to even and `toFixed` does not.
  */
 export function formatFloat(value: number, verb: FloatVerb, precision: number | undefined): string {
 	if (Number.isNaN(value)) return "NaN";
 	if (!Number.isFinite(value)) return value > 0 ? "+Inf" : "-Inf";
+
 	const sign = value < 0 || Object.is(value, -0) ? "-" : "";
 	const size = Math.abs(value);
 	if (verb === "b") return sign + formatBinary(size);
@@ -21,24 +22,29 @@ type Decimal = { readonly digits: string; readonly point: number };
 
 function formatDecimal(size: number, verb: "e" | "f" | "g", precision: number | undefined): string {
 	if (precision === undefined) {
-		// JavaScript writes the same digits, and has no exponent in this range either.
+		// In this range, JavaScript produces the same digits as Go and uses no exponent either.
 		if (verb !== "e" && size >= 1e-4 && size < 1e6) return String(size);
+
 		const decimal = shortest(size);
 		const count = decimal.digits.length;
 		if (verb === "f") return fixed(decimal, Math.max(count - decimal.point, 0));
 		if (verb === "e") return exponential(decimal, Math.max(count - 1, 0));
+
 		// As in strconv, the shortest form chooses between the two notations as if the precision were 6.
 		const exponent = decimal.point - 1;
 		if (count > 0 && (exponent < -4 || exponent >= 6)) return exponential(decimal, count - 1);
 		return fixed(decimal, Math.max(count - decimal.point, 0));
 	}
+
 	const all = exact(size);
 	if (verb === "f") return fixed(rounded(all, all.point + precision), precision);
 	if (verb === "e") return exponential(rounded(all, precision + 1), precision);
+
 	const wanted = precision === 0 ? 1 : precision;
 	const decimal = rounded(all, wanted);
 	const count = decimal.digits.length;
 	const limit = wanted > count && count >= decimal.point ? count : wanted;
+
 	const exponent = decimal.point - 1;
 	if (count > 0 && (exponent < -4 || exponent >= limit)) return exponential(decimal, Math.min(wanted, count) - 1);
 	return fixed(decimal, Math.max(count - decimal.point, 0));
@@ -82,10 +88,12 @@ function rounded(decimal: Decimal, count: number): Decimal {
 	const { digits, point } = decimal;
 	if (count >= digits.length) return decimal;
 	if (count < 0) return { digits: "", point: 0 };
+
 	const kept = digits.slice(0, count);
 	const rest = digits.slice(count);
 	const up = rest > "5" || (rest === "5" && Number(kept.at(-1) ?? "0") % 2 === 1);
 	if (!up) return { digits: trimZeros(kept), point: trimZeros(kept) === "" ? 0 : point };
+
 	const next = String(BigInt(kept === "" ? "0" : kept) + 1n).padStart(count, "0");
 	return { digits: trimZeros(next), point: point + (next.length - count) };
 }
@@ -101,6 +109,7 @@ function parts(size: number): { readonly mantissa: bigint; readonly exponent: nu
 	const view = new DataView(new ArrayBuffer(8));
 	view.setFloat64(0, size);
 	const bits = view.getBigUint64(0);
+
 	const exponent = Number(bits >> 52n);
 	const fraction = bits & ((1n << 52n) - 1n);
 	if (exponent === 0) return { mantissa: fraction, exponent: -1074 };
@@ -117,10 +126,12 @@ function formatBinary(size: number): string {
 function formatHex(size: number, precision: number | undefined): string {
 	let { mantissa, exponent } = parts(size);
 	if (mantissa === 0n) return `0x0${precision === undefined || precision === 0 ? "" : `.${"0".repeat(precision)}`}p+00`;
+
 	while (mantissa < 1n << 52n) {
 		mantissa <<= 1n;
 		exponent--;
 	}
+
 	// Thirteen hex digits follow the leading 1.
 	if (precision !== undefined && precision < 13) {
 		const dropped = BigInt(4 * (13 - precision));
@@ -134,6 +145,7 @@ function formatHex(size: number, precision: number | undefined): string {
 			exponent++;
 		}
 	}
+
 	const digits = mantissa.toString(16).slice(1);
 	const fraction = precision === undefined ? trimZeros(digits) : digits.slice(0, precision).padEnd(precision, "0");
 	return `0x1${fraction === "" ? "" : `.${fraction}`}p${formatExponent(exponent + 52)}`;

@@ -5,15 +5,20 @@ import { isPrintable, runeText } from "./quote.ts";
 const prefixes: Readonly<Record<string, string>> = { b: "0b", o: "0", x: "0x", X: "0X" };
 const radixes: Readonly<Record<string, number>> = { b: 2, o: 8, O: 8, d: 10, v: 10, x: 16, X: 16 };
 
-/** Formats an integer for `%d %b %o %O %x %X`. A precision, or a width with the flag `0`, adds leading zeros after the sign. */
+/**
+ * Formats an integer for `%d %b %o %O %x %X`. A precision, or a width with the flag `0`, adds leading zeros after the
+ * sign.
+ */
 export function formatInteger(value: number | bigint, verb: string, flags: Readonly<Flags>): string {
 	const negative = value < 0;
 	if (flags.precision === 0 && (value === 0 || value === 0n)) return pad("", flags, false);
+
 	let digits = (negative ? -value : value).toString(radixes[verb] ?? 10);
 	if (verb === "X") digits = digits.toUpperCase();
 	digits = digits.padStart(leastDigits(negative, flags), "0");
 	if (flags.sharp && !(verb === "o" && digits.startsWith("0"))) digits = (prefixes[verb] ?? "") + digits;
 	if (verb === "O") digits = `0o${digits}`;
+
 	const sign = negative ? "-" : flags.plus ? "+" : flags.space ? " " : "";
 	return pad(sign + digits, flags, false);
 }
@@ -24,7 +29,10 @@ function leastDigits(negative: boolean, flags: Readonly<Flags>): number {
 	return negative || flags.plus || flags.space ? flags.width - 1 : flags.width;
 }
 
-/** Formats `%U`: `U+00E9`, with `#` followed by the character. A negative number is treated as its unsigned 64 bits. */
+/**
+ * Formats `%U`, as in `U+00E9`. The `#` flag appends the character itself. A negative number is treated as an unsigned
+ * 64-bit value.
+ */
 export function formatUnicode(value: number | bigint, flags: Readonly<Flags>): string {
 	const code = value < 0 ? BigInt.asUintN(64, BigInt(value)) : value;
 	const digits = code
@@ -35,7 +43,9 @@ export function formatUnicode(value: number | bigint, flags: Readonly<Flags>): s
 	return pad(`U+${digits}${character !== "" && isPrintable(character) ? ` '${character}'` : ""}`, flags, false);
 }
 
-/** Formats a float. Without a precision `e` and `f` write six decimals, and the other verbs as many as needed. */
+/**
+ * Formats a float. Without a precision, `e` and `f` write six decimals, and the other verbs write as many as needed.
+ */
 export function formatFloatVerb(value: number, verb: string, flags: Readonly<Flags>): string {
 	const form = (verb === "v" ? "g" : verb.toLowerCase()) as FloatVerb;
 	const precision = flags.precision ?? (form === "e" || form === "f" ? 6 : undefined);
@@ -43,9 +53,12 @@ export function formatFloatVerb(value: number, verb: string, flags: Readonly<Fla
 	if (verb === "G" || verb === "E" || verb === "X") text = text.toUpperCase();
 	if (!text.startsWith("-") && !text.startsWith("+")) text = `+${text}`;
 	if (flags.space && text.startsWith("+") && !flags.plus) text = ` ${text.slice(1)}`;
+
 	if (!Number.isFinite(value)) {
-		return pad(Number.isNaN(value) && !flags.space && !flags.plus ? text.slice(1) : notANumber(text), flags, false);
+		const isUnsignedNaN = Number.isNaN(value) && !flags.space && !flags.plus;
+		return pad(isUnsignedNaN ? text.slice(1) : notANumber(text), flags, false);
 	}
+
 	if (flags.sharp && verb !== "b") text = withPoint(text, verb, flags.precision);
 	if (!flags.plus && text.startsWith("+")) return pad(text.slice(1), flags);
 	// The zeros go between the sign and the digits.
@@ -55,7 +68,7 @@ export function formatFloatVerb(value: number, verb: string, flags: Readonly<Fla
 	return pad(text, flags);
 }
 
-/** Restores `+Inf` and `NaN`, which uppercase verbs do not change. */
+/** Restores the case of `Inf` and `NaN`, which stay the same even with an uppercase verb. */
 function notANumber(text: string): string {
 	return text.replace("INF", "Inf").replace("NAN", "NaN");
 }
@@ -64,15 +77,18 @@ function notANumber(text: string): string {
 function withPoint(text: string, verb: string, precision: number | undefined): string {
 	const hex = verb === "x" || verb === "X";
 	const [, number = "", exponent = ""] = (hex ? /^([^pP]*)(.*)$/ : /^([^eE]*)(.*)$/).exec(text) ?? [];
+
 	let missing = "vgGx".includes(verb) ? (precision ?? 6) : 0;
 	const body = number.slice(1);
 	const significant = body.replace(".", "").replace(/^0+/, "");
 	missing -= significant.length;
+
 	let pointed = number;
 	if (!number.includes(".")) {
 		if (body === "0") missing--;
 		pointed += ".";
 	}
+
 	return pointed + "0".repeat(Math.max(missing, 0)) + exponent;
 }
 

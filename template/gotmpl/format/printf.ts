@@ -4,13 +4,14 @@ import { type GoValue, kindOf, rawOf, typeText } from "../values.ts";
 import { type Flags, newFlags, plainFlags } from "./flags.ts";
 import { formatValue } from "./value.ts";
 
-/** Larger widths, precisions and argument numbers are refused, as in Go. */
+/** The largest width, precision or argument index that is accepted, as in Go. */
 const numberMax = 1_000_000;
 
-/** Formats like Go's `Sprintf`. It never fails: errors in the format are written into the text. */
+/** Formats like Go's `Sprintf`. It never throws: errors in the format string are written into the result. */
 export function sprintf(format: string, values: readonly GoValue[]): string {
 	const state: State = { format, values, at: 0, argument: 0, reordered: false, goodArgument: true };
 	const parts: string[] = [];
+
 	while (state.at < format.length) {
 		const percent = format.indexOf("%", state.at);
 		const end = percent === -1 ? format.length : percent;
@@ -18,6 +19,7 @@ export function sprintf(format: string, values: readonly GoValue[]): string {
 		state.at = end + 1;
 		if (percent !== -1) parts.push(formatDirective(state));
 	}
+
 	if (!state.reordered && state.argument < values.length) parts.push(extraArguments(values.slice(state.argument)));
 	return joinTexts(parts);
 }
@@ -30,7 +32,7 @@ type State = {
 	argument: number;
 	/** Set after an explicit index: unused values are then not an error. */
 	reordered: boolean;
-	/** Whether the explicit index of this directive refers to a value. */
+	/** False if the directive's explicit argument index is invalid. */
 	goodArgument: boolean;
 };
 
@@ -48,6 +50,7 @@ function formatDirective(state: State): string {
 	state.goodArgument = true;
 	readFlags(state, flags);
 	let afterIndex = readIndex(state);
+
 	const complaints: string[] = [];
 	if (format[state.at] === "*") {
 		if (!takeWidth(state, flags)) complaints.push("%!(BADWIDTH)");
@@ -56,6 +59,7 @@ function formatDirective(state: State): string {
 		flags.width = readDigits(state);
 		if (afterIndex && flags.width !== undefined) state.goodArgument = false;
 	}
+
 	if (format[state.at] === ".") {
 		state.at++;
 		if (afterIndex) state.goodArgument = false;
@@ -65,6 +69,7 @@ function formatDirective(state: State): string {
 			afterIndex = false;
 		} else flags.precision = readDigits(state) ?? 0;
 	}
+
 	if (!afterIndex) readIndex(state);
 	const verb = String.fromCodePoint(format.codePointAt(state.at) ?? 0);
 	if (state.at >= format.length) return `${complaints.join("")}%!(NOVERB)`;
@@ -76,12 +81,14 @@ function formatArgument(state: State, verb: string, flags: Flags, values: readon
 	if (verb === "%") return "%";
 	if (!state.goodArgument) return `%!${verb}(BADINDEX)`;
 	if (state.argument >= values.length) return `%!${verb}(MISSING)`;
+
 	if (verb === "v") {
 		flags.sharpV = flags.sharp;
 		flags.sharp = false;
 		flags.plusV = flags.plus;
 		flags.plus = false;
 	}
+
 	return formatValue(values[state.argument++], verb, flags);
 }
 
@@ -101,16 +108,21 @@ function readFlags(state: State, flags: Flags): void {
 	}
 }
 
-/** Reads `[3]`; returns whether it is a well-formed index. An index without a value makes the directive fail. */
+/**
+ * Reads an argument index such as `[3]`, and returns whether it is well-formed. An index that is out of range makes the
+ * directive fail.
+ */
 function readIndex(state: State): boolean {
 	if (state.format[state.at] !== "[") return false;
 	state.reordered = true;
+
 	const close = state.format.indexOf("]", state.at);
 	if (close === -1) {
 		state.goodArgument = false;
 		state.at++;
 		return false;
 	}
+
 	const text = state.format.slice(state.at + 1, close);
 	state.at = close + 1;
 	const index = /^\d+$/.test(text) ? Number(text) : undefined;
@@ -118,6 +130,7 @@ function readIndex(state: State): boolean {
 		state.argument = index - 1;
 		return true;
 	}
+
 	state.goodArgument = false;
 	return index !== undefined && index <= numberMax;
 }
@@ -126,13 +139,14 @@ function readDigits(state: State): number | undefined {
 	const start = state.at;
 	while (/^\d$/.test(state.format[state.at] ?? "")) state.at++;
 	if (state.at === start) return undefined;
+
 	const number = Number(state.format.slice(start, state.at));
 	if (number <= numberMax) return number;
 	state.at = state.format.length;
 	return undefined;
 }
 
-/** Reads `*`: the next value is the width. A negative one also sets the flag `-`. */
+/** Reads `*`, which takes the width from the next value. A negative width also sets the `-` flag. */
 function takeWidth(state: State, flags: Flags): boolean {
 	const width = takeInteger(state);
 	if (width === undefined) return false;
@@ -144,7 +158,7 @@ function takeWidth(state: State, flags: Flags): boolean {
 	return true;
 }
 
-/** Reads `.*`: the next value is the precision. A negative one counts as not set. */
+/** Reads `.*`, which takes the precision from the next value. A negative precision is treated as not set. */
 function takePrecision(state: State, flags: Flags): boolean {
 	const precision = takeInteger(state);
 	if (precision === undefined || precision < 0) return false;
@@ -155,6 +169,7 @@ function takePrecision(state: State, flags: Flags): boolean {
 function takeInteger(state: State): number | undefined {
 	state.at++;
 	if (state.argument >= state.values.length) return undefined;
+
 	const value = state.values[state.argument++];
 	const kind = kindOf(value);
 	if (kind === "invalid" || !isInteger(kind)) return undefined;

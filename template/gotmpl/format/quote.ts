@@ -17,12 +17,15 @@ const letters: ReadonlyMap<string, string> = new Map([
 const notPlain = /["\\]|[^ \p{L}\p{M}\p{N}\p{P}\p{S}]/gu;
 const notPlainAscii = /["\\]|[^ -~]/gu;
 
-/** Returns whether Go considers the character printable: letters, marks, numbers, punctuation, symbols and the ASCII space. */
+/**
+ * Returns whether Go considers the character printable: letters, marks, numbers, punctuation, symbols and the ASCII
+ * space.
+ */
 export function isPrintable(character: string): boolean {
 	return character === " " || /^[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u.test(character);
 }
 
-/** Returns the text as a Go literal in double quotes. With `ascii`, all characters beyond ASCII are escaped (`%+q`). */
+/** Returns the string as a Go literal in double quotes. With `ascii`, all non-ASCII characters are escaped (`%+q`). */
 export function quote(text: string, ascii = false): string {
 	const escaped = replaceCharacters(text, ascii ? notPlainAscii : notPlain, (character) =>
 		character === '"' ? '\\"' : escapeCharacter(character, ascii),
@@ -42,7 +45,7 @@ export function runeText(code: number | bigint): string {
 	return valid ? String.fromCodePoint(Number(code)) : "\ufffd";
 }
 
-/** Returns whether the text can be written between back quotes unchanged. */
+/** Returns whether the string can be written between backquotes unchanged. */
 export function canBackquote(text: string): boolean {
 	for (const character of text) {
 		const code = character.codePointAt(0) ?? 0;
@@ -57,6 +60,7 @@ function escapeCharacter(character: string, ascii: boolean): string {
 	const letter = letters.get(character);
 	if (letter !== undefined) return letter;
 	if (isPrintable(character) && (!ascii || code < 0x80)) return character;
+
 	if (isEscapedByte(code)) return `\\x${hex(code - 0xdc00, 2)}`;
 	if (code < 0x20 || code === 0x7f) return `\\x${hex(code, 2)}`;
 	if (code >= 0xd800 && code <= 0xdfff) return "\\ufffd";
@@ -67,7 +71,7 @@ function hex(code: number, digits: number): string {
 	return code.toString(16).padStart(digits, "0");
 }
 
-/** Returns how Go names a character in an error (`%#U`): `U+00E9 'é'`. */
+/** Formats a character as Go does in errors (`%#U`): `U+00E9 'é'`. */
 export function nameRune(character: string): string {
 	const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
 	return `U+${code}${isPrintable(character) ? ` '${character}'` : ""}`;

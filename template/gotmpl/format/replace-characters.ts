@@ -1,6 +1,6 @@
 /**
- * Replaces each character that a global expression matches. `replacementOf` runs once for each different character, because a binary value can
- * have a hundred thousand that need an escape.
+ * Replaces each character that the global regular expression `pattern` matches. `getReplacement` runs only once per
+ * distinct character, because a binary value can contain a hundred thousand characters that need escaping.
  */
 export function replaceCharacters(text: string, pattern: RegExp, replacementOf: (character: string) => string): string {
 	let known: Map<string, string> | undefined;
@@ -11,6 +11,7 @@ export function replaceCharacters(text: string, pattern: RegExp, replacementOf: 
 			replacement = replacementOf(character);
 			known.set(character, replacement);
 		}
+
 		return replacement;
 	});
 }

@@ -17,7 +17,9 @@ export function plainText(value: GoValue): string {
 	return formatValue(value, "v", plainFlags);
 }
 
-/** Formats a value with a verb. A verb that does not fit the value returns Go's `%!d(string=x)`. */
+/**
+ * Formats a value with a verb. If the verb does not apply to the value, returns Go's error notation: `%!d(string=x)`.
+ */
 export function formatValue(value: GoValue, verb: string, flags: Readonly<Flags>): string {
 	if (value === undefined || value === null) {
 		return verb === "v" || verb === "T" ? pad("<nil>", flags) : wrongVerb(value, verb, flags);
@@ -27,20 +29,21 @@ export function formatValue(value: GoValue, verb: string, flags: Readonly<Flags>
 }
 
 /**
- * The current position in the value: `&` is written only at the top level, and no methods are called inside the text for a wrong
- * verb.
+ * The context of the value that is being formatted. `depth` is needed because `&` is written only at the top level.
+ * `methods` is false inside the error notation for a wrong verb, where `String` and `Error` are not called.
  */
 type Place = { readonly depth: number; readonly methods: boolean };
 
 function formatAt(value: GoValue, verb: string, flags: Readonly<Flags>, place: Place): string {
 	const type = typeOf(value);
 	if (type === undefined) return flags.sharpV ? "interface {}(nil)" : "<nil>";
+
 	const described = place.methods ? describeByMethod(value, type, verb, flags) : undefined;
 	if (described !== undefined) return formatString(described, verb, flags) ?? "";
 	return formatKind(value, type, verb, flags, place) ?? wrongVerb(value, verb, flags);
 }
 
-/** Returns the text from a value's `Error` or `String` method, for verbs that format texts. */
+/** Returns the result of a value's `Error` or `String` method, if the verb formats strings. */
 function describeByMethod(value: GoValue, type: GoType, verb: string, flags: Readonly<Flags>): string | undefined {
 	if (type.methods.size === 0 || flags.sharpV || !"vsxXq".includes(verb)) return undefined;
 	const method = type.methods.get("Error") ?? type.methods.get("String");
@@ -48,7 +51,7 @@ function describeByMethod(value: GoValue, type: GoType, verb: string, flags: Rea
 	return String((method.call as (receiver: unknown) => unknown)(rawOf(value)));
 }
 
-/** Returns undefined if the verb does not apply to this kind. */
+/** Formats a value according to its kind. Returns undefined if the verb does not apply to that kind. */
 function formatKind(
 	value: GoValue,
 	type: GoType,
@@ -147,16 +150,17 @@ function formatString(text: string, verb: string, flags: Readonly<Flags>): strin
 }
 
 function formatQuoted(text: string, flags: Readonly<Flags>): string {
-	const shown = truncate(text, flags);
-	if (flags.sharp && canBackquote(shown)) return pad(`\`${shown}\``, flags);
-	return pad(quote(shown, flags.plus), flags);
+	const truncated = truncate(text, flags);
+	if (flags.sharp && canBackquote(truncated)) return pad(`\`${truncated}\``, flags);
+	return pad(quote(truncated, flags.plus), flags);
 }
 
 function formatHexBytes(bytes: Uint8Array, verb: "x" | "X", flags: Readonly<Flags>): string {
-	const shown = [...bytes.subarray(0, flags.precision ?? bytes.length)];
-	const pairs = shown
+	const truncated = [...bytes.subarray(0, flags.precision ?? bytes.length)];
+	const pairs = truncated
 		.map((byte) => byte.toString(16).padStart(2, "0"))
 		.map((p) => (verb === "X" ? p.toUpperCase() : p));
+
 	const prefix = flags.sharp && pairs.length > 0 ? `0${verb}` : "";
 	return pad(flags.space ? pairs.map((pair) => prefix + pair).join(" ") : prefix + pairs.join(""), flags);
 }
@@ -167,9 +171,11 @@ function formatSlice(value: GoValue, type: string, verb: string, flags: Readonly
 	if (elem === uint8Type && "sqxX".includes(verb)) {
 		return formatString(textOfBytes(Uint8Array.from(items as readonly number[])), verb, flags) ?? "";
 	}
+
 	const inside = { ...place, depth: place.depth + 1 };
 	const texts = items.map((item) => formatAt(goValue(elem, item), verb, flags, inside));
 	if (!flags.sharpV) return `[${texts.join(" ")}]`;
+
 	const shown = place.depth === 0 && type === "[]uint8" ? "[]byte" : type;
 	return isNilValue(value) ? `${shown}(nil)` : `${shown}{${texts.join(", ")}}`;
 }
@@ -210,7 +216,7 @@ function formatAddress(at: number, type: string, verb: string, flags: Readonly<F
 	}
 }
 
-/** Returns what Go writes if a verb does not fit the value: `%!d(string=x)`. */
+/** Returns what Go writes if a verb does not apply to the value: `%!d(string=x)`. */
 function wrongVerb(value: GoValue, verb: string, flags: Readonly<Flags>): string {
 	if (value === undefined || value === null) return `%!${verb}(<nil>)`;
 	return `%!${verb}(${typeText(value)}=${formatAt(value, "v", flags, { depth: 0, methods: false })})`;
@@ -226,5 +232,6 @@ export function printValues(values: readonly GoValue[]): string[] {
 		parts.push(plainText(value));
 		previousIsText = isText;
 	}
+
 	return parts;
 }
