@@ -7,14 +7,14 @@ import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { decodeTar, encodeTar, tarFrame } from "../../lib/formats/tar.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 
-/** The content of an archive's `meta.json`, with Consul's names. */
+/** The content of an archive's `meta.json`, with Consul's field names. */
 export interface SnapshotMeta {
 	readonly Version: number;
 	readonly ID: string;
 	/** Newest index in the state. */
 	readonly Index: number;
 	readonly Term: number;
-	/** Bytes of `state.bin`. */
+	/** Size of `state.bin` in bytes. */
 	readonly Size: number;
 }
 
@@ -27,24 +27,27 @@ export interface ArchiveHead {
 
 interface StreamedState {
 	readonly sizeBytes: number;
-	/** In hexadecimal digits. */
+	/** Hex-encoded. */
 	readonly sha256: string;
 	readonly pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 }
 
-/** Limits the unpacked size of an archive to restore; a larger one is refused. */
+/** Maximum unpacked size of an archive. Larger archives are rejected. */
 const archiveSizeBytesMax = 2 * 1024 * 1024 * 1024;
 const metaVersion = 1;
-/** Bytes that are hashed in one step; this takes some milliseconds. */
+/** Number of bytes that are hashed in one step, which takes a few milliseconds. */
 const hashedPerStepBytes = 4 * 1024 * 1024;
 /** Level 6 would take three times as long and make archives only a tenth smaller. */
 const compressionLevel = 1;
-/** Each piece is unpacked by another thread. On a busy machine, waiting for it takes longer than the work, so the pieces are large. */
+/**
+ * Each piece is unpacked on another thread. On a busy machine, waiting for that thread takes longer than the work
+ * itself, so the pieces are large.
+ */
 const unpackedPieceBytes = 1024 * 1024;
 
 /**
- * Returns a gzip tar with `meta.json`, `state.bin`, and `SHA256SUMS` of both, as Consul does, so that tools that do not look into the
- * state can read it. The content of `state.bin` has disco's own format.
+ * Encodes a state as a gzipped tar file with `meta.json`, `state.bin` and their `SHA256SUMS`. The layout is Consul's,
+ * so tools that do not inspect the state can read the archive. The content of `state.bin` is in disco's own format.
  */
 export async function* encodeArchive(
 	head: ArchiveHead,
@@ -54,11 +57,12 @@ export async function* encodeArchive(
 	yield* encodeStreamedArchive(head, { sizeBytes, sha256: await inSlices(sha256(state), nodeClock), pieces: state });
 }
 
-/** Returns the position of the state in the unpacked archive. */
+/** Returns the byte offset of the state in the unpacked archive. */
 export function stateOffsetOf(head: ArchiveHead, sizeBytes: number): number {
 	return partsAround(head, { sizeBytes, sha256: "" }).before.reduce((sum, piece) => sum + piece.length, 0);
 }
 
+/** Returns the tar data that comes before and after the content of `state.bin`. */
 function partsAround({ index, term, nowMs }: ArchiveHead, state: Omit<StreamedState, "pieces">) {
 	const meta: SnapshotMeta = {
 		Version: metaVersion,
@@ -69,6 +73,7 @@ function partsAround({ index, term, nowMs }: ArchiveHead, state: Omit<StreamedSt
 	};
 	const metaBytes = new TextEncoder().encode(JSON.stringify(meta));
 	const sums = `${createHash("sha256").update(metaBytes).digest("hex")}  meta.json\n${state.sha256}  state.bin\n`;
+
 	const ofMeta = tarFrame("meta.json", metaBytes.length, nowMs);
 	const ofState = tarFrame("state.bin", state.sizeBytes, nowMs);
 	return {
@@ -77,20 +82,23 @@ function partsAround({ index, term, nowMs }: ArchiveHead, state: Omit<StreamedSt
 	};
 }
 
-/** Works like `encodeArchive` for a state that is not in memory. */
+/** Works like `encodeArchive`, but for a state that is not in memory. */
 export async function* encodeStreamedArchive(
 	head: ArchiveHead,
 	state: StreamedState,
 ): AsyncGenerator<Uint8Array, void, undefined> {
 	const { before, after } = partsAround(head, state);
+
 	async function* pieces(): AsyncGenerator<Uint8Array> {
 		yield* before;
 		yield* state.pieces;
 		yield* after;
 	}
+
 	const packed = createGzip({ level: compressionLevel });
 	const tar = Readable.from(pieces());
 	tar.on("error", (error) => packed.destroy(error));
+
 	try {
 		yield* tar.pipe(packed) as AsyncIterable<Uint8Array>;
 	} finally {
@@ -107,16 +115,19 @@ export async function decodeArchive(
 	const files = decodeTar(await unpack(archive));
 	const file = (name: string) => files.get(name) ?? fail(`${name} is missing`);
 	const [metaBytes, state, sums] = [file("meta.json"), file("state.bin"), file("SHA256SUMS")];
+
 	const expected = new Map(
 		new TextDecoder()
 			.decode(sums)
 			.split("\n")
 			.map((line): [string, string] => [line.slice(66), line.slice(0, 64)]),
 	);
+
 	if (expected.get("meta.json") !== (await inSlices(sha256([metaBytes]), nodeClock)))
-		fail("meta.json does not have its checksum");
+		fail("meta.json does not match its checksum");
 	if (expected.get("state.bin") !== (await inSlices(sha256([state]), nodeClock)))
-		fail("state.bin does not have its checksum");
+		fail("state.bin does not match its checksum");
+
 	return { meta: metaOf(metaBytes, state.length), state };
 }
 
@@ -126,11 +137,12 @@ async function unpack(archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>)
 	packed.on("error", (error) => unpacking.destroy(error));
 	const pieces: Uint8Array[] = [];
 	let sizeBytes = 0;
+
 	try {
 		for await (const piece of packed.pipe(unpacking) as AsyncIterable<Uint8Array>) {
 			sizeBytes += piece.length;
 			if (sizeBytes > archiveSizeBytesMax)
-				throw new DiscoError("SNAPSHOT_TOO_LARGE", `the snapshot has more than ${archiveSizeBytesMax} bytes unpacked`);
+				throw new DiscoError("SNAPSHOT_TOO_LARGE", `the unpacked snapshot is larger than ${archiveSizeBytesMax} bytes`);
 			pieces.push(piece);
 		}
 	} catch (error) {
@@ -139,6 +151,7 @@ async function unpack(archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>)
 	} finally {
 		packed.destroy();
 	}
+
 	return Buffer.concat(pieces);
 }
 
@@ -149,10 +162,13 @@ function metaOf(bytes: Uint8Array, stateSizeBytes: number): SnapshotMeta {
 	} catch (error) {
 		return fail(`meta.json: ${errorMessage(error)}`);
 	}
+
 	const { Version, Index, Size, Term = 0, ID = "" } = meta;
-	if (Version !== metaVersion) fail(`meta.json: Version is ${Version}; this disco reads ${metaVersion}`);
-	if (!Number.isSafeInteger(Index) || (Index as number) < 0) fail(`meta.json: Index is ${Index}; it is a log index`);
-	if (Size !== stateSizeBytes) fail(`state.bin has ${stateSizeBytes} bytes, meta.json says ${Size}`);
+	if (Version !== metaVersion) fail(`meta.json: Version is ${Version}; disco supports only version ${metaVersion}`);
+	if (!Number.isSafeInteger(Index) || (Index as number) < 0)
+		fail(`meta.json: Index must be a non-negative integer (got ${Index})`);
+	if (Size !== stateSizeBytes) fail(`state.bin is ${stateSizeBytes} bytes long, but meta.json specifies ${Size}`);
+
 	return { Version, ID, Index: Index as number, Term, Size: stateSizeBytes };
 }
 

@@ -5,12 +5,12 @@ import { nodeDisk } from "../../lib/node/index.ts";
 import type { ArchiveHead } from "./archive.ts";
 import { writeBackupFile } from "./backup-file.ts";
 
-/** Backups leave this much of the disk free, or half of a small one. */
+/** Backups leave this many bytes free, or half of the disk if that is less. */
 const freeBytesMax = 1024 ** 3;
-/** The free space is measured again after this many bytes, because other programs write, too. */
+/** The free space is measured again after this many bytes, because other programs also write to the disk. */
 const measuredBytes = 4 * 1024 ** 2;
 
-/** A backup that was read back. */
+/** A backup that was verified by reading it back. */
 export interface Backup {
 	readonly path: string;
 	readonly timeMs: number;
@@ -21,18 +21,18 @@ export interface DiskSpace {
 	readonly sizeBytes: number;
 }
 
-/** The backups of one server. Other files in the folder are never touched, so several servers can share it. */
+/** The backups of one server. Other files in the directory are never touched, so several servers can share it. */
 export interface BackupDirectory {
-	/** Returns the backups, the oldest first. */
+	/** Returns the backups, oldest first. */
 	list(): Promise<readonly Backup[]>;
 	/**
-	 * Adds a backup, and then removes the oldest ones above `retain`. If space is short, it removes old ones earlier, but never the newest. Fails
-	 * with `BACKUP_NO_SPACE`, `SNAPSHOT_INVALID` and the errors of the disk.
+	 * Adds a backup, then removes the oldest ones until at most `retain` are left. If space runs low, it removes old
+	 * backups earlier, but never the newest one. Fails with `BACKUP_NO_SPACE`, `SNAPSHOT_INVALID` or a disk error.
 	 */
 	add(snapshot: { readonly head: ArchiveHead; readonly state: Iterable<Uint8Array> }, retain: number): Promise<Backup>;
 }
 
-/** `owner` is the beginning of the files' names. */
+/** Manages one server's backups in `dir`. Their file names start with `owner`. */
 export function backupDir(dir: string, owner: string, spaceOf = diskSpace): BackupDirectory {
 	const prefix = `${owner.replaceAll(/[^\w.-]/g, "_")}-`;
 
@@ -43,22 +43,28 @@ export function backupDir(dir: string, owner: string, spaceOf = diskSpace): Back
 		});
 	}
 
-	/** Fails with `BACKUP_NO_SPACE` unless the disk has room for these bytes and the part that stays free. */
+	/**
+	 * Removes old backups if necessary, so that the disk has room for `wantedBytes` plus the reserve that must stay free.
+	 * Fails with `BACKUP_NO_SPACE` if that is not possible.
+	 */
 	async function makeRoom(wantedBytes: number): Promise<void> {
 		const { freeBytes, sizeBytes } = await spaceOf(dir);
 		const keptBytes = Math.min(sizeBytes / 2, freeBytesMax);
 		let lackingBytes = wantedBytes + keptBytes - freeBytes;
+
 		const expendable: string[] = [];
 		for (const { path } of lackingBytes > 0 ? (await list()).slice(0, -1) : []) {
 			if (lackingBytes <= 0) break;
 			expendable.push(path);
 			lackingBytes -= (await stat(path)).size;
 		}
+
 		if (lackingBytes > 0)
 			throw new DiscoError(
 				"BACKUP_NO_SPACE",
-				`the disk of ${dir} is nearly full, and backups leave ${Math.ceil(keptBytes / 1024 ** 2)} MiB free; make room, or set backup.path`,
+				`the disk that holds ${dir} is nearly full, and backups must leave ${Math.ceil(keptBytes / 1024 ** 2)} MiB free; free up space or set backup.path`,
 			);
+
 		for (const path of expendable) await nodeDisk.remove(path);
 	}
 
@@ -66,6 +72,7 @@ export function backupDir(dir: string, owner: string, spaceOf = diskSpace): Back
 	function reserving(): (sizeBytes: number) => Promise<void> {
 		let leftBytes = 0;
 		let writtenBytes = 0;
+
 		return async (sizeBytes) => {
 			if (sizeBytes > leftBytes) {
 				leftBytes = Math.max(sizeBytes, Math.min(writtenBytes, measuredBytes));
@@ -83,8 +90,9 @@ export function backupDir(dir: string, owner: string, spaceOf = diskSpace): Back
 			const path = join(dir, `${prefix}${new Date(timeMs).toISOString().replaceAll(/[-:]|\.000/g, "")}.snap`);
 			const partial = { path: join(dir, `.${prefix}partial`), scratch: join(dir, `.${prefix}scratch`) };
 			const clear = () => Promise.all(Object.values(partial).map((each) => rm(each, { force: true })));
+
 			await nodeDisk.makeDir(dir);
-			// A server that was killed may have left them.
+			// A server that was killed may have left partial files behind.
 			await clear();
 			try {
 				await writeBackupFile(partial, snapshot, reserving());
@@ -92,7 +100,8 @@ export function backupDir(dir: string, owner: string, spaceOf = diskSpace): Back
 			} finally {
 				await clear();
 			}
-			// The new one is not the last by its name if the clock was set back.
+
+			// If the clock was set back, the new backup does not sort last by name.
 			const others = (await list()).filter((each) => each.path !== path);
 			for (const old of others.slice(0, Math.max(0, others.length + 1 - retain))) await nodeDisk.remove(old.path);
 			return { path, timeMs };
@@ -100,7 +109,10 @@ export function backupDir(dir: string, owner: string, spaceOf = diskSpace): Back
 	};
 }
 
-/** Returns the time in the end of a name such as `20260102T030405Z.snap`, or NaN. */
+/**
+ * Parses the time from a file name suffix such as `20260102T030405Z.snap`. Returns NaN if the suffix has another
+ * format.
+ */
 function timeOf(end: string): number {
 	const pattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.snap$/;
 	return pattern.test(end) ? Date.parse(end.replace(pattern, "$1-$2-$3T$4:$5:$6Z")) : Number.NaN;

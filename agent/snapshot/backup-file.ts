@@ -11,9 +11,11 @@ import { type ArchiveHead, encodeStreamedArchive, stateOffsetOf } from "./archiv
 const pieceBytes = 256 * 1024;
 
 /**
- * Writes a snapshot file, and reads it back. The state passes through the file `scratch`, because an archive has the size before the content, and
- * a server may have no memory for a second copy of its state. `reserve` is called with the size of each piece before it is written. The caller
- * removes both files after a failure. Fails with the errors of the disk and of `reserve`, and with `SNAPSHOT_INVALID`.
+ * Writes a snapshot file, then reads it back to verify it. The state is first written to the file `scratch`, because an
+ * archive stores the size before the content, and a server may not have enough memory for a second copy of its state.
+ *
+ * `reserve` is called with the size of each piece before it is written. After a failure, the caller must remove both
+ * files. Fails with `SNAPSHOT_INVALID`, a disk error, or an error from `reserve`.
  */
 export async function writeBackupFile(
 	{ path, scratch }: { readonly path: string; readonly scratch: string },
@@ -42,6 +44,7 @@ async function writePieces(
 	const file = await open(path, "wx", 0o600);
 	const hash = createHash("sha256");
 	let sizeBytes = 0;
+
 	try {
 		for await (const piece of pieces) {
 			await reserve(piece.length);
@@ -53,16 +56,20 @@ async function writePieces(
 	} finally {
 		await file.close();
 	}
+
 	return { sizeBytes, sha256: hash.digest("hex") };
 }
 
-/** Unpacks a file, decodes every record, and compares the state with the one that was written. Fails with `SNAPSHOT_INVALID`. */
+/**
+ * Unpacks a backup file, decodes every record, and checks that the state matches what was written. Fails with
+ * `SNAPSHOT_INVALID`.
+ */
 export async function readBackupFile(path: string, head: ArchiveHead, { sizeBytes, sha256 }: Sum): Promise<void> {
 	const hash = createHash("sha256");
 	const from = stateOffsetOf(head, sizeBytes);
 
 	async function* state(): AsyncGenerator<Uint8Array> {
-		// An error of either stream also ends the loop below.
+		// An error in either stream also ends the loop below.
 		const unpacked = pipeline(createReadStream(path), createGunzip({ chunkSize: pieceBytes }), () => {});
 		let at = 0;
 		for await (const piece of unpacked as AsyncIterable<Uint8Array>) {
@@ -78,6 +85,7 @@ export async function readBackupFile(path: string, head: ArchiveHead, { sizeByte
 	} catch (error) {
 		throw new DiscoError("SNAPSHOT_INVALID", `${path} cannot be read back: ${errorMessage(error)}`, { cause: error });
 	}
+
 	if (hash.digest("hex") !== sha256)
 		throw new DiscoError("SNAPSHOT_INVALID", `${path} does not contain what was written; check the disk`);
 }

@@ -12,11 +12,12 @@ export interface SnapshotContent {
 	readonly newestIndex: number;
 }
 
-/** Reads an archive. Fails with `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`. */
+/** Reads the records from an archive in either format. Fails with `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`. */
 export async function snapshotContent(archive: AsyncIterable<Uint8Array>): Promise<SnapshotContent> {
 	const { meta, state } = await decodeArchive(archive);
 	const newestIndex = meta.Index;
 	if (!isConsulState(state)) return { records: [...snapshotRecordsOf(state)], newestIndex };
+
 	const records: SnapshotRecord[] = [];
 	await inSlices(
 		convertConsulState(state, new Map(), (record) => records.push(record)),

@@ -14,10 +14,13 @@ import { decodeArchive, encodeArchive } from "./archive.ts";
 import { encodeConsulState, isConsulState } from "./consul/consul-state.ts";
 
 const pieceSizeBytes = 64 * 1024;
-/** Servers of older data formats would replace the enrollment, and then differ from the others. */
+/**
+ * The data format that a restore needs to keep the enrollment. Servers with an older format would replace the
+ * enrollment, and then diverge from the others.
+ */
 const keptEnrollmentFormat = 4;
 
-/** Answers `/v1/snapshot` from this server's state. */
+/** Serves `/v1/snapshot` from this server's state. */
 export function snapshotEndpoints(
 	server: Server,
 	parts: {
@@ -28,24 +31,29 @@ export function snapshotEndpoints(
 	},
 ): SnapshotEndpoints {
 	const { log, pool, clock, logger } = parts;
-	/** Restores run one at a time, because each needs memory for twice the whole state. */
+	/** Restores run one at a time, because each needs twice as much memory as the whole state. */
 	const restores = new InOrder();
 
-	/** Converts the state of a snapshot of Consul, before anything is replaced. */
+	/** Converts the state of a Consul snapshot to disco's format, before anything is replaced. */
 	async function converted(state: Uint8Array): Promise<readonly Uint8Array[]> {
 		const skipped = new Map<string, number>();
 		const pieces = await inSlices(encodeConsulState(state, skipped), nodeClock);
+
 		const lost = [...skipped].filter(([name]) => !consulRecordsOfServers.has(name));
 		const leftOut = lost.map(([name, count]) => `${name} (${count})`).join(", ");
-		logger.info("restoring a snapshot of Consul", { "records left out": leftOut || "none" });
+		logger.info("restoring a Consul snapshot", { "records left out": leftOut || "none" });
 		return pieces;
 	}
 
-	/** In a cluster of `disco cluster init`, agents, join tokens and authorities stay, and so does the management token of the caller. */
+	/**
+	 * Returns the options for a restore. A cluster created by `disco cluster init` keeps its agents, join tokens and CAs,
+	 * and the caller's management token.
+	 */
 	function optionsFor(secretId: string): { readonly options?: Uint8Array } {
 		const { enrollment, acl } = server.store;
 		if (enrollment.get().value === undefined) return {};
 		requireDataFormat(pool, keptEnrollmentFormat, "restoring a snapshot in this cluster");
+
 		const token = acl.tokens.withSecret(secretId).value;
 		const isManagement = token?.policies.includes(globalManagement.id) === true;
 		return { options: keepingEnrollment({ accessorId: isManagement ? token.accessorId : "" }) };
@@ -58,8 +66,9 @@ export function snapshotEndpoints(
 				index: Math.max(1, log.state().appliedIndex),
 				value: stateMachine(server.store).snapshot(),
 			}));
+
 			const { index } = taken;
-			// All pieces are needed first, because an archive has the size before the content.
+			// Collect all pieces first, because an archive stores the size before the content.
 			const state = await inSlices(collectInSteps(taken.value), clock);
 			return { archive: encodeArchive({ index, term: log.state().term, nowMs: clock.nowMs() }, state), index };
 		},
@@ -76,8 +85,9 @@ export function snapshotEndpoints(
 }
 
 /**
- * Returns the pieces of a state that this version can read. Fails with `SNAPSHOT_INVALID` or `DATA_NEWER`. During an upgrade, newer servers could
- * read more than this one, and would then have another state.
+ * Verifies that this version can read a state, and splits it into pieces. Without this check, newer servers could read
+ * more of it than this one during an upgrade, and their states would diverge. Fails with `SNAPSHOT_INVALID` or
+ * `DATA_NEWER`.
  */
 function* checked(state: Uint8Array): Steps<Uint8Array[]> {
 	const isPauseDue = pauseCounter();

@@ -3,7 +3,7 @@ import { sha256 } from "../../lib/node/index.ts";
 import { type SnapshotRecord, StateStore } from "../state/index.ts";
 import type { SnapshotContent } from "./content.ts";
 
-/** A server in the catalog of a snapshot, with `host:port` of its server port. */
+/** A server in a snapshot's catalog. `Address` is the `host:port` of its server port. */
 export interface SavedServer {
 	readonly Node: string;
 	readonly Address: string;
@@ -19,12 +19,16 @@ export function savedServers({ records }: SnapshotContent): readonly SavedServer
 	});
 }
 
-/** Loads the records into a state as a server does, and counts its content. Fails as a restore does. */
+/**
+ * Loads the records into a state store as a server would, and counts what it contains. Fails with the same errors as a
+ * restore.
+ */
 export function summarizeSnapshot(content: SnapshotContent) {
 	const store = new StateStore({ wakeSlices: (wake) => void setImmediate(wake), hashSecret: sha256 });
 	const restore = store.restore();
 	for (const record of content.records) restore.add(record);
 	restore.finish();
+
 	const count = (wanted: SnapshotRecord["kind"]) => content.records.filter(({ kind }) => kind === wanted).length;
 	const { nodes, services, instances } = store.catalogUsage().value;
 	return {

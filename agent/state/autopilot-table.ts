@@ -1,6 +1,8 @@
 import type { AutopilotContent, AutopilotRecord, QueryResult, WithLostServers } from "./records.ts";
 
-/** The single record with the settings of autopilot. Transactions cannot change it, and no query waits for it. */
+/**
+ * Holds the single record with the autopilot settings. Transactions cannot change it, and queries cannot block on it.
+ */
 export class AutopilotTable {
 	#record: (AutopilotRecord & WithLostServers) | undefined;
 
@@ -9,11 +11,12 @@ export class AutopilotTable {
 	}
 
 	/**
-	 * Replaces the record. With `expected`, it does so only if the record's `modifyIndex` is that number (0: no record exists yet), and
-	 * otherwise returns false.
+	 * Replaces the record. If `expected` is given and differs from the record's `modifyIndex` (0: no record exists yet),
+	 * it changes nothing and returns false.
 	 */
 	set(index: number, content: AutopilotContent & WithLostServers, expected: number | undefined): boolean {
 		if (expected !== undefined && expected !== (this.#record?.modifyIndex ?? 0)) return false;
+
 		const createIndex = this.#record?.createIndex ?? index;
 		const { lostServers = this.#record?.lostServers ?? [], ...settings } = content;
 		const lost = lostServers.length === 0 ? {} : { lostServers };

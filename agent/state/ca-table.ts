@@ -1,6 +1,6 @@
 import type { CaContent, CaRecord, QueryResult } from "./records.ts";
 
-/** The certificate authority's only record. It is written once and never changes. */
+/** Holds the CA's single record, which is written once and never changes. */
 export class CaTable {
 	#record: CaRecord | undefined;
 
@@ -8,7 +8,7 @@ export class CaTable {
 		return { index: Math.max(this.#record?.modifyIndex ?? 0, 1), value: this.#record };
 	}
 
-	/** Returns false, and changes nothing, if an authority exists. */
+	/** Stores the CA. Returns false and changes nothing if a CA already exists. */
 	create(index: number, content: CaContent): boolean {
 		if (this.#record !== undefined) return false;
 		this.#record = Object.freeze({ ...content, createIndex: index, modifyIndex: index });

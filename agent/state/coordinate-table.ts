@@ -6,7 +6,7 @@ import type { CoordinateRecord, QueryResult } from "./records.ts";
 import type { WatchSet } from "./watch-set.ts";
 import type { Watches } from "./watches.ts";
 
-/** Network coordinates of nodes, one for each segment. They are deleted with their node. */
+/** Stores the network coordinates of nodes, one per segment. They are deleted together with their node. */
 export class CoordinateTable {
 	/** Keyed by node, segment. */
 	readonly #table: ListedTable<CoordinateRecord>;
@@ -22,10 +22,13 @@ export class CoordinateTable {
 
 	/** Returns the coordinates of a node, ordered by segment. */
 	node(name: string, watchSet: WatchSet | undefined): QueryResult<readonly CoordinateRecord[]> {
-		return this.#table.answer(Object.freeze(this.#of(name)), watchSet);
+		return this.#table.toResult(Object.freeze(this.#of(name)), watchSet);
 	}
 
-	/** Writes the coordinate of a node that the caller knows to exist. Does nothing if it is stored already. */
+	/**
+	 * Writes a node's coordinate. The caller has checked that the node exists. Does nothing if the same coordinate is
+	 * already stored.
+	 */
 	set(index: number, record: CoordinateRecord): void {
 		const key = compositeKey(foldCase(record.node), record.segment);
 		if (sameContent(this.#table.get(key), record)) return;
@@ -43,12 +46,12 @@ export class CoordinateTable {
 		return this.#table.snapshot();
 	}
 
-	/** Adds a record of a snapshot to a new, empty table. */
+	/** Loads a snapshot record into a new table. */
 	load(record: CoordinateRecord): void {
 		this.#table.put(compositeKey(foldCase(record.node), record.segment), record);
 	}
 
-	/** Ends a restore. */
+	/** Sets the table's index at the end of a restore. */
 	loadIndex(index: number): void {
 		this.#table.loadIndex(index);
 	}

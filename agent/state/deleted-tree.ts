@@ -2,14 +2,17 @@ import { byteOrderKey } from "./byte-order.ts";
 import type { OrderedMap } from "./ordered-map.ts";
 import type { KvRecord, WriteOrigin } from "./records.ts";
 
-/** The keys that one large recursive delete has removed. The tombstones and the history take them later, in slices, each from an object of its own. */
+/**
+ * The keys that one large recursive delete has removed. The tombstones and the history process them later, in slices.
+ * Each consumer has its own instance, because an instance tracks how far it has been read.
+ */
 export class DeletedTree {
 	readonly index: number;
 	readonly origin: WriteOrigin;
 	readonly #records: OrderedMap<KvRecord>;
 	/** Number of records that `take` has returned. */
 	#taken = 0;
-	/** The key of the last one in `#records`. */
+	/** The key in `#records` of the last record that `take` returned. */
 	#last: string | undefined;
 
 	constructor(index: number, origin: WriteOrigin, records: OrderedMap<KvRecord>) {
@@ -19,23 +22,23 @@ export class DeletedTree {
 	}
 
 	/** Whether `take` has returned all records. */
-	get isTaken(): boolean {
+	get isDrained(): boolean {
 		return this.#taken === this.#records.size;
 	}
 
-	/** Returns the next records in byte order, at most `countMax`. */
+	/** Returns up to `countMax` more records, in byte order. */
 	take(countMax: number): readonly KvRecord[] {
 		const next: KvRecord[] = [];
-		if (this.isTaken) return next;
+		if (this.isDrained) return next;
 		this.#last = this.#records.visitSome("", { after: this.#last, countMax }, (record) => next.push(record));
 		this.#taken += next.length;
 		return next;
 	}
 
 	/** Returns the record of a deleted key that `take` has not returned yet. */
-	left(key: string): KvRecord | undefined {
+	getRemaining(key: string): KvRecord | undefined {
 		const orderKey = byteOrderKey(key);
-		const isLeft = !this.isTaken && (this.#last === undefined || orderKey > this.#last);
+		const isLeft = !this.isDrained && (this.#last === undefined || orderKey > this.#last);
 		return isLeft ? this.#records.get(orderKey) : undefined;
 	}
 

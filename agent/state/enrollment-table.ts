@@ -12,7 +12,7 @@ import type { QueryResult } from "./records.ts";
 import type { WatchSet } from "./watch-set.ts";
 import type { Watches } from "./watches.ts";
 
-/** Who belongs to the cluster: its authority, the join tokens, and the agents that were admitted. */
+/** Records who belongs to the cluster: its CA, the join tokens, and the admitted agents. */
 export class EnrollmentTable {
 	readonly #watches: Watches;
 	#record: EnrollmentRecord | undefined;
@@ -23,7 +23,7 @@ export class EnrollmentTable {
 		this.#watches = watches;
 	}
 
-	/** Returns the cluster's record. Changes of join tokens and agents do not wake its readers. */
+	/** Returns the cluster's record. Changes to join tokens and agents do not wake its watchers. */
 	get(watchSet?: WatchSet): QueryResult<EnrollmentRecord | undefined> {
 		watchSet?.addTable(this.#watches, "enrollment");
 		return { index: this.#record?.modifyIndex ?? 1, value: this.#record };
@@ -45,7 +45,7 @@ export class EnrollmentTable {
 		return [...this.#admissions.values()];
 	}
 
-	/** Returns whether another agent than the one with this ID has the name. */
+	/** Returns whether an agent other than `nodeId` has this name. */
 	isNameTaken(node: string, nodeId: string): boolean {
 		for (const each of this.#admissions.values()) {
 			if (each.node === node && each.nodeId !== nodeId && !each.isRemoved) return true;
@@ -53,7 +53,7 @@ export class EnrollmentTable {
 		return false;
 	}
 
-	/** Returns false if the change has no effect. */
+	/** Applies a change. Returns false if it has no effect. */
 	apply(index: number, change: EnrollmentChange): boolean {
 		switch (change.kind) {
 			case "create":
@@ -104,7 +104,7 @@ export class EnrollmentTable {
 		];
 	}
 
-	/** Restores a record into a new, empty table. */
+	/** Loads a snapshot record into a new table. */
 	load(record: EnrollmentSnapshotRecord): void {
 		if (record.kind === "membership") {
 			const { createIndex, modifyIndex, ...content } = record.value;
@@ -115,7 +115,10 @@ export class EnrollmentTable {
 	}
 }
 
-/** Returns the content in the present form. In data format 3, a cluster had one authority, which signed all certificates. */
+/**
+ * Converts the content to the current format. In data format 3, a cluster had a single CA, which signed all
+ * certificates.
+ */
 function completed(content: FormerEnrollmentContent | EnrollmentContent): EnrollmentContent {
 	const { authority, sealedKey, ...present } = content as FormerEnrollmentContent & Partial<EnrollmentContent>;
 	const signer = { certificate: authority, chain: [], sealedKey, sealKeys: {} };

@@ -7,16 +7,18 @@ export function deepFreeze<Value>(value: Value): Value {
 }
 
 /**
- * Returns whether two plain values have the same content, in any order of fields. An absent field equals an undefined one. The fields in
- * `ignored` do not count at the top level.
+ * Returns whether two plain values have the same content, regardless of field order. An absent field equals an
+ * undefined one. Top-level fields in `ignored` are not compared.
  */
 export function sameContent(a: unknown, b: unknown, ignored?: ReadonlySet<string>): boolean {
 	if (Object.is(a, b)) return true;
 	if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
+
 	if (Array.isArray(a) || Array.isArray(b))
 		return (
 			Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, at) => sameContent(item, b[at]))
 		);
+
 	const left = a as Record<string, unknown>;
 	const right = b as Record<string, unknown>;
 	for (const field in left) if (!sameContent(left[field], right[field]) && ignored?.has(field) !== true) return false;

@@ -1,11 +1,12 @@
 /**
- * Undoes a transaction when one of its operations fails. While a transaction runs, tables note the inverse of each change. Without a
- * transaction this costs nothing, and the cost of a rollback depends on the number of changes, not on the size of the tables.
+ * Undoes a transaction when one of its operations fails. While a transaction runs, tables record the inverse of each
+ * change. Outside of transactions this costs nothing, and the cost of a rollback depends on the number of changes, not
+ * on the size of the tables.
  */
 export class Journal {
 	#inverses: (() => void)[] | undefined;
 
-	/** Whether a transaction runs. Tables check this before they look up the former value. */
+	/** Whether a transaction is running. Tables check this before they look up the previous value. */
 	get recording(): boolean {
 		return this.#inverses !== undefined;
 	}
@@ -18,7 +19,7 @@ export class Journal {
 		this.#inverses?.push(inverse);
 	}
 
-	/** Keeps the changes and ends the recording. */
+	/** Keeps the changes and stops recording. */
 	commit(): void {
 		this.#inverses = undefined;
 	}
@@ -26,7 +27,7 @@ export class Journal {
 	/** Restores the state as it was at `begin`. */
 	rollback(): void {
 		const inverses = this.#inverses ?? [];
-		// Stop recording first, so that the inverses are not noted.
+		// Stop recording first, so that the undo steps are not recorded themselves.
 		this.#inverses = undefined;
 		for (const inverse of inverses.reverse()) inverse();
 	}

@@ -1,22 +1,26 @@
 import type { AclTokenRecord } from "./acl/records.ts";
 import type { Tables } from "./tables.ts";
 
-/** Options for restoring a snapshot in a secure cluster, where it does not replace the enrollment. */
+/** Options for restoring a snapshot in a secure cluster, which keeps its current enrollment. */
 export interface KeptEnrollment {
-	/** Accessor ID of the management token with which the snapshot is restored; empty if it was another one. */
+	/** Accessor ID of the management token that requested the restore. Empty if the caller used another kind of token. */
 	readonly accessorId: string;
 }
 
 /**
- * Returns the tables of a restored snapshot, but with the authorities, agents and join tokens of the present ones. An old snapshot can therefore
- * not bring back agents that were removed or join tokens that were used, and one of another cluster does not replace who belongs to this one.
+ * Returns the tables of a restored snapshot, but with the current CAs, agents and join tokens. This way, an old
+ * snapshot cannot bring back removed agents or used join tokens, and a snapshot from another cluster cannot change who
+ * belongs to this one.
  *
- * The agents keep their tokens, and those in the snapshot that belong to no agent any more are deleted. The operator keeps the own token.
+ * The agents keep their ACL tokens, and so does the operator. Agent tokens in the snapshot that no longer belong to an
+ * agent are deleted.
  */
 export function withKeptEnrollment(restored: Tables, present: Tables, { accessorId }: KeptEnrollment): Tables {
 	if (present.enrollment.get().value === undefined) return restored;
+
 	const previousAgents = [...restored.enrollment.admissions(), ...present.enrollment.admissions()];
 	for (const id of previousAgents.flatMap((each) => each.accessorIds)) restored.acl.tokens.unload(id);
+
 	const agents = present.enrollment.admissions().filter(({ isRemoved }) => !isRemoved);
 	const kept = [...agents.flatMap((each) => each.accessorIds), ...(accessorId === "" ? [] : [accessorId])];
 	for (const id of kept) {
@@ -24,6 +28,7 @@ export function withKeptEnrollment(restored: Tables, present: Tables, { accessor
 		if (token !== undefined) replaceToken(restored, token);
 	}
 	restored.acl.keepBootstrap(present.acl.bootstrapIndex);
+
 	const hasCa = present.authority.get().value !== undefined;
 	return { ...restored, enrollment: present.enrollment, ...(hasCa ? { authority: present.authority } : {}) };
 }

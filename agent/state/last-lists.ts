@@ -3,11 +3,13 @@ import { patchedList } from "./patched-list.ts";
 import { RecentChanges } from "./recent-changes.ts";
 import type { QueryResult } from "./records.ts";
 
-/** Shorter lists are read again after each change, which takes less than a millisecond. */
+/**
+ * Minimum length of a cached list. Shorter lists are read again after each change, which takes less than a millisecond.
+ */
 const lengthMin = 2_048;
 /** Limits the number of items in all lists together. */
 const itemsMax = 1_000_000;
-/** With more changes than this, reading all items again is as fast. */
+/** With more changes than this, reading all items again is just as fast. */
 const changesMax = 512;
 
 interface Listed<Item> {
@@ -17,8 +19,8 @@ interface Listed<Item> {
 }
 
 /**
- * Caches long lists after some of their items have changed, because the next answer to the same question is then a copy with these changes.
- * `orderOf` returns the key by which the items are sorted.
+ * Caches long lists, so that the next result of the same query can be built by patching a copy with the items that have
+ * changed. `getSortKey` returns the key by which the items are sorted.
  */
 export class LastLists<Item> {
 	readonly #orderOf: (item: Item) => string;
@@ -29,7 +31,7 @@ export class LastLists<Item> {
 		this.#orderOf = orderOf;
 	}
 
-	/** The position behind the last change. Lists that are read later contain all changes before it. */
+	/** The position after the last change. Lists that are read from now on contain all changes before it. */
 	get position(): number {
 		return this.#changes.end;
 	}
@@ -39,30 +41,32 @@ export class LastLists<Item> {
 		if (this.#changes.add(order)) this.#lists.clear();
 	}
 
-	/** Caches an answer that was read at this position. */
+	/** Caches a result that was read at the given position. */
 	keep(question: string, result: QueryResult<readonly Item[]>, position = this.position): void {
 		const { length } = result.value;
 		if (length >= lengthMin) this.#lists.set(question, { result, position }, length + 1);
 	}
 
 	/**
-	 * Returns the present list for a question, the index of the earlier one, and the items that are new; or undefined if all items must be read.
-	 * `itemAt` returns the item with this order if it belongs to the list.
+	 * Returns the up-to-date list for a query, the index of the cached list that it is based on, and the changed items.
+	 * Returns undefined if all items must be read again. `itemAt` returns the item with a given sort key, if it belongs
+	 * in the list.
 	 */
-	now(
+	refresh(
 		question: string,
 		itemAt: (order: string) => Item | undefined,
 	): { readonly list: Item[]; readonly indexBefore: number; readonly changed: readonly Item[] } | undefined {
 		const last = this.#lists.get(question);
 		const orders = last === undefined ? undefined : this.#changes.since(last.position);
 		if (last === undefined || orders === undefined || orders.size > changesMax) return undefined;
+
 		const changes = new Map([...orders].map((order) => [order, itemAt(order)]));
 		const changed = [...changes.values()].filter((item) => item !== undefined);
 		const { value, index } = last.result;
 		return { list: patchedList(value, changes, this.#orderOf), indexBefore: index, changed };
 	}
 
-	/** Call this instead of `changed` after very many changes. */
+	/** Call this instead of `changed` after a very large number of changes. */
 	manyChanged(): void {
 		this.#changes.forget();
 		this.#lists.clear();

@@ -8,8 +8,8 @@ import type { WatchSet } from "./watch-set.ts";
 import type { TableName, Watches } from "./watches.ts";
 
 /**
- * Records in the order of their keys, with one index for the whole table: every change moves it and wakes every query that read anything
- * from the table. `list` returns the same object until something changes.
+ * Stores records in key order, with a single index for the whole table. Every change advances that index and wakes
+ * every query that read from the table. `list` returns the same object until something changes.
  */
 export class ListedTable<Value> {
 	readonly #name: TableName;
@@ -17,7 +17,7 @@ export class ListedTable<Value> {
 	readonly #journal: Journal;
 	readonly #records: OrderedMap<Value>;
 	#index = 0;
-	/** The last answer of `list`, until a record changes. */
+	/** The last result of `list`, cached until a record changes. */
 	#listed: readonly Value[] | undefined;
 
 	constructor(name: TableName, watches: Watches, journal: Journal) {
@@ -40,39 +40,44 @@ export class ListedTable<Value> {
 		return this.#records.get(key);
 	}
 
-	/** Returns the records whose key begins with `keyPrefix`, in the order of keys. */
+	/** Returns the records whose key begins with `keyPrefix`, in key order. */
 	prefixed(keyPrefix: string): Value[] {
 		return this.#records.prefixed(keyPrefix);
 	}
 
 	list(watchSet: WatchSet | undefined): QueryResult<readonly Value[]> {
 		this.#listed ??= Object.freeze([...this.#records.values()]);
-		return this.answer(this.#listed, watchSet);
+		return this.toResult(this.#listed, watchSet);
 	}
 
-	/** Makes the result of a read from a value that was found in this table. The result depends on the whole table. */
-	answer<Found>(value: Found, watchSet: WatchSet | undefined): QueryResult<Found> {
+	/** Wraps a value that was found in this table in a query result. The result depends on the whole table. */
+	toResult<Found>(value: Found, watchSet: WatchSet | undefined): QueryResult<Found> {
 		watchSet?.addTable(this.#watches, this.#name);
 		return { index: Math.max(this.#index, 1), value };
 	}
 
-	/** Freezes and stores a record. The caller calls `changed` once, after the last change of the write. */
+	/** Freezes and stores a record. The caller must call `changed` once, after the last change of the write. */
 	put(key: string, record: Value): void {
 		this.#records.set(key, deepFreeze(record));
 	}
 
-	/** Deletes a record. The caller calls `changed` once, after the last change of the write. */
+	/** Deletes a record. The caller must call `changed` once, after the last change of the write. */
 	delete(key: string): void {
 		this.#records.delete(key);
 	}
 
 	changed(index: number): void {
-		assert(index >= this.#index, () => `log index ${index} is not below that of ${this.#name}, ${this.#index}`);
+		assert(
+			index >= this.#index,
+			() => `log index ${index} must not be lower than the index of table ${this.#name} (${this.#index})`,
+		);
+
 		const before = this.#index;
 		this.#journal.note(() => {
 			this.#index = before;
 		});
 		this.#index = index;
+
 		this.#watches.whenHappened(() => {
 			this.#listed = undefined;
 		});
@@ -83,7 +88,7 @@ export class ListedTable<Value> {
 		return { index: this.#index, records: this.#records.clone().values() };
 	}
 
-	/** Ends a restore. */
+	/** Sets the table's index at the end of a restore. */
 	loadIndex(index: number): void {
 		this.#index = index;
 	}

@@ -12,8 +12,8 @@ function compare(a: string, b: string): number {
 }
 
 /**
- * A sorted map with a cheap `clone`: copies share their tree nodes until one of them is written. Keys come from `byteOrderKey` or
- * `compositeKey`.
+ * A sorted map with a cheap `clone`: copies share their tree nodes until one of them is written. Keys come from
+ * `byteOrderKey` or `compositeKey`.
  */
 export class OrderedMap<Value> {
 	#tree: InstanceType<typeof BTree<string, Value>>;
@@ -22,7 +22,10 @@ export class OrderedMap<Value> {
 	readonly #sizeOf: ((value: Value) => number) | undefined;
 	#sizeBytes = 0;
 
-	/** With a journal, changes made during a transaction can be undone. With `sizeOf`, the map adds up the sizes of its values. */
+	/**
+	 * With a journal, changes made during a transaction can be undone. With `getSize`, the map tracks the total size of
+	 * its values.
+	 */
 	constructor(journal?: Journal, sizeOf?: (value: Value) => number) {
 		this.#journal = journal;
 		this.#sizeOf = sizeOf;
@@ -34,7 +37,10 @@ export class OrderedMap<Value> {
 		return this.#tree.size;
 	}
 
-	/** The sum of `sizeOf` for all values. Values that `takePrefixed` has moved count until they are passed to `uncount`. */
+	/**
+	 * The total size of all values. Values that `takePrefixed` has moved out still count until they are passed to
+	 * `uncount`.
+	 */
 	get sizeBytes(): number {
 		return this.#sizeBytes;
 	}
@@ -75,8 +81,8 @@ export class OrderedMap<Value> {
 	}
 
 	/**
-	 * Calls `visit` for at most `countMax` values whose key begins with `prefix` and is above `after`, in order. Returns the last visited
-	 * key if more values may follow, otherwise undefined.
+	 * Calls `visit` for at most `countMax` values whose key begins with `prefix` and is above `after`, in order. Returns
+	 * the last visited key if more values may follow, otherwise undefined.
 	 */
 	visitSome(
 		prefix: string,
@@ -87,6 +93,7 @@ export class OrderedMap<Value> {
 		let count = 0;
 		let last: string | undefined;
 		let isOver = true;
+
 		visitFrom(this.#tree, after ?? prefix, (key, value) => {
 			if (key === after) return true;
 			if (!key.startsWith(prefix)) return false;
@@ -99,6 +106,7 @@ export class OrderedMap<Value> {
 			last = key;
 			return true;
 		});
+
 		return isOver ? undefined : last;
 	}
 
@@ -113,11 +121,11 @@ export class OrderedMap<Value> {
 	}
 
 	/**
-	 * Moves the values whose key begins with `prefix` to a new map. This takes the same time for few and for many. Not for transactions, because it
-	 * cannot be undone.
+	 * Moves the values whose key begins with `prefix` to a new map, in a time that does not depend on their number. Do
+	 * not call this in a transaction, because it cannot be undone.
 	 */
 	takePrefixed(prefix: string): OrderedMap<Value> {
-		assert(this.#journal?.recording !== true, "transactions delete keys one by one");
+		assert(this.#journal?.recording !== true, "a transaction must delete keys one by one");
 		const taken = new OrderedMap<Value>();
 		this.#cursor.reset();
 		cutPrefixed(this.#tree, taken.#tree, prefix);
@@ -149,7 +157,7 @@ export class OrderedMap<Value> {
 		return copy;
 	}
 
-	/** Counts the new value of a key instead of the former one, and notes how to undo the change. */
+	/** Updates the total size after a key's value has changed, and records how to undo the change. */
 	#changed(key: string, before: Value | undefined, after: Value | undefined): void {
 		const sizeOf = this.#sizeOf;
 		if (sizeOf !== undefined)

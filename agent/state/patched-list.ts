@@ -1,6 +1,6 @@
 /**
- * Returns a copy of a sorted list after some changes. They map the order of an item to the new item, or to undefined if it was removed. Much faster
- * than reading all items again.
+ * Returns a copy of a sorted list with `changes` applied, which is much faster than reading all items again. `changes`
+ * maps an item's sort key to the new item, or to undefined if the item was removed.
  */
 export function patchedList<Item>(
 	list: readonly Item[],
@@ -8,20 +8,23 @@ export function patchedList<Item>(
 	orderOf: (item: Item) => string,
 ): Item[] {
 	const copy = [...list];
-	// From the end, so that the earlier positions stay right.
+
+	// Work backward, so that the earlier positions stay valid.
 	for (const order of [...changes.keys()].sort().reverse()) {
 		const at = positionOf(list, order, orderOf);
 		const known = list[at];
 		const isKnown = known !== undefined && orderOf(known) === order;
+
 		const item = changes.get(order);
 		if (item === undefined) copy.splice(at, isKnown ? 1 : 0);
 		else if (isKnown) copy[at] = item;
 		else copy.splice(at, 0, item);
 	}
+
 	return copy;
 }
 
-/** Returns the position of the first item that is not before `order`. */
+/** Returns the position of the first item that does not sort before `sortKey`. */
 function positionOf<Item>(list: readonly Item[], order: string, orderOf: (item: Item) => string): number {
 	let from = 0;
 	let to = list.length;

@@ -1,8 +1,8 @@
 /**
- * Stores values under prefixes and finds all prefixes of a given key.
+ * Stores values under prefixes and finds all stored prefixes of a given key.
  *
- * It makes one hash look-up for each length that any stored prefix has, up to the length of the key. Few lengths are in use, because
- * clients watch prefixes such as `service/api/`.
+ * A search does one hash lookup for each distinct prefix length, up to the length of the key. Only a few lengths are in
+ * use, because clients watch prefixes such as `service/api/`.
  */
 export class PrefixMap<Value> {
 	readonly #values = new Map<string, Value>();
@@ -39,7 +39,10 @@ export class PrefixMap<Value> {
 		return this.#values.keys();
 	}
 
-	/** Calls `visit` for each stored prefix of `key`, including the key itself. `visit` may delete the prefix that it receives. */
+	/**
+	 * Calls `visit` for each stored prefix of `key`, including the key itself. `visit` may delete the prefix that it
+	 * receives.
+	 */
 	forEachPrefixOf(key: string, visit: (value: Value, prefix: string) => void): void {
 		if (this.#values.size === 0) return;
 		for (const length of this.#lengths.keys()) {

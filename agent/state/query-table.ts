@@ -7,12 +7,15 @@ import type { PreparedQueryContent, PreparedQueryRecord, QueryResult } from "./r
 import type { WatchSet } from "./watch-set.ts";
 import type { Watches } from "./watches.ts";
 
-/** Prepared queries and templates. Names are unique without regard to case. Queries that belong to a session are deleted when it ends. */
+/**
+ * Stores prepared queries and templates. Names are unique and case-insensitive. Queries that belong to a session are
+ * deleted when it ends.
+ */
 export class QueryTable {
 	readonly #table: ListedTable<PreparedQueryRecord>;
 
 	// Derived from the records.
-	/** Maps a name in lower case to the ID of the query or template. Only a template can have an empty name. */
+	/** Maps a lowercase name to the ID of the query or template. Only a template can have an empty name. */
 	readonly #idsByName: OrderedMap<string>;
 	/** IDs, keyed by session, query ID. */
 	readonly #idsBySession: OrderedMap<string>;
@@ -28,7 +31,7 @@ export class QueryTable {
 	}
 
 	get(id: string, watchSet: WatchSet | undefined): QueryResult<PreparedQueryRecord | undefined> {
-		return this.#table.answer(this.#record(id), watchSet);
+		return this.#table.toResult(this.#record(id), watchSet);
 	}
 
 	/** Returns all queries, ordered by ID. */
@@ -36,13 +39,17 @@ export class QueryTable {
 		return this.#table.list(watchSet);
 	}
 
-	/** Finds a query by ID, then by name, then the template whose name is the longest prefix of the given name. */
+	/**
+	 * Finds a query by ID, then by name. Falls back to the template whose name is the longest prefix of the given name.
+	 */
 	resolve(idOrName: string): PreparedQueryRecord | undefined {
 		const byId = this.#record(idOrName);
 		if (byId !== undefined) return byId;
+
 		const name = foldCase(idOrName);
 		const byName = name === "" ? undefined : this.#named(name);
 		if (byName !== undefined) return byName;
+
 		for (let length = name.length; length >= 0; length--) {
 			const found = this.#named(name.slice(0, length));
 			if (found !== undefined && isTemplate(found)) return found;
@@ -50,7 +57,10 @@ export class QueryTable {
 		return undefined;
 	}
 
-	/** Creates or replaces a query. The caller has checked its session. Fails with `QUERY_INVALID` if another query has the name. */
+	/**
+	 * Creates or replaces a query. The caller has checked its session. Fails with `QUERY_INVALID` if another query has
+	 * the name.
+	 */
 	set(index: number, content: PreparedQueryContent): void {
 		const previous = this.#record(content.id);
 		this.#assertNameFree(content);
@@ -76,12 +86,12 @@ export class QueryTable {
 		return this.#table.snapshot();
 	}
 
-	/** Adds a record of a snapshot to a new, empty table. */
+	/** Loads a snapshot record into a new table. */
 	load(record: PreparedQueryRecord): void {
 		this.#add(record);
 	}
 
-	/** Ends a restore. */
+	/** Sets the table's index at the end of a restore. */
 	loadIndex(index: number): void {
 		this.#table.loadIndex(index);
 	}
@@ -104,6 +114,7 @@ export class QueryTable {
 					: `name '${content.name}' aliases an existing query name`,
 			);
 		}
+
 		// Queries are looked up by ID first, so a name must not equal another query's ID.
 		if (content.name !== "" && this.#record(content.name) !== undefined)
 			throw invalid(`name '${content.name}' aliases an existing query ID`);
@@ -125,7 +136,7 @@ function isTemplate({ template }: PreparedQueryContent): boolean {
 	return template.type !== "";
 }
 
-/** Returns whether a query can be found by name: it has one, or it is the template for every name. */
+/** Returns whether a query can be found by name: either it has a name, or it is the catch-all template. */
 function isIndexed(query: PreparedQueryContent): boolean {
 	return query.name !== "" || isTemplate(query);
 }

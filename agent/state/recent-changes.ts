@@ -1,20 +1,23 @@
-/** Number of changes that are remembered at least. */
+/** Minimum number of changes that are remembered. */
 const rememberedMin = 1_024;
 
 /**
- * The names that changed last. Readers that keep a copy of a large table remember a position, so that they only have to look at what has
- * changed since.
+ * Tracks the most recently changed names. A reader that keeps a copy of a large table remembers its position here, so
+ * that it only has to look at what has changed since.
  */
 export class RecentChanges {
 	#names: string[] = [];
 	#end = 0;
 
-	/** The position behind the last change. */
+	/** The position after the last change. */
 	get end(): number {
 		return this.#end;
 	}
 
-	/** Must also be called for changes that are undone later. Returns whether it has forgotten the older half of the changes. */
+	/**
+	 * Records a change, even one that is undone later. Returns true if the older half of the changes was dropped to make
+	 * room.
+	 */
 	add(name: string): boolean {
 		this.#names.push(name);
 		this.#end++;
@@ -29,7 +32,7 @@ export class RecentChanges {
 		this.#end++;
 	}
 
-	/** Returns each name that changed behind this position, or undefined if there were too many changes. */
+	/** Returns the names that changed after this position, or undefined if there were too many changes. */
 	since(position: number): ReadonlySet<string> | undefined {
 		const first = this.#names.length - (this.#end - position);
 		return first < 0 ? undefined : new Set(this.#names.slice(first));

@@ -1,8 +1,9 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
 
 /**
- * The types of the stored records. Records are frozen when they are stored and never changed: a write replaces them. `createIndex` is the
- * log index of the write that created the record, and `modifyIndex` that of the last write that changed its content.
+ * The types of the stored records. Records are frozen when they are stored and never modified: a write replaces them.
+ * `createIndex` is the log index of the write that created the record, and `modifyIndex` is the log index of the last
+ * write that changed its content.
  */
 export interface Indexed {
 	readonly createIndex: number;
@@ -21,11 +22,11 @@ export interface Locality {
 export interface NodeContent {
 	/** UUID, or empty for a node without an agent. */
 	readonly id: string;
-	/** Compared without regard to case. */
+	/** Case-insensitive. */
 	readonly node: string;
 	readonly address: string;
 	readonly datacenter: string;
-	/** Null if the registration did not have it: Consul's answers distinguish null from empty. */
+	/** Null if the registration omitted it, because Consul's responses distinguish null from empty. */
 	readonly taggedAddresses: StringMap | null;
 	readonly meta: StringMap | null;
 	readonly locality?: Locality;
@@ -38,7 +39,7 @@ export interface ServiceAddress {
 	readonly port: number;
 }
 
-/** One of a service's several ports. */
+/** One port of a multi-port service. */
 export interface ServicePort {
 	/** Unique within the service. */
 	readonly name: string;
@@ -48,13 +49,14 @@ export interface ServicePort {
 }
 
 /**
- * A part of a registration that only a service mesh uses, with the field names of the API. It is stored and returned, but has no effect.
+ * A part of a registration that only a service mesh uses, with the API's field names. It is stored and returned, but
+ * has no effect.
  */
 export type MeshFields = Readonly<Record<string, unknown>>;
 
 /**
- * The content of a service. Optional fields are absent if the registration did not have them, and in records from versions that did not
- * know them.
+ * The content of a service. An optional field is absent if the registration omitted it, or if the record was written by
+ * a version that did not support it.
  */
 export interface ServiceContent {
 	readonly id: string;
@@ -85,11 +87,14 @@ export interface ServiceRecord extends ServiceContent, Indexed {
 export interface CheckContent {
 	readonly checkId: string;
 	readonly name: string;
-	/** Registrations in the catalog may have any other text, too (`catalog-registration.ts`). It counts as none of the three. */
+	/**
+	 * A catalog registration may use any other string, too (`catalog-registration.ts`). Such a string counts as none of
+	 * the three statuses.
+	 */
 	readonly status: CheckStatus;
 	readonly notes: string;
 	readonly output: string;
-	/** Empty for a check of the node. */
+	/** Empty for a node check. */
 	readonly serviceId: string;
 	readonly serviceName: string;
 	/** Tags of the service when the check was written. Null if none were given. */
@@ -100,7 +105,9 @@ export interface CheckContent {
 	readonly interval: string;
 	readonly timeout: string;
 	readonly exposedPort: number;
-	/** The definition in the API's spelling. Only checks that were registered in the catalog can have one. */
+	/**
+	 * The definition, with the API's field names. Only checks that were registered directly in the catalog can have one.
+	 */
 	readonly definition: Readonly<Record<string, unknown>>;
 }
 
@@ -118,7 +125,7 @@ export interface KvRecord extends Indexed {
 	readonly lockIndex: number;
 }
 
-/** A service instance with its node and every check that counts for it: first the node's checks, then its own. */
+/** A service instance with its node and every check that applies to it: first the node's checks, then its own. */
 export interface InstanceRecord {
 	readonly node: NodeRecord;
 	readonly service: ServiceRecord;
@@ -126,8 +133,8 @@ export interface InstanceRecord {
 }
 
 /**
- * One registration in the catalog: a node and optionally a service and checks, written in one step. It has been validated: names are set,
- * and the status is valid.
+ * One registration in the catalog: a node and optionally a service and checks, written in one step. It has been
+ * validated: names are set, and the status is valid.
  */
 export interface Registration {
 	readonly node: string;
@@ -137,20 +144,20 @@ export interface Registration {
 	readonly taggedAddresses: StringMap | null;
 	readonly meta: StringMap | null;
 	readonly locality?: Locality;
-	/** Keep the fields of an existing node as they are. */
+	/** Whether to leave the fields of an existing node unchanged. */
 	readonly skipNodeUpdate: boolean;
 	readonly service?: ServiceContent;
 	readonly checks: readonly CheckContent[];
 }
 
-/** Names the records to remove: a node with everything on it, one of its services, or one check. */
+/** Identifies the records to remove: a node with everything on it, one of its services, or one check. */
 export interface Deregistration {
 	readonly node: string;
 	readonly serviceId?: string;
 	readonly checkId?: string;
 }
 
-/** One change of the key-value table. */
+/** One change to the key-value table. */
 export type KvWrite =
 	| { readonly operation: "set"; readonly key: string; readonly value: Uint8Array; readonly flags: bigint }
 	| {
@@ -188,9 +195,12 @@ export interface SessionContent {
 	readonly nodeChecks: readonly string[];
 	/** IDs of checks of services on that node, with the same effect. */
 	readonly serviceChecks: readonly string[];
-	/** Checks from the field `Checks`, which old clients send. The session is bound to them, too. */
+	/** Checks from the `Checks` field, which old clients send. The session is bound to them, too. */
 	readonly oldChecks?: readonly string[];
-	/** Time of the creation in milliseconds since the Unix epoch. Absent in sessions that Consul or an older disco created. */
+	/**
+	 * Creation time in milliseconds since the Unix epoch. Absent in sessions created by Consul or an older version of
+	 * disco.
+	 */
 	readonly createdMs?: number;
 }
 
@@ -211,23 +221,26 @@ export interface QueryFailover {
 	readonly nearestN: number;
 	/** Datacenters to try next, in order. */
 	readonly datacenters: readonly string[] | null;
-	/** Replaces both other fields: targets to try in order. Peers are stored, but not queried. */
+	/** Targets to try in order, instead of the two fields above. Peers are stored, but not queried. */
 	readonly targets: readonly { readonly datacenter: string; readonly peer: string }[] | null;
 }
 
 /**
- * The service part of a prepared query. Fields are null if the definition did not have them: Consul's answers distinguish null from
- * empty.
+ * The service part of a prepared query. Fields are null if the definition omitted them, because Consul's responses
+ * distinguish null from empty.
  */
 export interface QueryService {
 	readonly service: string;
 	readonly failover: QueryFailover;
-	/** Leave out instances with any check that is not passing. Otherwise only those with a critical check are left out. */
+	/**
+	 * Whether to exclude instances with any check that is not passing. Otherwise, only those with a critical check are
+	 * excluded.
+	 */
 	readonly onlyPassing: boolean;
 	readonly ignoreCheckIds: readonly string[] | null;
 	/** Name of a node, `_agent`, `_ip`, or empty for random order. */
 	readonly near: string;
-	/** Tags that an instance must have, without regard to case. With `!` in front of a tag, it must not have it. */
+	/** Tags that an instance must have, ignoring case. A leading `!` means that the instance must not have the tag. */
 	readonly tags: readonly string[] | null;
 	readonly nodeMeta: StringMap | null;
 	readonly serviceMeta: StringMap | null;
@@ -236,7 +249,10 @@ export interface QueryService {
 export interface PreparedQueryContent {
 	/** UUID. */
 	readonly id: string;
-	/** The query's name, unique without regard to case, or empty if clients use its ID. For a template it is the prefix of the names. */
+	/**
+	 * The query's name, which is unique and case-insensitive, or empty if clients use its ID. For a template, this is the
+	 * prefix of the names that it matches.
+	 */
 	readonly name: string;
 	/** ID of the session that the query belongs to, or empty. The query is deleted when the session ends. */
 	readonly session: string;
@@ -263,7 +279,7 @@ export interface CoordinateRecord {
 	readonly coordinate: Coordinate;
 }
 
-/** The settings of autopilot. */
+/** The autopilot settings. */
 export interface AutopilotContent {
 	readonly cleanupDeadServers: boolean;
 	readonly lastContactThresholdMs: number;
@@ -277,7 +293,7 @@ export interface AutopilotContent {
 
 export interface AutopilotRecord extends AutopilotContent, Indexed {}
 
-/** A server that failed and that autopilot removed. */
+/** A failed server that autopilot has removed. */
 export interface LostServer {
 	readonly id: string;
 	readonly name: string;
@@ -285,51 +301,53 @@ export interface LostServer {
 	readonly address: string;
 	/** When it was removed, in milliseconds since the Unix epoch. */
 	readonly removedMs: number;
-	/** Names of the services that had instances on it. The list may be cut short. */
+	/** Names of the services that had instances on it. The list may be truncated. */
 	readonly services: readonly string[];
 	/** Number of these instances. */
 	readonly instanceCount: number;
 }
 
 /**
- * The lost servers, which are stored with the settings of autopilot because older versions accept further fields there. A write without the
- * list keeps it.
+ * The lost servers. They are stored with the autopilot settings, because older versions accept additional fields there.
+ * A write that omits the list leaves it unchanged.
  */
 export interface WithLostServers {
 	readonly lostServers?: readonly LostServer[];
 }
 
-/** The datacenter's certificate authority. The private key must never leave the servers, except in snapshots. */
+/** The datacenter's CA. The private key must never leave the servers, except in snapshots. */
 export interface CaContent {
-	/** The cluster's UUID followed by `.consul`. It is the host in the URIs of certificates. */
+	/** The cluster's UUID followed by `.consul`. It is the host part of the URIs in certificates. */
 	readonly trustDomain: string;
-	/** The certificate in PEM, like the key. */
+	/** The certificate. Both it and the private key are PEM-encoded. */
 	readonly certificate: string;
 	readonly privateKey: string;
 }
 
 export interface CaRecord extends CaContent, Indexed {}
 
-/** Numbers of records in the catalog. */
+/** Counts of the records in the catalog. */
 export interface CatalogUsage {
 	readonly nodes: number;
-	/** Number of different service names. */
+	/** Number of distinct service names. */
 	readonly services: number;
 	readonly instances: number;
 	/** Number of mesh instances for each kind, and for `connect-native`. */
 	readonly meshInstances: Readonly<Record<string, number>>;
-	/** Number of instances that are neither of a mesh kind nor of the servers' own service. */
+	/** Number of instances, excluding mesh instances and the servers' own service. */
 	readonly ordinaryInstances: number;
 }
 
-/** Says how many revisions are remembered of the keys below a prefix. If several rules match a key, the longest prefix decides. */
+/**
+ * Sets how many revisions are kept for the keys under a prefix. If several rules match a key, the longest prefix wins.
+ */
 export interface KvHistoryRule {
 	readonly prefix: string;
 	/** Number of newest revisions to keep for each key (0: none). */
 	readonly revisionsMax: number;
 }
 
-/** Numbers of revisions of keys, and of remembered deletes. */
+/** The number of key revisions and the number of tombstones. */
 export interface PastCounts {
 	readonly revisions: number;
 	readonly tombstones: number;
@@ -345,7 +363,7 @@ export interface WriteOrigin {
 	readonly note?: string;
 }
 
-/** A former or current state of a key. */
+/** A previous or current state of a key. */
 export interface KvRevision {
 	readonly key: string;
 	/** Log index of the write that led to this state. */
@@ -356,13 +374,16 @@ export interface KvRevision {
 	readonly timeMs: number;
 	readonly author: string;
 	readonly note?: string;
-	/** Set if the history received this state only when the next one replaced it, to the index of that write. */
+	/**
+	 * The index of the write that replaced this state. Set only if that write is also what added this state to the
+	 * history.
+	 */
 	readonly replacedAt?: number;
 }
 
 /**
- * One operation of a transaction. `verb` is passed on as given: an unknown verb is reported as an error of this operation when it is
- * executed, not when the request is parsed.
+ * One operation of a transaction. `verb` is passed on as given: an unknown verb is reported as an error of this
+ * operation when it is executed, not when the request is parsed.
  */
 export type TxnOperation =
 	| {
@@ -393,7 +414,7 @@ export type TxnOperation =
 
 /** The result of one operation. Deletes have none. */
 export type TxnResult =
-	/** `withValue` is true for reads. Writes and conditions answer without the value. */
+	/** `withValue` is true for reads. The results of writes and conditions omit the value. */
 	| { readonly kind: "kv"; readonly record: KvRecord; readonly withValue: boolean }
 	| { readonly kind: "node"; readonly record: NodeRecord }
 	| { readonly kind: "service"; readonly record: ServiceRecord }
@@ -419,7 +440,7 @@ export interface NodeServicesRecord {
 	readonly services: readonly ServiceRecord[];
 }
 
-/** A node with its services, ordered by ID, and all its checks, also those of its services. */
+/** A node with its services, ordered by ID, and all its checks, including those of its services. */
 export interface NodeInfoRecord extends NodeServicesRecord {
 	readonly checks: readonly CheckRecord[];
 }
@@ -427,7 +448,10 @@ export interface NodeInfoRecord extends NodeServicesRecord {
 /** A service's name, and all tags of its instances. */
 export type TaggedService = readonly [service: string, tags: readonly string[]];
 
-/** The result of a read. `value` is deeply frozen, and it is the same object as before while nothing relevant has changed. */
+/**
+ * The result of a read. `value` is deeply frozen, and it is the same object as before while nothing relevant has
+ * changed.
+ */
 export interface QueryResult<Value> {
 	/** At least 1. */
 	readonly index: number;

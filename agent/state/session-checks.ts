@@ -1,12 +1,12 @@
 import type { CatalogTables } from "./catalog/tables.ts";
 import type { CheckRecord, SessionRecord } from "./records.ts";
 
-/** Returns whether a check follows a session. `SessionName` in its definition is the name of that session. */
+/** Returns whether a check tracks a session. `SessionName` in its definition is the name of that session. */
 export function followsSession({ type }: CheckRecord): boolean {
 	return type === "session";
 }
 
-/** Updates the node's checks that follow this session: they pass while it lives and become critical when it ends. */
+/** Updates the node's checks that track this session: they pass while it is alive and become critical when it ends. */
 export function setSessionChecks(
 	catalog: CatalogTables,
 	index: number,
@@ -14,8 +14,10 @@ export function setSessionChecks(
 	isAlive: boolean,
 ): void {
 	if (name === "") return;
+
 	const status = isAlive ? "passing" : "critical";
 	const output = `Session '${id}' ${isAlive ? "in force" : "is invalid"}`;
+
 	for (const check of catalog.checksOfNode(node)) {
 		if (!followsSession(check) || check.definition["SessionName"] !== name) continue;
 		if (check.status === status && check.output === output) continue;

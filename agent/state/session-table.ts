@@ -7,7 +7,7 @@ import type { QueryResult, SessionContent, SessionRecord } from "./records.ts";
 import type { WatchSet } from "./watch-set.ts";
 import type { Watches } from "./watches.ts";
 
-/** Sessions, which can hold locks. `onEnd` releases or deletes the keys of a session that ends. */
+/** Stores sessions, which can hold locks. `onEnd` releases or deletes the keys of a session that ends. */
 export class SessionTable {
 	readonly #onEnd: (index: number, session: SessionRecord) => void;
 	readonly #table: ListedTable<SessionRecord>;
@@ -34,7 +34,7 @@ export class SessionTable {
 	}
 
 	get(id: string, watchSet: WatchSet | undefined): QueryResult<SessionRecord | undefined> {
-		return this.#table.answer(this.#table.get(compositeKey(id)), watchSet);
+		return this.#table.toResult(this.#table.get(compositeKey(id)), watchSet);
 	}
 
 	/** Returns all sessions, ordered by ID. */
@@ -45,7 +45,7 @@ export class SessionTable {
 	/** Creates a session. The caller has checked that the node and the checks exist. Fails with `SESSION_EXISTS`. */
 	create(index: number, content: SessionContent): void {
 		if (this.has(content.id))
-			throw new DiscoError("SESSION_EXISTS", `session ${content.id} exists already; create one with a new ID`);
+			throw new DiscoError("SESSION_EXISTS", `session ${content.id} already exists; create one with a new ID`);
 		this.load({ ...content, createIndex: index, modifyIndex: index });
 		this.#table.changed(index);
 	}
@@ -54,6 +54,7 @@ export class SessionTable {
 	destroy(index: number, id: string): void {
 		const session = this.#table.get(compositeKey(id));
 		if (session === undefined) return;
+
 		this.#table.delete(compositeKey(id));
 		for (const [ids, key] of this.#places(session)) ids.delete(key);
 		this.#table.changed(index);
@@ -75,18 +76,18 @@ export class SessionTable {
 		return this.#table.snapshot();
 	}
 
-	/** Adds a record of a snapshot to a new, empty table. */
+	/** Loads a snapshot record into a new table. */
 	load(record: SessionRecord): void {
 		this.#table.put(compositeKey(record.id), record);
 		for (const [ids, key] of this.#places(record)) ids.set(key, record.id);
 	}
 
-	/** Ends a restore. */
+	/** Sets the table's index at the end of a restore. */
 	loadIndex(index: number): void {
 		this.#table.loadIndex(index);
 	}
 
-	/** Returns the entries of the session in the derived indexes. */
+	/** Returns the session's entries in the derived indexes, as pairs of map and key. */
 	#places(session: SessionRecord): [OrderedMap<string>, string][] {
 		const { id } = session;
 		const name = foldCase(session.node);

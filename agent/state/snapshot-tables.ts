@@ -11,6 +11,7 @@ export function restoreInto(tables: Tables, onLoaded: () => void): StateRestore 
 	const tombstones: Tombstone[] = [];
 	const rules: KvHistoryRule[] = [];
 	let indexes: StateIndexes | undefined;
+
 	return {
 		add: (record) => {
 			if (record.kind === "indexes") {
@@ -22,13 +23,15 @@ export function restoreInto(tables: Tables, onLoaded: () => void): StateRestore 
 		},
 		finish: () => {
 			if (indexes === undefined)
-				throw new DiscoError("SNAPSHOT_INVALID", "the snapshot holds no indexes: it is cut short");
+				throw new DiscoError("SNAPSHOT_INVALID", "the snapshot is truncated: it contains no indexes");
+
 			tables.catalog.loadIndexes(indexes.catalog);
 			tables.kv.loadIndexes(indexes.kv, indexes.tombstoneFloor, tombstones);
 			tables.sessions.loadIndex(indexes.sessions);
 			tables.queries.loadIndex(indexes.queries);
 			tables.coordinates.loadIndex(indexes.coordinates);
 			tables.history.loadRules(rules);
+
 			onLoaded();
 		},
 	};
@@ -87,11 +90,15 @@ function loadRecord(
 	}
 }
 
-/** Returns a revision that has the same bytes in memory as its key, as before the snapshot, if their values are equal. */
+/**
+ * If a revision's value equals its key's current value, returns a revision that shares those bytes in memory, as it did
+ * before the snapshot.
+ */
 function withSharedValue(revision: KvRevision, kv: KvTable): KvRevision {
 	const value = kv.get(revision.key, undefined).value?.value;
 	if (value === undefined || revision.value === undefined || !sameBytes(value, revision.value)) return revision;
-	// V8 gives each frozen copy from a spread its own hidden class, which costs memory and slows the next snapshot.
+	// V8 gives each frozen copy made with a spread its own hidden class, which costs memory and slows down the next
+	// snapshot.
 	return Object.assign({}, revision, { value });
 }
 
@@ -108,6 +115,7 @@ export function snapshotRecords(tables: Tables): Iterable<SnapshotRecord> {
 	const acl = tables.acl.snapshot();
 	const timeline = tables.timeline.snapshot();
 	const enrollment = tables.enrollment.snapshot();
+
 	const indexes = {
 		catalog: catalog.indexes,
 		kv: kv.index,
@@ -116,14 +124,17 @@ export function snapshotRecords(tables: Tables): Iterable<SnapshotRecord> {
 		queries: queries.index,
 		coordinates: coordinates.index,
 	};
+
 	return (function* records(): Generator<SnapshotRecord> {
 		yield { kind: "indexes", value: indexes };
 		for (const part of timeline) yield { kind: "indexes", value: { ...indexes, timeline: part } };
+
 		for (const value of catalog.nodes) yield { kind: "node", value };
 		for (const value of catalog.services) yield { kind: "service", value };
 		for (const value of catalog.checks) yield { kind: "check", value };
 		for (const value of catalog.nodeIndexes) yield { kind: "node-indexes", value };
 		for (const value of catalog.serviceIndexes) yield { kind: "service-index", value };
+
 		for (const value of sessions.records) yield { kind: "session", value };
 		for (const value of kv.records) yield { kind: "kv", value };
 		for (const value of kv.tombstones) yield { kind: "tombstone", value };
@@ -131,6 +142,7 @@ export function snapshotRecords(tables: Tables): Iterable<SnapshotRecord> {
 		for (const value of coordinates.records) yield { kind: "coordinate", value };
 		for (const value of history.rules) yield { kind: "kv-history-rule", value };
 		for (const value of history.revisions) yield { kind: "kv-revision", value };
+
 		if (autopilot !== undefined) yield { kind: "autopilot", value: autopilot };
 		if (ca !== undefined) yield { kind: "authority", value: ca };
 		yield* acl;

@@ -33,20 +33,23 @@ import type { WatchSet } from "./watch-set.ts";
 import type { Watches } from "./watches.ts";
 
 /**
- * The reads of the `StateStore`.
+ * The read methods of the `StateStore`.
  *
- * They return `{ index, value }`. `value` is deeply frozen, and it is the same object as before while nothing relevant has changed
- * and the result is still cached, so callers can keep data that they derive from it in a WeakMap. A `WatchSet` notes
- * what the answer depends on. The rules for indexes are in test/conformance/http/README.md, "Indexes". Names of nodes, services and
- * checks are compared without regard to case; results are in byte order.
+ * They return `{ index, value }`. `value` is deeply frozen. It remains the same object as long as nothing relevant has
+ * changed and the result is still cached, so callers can keep derived data in a WeakMap. A `WatchSet` records what the
+ * result depends on. The rules for indexes are in test/conformance/http/README.md, "Indexes". Names of nodes, services
+ * and checks are case-insensitive, and results are in byte order.
  *
- * Reads that can be long return `Steps`. Their result is not older than their first step.
+ * Reads that can take long return `Steps`. Their result is at least as recent as their first step.
  */
 export abstract class StateReads {
 	protected abstract readonly watches: Watches;
 	protected abstract tables: Tables;
 
-	/** Returns the nodes, ordered by name; with `meta`, only those that have these pairs. The index is the table's. */
+	/**
+	 * Returns the nodes, ordered by name. With `meta`, returns only those that have this metadata. Uses the table's
+	 * index.
+	 */
 	nodes(watchSet?: WatchSet, meta?: StringMap): QueryResult<readonly NodeRecord[]> {
 		return this.tables.reads.nodes(watchSet, meta);
 	}
@@ -55,30 +58,30 @@ export abstract class StateReads {
 		return this.tables.reads.node(name, watchSet);
 	}
 
-	/** Returns the node with an ID (UUID). The result cannot be watched. */
+	/** Returns the node with the given ID (a UUID). The result cannot be watched. */
 	nodeById(id: string): NodeRecord | undefined {
 		return this.tables.catalog.nodeById(id);
 	}
 
 	/**
-	 * Maps each service name to all tags of its instances, ordered by name; with `meta`, only for instances on nodes with these pairs. The
-	 * index is the table's.
+	 * Returns each service name with all tags of its instances, ordered by name. With `meta`, considers only instances on
+	 * nodes that have this metadata. Uses the table's index.
 	 */
 	services(watchSet?: WatchSet, meta?: StringMap): Steps<QueryResult<readonly TaggedService[]>> {
 		return this.tables.reads.services(watchSet, meta);
 	}
 
 	/**
-	 * Returns the instances of a service, ordered by node, then service ID. The index is the service's; without an instance, it is that of
-	 * the last time any service lost its last instance.
+	 * Returns the instances of a service, ordered by node, then service ID. Uses the service's index. If the service has
+	 * no instances, uses the latest index at which any service lost its last instance.
 	 */
 	serviceInstances(name: string, watchSet?: WatchSet): Steps<QueryResult<readonly InstanceRecord[]>> {
 		return this.tables.reads.serviceInstances(name, watchSet);
 	}
 
 	/**
-	 * Returns the instances of every service, one list for each, ordered by the service's name. The index is the catalog's. The list of a
-	 * service that has not changed is the same object as before.
+	 * Returns one list of instances for each service, ordered by service name. Uses the catalog's index. If a service has
+	 * not changed, its list is the same object as before.
 	 */
 	allServices(watchSet?: WatchSet): Steps<QueryResult<readonly (readonly InstanceRecord[])[]>> {
 		return this.tables.reads.allServices(watchSet);
@@ -89,67 +92,76 @@ export abstract class StateReads {
 	}
 
 	/**
-	 * Returns the checks of a service's instances, and the node checks that have the service's name, ordered by node, then check ID. The
-	 * index follows the rules of `serviceInstances`, and also moves when any such node check changes.
+	 * Returns the checks of a service's instances, and the node checks that have the service's name, ordered by node,
+	 * then check ID. The index follows the rules of `serviceInstances`, and also advances when any such node check
+	 * changes.
 	 */
 	serviceChecks(name: string, watchSet?: WatchSet, meta?: StringMap): QueryResult<readonly CheckRecord[]> {
 		return this.tables.reads.serviceChecks(name, watchSet, meta);
 	}
 
 	/**
-	 * Returns a node with its services, or undefined for an unknown node. The index is that of the last change of the node or its services.
+	 * Returns a node with its services, or undefined for an unknown node. Uses the index of the last change to the node
+	 * or its services.
 	 */
 	nodeServices(name: string, watchSet?: WatchSet): QueryResult<NodeServicesRecord | undefined> {
 		return this.tables.reads.nodeServices(name, watchSet);
 	}
 
-	/** Returns a node with its services and checks, or undefined for an unknown node. The index is that of their last change. */
+	/**
+	 * Returns a node with its services and checks, or undefined for an unknown node. Uses the index of their last change.
+	 */
 	nodeInfo(name: string, watchSet?: WatchSet): QueryResult<NodeInfoRecord | undefined> {
 		return this.tables.reads.nodeInfo(name, watchSet);
 	}
 
-	/** Returns every node like `nodeInfo`, ordered by name. The index is the catalog's. */
+	/** Returns every node in the same form as `nodeInfo`, ordered by name. Uses the catalog's index. */
 	allNodes(watchSet?: WatchSet): Steps<QueryResult<readonly NodeInfoRecord[]>> {
 		return this.tables.reads.allNodes(watchSet);
 	}
 
-	/** Returns the checks of a node, including those of its services, ordered by ID. The index is that of their last change. */
+	/**
+	 * Returns the checks of a node, including those of its services, ordered by ID. Uses the index of their last change.
+	 */
 	nodeChecks(name: string, watchSet?: WatchSet): QueryResult<readonly CheckRecord[]> {
 		return this.tables.reads.nodeChecks(name, watchSet);
 	}
 
 	/**
-	 * Returns the checks with a status, or all for `any`, ordered by node, then check ID. The result is empty for an unknown status. The
-	 * index is the table's.
+	 * Returns the checks with the given status, or all checks for `any`, ordered by node, then check ID. The result is
+	 * empty for an unknown status. Uses the table's index.
 	 */
 	checksInState(status: string, watchSet?: WatchSet, meta?: StringMap): Steps<QueryResult<readonly CheckRecord[]>> {
 		return this.tables.reads.checksInState(status, watchSet, meta);
 	}
 
-	/** Returns the instances at an IP address. Instances without an address have their node's. The index is the catalog's. */
+	/**
+	 * Returns the instances at an IP address. An instance without an address has its node's address. Uses the catalog's
+	 * index.
+	 */
 	instancesByAddress(address: string, watchSet?: WatchSet): QueryResult<readonly InstanceRecord[]> {
 		return this.tables.reads.instancesByAddress(address, watchSet);
 	}
 
 	/**
-	 * Returns the record of a key with its index. For a missing key the index is the table's, but its waiters wake only when the key is
-	 * created.
+	 * Returns the record of a key with its index. A missing key reports the table's index, but its waiters wake only when
+	 * the key is created.
 	 */
 	kvGet(key: string, watchSet?: WatchSet): QueryResult<KvRecord | undefined> {
 		return this.tables.kv.get(key, watchSet);
 	}
 
 	/**
-	 * Returns every key that begins with `prefix`. The index is that of the newest change below it, including deletes, or the table's if
-	 * there was none.
+	 * Returns every key that begins with `prefix`. Uses the index of the newest change under the prefix, including
+	 * deletes, or the table's index if there was no such change.
 	 */
 	kvList(prefix: string, watchSet?: WatchSet): Steps<QueryResult<readonly KvRecord[]>> {
 		return this.tables.kv.list(prefix, watchSet);
 	}
 
 	/**
-	 * Returns the names of the keys below `prefix`. With a separator, each is cut after the first one behind the prefix, and equal names
-	 * appear once. The index follows the rules of `kvList`.
+	 * Returns the names of the keys under `prefix`. With a separator, each name is truncated after the first separator
+	 * that follows the prefix, and duplicates are removed. The index follows the rules of `kvList`.
 	 */
 	kvKeys(prefix: string, separator: string, watchSet?: WatchSet): Steps<QueryResult<readonly string[]>> {
 		return this.tables.kv.keys(prefix, separator, watchSet);
@@ -169,14 +181,14 @@ export abstract class StateReads {
 	}
 
 	/**
-	 * Returns the remembered revisions of a key, oldest first (see `KvHistoryRule`). The index is the newest revision's; without a
-	 * revision, it is the table's.
+	 * Returns the stored revisions of a key, oldest first (see `KvHistoryRule`). Uses the index of the newest revision,
+	 * or the table's index if there are no revisions.
 	 */
 	kvHistory(key: string, watchSet?: WatchSet): QueryResult<readonly KvRevision[]> {
 		return this.tables.kv.history(key, watchSet);
 	}
 
-	/** Returns the remembered revisions that were written at an index, ordered by key. The result cannot be watched. */
+	/** Returns the stored revisions that were written at an index, ordered by key. The result cannot be watched. */
 	kvRevisionsAt(index: number): readonly KvRevision[] {
 		return this.tables.history.at(index);
 	}
@@ -185,30 +197,30 @@ export abstract class StateReads {
 		return this.tables.history.rules();
 	}
 
-	/** Returns a query or template by ID. The index is the table's. */
+	/** Returns a query or template by ID. Uses the table's index. */
 	preparedQuery(id: string, watchSet?: WatchSet): QueryResult<PreparedQueryRecord | undefined> {
 		return this.tables.queries.get(id, watchSet);
 	}
 
-	/** Returns all queries, ordered by ID. The index is the table's. */
+	/** Returns all queries, ordered by ID. Uses the table's index. */
 	preparedQueries(watchSet?: WatchSet): QueryResult<readonly PreparedQueryRecord[]> {
 		return this.tables.queries.list(watchSet);
 	}
 
 	/**
-	 * Finds a query by ID, then by name, then the template whose name is the longest prefix of the given name. The template is returned as
-	 * stored, without the name inserted. The result cannot be watched.
+	 * Finds a query by ID, then by name. Falls back to the template whose name is the longest prefix of the given name.
+	 * The template is returned as stored, without the name filled in. The result cannot be watched.
 	 */
 	resolveQuery(idOrName: string): PreparedQueryRecord | undefined {
 		return this.tables.queries.resolve(idOrName);
 	}
 
-	/** Returns all coordinates, ordered by node, then segment. The index is the table's. */
+	/** Returns all coordinates, ordered by node, then segment. Uses the table's index. */
 	coordinates(watchSet?: WatchSet): QueryResult<readonly CoordinateRecord[]> {
 		return this.tables.coordinates.list(watchSet);
 	}
 
-	/** Returns the coordinates of a node, ordered by segment. The index is the table's. */
+	/** Returns the coordinates of a node, ordered by segment. Uses the table's index. */
 	nodeCoordinates(node: string, watchSet?: WatchSet): QueryResult<readonly CoordinateRecord[]> {
 		return this.tables.coordinates.node(node, watchSet);
 	}
@@ -227,18 +239,19 @@ export abstract class StateReads {
 		return this.tables.authority.get();
 	}
 
-	/** Policies, roles and tokens. Do not keep the object, because restoring a snapshot replaces it. */
+	/** Policies, roles and tokens. Do not hold on to this object, because restoring a snapshot replaces it. */
 	get acl(): AclTables {
 		return this.tables.acl;
 	}
 
-	/** Returns the latest changes, newest first. The index is that of the newest one. */
+	/** Returns the latest changes, newest first. Uses the index of the newest one. */
 	timeline(
 		question: TimelineQuestion,
 		watchSet?: WatchSet,
 		mayRead: (change: ChangeRecord) => boolean = () => true,
 	): QueryResult<TimelineRecord> {
 		watchSet?.addTable(this.watches, "timeline");
+
 		const { timeline, catalog, history } = this.tables;
 		const value = timeline.read(question, {
 			mayRead,
@@ -249,14 +262,15 @@ export abstract class StateReads {
 	}
 
 	/**
-	 * Returns the time of the last change of a service's or node's health or registration, in milliseconds since the Unix epoch. It is
-	 * undefined if the object does not exist, or if its last change was made by a version without a timeline.
+	 * Returns when the health or registration of a service or node last changed, in milliseconds since the Unix epoch.
+	 * Returns undefined if the service or node does not exist, or if its last change was made by a version without a
+	 * timeline.
 	 */
 	lastChangedMs(kind: "service" | "node", name: string): number | undefined {
 		return this.tables.timeline.lastChangedMs(kind, name);
 	}
 
-	/** Returns the leader that the timeline knows, or an empty string. */
+	/** Returns the leader that the timeline last recorded, or an empty string. */
 	notedLeader(): string {
 		return this.tables.timeline.leader;
 	}
@@ -266,12 +280,12 @@ export abstract class StateReads {
 		return { kv: this.tables.kv.size, watchedTopics: this.watches.size };
 	}
 
-	/** The authority that signs the agents' certificates, the join tokens and the admitted agents. */
+	/** The CA that signs the agents' certificates, the join tokens, and the admitted agents. */
 	get enrollment(): EnrollmentTable {
 		return this.tables.enrollment;
 	}
 
-	/** Executes a transaction that only reads. The caller must not pass operations that write. */
+	/** Executes a read-only transaction. The caller must not pass operations that write. */
 	txnRead(operations: readonly TxnOperation[]): TxnOutcome {
 		return executeTxn({ tables: this.tables, index: 0, origin: undefined }, operations);
 	}

@@ -19,13 +19,13 @@ export interface StateIndexes {
 	readonly catalog: CatalogIndexes;
 	readonly kv: number;
 	readonly sessions: number;
-	/** Deletes up to this index are forgotten. */
+	/** Tombstones up to this index have been dropped. */
 	readonly tombstoneFloor: number;
 	readonly queries: number;
 	readonly coordinates: number;
 	/**
-	 * A part of the latest changes. Each part is in a record of its own, which repeats the indexes. Disco 0.1.0 reads the indexes of the last
-	 * record and ignores the parts, but it would refuse a record of a new type.
+	 * One part of the timeline. Each part is stored in its own record, which repeats the indexes. This is because disco
+	 * 0.1.0 would reject a new type of record, whereas it reads the indexes from the last record and ignores the parts.
 	 */
 	readonly timeline?: TimelineSnapshot;
 }
@@ -46,7 +46,7 @@ export type SnapshotRecord =
 	| AclSnapshotRecord
 	| EnrollmentSnapshotRecord;
 
-/** The whole state at one moment, even if reading it takes long. */
+/** A consistent view of the whole state at one moment, however long it takes to read. */
 export interface StateSnapshot {
 	/** Can be iterated only once. */
 	readonly records: Iterable<SnapshotRecord>;

@@ -41,10 +41,11 @@ const revisionsPerSlice = 256;
 const growthStepBytes = 512 * 1024;
 
 /**
- * The replicated state of a datacenter's servers, in memory.
+ * The replicated, in-memory state of a datacenter's servers.
  *
- * `StateReads` has the reads. Writes take the log index, which never decreases, and are called only by `agent/fsm`. Writing content that is already stored moves
- * no index and wakes no waiter. A write that fails changes nothing.
+ * This class has the write methods, and inherits the read methods from `StateReads`. Only `agent/fsm` calls the write
+ * methods. They take the log index, which never decreases. Writing content that is already stored neither advances an
+ * index nor wakes a waiter. A write that fails changes nothing.
  */
 export class StateStore extends StateReads {
 	protected readonly watches: Watches;
@@ -53,15 +54,15 @@ export class StateStore extends StateReads {
 	/** Sessions that the current write has ended so far. */
 	#ended: SessionEnd[] = [];
 	protected tables: Tables;
-	/** Resolves when the history has all keys of a large recursive delete. */
+	/** Resolves once the history has recorded all keys of a large recursive delete. */
 	#catchingUp: Promise<void> | undefined;
 	#uncounting: Promise<void> | undefined;
 	/** The size at which observers are next notified of growth. */
 	#nextGrowthBytes = growthStepBytes;
 
 	/**
-	 * `wakeSlices` runs a function soon, but not immediately: waiters are woken in slices after the write has returned. `hashSecret` returns
-	 * the SHA-256 of a token's secret; tests may pass any function without collisions.
+	 * `wakeSlices` runs a function soon, but not immediately, so that waiters are woken in slices after the write has
+	 * returned. `hashSecret` returns the SHA-256 of a token's secret; tests may pass any collision-free function.
 	 */
 	constructor(options: { readonly wakeSlices: SliceScheduler; readonly hashSecret: HashSecret }) {
 		super();
@@ -70,27 +71,30 @@ export class StateStore extends StateReads {
 		this.tables = this.#newTables();
 	}
 
-	/** Notifies an observer about sessions after each successful write from now on. */
+	/** Adds an observer, which is notified about sessions after each successful write. */
 	observe(observer: StateObserver): void {
 		this.#observers.push(observer);
 	}
 
-	/** Counts changes. `listen` reports each of them. */
+	/** The number of changes so far. `listen` reports each of them. */
 	get changes(): number {
 		return this.watches.changes;
 	}
 
-	/** The estimated memory of keys, catalog, sessions, queries and ACL records. It counts against the quota. */
+	/** The estimated memory used by keys, the catalog, sessions, queries and ACL records. It counts against the quota. */
 	get sizeBytes(): number {
 		return sizeOfTables(this.tables);
 	}
 
-	/** The estimated memory of the revisions of keys and of the tombstones. */
+	/** The estimated memory used by key revisions and tombstones. */
 	get pastBytes(): number {
 		return pastOfTables(this.tables);
 	}
 
-	/** Resolves when `sizeBytes` no longer includes the keys of a large recursive delete; undefined if it does not. */
+	/**
+	 * Resolves once `sizeBytes` no longer includes the keys of a large recursive delete. Undefined if it includes no such
+	 * keys.
+	 */
 	get uncounting(): Promise<void> | undefined {
 		return this.#uncounting;
 	}
@@ -99,7 +103,7 @@ export class StateStore extends StateReads {
 		return { revisions: this.tables.history.count, tombstones: this.tables.kv.tombstones.count };
 	}
 
-	/** Single records of the catalog, without indexes and watches, like the next two methods. */
+	/** Looks up single catalog records. Like the next two methods, it involves neither indexes nor watches. */
 	get catalogRecords(): Pick<CatalogTables, "node" | "service" | "check"> {
 		return this.tables.catalog;
 	}
@@ -112,34 +116,37 @@ export class StateStore extends StateReads {
 		return this.tables.queries.get(id, undefined).value;
 	}
 
-	/** Calls `listener` with each change from now on, or no longer if it is undefined. There is only one listener. */
+	/** Sets the only listener, which is called with each change from now on. Pass undefined to remove it. */
 	listen(listener: ChangeListener | undefined): void {
 		this.watches.onChange = listener;
 	}
 
-	/** Like `listen`, for the names of services whose instances or checks change. */
+	/** Like `listen`, but reports the names of services whose instances or checks change. */
 	onServiceChange(listener: ((name: string) => void) | undefined): void {
 		this.watches.onServiceChange = listener;
 	}
 
 	/**
-	 * Writes a node with a service and checks. Errors: `NODE_NAME_TAKEN`, `SERVICE_UNKNOWN` (a check names a service that the node does not
-	 * have).
+	 * Writes a node with a service and checks. Fails with `NODE_NAME_TAKEN`, or with `SERVICE_UNKNOWN` if a check refers
+	 * to a service that the node does not have.
 	 */
 	register(index: number, registration: Registration, origin?: WriteOrigin): void {
 		this.#recorded(index, origin, () => register(this.tables.catalog, index, registration));
 		this.#tellEnded();
 	}
 
-	/** Removes a node with its services, checks and sessions, a service with its checks, or one check. Succeeds if it does not exist. */
+	/**
+	 * Removes a node with its services, checks and sessions, a service with its checks, or one check. Succeeds even if
+	 * the target does not exist.
+	 */
 	deregister(index: number, deregistration: Deregistration, origin?: WriteOrigin): void {
 		this.#recorded(index, origin, () => deregister(this.tables.catalog, index, deregistration));
 		this.#tellEnded();
 	}
 
 	/**
-	 * Writes or deletes keys. Returns false if the condition of cas, lock, unlock or delete-cas does not hold. Fails with `SESSION_UNKNOWN`
-	 * (lock).
+	 * Writes or deletes keys. Returns false if the condition of a cas, lock, unlock or delete-cas is not met. A lock can
+	 * fail with `SESSION_UNKNOWN`.
 	 */
 	kvWrite(index: number, write: KvWrite, origin?: WriteOrigin): boolean {
 		const happened = this.#recorded(index, origin, () => this.tables.kv.write(index, write, origin));
@@ -149,8 +156,9 @@ export class StateStore extends StateReads {
 	}
 
 	/**
-	 * Completes the last write, if it is a large recursive delete, in slices. Its result can be read before that, but the next write has to
-	 * wait: it would do the rest in one piece. Returns undefined if the next write need not wait.
+	 * Finishes the last write in slices if it was a large recursive delete. Its result can already be read, but the next
+	 * write has to wait, because it would otherwise do all the remaining work without a pause. Returns undefined if the
+	 * next write does not need to wait.
 	 */
 	completeWrite(): Promise<void> | undefined {
 		const { kv, history } = this.tables;
@@ -158,8 +166,9 @@ export class StateStore extends StateReads {
 	}
 
 	/**
-	 * Returns undefined if the history has all deleted keys, otherwise a promise that resolves then. Snapshots and `kvRevisionsAt` should wait
-	 * for it, because they would do the rest in one piece.
+	 * Returns a promise that resolves once the history has recorded all deleted keys, or undefined if it already has.
+	 * Snapshots and `kvRevisionsAt` should wait for it, because they would otherwise do all the remaining work without a
+	 * pause.
 	 */
 	settled(): Promise<void> | undefined {
 		return this.#catchingUp ?? this.completeWrite();
@@ -190,7 +199,7 @@ export class StateStore extends StateReads {
 		this.#uncounting = undefined;
 	}
 
-	/** Forgets the oldest revisions and tombstones, until at most these numbers are left. */
+	/** Drops the oldest revisions and tombstones until at most the given numbers are left. */
 	keepNewest({ revisions, tombstones }: PastCounts): void {
 		const { kv, history } = this.tables;
 		kv.noteDeleted();
@@ -200,30 +209,39 @@ export class StateStore extends StateReads {
 
 	/** Notifies the observers if the state has grown by another step. Called after each command. */
 	noteGrowth(tables = this.tables): void {
-		const bytes =
-			this.sizeBytes + this.pastBytes + (tables === this.tables ? 0 : sizeOfTables(tables) + pastOfTables(tables));
+		// During a restore, the new tables need memory in addition to the current ones.
+		const restoringBytes = tables === this.tables ? 0 : sizeOfTables(tables) + pastOfTables(tables);
+		const bytes = this.sizeBytes + this.pastBytes + restoringBytes;
+
 		const hasGrown = bytes >= this.#nextGrowthBytes;
-		if (hasGrown || bytes + growthStepBytes < this.#nextGrowthBytes) this.#nextGrowthBytes = bytes + growthStepBytes;
+		const hasShrunk = bytes + growthStepBytes < this.#nextGrowthBytes;
+		if (hasGrown || hasShrunk) this.#nextGrowthBytes = bytes + growthStepBytes;
 		if (hasGrown) for (const observer of this.#observers) observer.grew?.();
 	}
 
-	/** Replaces the rules and forgets the revisions that the new ones do not keep. */
+	/** Replaces the history rules, and drops the revisions that the new rules do not keep. */
 	setKvHistoryRules(rules: readonly KvHistoryRule[]): void {
 		this.tables.history.setRules(rules);
 	}
 
-	/** Creates a session. Errors: `NODE_UNKNOWN`, `SESSION_INVALID` (a check is missing or critical), `SESSION_EXISTS`. */
+	/**
+	 * Creates a session. Fails with `NODE_UNKNOWN`, `SESSION_INVALID` (a check is missing or critical) or
+	 * `SESSION_EXISTS`.
+	 */
 	sessionCreate(index: number, session: SessionContent, origin?: WriteOrigin): void {
 		requireLivingChecks(this.tables, session);
+
 		const created = this.#recorded(index, origin, () => {
 			const { sessions, catalog, timeline } = this.tables;
 			sessions.create(index, session);
 			const record = sessions.get(session.id, undefined).value;
 			if (record === undefined) return undefined;
+
 			timeline.add(sessionChange(record, true));
 			setSessionChecks(catalog, index, record, true);
 			return record;
 		});
+
 		if (created !== undefined) for (const observer of this.#observers) observer.sessionCreated?.(created);
 	}
 
@@ -233,14 +251,14 @@ export class StateStore extends StateReads {
 		this.#tellEnded();
 	}
 
-	/** Adds a change of the leader to the timeline. */
+	/** Adds a leader change to the timeline. */
 	leaderChanged(index: number, node: string, origin: WriteOrigin | undefined): void {
 		this.#recorded(index, origin, () => this.tables.timeline.leaderChanged(node));
 	}
 
 	/**
-	 * Creates or replaces a query; with `existing`, only replaces it. Errors: `QUERY_INVALID` (another query has the name),
-	 * `SESSION_UNKNOWN`, `QUERY_UNKNOWN` (it does not exist, but should).
+	 * Creates or replaces a query. With `mustExist`, it only replaces one. Fails with `QUERY_INVALID` (another query has
+	 * the name), `SESSION_UNKNOWN` or `QUERY_UNKNOWN` (the query to replace does not exist).
 	 */
 	querySet(index: number, query: PreparedQueryContent, existing: boolean): void {
 		const { queries, sessions } = this.tables;
@@ -256,7 +274,7 @@ export class StateStore extends StateReads {
 		this.tables.queries.delete(index, id);
 	}
 
-	/** Writes coordinates. Those of unknown nodes are ignored. */
+	/** Writes coordinates, ignoring those of unknown nodes. */
 	coordinatesUpdate(index: number, updates: readonly CoordinateRecord[]): void {
 		for (const update of updates) {
 			const node = this.tables.catalog.node(update.node)?.node;
@@ -265,14 +283,14 @@ export class StateStore extends StateReads {
 	}
 
 	/**
-	 * Replaces the settings of autopilot. With `expected`, it does so only if the record's `modifyIndex` is that number (0: no record
-	 * exists), and otherwise returns false.
+	 * Replaces the autopilot settings. If `expected` is given and differs from the record's `modifyIndex` (0: no record
+	 * exists), it changes nothing and returns false.
 	 */
 	autopilotSet(index: number, content: AutopilotContent & WithLostServers, expected?: number): boolean {
 		return this.tables.autopilot.set(index, content, expected);
 	}
 
-	/** Stores the certificate authority. Returns false and keeps the existing one if there is one. */
+	/** Stores the CA. If a CA already exists, keeps it and returns false. */
 	authorityCreate(index: number, content: CaContent): boolean {
 		const isNew = this.tables.authority.create(index, content);
 		if (isNew) this.watches.changed("table", "authority");
@@ -285,7 +303,10 @@ export class StateStore extends StateReads {
 		return happened;
 	}
 
-	/** Makes all changes, or none if one of them fails or its condition does not hold; then it returns false. Fails as `AclTables` does. */
+	/**
+	 * Applies all changes, or none of them. Returns false if the condition of a change is not met, and passes on the
+	 * errors of `AclTables`.
+	 */
 	aclChange(index: number, changes: readonly AclChange[]): boolean {
 		return this.#transaction(
 			() => changes.every((change) => this.tables.acl.apply(index, change)),
@@ -303,15 +324,18 @@ export class StateStore extends StateReads {
 		);
 	}
 
-	/** Returns the current state. This costs nothing: later writes do not change the snapshot and do not have to wait for its reader. */
+	/**
+	 * Returns the current state at almost no cost. Later writes do not change the snapshot and do not have to wait for
+	 * its reader.
+	 */
 	snapshot(): StateSnapshot {
 		this.tables.kv.noteDeleted();
 		return { records: snapshotRecords(this.tables) };
 	}
 
 	/**
-	 * Begins to replace the whole state with the records of a snapshot. Until `finish`, the store answers from the old state. With `kept`, the
-	 * enrollment stays.
+	 * Starts replacing the whole state with the records of a snapshot. Until `finish`, the store serves reads from the
+	 * old state. With `kept`, the current enrollment is preserved.
 	 */
 	restore(kept?: KeptEnrollment): StateRestore {
 		const tables = this.#newTables();
@@ -320,6 +344,7 @@ export class StateStore extends StateReads {
 			this.watches.allChanged();
 			for (const observer of this.#observers) observer.restored?.();
 		});
+
 		return {
 			add: (record) => {
 				add(record);
@@ -329,7 +354,10 @@ export class StateStore extends StateReads {
 		};
 	}
 
-	/** Runs a write that consists of several changes, and undoes all of them if it fails or if its outcome did not succeed. */
+	/**
+	 * Runs a write that consists of several changes, and undoes all of them if it throws or if `succeeded` rejects its
+	 * outcome.
+	 */
 	#transaction<Outcome>(
 		run: () => Outcome,
 		succeeded: (outcome: Outcome) => boolean,
@@ -340,6 +368,7 @@ export class StateStore extends StateReads {
 		journal.begin();
 		timeline.begin(index, origin);
 		this.watches.hold();
+
 		let happened = false;
 		try {
 			const outcome = run();
@@ -351,6 +380,7 @@ export class StateStore extends StateReads {
 				journal.rollback();
 				this.#ended = [];
 			}
+
 			history.compact();
 			this.watches.release(happened);
 			if (timeline.end(happened)) this.watches.changed("table", "timeline");
@@ -363,6 +393,7 @@ export class StateStore extends StateReads {
 		const { timeline, kv } = this.tables;
 		kv.noteDeleted();
 		timeline.begin(index, origin);
+
 		let happened = false;
 		try {
 			const result = write();
@@ -386,8 +417,8 @@ export class StateStore extends StateReads {
 }
 
 /**
- * Receives the sessions' beginnings and ends, for data that is not part of the state: TTLs and lock-delays. The methods are called within
- * the write and must not write themselves.
+ * Is notified when sessions start and end, so that it can maintain data that is not part of the state: TTLs and
+ * lock-delays. The methods are called during the write, and must not write to the store themselves.
  */
 export interface StateObserver {
 	readonly sessionCreated?: (session: SessionRecord) => void;
@@ -396,21 +427,22 @@ export interface StateObserver {
 	readonly enrollmentChanged?: () => void;
 	/** Called after a snapshot replaced the whole state. */
 	readonly restored?: () => void;
-	/** Called whenever the state, or one that is being restored, needs half a MiB more memory. */
+	/** Called whenever the state, including one that is being restored, has grown by another half MiB. */
 	readonly grew?: () => void;
 }
 
 /**
- * Fails if the session's node or one of its checks is missing, or if a check is critical. The texts are those that Consul was recorded
- * with (test/conformance/http/scenarios/session.json).
+ * Fails if the session's node or one of its checks is missing, or if a check is critical. The error texts were recorded
+ * from Consul (test/conformance/http/scenarios/session.json).
  */
 function requireLivingChecks({ catalog }: Tables, session: SessionContent): void {
 	const { node } = session;
 	if (catalog.node(node) === undefined) throw new DiscoError("NODE_UNKNOWN", "Missing node registration");
+
 	for (const checkId of checksOfSession(session)) {
 		const check = catalog.check(node, checkId);
 		if (check === undefined) throw new DiscoError("SESSION_INVALID", `Missing check '${checkId}' registration`);
-		// A check that follows a session passes as soon as the session exists.
+		// A check that tracks a session passes as soon as the session exists.
 		if (check.status === "critical" && !followsSession(check))
 			throw new DiscoError("SESSION_INVALID", `Check '${checkId}' is in critical state`);
 	}

@@ -17,7 +17,10 @@ import { Timeline } from "./timeline.ts";
 import { sessionChange } from "./timeline-changes.ts";
 import type { Watches } from "./watches.ts";
 
-/** All tables of the state. They are connected: when a record is removed, the records that depend on it are removed, too. */
+/**
+ * All tables of the state. They are connected: when a record is removed, the records that depend on it are removed,
+ * too.
+ */
 export interface Tables {
 	readonly journal: Journal;
 	readonly catalog: CatalogTables;
@@ -34,12 +37,15 @@ export interface Tables {
 	readonly enrollment: EnrollmentTable;
 }
 
-/** Returns the estimated memory of the records that clients write (`sizes.ts`). The other tables have fixed limits, or one entry for each node. */
+/**
+ * Returns the estimated memory used by the records that clients write (`sizes.ts`). The other tables have fixed limits,
+ * or one entry per node.
+ */
 export function sizeOfTables({ kv, catalog, sessions, queries, acl }: Tables): number {
 	return kv.sizeBytes + catalog.sizeBytes + sessions.sizeBytes + queries.sizeBytes + acl.sizeBytes;
 }
 
-/** Returns the estimated memory of the revisions of keys and of the tombstones. */
+/** Returns the estimated memory used by key revisions and tombstones. */
 export function pastOfTables({ kv, history }: Tables): number {
 	return history.memoryBytes + kv.tombstones.sizeBytes;
 }
@@ -51,20 +57,22 @@ export interface SessionEnd {
 }
 
 /**
- * Returns empty tables. `onSessionEnd` receives each session that ends. In a transaction it is called before the transaction is known to
- * succeed.
+ * Creates empty tables. `onSessionEnd` is called for each session that ends. In a transaction, it is called before it
+ * is known whether the transaction succeeds.
  */
 export function newTables(watches: Watches, hashSecret: HashSecret, onSessionEnd: (end: SessionEnd) => void): Tables {
 	const journal = new Journal();
 	const timeline = new Timeline();
 	const queries = new QueryTable(watches, journal);
 	const coordinates = new CoordinateTable(watches, journal);
+
 	const sessions: SessionTable = new SessionTable(watches, journal, (index, session) => {
 		timeline.add(sessionChange(session, false));
 		queries.sessionEnded(index, session.id);
 		onSessionEnd({ session, keys: kv.sessionEnded(index, session.id, session.behavior) });
 		setSessionChecks(catalog, index, session, false);
 	});
+
 	const catalog: CatalogTables = new CatalogTables(
 		watches,
 		{ journal, timeline },
@@ -76,8 +84,10 @@ export function newTables(watches: Watches, hashSecret: HashSecret, onSessionEnd
 			},
 		},
 	);
+
 	const history = new KvHistory(journal);
 	const kv = new KvTable(watches, { journal, sessions, history, timeline });
+
 	return {
 		journal,
 		catalog,

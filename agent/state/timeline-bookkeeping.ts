@@ -4,14 +4,16 @@ import type { ChangeRecord, TimelineQuestion } from "./timeline-records.ts";
 const ownSessionName = /^disco deploy | of disco's balancers$/;
 
 /**
- * Returns whether a change concerns only the keys, locks and sessions with which disco coordinates itself. A write with
- * a note is meant for people, such as the result of a deployment or the start of an outage.
+ * Returns whether a change concerns only the keys, locks and sessions that disco uses for its own coordination. A write
+ * with a note does not count, because it is meant for people: for example, the result of a deployment or the start of
+ * an outage.
  */
 export function isBookkeeping({ kind, key, note, before, after }: ChangeRecord): boolean {
 	if (kind === "session") return ownSessionName.test(after ?? before ?? "");
 	return key?.startsWith(routeKeys.state) === true && (kind === "lock" || note === undefined);
 }
 
+/** Returns whether a query explicitly selects a session or disco's own keys. */
 export function asksForBookkeeping({ key, session }: TimelineQuestion): boolean {
 	return session !== undefined || key?.startsWith(routeKeys.state) === true;
 }

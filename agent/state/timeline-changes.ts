@@ -2,15 +2,16 @@ import { isMaintenanceCheck } from "../../lib/api/index.ts";
 import type { CheckRecord, NodeRecord, ServiceRecord, SessionRecord } from "./records.ts";
 import type { Change } from "./timeline.ts";
 
-/** Limits the text that an entry has of a check's output. */
+/** Maximum length of the check output that an entry keeps. */
 const outputLengthMax = 200;
 
-/** Returns the change of a check, or undefined if its status stays the same. */
+/** Returns the timeline entry for a check, or undefined if its status is unchanged. */
 export function checkChange(before: CheckRecord | undefined, after: CheckRecord | undefined): Change | undefined {
 	const check = after ?? before;
 	if (check === undefined || before?.status === after?.status) return undefined;
+
 	const { node, checkId, name, serviceId, serviceName, output, notes } = check;
-	// The reason for a maintenance is in the notes.
+	// A maintenance check has its reason in the notes.
 	const text = firstLine(isMaintenanceCheck(checkId) ? notes : output);
 	return {
 		kind: "check",
@@ -24,22 +25,24 @@ export function checkChange(before: CheckRecord | undefined, after: CheckRecord 
 	};
 }
 
-/** Returns the change of an instance, or undefined if its address and tags stay the same. */
+/** Returns the timeline entry for an instance, or undefined if its address and tags are unchanged. */
 export function serviceChange(before: ServiceRecord | undefined, after: ServiceRecord | undefined): Change | undefined {
 	const service = after ?? before;
 	const was = before && describeService(before);
 	const is = after && describeService(after);
 	if (service === undefined || was === is) return undefined;
+
 	const { node, service: serviceName, id: serviceId } = service;
 	if (was === undefined) return { kind: "service", node, serviceName, serviceId, after: is };
 	if (is === undefined) return { kind: "service", node, serviceName, serviceId, before: was };
 	return { kind: "service", node, serviceName, serviceId, before: was, after: is };
 }
 
-/** Returns the change of a node, or undefined if its address stays the same. */
+/** Returns the timeline entry for a node, or undefined if its address is unchanged. */
 export function nodeChange(before: NodeRecord | undefined, after: NodeRecord | undefined): Change | undefined {
 	const node = after ?? before;
 	if (node === undefined || before?.address === after?.address) return undefined;
+
 	return {
 		kind: "node",
 		node: node.node,
@@ -52,7 +55,9 @@ export function sessionChange({ id, node, name }: SessionRecord, isNew: boolean)
 	return { kind: "session", session: id, node, ...(isNew ? { after: name } : { before: name }) };
 }
 
-/** Returns the change of a lock. Both sessions are undefined if the key is free. */
+/**
+ * Returns the timeline entry for a lock. `before` or `after` is undefined if no session holds the key at that point.
+ */
 export function lockChange(key: string, before: string | undefined, after: string | undefined): Change {
 	const session = after ?? before;
 	return {
@@ -65,13 +70,14 @@ export function lockChange(key: string, before: string | undefined, after: strin
 }
 
 function describeService({ address, port, socketPath, tags }: ServiceRecord): string {
-	const place = socketPath ?? (port === 0 ? address : `${address.includes(":") ? `[${address}]` : address}:${port}`);
+	const host = address.includes(":") ? `[${address}]` : address;
+	const place = socketPath ?? (port === 0 ? address : `${host}:${port}`);
 	return [place, ...(tags ?? [])].join(" ").trim();
 }
 
 function firstLine(text: string): string {
 	const end = text.trimStart().indexOf("\n");
 	const line = end < 0 ? text.trim() : text.trimStart().slice(0, end).trim();
-	// A slice keeps the whole text in memory, unless it is a slice of a new text.
+	// A slice keeps its whole source string in memory, so slice a newly built string instead of the original.
 	return ` ${line.slice(0, outputLengthMax)}`.slice(1);
 }

@@ -1,6 +1,6 @@
 import type { TimelineKind } from "../../lib/api/index.ts";
 
-/** One change of the state. `lib/api/timeline.ts` describes the fields. */
+/** One change to the state. `lib/api/timeline.ts` describes the fields. */
 export interface ChangeRecord {
 	readonly index: number;
 	/** Position among the changes of the same write. */
@@ -25,10 +25,10 @@ export interface ChangeRecord {
 	readonly firstMs?: number;
 }
 
-/** A change that is not in the list yet. */
+/** A change that has not been added to the timeline yet. */
 export type NewChange = { -readonly [Field in keyof ChangeRecord]: ChangeRecord[Field] };
 
-/** Selects changes. Absent fields select all. Names are compared without regard to case. */
+/** Filters the timeline. An absent field matches everything. Names are case-insensitive. */
 export interface TimelineQuestion {
 	readonly sinceMs?: number;
 	/** Includes the checks of the nodes on which the service has instances. */
@@ -38,7 +38,7 @@ export interface TimelineQuestion {
 	readonly key?: string;
 	readonly session?: string;
 	readonly kinds?: readonly string[];
-	/** Words that must all be in the names, the output, the author or the note. */
+	/** Words that must all occur in the names, the output, the author or the note. */
 	readonly search?: string;
 	/** Selects only changes before this one. */
 	readonly before?: { readonly index: number; readonly order: number };
@@ -46,19 +46,19 @@ export interface TimelineQuestion {
 }
 
 export interface TimelineRecord {
-	/** The list has no changes from before this time. Undefined if no change was recorded yet. */
+	/** The timeline has no changes from before this time. Undefined if no change has been recorded yet. */
 	readonly sinceMs: number | undefined;
 	/** Newest first. */
 	readonly changes: readonly ChangeRecord[];
-	/** Set if older changes match, too: the last change of this page as `index.order`. */
+	/** The last change on this page, as `index.order`. Set only if older changes also match. */
 	readonly next?: string | undefined;
 }
 
-/** The part of the list that one record of a snapshot has. */
+/** The part of the timeline that one snapshot record holds. */
 export interface TimelineSnapshot {
 	readonly sinceMs?: number;
 	readonly changes?: readonly ChangeRecord[];
-	/** The node that leads since the last change of the leader. */
+	/** The leader as of the last leader change. */
 	readonly leader?: string;
 	/** Each service and node with the time of its last change. */
 	readonly lastChanged?: readonly (readonly [string, number])[];

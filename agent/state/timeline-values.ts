@@ -7,13 +7,18 @@ const valueBytesMax = 1024;
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** Returns the change of a key with its values, if the history has them and they are short texts. Other changes are returned as they are. */
+/**
+ * Adds the old and new values to a key's change, if they are in the history and are short texts. Other changes are
+ * returned as they are.
+ */
 export function withValues(change: ChangeRecord, history: KvHistory): ChangeRecord {
 	const { kind, key, index, before, after } = change;
 	if (kind !== "key" || key === undefined) return change;
+
 	const revisions = history.of(key);
 	const at = revisions.findIndex((revision) => revision.index === index);
 	if (at < 0) return change;
+
 	return {
 		...change,
 		...(before === null && change.firstMs === undefined ? { before: textOf(revisions[at - 1]) } : {}),

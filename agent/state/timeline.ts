@@ -9,19 +9,22 @@ import type {
 	TimelineSnapshot,
 } from "./timeline-records.ts";
 
-/** Limits of the list. Beyond any of them, the oldest changes are forgotten. */
+/** Limits of the timeline. When any of them is exceeded, the oldest changes are dropped. */
 export const timelineChangesMax = 20_000;
 const timelineBytesMax = 8 * 1024 * 1024;
 export const timelineAgeMaxMs = 24 * 3600_000;
 
-/** An object that changes more often than this within `flappingMs` has a single entry from then on, until it is quiet for as long. */
+/**
+ * If an object changes more often than this within `flappingMs`, its changes are merged into a single entry until it
+ * has been quiet for that long.
+ */
 const flappingChangesMax = 20;
 const flappingMs = 5 * 60_000;
 
-/** If one write changes more keys than this, they have one entry together. */
+/** If one write changes more keys than this, they share a single entry. */
 const keysPerWriteMax = 20;
 
-/** Measured: the objects and the array for each change, without texts. */
+/** Measured memory per change for its objects and array slot, excluding strings. */
 const changeBytes = 250;
 
 /** Number of changes in one record of a snapshot. Encoding them takes less than a millisecond. */
@@ -32,41 +35,45 @@ export type Change = Omit<ChangeRecord, "index" | "order" | "timeMs" | "author" 
 
 interface Entry {
 	readonly record: ChangeRecord;
-	/** The name of the changed object, by `objectOf`. */
+	/** Identifies the changed object (see `objectKey`). */
 	readonly object: string;
-	/** Position of the previous change of the same object, or -1. */
+	/** Position of the previous change to the same object, or -1. */
 	readonly previous: number;
 }
 
 interface ReadDependencies {
-	/** Returns whether a change may be in the answer. */
+	/** Returns whether the caller is allowed to see a change. */
 	readonly mayRead: (change: ChangeRecord) => boolean;
-	/** Returns whether a node has an instance of the service that the question names. */
+	/** Returns whether a node has an instance of the queried service. */
 	readonly hosts: (node: string) => boolean;
-	/** Adds what only other tables know. */
+	/** Adds details that come from other tables. */
 	readonly complete: (change: ChangeRecord) => ChangeRecord;
 }
 
 /**
- * Remembers the latest changes, with their time and author. All servers have the same list, because it depends only on the commands.
- * Changes without a time are left out: log entries of version 0.1.0 have none.
+ * Keeps the latest changes, with their time and author. All servers have the same timeline, because it depends only on
+ * the commands. Changes without a time are left out; log entries from version 0.1.0 have no time.
  *
- * Tables call `add` for each change. A write begins with `begin` and ends with `end`, which drops the changes if the write failed.
+ * A write starts with `begin`. Tables then call `add` for each change. Finally, `end` stores the changes, or drops them
+ * if the write failed.
  */
 export class Timeline {
-	/** The list, oldest first, with gaps. The entry at position p is `#entries[p - #dropped]`. */
+	/** The entries, oldest first, with gaps. The entry at position p is `#entries[p - #dropped]`. */
 	#entries: (Entry | undefined)[] = [];
-	readonly #results = new WeakMap<TimelineQuestion, { end: number; readonly answer: TimelineRecord }>();
+	readonly #results = new WeakMap<TimelineQuestion, { end: number; readonly result: TimelineRecord }>();
 	/** Number of positions that were removed from the beginning of the array. */
 	#dropped = 0;
-	/** Position of the oldest entry, unless it is a gap. */
+	/** Position of the oldest entry, or of a gap before it. */
 	#first = 0;
 	#size = 0;
 	#sizeBytes = 0;
 	#sinceMs: number | undefined;
-	/** Position of the latest change of each object. */
+	/** Position of the latest change to each object. */
 	readonly #latest = new Map<string, number>();
-	/** Time of the last change of each service and node in the catalog, by `objectName`. It stays when the change is forgotten. */
+	/**
+	 * When each service and node in the catalog last changed, keyed by `objectName`. The time is kept even after the
+	 * change is dropped.
+	 */
 	readonly #lastChanged = new Map<string, number>();
 
 	#leader = "";
@@ -74,27 +81,27 @@ export class Timeline {
 	#index = 0;
 	#origin: WriteOrigin | undefined;
 	#pending: Change[] = [];
-	/** Services and nodes that the current write changed; false if it removed them. */
+	/** Services and nodes that the current write changed. The value is false if it removed them. */
 	readonly #touched = new Map<string, boolean>();
 
-	/** Log index of the newest change; 1 without any. */
+	/** Log index of the newest change, or 1 if there are no changes. */
 	get index(): number {
 		return this.#entries.at(-1)?.record.index ?? 1;
 	}
 
-	/** The node that the last `leaderChanged` named, or an empty string. */
+	/** The node that was last passed to `leaderChanged`, or an empty string. */
 	get leader(): string {
 		return this.#leader;
 	}
 
-	/** Notes which node leads now, as a change of the current write. */
+	/** Records the new leader as a change of the current write. */
 	leaderChanged(node: string): void {
 		if (node === this.#leader) return;
 		this.add({ kind: "leader", node, ...(this.#leader === "" ? {} : { before: this.#leader }), after: node });
 		this.#leader = node;
 	}
 
-	/** Number of changes in the list. */
+	/** Number of changes in the timeline. */
 	get size(): number {
 		return this.#size;
 	}
@@ -104,7 +111,7 @@ export class Timeline {
 		this.#origin = origin === undefined || origin.timeMs === 0 ? undefined : origin;
 	}
 
-	/** Whether the current write has a time. Tables need not describe their changes otherwise. */
+	/** Whether the current write has a time. If it does not, tables do not need to describe their changes. */
 	get isRecording(): boolean {
 		return this.#origin !== undefined;
 	}
@@ -114,13 +121,13 @@ export class Timeline {
 		if (change !== undefined && this.#origin !== undefined) this.#pending.push(change);
 	}
 
-	/** Adds the deletion of many keys. `ends` are the first and the last one in byte order. */
+	/** Adds the deletion of many keys. `ends` holds the first and last key in byte order. */
 	addDeleted(ends: readonly [string, string], count: number): void {
 		const changes = ends.map((key): Change => ({ kind: "key", key, before: null }));
 		this.add({ ...dirChange(changes), changes: count });
 	}
 
-	/** Notes that the current write changed a service or node, or a check that counts for it. */
+	/** Records that the current write changed a service or node, or a check that applies to it. */
 	touch(kind: "service" | "node", name: string, exists: boolean): void {
 		if (this.#origin !== undefined) this.#touched.set(objectName(kind, name), exists);
 	}
@@ -130,11 +137,12 @@ export class Timeline {
 		return this.#lastChanged.get(objectName(kind, name));
 	}
 
-	/** Ends a write. Returns whether the list has changed. */
+	/** Ends a write. Returns whether the timeline has changed. */
 	end(happened: boolean): boolean {
 		const origin = this.#origin;
 		this.#origin = undefined;
 		if (origin === undefined || this.#pending.length + this.#touched.size === 0) return false;
+
 		const pending = this.#pending;
 		this.#pending = [];
 		if (happened) {
@@ -142,17 +150,19 @@ export class Timeline {
 				if (exists) this.#lastChanged.set(name, origin.timeMs);
 				else this.#lastChanged.delete(name);
 			}
+
 			let order = 0;
 			for (const change of withoutImplied(pending)) this.#put(completed(change, this.#index, order++, origin));
 			this.#forgetOldest(origin.timeMs);
 		}
+
 		this.#touched.clear();
 		return happened;
 	}
 
 	/**
-	 * Selects changes. A blocking query passes the same question again after each write, and gets the same answer until a new change
-	 * matches.
+	 * Returns the changes that match a query. A blocking query passes the same query object after each write, and
+	 * receives the same result until a new change matches.
 	 */
 	read(question: TimelineQuestion, deps: ReadDependencies): TimelineRecord {
 		const end = this.#dropped + this.#entries.length;
@@ -160,14 +170,15 @@ export class Timeline {
 		const known = this.#results.get(question);
 		if (known !== undefined && !this.#hasMatch(known.end, matches)) {
 			known.end = end;
-			return known.answer;
+			return known.result;
 		}
-		const answer = this.#select(question, matches, deps.complete);
-		this.#results.set(question, { end, answer });
-		return answer;
+
+		const result = this.#select(question, matches, deps.complete);
+		this.#results.set(question, { end, result });
+		return result;
 	}
 
-	/** Returns whether a change matches that was added at a position or later. */
+	/** Returns whether any change at or after `position` matches. */
 	#hasMatch(position: number, matches: (record: ChangeRecord) => boolean): boolean {
 		for (let at = this.#dropped + this.#entries.length - 1; at >= position; at--) {
 			const record = this.#at(at)?.record;
@@ -183,6 +194,7 @@ export class Timeline {
 	): TimelineRecord {
 		const changes: ChangeRecord[] = [];
 		let next: string | undefined;
+
 		for (let at = this.#entries.length - 1; at >= this.#first - this.#dropped; at--) {
 			const record = this.#entries[at]?.record;
 			if (record === undefined || (before !== undefined && !isBefore(record, before)) || !matches(record)) continue;
@@ -193,15 +205,17 @@ export class Timeline {
 			}
 			changes.push(Object.freeze(complete(record)));
 		}
+
 		return { sinceMs: this.#sinceMs, changes, next };
 	}
 
-	/** Returns the list in parts, as it is now. */
+	/** Returns the current timeline, split into parts. */
 	snapshot(): Iterable<TimelineSnapshot> {
 		const records = this.#entries.flatMap((entry) => (entry === undefined ? [] : [entry.record]));
 		const lastChanged = [...this.#lastChanged];
 		const sinceMs = this.#sinceMs;
 		const leader = this.#leader;
+
 		return (function* parts(): Generator<TimelineSnapshot> {
 			if (sinceMs === undefined) return;
 			yield { sinceMs, leader };
@@ -212,7 +226,7 @@ export class Timeline {
 		})();
 	}
 
-	/** Adds a part of a snapshot to a new, empty list. */
+	/** Loads one part of a snapshot into a new timeline. */
 	load({ sinceMs, leader, changes = [], lastChanged = [] }: TimelineSnapshot): void {
 		if (leader !== undefined) this.#leader = leader;
 		if (sinceMs !== undefined) this.#sinceMs = sinceMs;
@@ -220,33 +234,38 @@ export class Timeline {
 		for (const change of changes) this.#append(change, objectOf(change));
 	}
 
+	/** Appends a change, or merges it with the object's recent changes if the object is flapping. */
 	#put(record: NewChange): void {
 		this.#sinceMs ??= record.timeMs;
 		const object = objectOf(record);
 		const latest = this.#at(this.#latest.get(object) ?? -1);
+
 		// Most objects change rarely.
 		if (latest === undefined || latest.record.timeMs <= record.timeMs - flappingMs) {
 			this.#append(record, object);
 			return;
 		}
+
 		const isFlapping = latest.record.firstMs !== undefined;
 		const recent = isFlapping ? [this.#latest.get(object) ?? -1] : this.#recentChanges(object, record.timeMs);
 		if (!isFlapping && recent.length < flappingChangesMax) {
 			this.#append(record, object);
 			return;
 		}
-		// The object changes all the time: one entry replaces the recent ones.
+
+		// The object is flapping, so replace its recent entries with a single one.
 		const oldest = this.#at(recent.at(-1) ?? -1)?.record ?? record;
 		let changes = record.changes ?? 1;
 		for (const position of recent) changes += this.#at(position)?.record.changes ?? 1;
 		for (const position of recent) this.#remove(position);
+
 		record.before = oldest.before;
 		record.changes = changes;
 		record.firstMs = oldest.firstMs ?? oldest.timeMs;
 		this.#append(record, object);
 	}
 
-	/** Returns the positions of an object's changes in the last minutes, latest first. */
+	/** Returns the positions of an object's changes within the last `flappingMs`, newest first. */
 	#recentChanges(object: string, nowMs: number): number[] {
 		const positions: number[] = [];
 		let position = this.#latest.get(object) ?? -1;
@@ -289,7 +308,8 @@ export class Timeline {
 			this.#remove(this.#first);
 			this.#sinceMs = record.timeMs;
 		}
-		// Removing entries one by one would copy the array each time.
+
+		// Shrink the array in batches, because removing entries one by one would copy it each time.
 		const gone = this.#first - this.#dropped;
 		if (gone < 1024 || gone < this.#entries.length / 2) return;
 		this.#entries = this.#entries.slice(gone);
@@ -301,7 +321,10 @@ function objectName(kind: "service" | "node", name: string): string {
 	return `${kind} ${foldCase(name)}`;
 }
 
-/** Adds the fields of a write to a change. It writes into the same object, because copies would double what the timeline costs. */
+/**
+ * Adds the write's index, time and author to a change. It modifies the object in place, because copying would double
+ * the cost of the timeline.
+ */
 function completed(change: Change, index: number, order: number, { timeMs, author, note }: WriteOrigin): NewChange {
 	const record = change as NewChange;
 	record.index = index;
@@ -312,7 +335,10 @@ function completed(change: Change, index: number, order: number, { timeMs, autho
 	return record;
 }
 
-/** Returns a text that is the same for all changes of an object. That of a key is the key itself, which needs no memory. */
+/**
+ * Returns a string that is the same for all changes to one object. For a KV key, this is the key itself, which needs no
+ * extra memory.
+ */
 function objectOf({ kind, node, serviceId, checkId, key, session }: Change): string {
 	if (kind === "key") return key ?? "";
 	if (key !== undefined) return `\0${kind} ${key}`;
@@ -328,7 +354,8 @@ function sizeOf(record: ChangeRecord): number {
 	const after = record.after ?? "";
 	const names =
 		node.length + serviceName.length + serviceId.length + checkId.length + checkName.length + session.length;
-	// The key is also in the name of the object.
+
+	// The key counts twice, because it is also part of the object's name.
 	return (
 		changeBytes + names + key.length * 2 + before.length + after.length + output.length + author.length + note.length
 	);
@@ -339,11 +366,12 @@ function isBefore(record: ChangeRecord, { index, order }: { readonly index: numb
 }
 
 /**
- * Leaves out changes that others of the same write imply: new and removed checks of a new or removed service or node. Many keys become
- * one change of their folder.
+ * Drops changes that are implied by others in the same write: checks that were added or removed together with their
+ * service or node. If many keys changed, they are merged into one change for their directory.
  */
 function withoutImplied(changes: readonly Change[]): readonly Change[] {
 	if (changes.length === 1) return changes;
+
 	const owners = new Set<string>();
 	const keys: Change[] = [];
 	for (const change of changes) {
@@ -352,17 +380,20 @@ function withoutImplied(changes: readonly Change[]): readonly Change[] {
 		if (isWhole && change.kind === "node") owners.add(`${change.node}\0`);
 		if (change.kind === "key") keys.push(change);
 	}
+
 	const isImplied = ({ kind, node, serviceId = "", before, after }: Change) =>
 		kind === "check" && (before === undefined || after === undefined) && owners.has(`${node}\0${serviceId}`);
 	const left = owners.size === 0 ? changes : changes.filter((change) => !isImplied(change));
+
 	if (keys.length <= keysPerWriteMax) return left;
 	return [...left.filter(({ kind }) => kind !== "key"), dirChange(keys)];
 }
 
-/** Returns one change for many keys: their common folder, and how many there are. */
+/** Summarizes changes to many keys as one change, with their common directory and their count. */
 function dirChange(changes: readonly Change[]): Change {
 	let prefix = changes[0]?.key ?? "";
 	for (const { key = "" } of changes) while (!key.startsWith(prefix)) prefix = prefix.slice(0, -1);
+
 	const dir = prefix.slice(0, prefix.lastIndexOf("/") + 1);
 	const existed = changes.some(({ before }) => before !== undefined);
 	const exist = changes.some(({ after }) => after !== undefined);
@@ -384,6 +415,7 @@ function matcher(
 	const serviceName = service === undefined ? undefined : foldCase(service);
 	const nodeName = node === undefined ? undefined : foldCase(node);
 	const words = search.toLowerCase().split(/\s+/);
+
 	return (record) => {
 		if (record.timeMs < sinceMs) return false;
 		if (kinds !== undefined && !kinds.includes(record.kind)) return false;
@@ -392,7 +424,7 @@ function matcher(
 		if (key !== undefined && !isBelow(record, key)) return false;
 		if (serviceName !== undefined && !concernsService(record, serviceName, hosts)) return false;
 		if (hidesBookkeeping && isBookkeeping(record)) return false;
-		// Search last, so that no answer depends on a text that the token may not read.
+		// Search last, so that no result depends on text that the token is not allowed to read.
 		return mayRead(record) && (search === "" || hasWords(record, words));
 	};
 }
@@ -408,12 +440,15 @@ function hasWords(record: ChangeRecord, words: readonly string[]): boolean {
 	return words.every((word) => text.includes(word));
 }
 
-/** Compares a name with one in lower case. */
+/** Compares a name with a lowercase name, ignoring case. */
 function isNamed(name: string, lowerCase: string): boolean {
 	return name === lowerCase || (name.length === lowerCase.length && foldCase(name) === lowerCase);
 }
 
-/** Returns whether a key begins with a prefix. A change of a whole folder (`app/*`) also counts for the keys in it. */
+/**
+ * Returns whether a change's key begins with a prefix. A change to a whole directory (`app/*`) also matches the keys in
+ * it.
+ */
 function isBelow({ key, changes }: ChangeRecord, prefix: string): boolean {
 	if (key === undefined) return false;
 	return key.startsWith(prefix) || (changes !== undefined && key.endsWith("*") && prefix.startsWith(key.slice(0, -1)));

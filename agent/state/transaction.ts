@@ -24,13 +24,14 @@ export interface TxnRun {
 }
 
 /**
- * Executes the operations in order. Each sees the changes of those before it. Execution continues after a failed operation, so that all
- * errors are reported; the caller then rolls everything back. The error texts are Consul's: recorded in
- * test/conformance/http/scenarios/txn.json, or measured.
+ * Executes the operations in order. Each one sees the changes made by those before it. Execution continues after a
+ * failed operation, so that all errors are reported; the caller then rolls everything back. The error texts are
+ * Consul's, as recorded in test/conformance/http/scenarios/txn.json or observed directly.
  */
 export function executeTxn(run: TxnRun, operations: readonly TxnOperation[]): TxnOutcome {
 	const results: TxnResult[] = [];
 	const errors: TxnError[] = [];
+
 	operations.forEach((operation, position) => {
 		try {
 			for (const result of execute(run, operation)) results.push(result);
@@ -39,6 +40,7 @@ export function executeTxn(run: TxnRun, operations: readonly TxnOperation[]): Tx
 			errors.push({ operation: position, what: error.message });
 		}
 	});
+
 	return errors.length === 0 ? { results, errors } : { results: [], errors };
 }
 
@@ -61,6 +63,7 @@ function executeKv(run: TxnRun, operation: Operation<"kv">): readonly TxnResult[
 	const { tables } = run;
 	const { verb, key } = operation;
 	const find = () => tables.kv.get(key, undefined).value;
+
 	switch (verb) {
 		case "get":
 			return [kvResult(find() ?? fail(`key ${quoted(key)} doesn't exist`), true)];
@@ -95,6 +98,7 @@ function writeKv(
 	const { key, session } = operation;
 	if ((verb === "lock" || verb === "unlock") && session === "") fail("missing session");
 	if (verb === "lock" && !tables.sessions.has(session)) fail(`invalid session ${quoted(session)}`);
+
 	if (!tables.kv.write(index, kvWrite(operation, verb), origin)) fail(kvRefusal(verb, key));
 	const record = tables.kv.get(key, undefined).value;
 	return record === undefined || verb.startsWith("delete") ? [] : [kvResult(record, false)];
@@ -143,6 +147,7 @@ function executeNode({ tables, index }: TxnRun, operation: Operation<"node">): r
 	const find = () => (node.id === "" ? tables.catalog.node(node.node) : tables.catalog.nodeById(node.id));
 	const found = () => find() ?? fail(`node ${quoted(node.node)} doesn't exist`);
 	const stale = () => (find()?.modifyIndex ?? 0) !== operation.index;
+
 	switch (verb) {
 		case "get":
 			return [{ kind: "node", record: found() }];
@@ -168,6 +173,7 @@ function executeService({ tables, index }: TxnRun, operation: Operation<"service
 	const find = () => tables.catalog.service(node, service.id);
 	const found = () => find() ?? fail(`${name} doesn't exist`);
 	const stale = () => (find()?.modifyIndex ?? 0) !== operation.index;
+
 	switch (verb) {
 		case "get":
 			return [{ kind: "service", record: found() }];
@@ -193,6 +199,7 @@ function executeCheck({ tables, index }: TxnRun, operation: Operation<"check">):
 	const find = () => tables.catalog.check(node, check.checkId);
 	const found = () => find() ?? fail(`${name} doesn't exist`);
 	const stale = () => (find()?.modifyIndex ?? 0) !== operation.index;
+
 	switch (verb) {
 		case "get":
 			return [{ kind: "check", record: found() }];
@@ -238,7 +245,8 @@ function kvResult(record: KvRecord, withValue: boolean): TxnResult {
 }
 
 /**
- * Returns the record for a missing key: an empty value, with flags, index and session copied from the operation (measured with Consul).
+ * Returns the record for a missing key: an empty value, with the flags, index and session copied from the operation, as
+ * Consul does.
  */
 function emptyKey({ key, flags, index, session }: Operation<"kv">): KvRecord {
 	const held = session === "" ? {} : { session };
@@ -247,12 +255,12 @@ function emptyKey({ key, flags, index, session }: Operation<"kv">): KvRecord {
 
 const missingId = "index error: object is missing a value for this index";
 
-/** Quotes a text. The result is the same as that of Go's `%q` for nearly all names. */
+/** Quotes a string. For nearly all names, the result matches Go's `%q`. */
 function quoted(text: string): string {
 	return JSON.stringify(text);
 }
 
-/** Makes the operation fail with a message, which the client receives. */
+/** Fails the operation with a message that is returned to the client. */
 function fail(what: string): never {
 	throw new DiscoError("TXN_OPERATION_FAILED", what);
 }

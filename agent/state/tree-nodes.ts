@@ -1,17 +1,21 @@
-/** Operations that `sorted-btree` lacks. They work on its nodes. */
+/** Operations that `sorted-btree` lacks. They work directly on its internal nodes. */
+
 import type sortedBtree from "sorted-btree";
 
-/** The parts of a node of `sorted-btree` that this file needs. The package exports no type for them. */
+/** The members of a `sorted-btree` node that this file needs. The package exports no type for them. */
 interface Node {
 	/** The keys of a leaf, or the last key below each child. */
 	keys: string[];
 	values: unknown[];
 	readonly isLeaf: boolean;
-	/** Whether a clone of the tree has this node and those below it, too. */
+	/** Whether this node and its descendants are shared with a clone of the tree. */
 	readonly isShared: true | undefined;
 	readonly children?: Node[];
 	size(): number;
-	/** Returns a node that may be changed. The nodes below are then shared, so they are copied before they change. */
+	/**
+	 * Returns a copy that may be modified. Its descendants are then shared, so they must be copied before they are
+	 * modified.
+	 */
 	clone(): Node;
 }
 
@@ -22,21 +26,21 @@ interface InnerNode extends Node {
 
 type Tree<Value> = InstanceType<typeof sortedBtree.default<string, Value>>;
 
-/** Keys are deleted from smaller leaves by the package, which merges them. */
+/** Deletes from leaves of this size or smaller are left to the package, which merges such leaves. */
 const leafKeysMin = 12;
 
 /**
- * Reads and writes the keys of a tree. It stays at the last key, because most writes read their key first and then need no second search. Call
- * `reset` whenever the tree is cloned or changed in another way.
+ * Reads and writes the keys of a tree. The cursor stays on the last key used, because most writes read their key first
+ * and can then skip a second search. Call `reset` whenever the tree is cloned or modified by other means.
  */
 export class Cursor<Value> {
 	readonly #tree: Tree<Value>;
 	#key: string | undefined;
-	/** The leaf in which the key belongs; undefined if it is above all keys of the tree. */
+	/** The leaf that the key belongs in, or undefined if the key is greater than all keys in the tree. */
 	#leaf: Node | undefined;
 	#at = 0;
 	#isFound = false;
-	/** The nodes above the leaf. The depth changes only with a `reset`. */
+	/** The leaf's ancestors. Their number changes only after a `reset`. */
 	#parents: InnerNode[] = [];
 	#isShared = false;
 
@@ -49,7 +53,7 @@ export class Cursor<Value> {
 		return this.#isFound ? (this.#leaf?.values[this.#at] as Value) : undefined;
 	}
 
-	/** Sets the value of a key and returns the former one. */
+	/** Sets the value of a key and returns the previous value. */
 	set(key: string, value: Value): Value | undefined {
 		const before = this.get(key);
 		const leaf = this.#writableLeaf();
@@ -58,13 +62,15 @@ export class Cursor<Value> {
 			this.#tree.set(key, value);
 			return before;
 		}
+
 		const { keys, values } = leaf;
 		if (!this.#isFound) {
 			for (let at = keys.length; at > this.#at; at--) move(leaf, at - 1, at);
 			for (const parent of this.#parents) parent._size++;
 			this.#isFound = true;
 		}
-		// The value usually has the new string, too, so the old one can be freed.
+
+		// Replace the key, too: the value usually refers to the new string, so the old one can be freed.
 		keys[this.#at] = key;
 		values[this.#at] = value;
 		return before;
@@ -74,12 +80,14 @@ export class Cursor<Value> {
 	delete(key: string): boolean {
 		if (key !== this.#key) this.#seek(key);
 		if (!this.#isFound) return false;
+
 		const leaf = this.#writableLeaf();
-		// The parents have the last key of a leaf, too.
+		// Leave the hard cases to the package. They include a leaf's last key, because the parents also store it.
 		if (leaf === undefined || leaf.keys.length <= leafKeysMin || this.#at === leaf.keys.length - 1) {
 			this.reset();
 			return this.#tree.delete(key);
 		}
+
 		for (let at = this.#at + 1; at < leaf.keys.length; at++) move(leaf, at, at - 1);
 		leaf.keys.pop();
 		leaf.values.pop();
@@ -94,7 +102,10 @@ export class Cursor<Value> {
 		this.#parents = [];
 	}
 
-	/** Compares strings once for each step of the search, where the package compares them up to twice. */
+	/**
+	 * Moves the cursor to a key. This compares strings once per search step, whereas the package compares them up to
+	 * twice.
+	 */
 	#seek(key: string): void {
 		let node: Node | undefined = rootOf(this.#tree);
 		let isShared = false;
@@ -103,6 +114,7 @@ export class Cursor<Value> {
 			this.#parents[depth] = node as InnerNode;
 			node = node.children[positionOf(node.keys, key)];
 		}
+
 		this.#key = key;
 		this.#leaf = node;
 		this.#isShared = isShared || node?.isShared === true;
@@ -110,7 +122,10 @@ export class Cursor<Value> {
 		this.#isFound = node?.keys[this.#at] === key;
 	}
 
-	/** Returns the leaf, unless a clone shares it. Leaves whose values are all undefined share one array. */
+	/**
+	 * Returns the leaf if it can be modified in place. It cannot if a clone shares it, or if its values are undefined,
+	 * because such leaves share one array.
+	 */
 	#writableLeaf(): Node | undefined {
 		return this.#isShared || this.#leaf?.values[this.#at] === undefined ? undefined : this.#leaf;
 	}
@@ -121,7 +136,10 @@ function move({ keys, values }: Node, from: number, to: number): void {
 	values[to] = values[from];
 }
 
-/** Calls `visit` for each key that is not below `first`, in order, until it returns false. The package would also search for an end. */
+/**
+ * Calls `visit` for each key from `first` onward, in order, until it returns false. The package's own range scan would
+ * also search for the end of the range.
+ */
 export function visitFrom<Value>(
 	tree: Tree<Value>,
 	first: string,
@@ -130,7 +148,7 @@ export function visitFrom<Value>(
 	visitNode(rootOf(tree), first, visit);
 }
 
-/** Returns whether the visit continues. */
+/** Returns whether the traversal should continue. */
 function visitNode<Value>(node: Node, first: string, visit: (key: string, value: Value) => boolean): boolean {
 	const { keys, values, children } = node;
 	const start = first === "" ? 0 : positionOf(keys, first);
@@ -148,7 +166,7 @@ function rootOf<Value>(tree: Tree<Value>): Node {
 	return (tree as unknown as { _root: Node })._root;
 }
 
-/** Returns the position of the first key that is not below `key`. */
+/** Returns the position of the first key that is not less than `key`. */
 function positionOf(keys: readonly string[], key: string): number {
 	let low = 0;
 	let high = keys.length;
@@ -161,8 +179,8 @@ function positionOf(keys: readonly string[], key: string): number {
 }
 
 /**
- * Moves the entries whose key begins with `prefix` to `taken`, an empty tree. This copies only the nodes along the two edges, so it takes the same time for
- * a hundred entries and for a million.
+ * Moves the entries whose key begins with `prefix` to `taken`, which must be an empty tree. This copies only the nodes
+ * along the two edges of the range, so it takes as long for a million entries as for a hundred.
  */
 export function cutPrefixed<Value>(tree: Tree<Value>, taken: Tree<Value>, prefix: string): void {
 	const root = rootOf(tree);
@@ -178,23 +196,30 @@ function setRoot<Value>(tree: Tree<Value>, selection: Node): void {
 	else (tree as unknown as { _root: Node })._root = root;
 }
 
-/** Returns a copy of a node with the entries whose key begins with `prefix`, or with all others. */
+/**
+ * Returns a copy of a node that has only the entries whose key begins with `prefix`, or only the others if `isInside`
+ * is false.
+ */
 function selected(node: Node, prefix: string, isInside: boolean): Node {
 	const copy = node.clone();
 	const from = firstAt(node.keys, (key) => key >= prefix);
 	const to = firstAt(node.keys, (key) => key > prefix && !key.startsWith(prefix));
+
 	if (node.isLeaf) {
 		copy.keys = cut(node.keys, from, to, isInside);
 		copy.values = cut(node.values.slice(0, node.keys.length), from, to, isInside);
 		return copy;
 	}
+
 	const inner = copy as InnerNode;
-	// The prefix begins within the child at `from`, and ends within the one at `to`. Those between them are completely inside.
+	// The range begins within the child at `from` and ends within the child at `to`. The children between them are
+	// entirely inside it.
 	const edges = new Set([from, to]);
 	const kept = inner.children.flatMap((child, at) => {
 		if (edges.has(at)) return [selected(child, prefix, isInside)];
 		return (at > from && at < to) === isInside ? [child] : [];
 	});
+
 	inner.children = kept.filter((child) => child.keys.length > 0);
 	inner.keys = inner.children.map((child) => child.keys.at(-1) as string);
 	inner._size = inner.children.reduce((sum, child) => sum + child.size(), 0);
@@ -205,7 +230,9 @@ function cut<Item>(items: readonly Item[], from: number, to: number, isInside: b
 	return isInside ? items.slice(from, to) : [...items.slice(0, from), ...items.slice(to)];
 }
 
-/** Returns the position of the first key that fulfils a condition which all keys after it fulfil, too. */
+/**
+ * Returns the position of the first key that satisfies a condition. All keys after it must satisfy the condition, too.
+ */
 function firstAt(keys: readonly string[], condition: (key: string) => boolean): number {
 	const at = keys.findIndex(condition);
 	return at < 0 ? keys.length : at;

@@ -1,19 +1,19 @@
 import type { TableName, TopicKind, Watches } from "./watches.ts";
 
 /**
- * Collects what an answer depends on. Pass a new one to all reads of one answer, then call `wait`. It needs no clean-up if `wait` is
- * never called.
+ * Collects what a result depends on. Pass one new set to all the reads that make up a result, then call `wait`. If
+ * `wait` is never called, no cleanup is needed.
  */
 export class WatchSet {
-	/** Usually one or two. */
+	/** There are usually only one or two topics. */
 	#topics: string[] = [];
 	#prefixes: string[] = [];
 	#watches: Watches | undefined;
 	/** The value of `Watches.changes` at the first read. */
 	#changes = 0;
 	/**
-	 * Whether the index of the answer can also move without a change that wakes its waiters, for example because it is the index of a whole
-	 * table. It is always true if the answer depends on a prefix of keys.
+	 * Whether the result's index can also advance without a change that wakes its waiters, for example because it is the
+	 * index of a whole table. Always true if the result depends on a key prefix.
 	 */
 	movesWithAll = false;
 
@@ -27,7 +27,7 @@ export class WatchSet {
 		return this.#watches === undefined ? undefined : this.#changes;
 	}
 
-	/** Notes the same as `other`, instead of what was noted before. */
+	/** Replaces this set's dependencies with those of `other`. */
 	copy(other: WatchSet): void {
 		this.#topics = other.#topics;
 		this.#prefixes = other.#prefixes;
@@ -42,10 +42,13 @@ export class WatchSet {
 	}
 
 	/**
-	 * Calls `onChange` once, in a later turn of the event loop, when something that the reads depend on has changed. The result then
-	 * usually has a newer index. If anything in the store changed between the first read and this call, `onChange` is called in the next
-	 * slice, so that no change is missed. Callers that read and wait in the same turn never see this. The returned function cancels the
-	 * wait; it may be called several times, and `onChange` is not called after it.
+	 * Calls `onChange` once, in a later turn of the event loop, when something that the reads depend on has changed. The
+	 * result then usually has a newer index.
+	 *
+	 * If anything in the store changed between the first read and this call, `onChange` is called in the next slice, so
+	 * that no change is missed. This never happens to callers that read and wait in the same turn.
+	 *
+	 * The returned function cancels the wait, after which `onChange` is not called. It is safe to call more than once.
 	 */
 	wait(onChange: () => void): () => void {
 		const watches = this.#watches;
@@ -54,19 +57,19 @@ export class WatchSet {
 		return watches.wait(this.#topics, this.#prefixes, onChange);
 	}
 
-	/** Notes that the read depends on this record or key. Called by the state store. */
+	/** Records that the read depends on this record or key. Called by the state store. */
 	add(watches: Watches, kind: Exclude<TopicKind, "table">, name: string): void {
 		this.#from(watches);
 		note(this.#topics, `${kind}:${name}`);
 	}
 
-	/** Notes that the read depends on the whole table. Called by the state store. */
+	/** Records that the read depends on the whole table. Called by the state store. */
 	addTable(watches: Watches, table: TableName): void {
 		this.#from(watches);
 		note(this.#topics, `table:${table}`);
 	}
 
-	/** Notes that the read depends on every key that begins with `prefix`. Called by the state store. */
+	/** Records that the read depends on every key that begins with `prefix`. Called by the state store. */
 	addPrefix(watches: Watches, prefix: string): void {
 		this.#from(watches);
 		note(this.#prefixes, prefix);
@@ -83,7 +86,7 @@ function note(names: string[], name: string): void {
 	if (!names.includes(name)) names.push(name);
 }
 
-/** Notes that the index of an answer can also move without a change that wakes its waiters. */
+/** Records that a result's index can also advance without a change that wakes its waiters. */
 export function followAll(watchSet: WatchSet | undefined): void {
 	if (watchSet !== undefined) watchSet.movesWithAll = true;
 }

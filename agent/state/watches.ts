@@ -19,19 +19,22 @@ export type TableName =
 	| "aclBindingRules"
 	| "enrollment";
 
-/** Runs `slice` soon, after the current write has returned. Processes use `setImmediate`, simulations their clock. */
+/**
+ * Runs `slice` soon, after the current write has returned. Real processes use `setImmediate`, and simulations use their
+ * clock.
+ */
 export type SliceScheduler = (slice: () => void) => void;
 
 /**
- * Called with each topic that changes, within the write and before anybody can see its result. `all` means that a snapshot replaced the
- * whole state, or that very many keys were deleted.
+ * Called for each topic that changes, during the write and before its result is visible. `all` means that a snapshot
+ * replaced the whole state, or that a very large number of keys were deleted.
  */
 export type ChangeListener = (kind: TopicKind | "all", name: string) => void;
 
-/** The beginning of the topics of keys. */
+/** The prefix of the topics that stand for keys. */
 const keyTopic = "key:";
 
-/** Number of waiters that are woken in one slice. Each needs a few microseconds before it reads again. */
+/** Maximum number of waiters that are woken in one slice. Each takes a few microseconds before it reads again. */
 const wokenPerSliceMax = 256;
 
 interface Waiter {
@@ -53,8 +56,8 @@ class Topic {
 }
 
 /**
- * Wakes waiting queries when something that they depend on changes. A change detaches the whole set of waiters of its topic, which costs
- * the same for 1 and for 10,000 waiters. They are then woken in slices.
+ * Wakes blocking queries when something that they depend on changes. A change detaches its topic's whole set of
+ * waiters, which costs the same for 1 waiter as for 10,000. The waiters are then woken in slices.
  */
 export class Watches {
 	readonly #topics = new Map<string, Topic>();
@@ -63,28 +66,28 @@ export class Watches {
 	#queue: Iterator<Waiter>[] = [];
 	#scheduled = false;
 	#changes = 0;
-	/** Changes made by the running transaction. They take effect when it has succeeded. */
+	/** Changes made by the running transaction. They take effect once it has succeeded. */
 	#held: (() => void)[] | undefined;
-	/** Set while the HTTP API caches answers. */
+	/** Set while the HTTP API caches responses. */
 	onChange: ChangeListener | undefined;
-	/** Called with the folded name of each service whose instances or checks change, within the write. */
+	/** Called during a write with the lowercase name of each service whose instances or checks change. */
 	onServiceChange: ((name: string) => void) | undefined;
 
 	constructor(schedule: SliceScheduler) {
 		this.#schedule = schedule;
 	}
 
-	/** Counts changes. If the number is the same as before, nothing has changed. */
+	/** The number of changes so far. If it is the same as before, nothing has changed. */
 	get changes(): number {
 		return this.#changes;
 	}
 
-	/** Number of different topics and prefixes that have waiters. */
+	/** Number of distinct topics and prefixes that have waiters. */
 	get size(): number {
 		return this.#topics.size + this.#prefixes.size;
 	}
 
-	/** Resolves soon, after other work had its turn. */
+	/** Resolves soon, after other work has had a chance to run. */
 	pause(): Promise<void> {
 		return new Promise((resolve) => this.#schedule(resolve));
 	}
@@ -101,7 +104,10 @@ export class Watches {
 		if (happened) for (const change of held) change();
 	}
 
-	/** Runs an action now, or after the running transaction has succeeded. Tables use it to drop cached results. */
+	/**
+	 * Runs an action once the running transaction has succeeded, or immediately outside of a transaction. Tables use this
+	 * to drop cached results.
+	 */
 	whenHappened(action: () => void): void {
 		if (this.#held === undefined) action();
 		else this.#held.push(action);
@@ -113,9 +119,11 @@ export class Watches {
 			this.#held.push(() => this.changed(kind, name));
 			return;
 		}
+
 		this.#changes++;
 		this.onChange?.(kind, name);
 		if (kind === "service") this.onServiceChange?.(name);
+
 		const topic = this.#topics.get(`${kind}:${name}`);
 		if (topic === undefined) return;
 		this.#topics.delete(topic.name);
@@ -128,6 +136,7 @@ export class Watches {
 			this.#held.push(() => this.keyChanged(key));
 			return;
 		}
+
 		this.changed("key", key);
 		this.#prefixes.forEachPrefixOf(key, (topic, prefix) => {
 			this.#prefixes.delete(prefix);
@@ -135,15 +144,20 @@ export class Watches {
 		});
 	}
 
-	/** Does the same as `keyChanged` for each key of a tree, as one change. Not for transactions. */
+	/**
+	 * Does the same as calling `keyChanged` for each key of a tree, but counts as one change. Do not call this in a
+	 * transaction.
+	 */
 	treeDeleted(tree: DeletedTree): void {
 		this.#changes++;
 		this.onChange?.("all", "");
+
 		for (const topic of this.#topics.values()) {
 			if (!topic.name.startsWith(keyTopic) || !tree.has(topic.name.slice(keyTopic.length))) continue;
 			this.#topics.delete(topic.name);
 			this.#enqueue(topic.waiters);
 		}
+
 		for (const prefix of this.#prefixes.prefixes()) {
 			const topic = tree.hasBelow(prefix) ? this.#prefixes.get(prefix) : undefined;
 			if (topic === undefined) continue;
@@ -156,8 +170,10 @@ export class Watches {
 	allChanged(): void {
 		this.#changes++;
 		this.onChange?.("all", "");
+
 		for (const topic of this.#topics.values()) this.#enqueue(topic.waiters);
 		this.#topics.clear();
+
 		for (const prefix of [...this.#prefixes.prefixes()]) {
 			const topic = this.#prefixes.get(prefix);
 			this.#prefixes.delete(prefix);
@@ -166,21 +182,24 @@ export class Watches {
 	}
 
 	/**
-	 * Calls `wake` once, in a slice, after the next change of any of the topics or prefixes. The returned function cancels the wait. It may
-	 * be called several times, and `wake` is not called after it.
+	 * Calls `wake` once, in a slice, after the next change to any of the topics or prefixes. The returned function
+	 * cancels the wait, after which `wake` is not called. It is safe to call more than once.
 	 */
 	wait(topics: Iterable<string>, prefixes: Iterable<string>, wake: () => void): () => void {
 		const waiter: Waiter = { wake, topics: [], done: false };
+
 		for (const name of topics) {
 			const topic = this.#topics.get(name) ?? new Topic(name, false);
 			if (topic.waiters.size === 0) this.#topics.set(name, topic);
 			place(waiter, topic);
 		}
+
 		for (const prefix of prefixes) {
 			const topic = this.#prefixes.get(prefix) ?? new Topic(prefix, true);
 			if (topic.waiters.size === 0) this.#prefixes.set(prefix, topic);
 			place(waiter, topic);
 		}
+
 		return () => this.#finish(waiter);
 	}
 
@@ -224,12 +243,14 @@ export class Watches {
 				this.#queue.shift();
 				continue;
 			}
+
 			const waiter = next.value;
 			if (waiter.done) continue;
 			this.#finish(waiter);
 			waiter.wake();
 			left--;
 		}
+
 		this.#scheduled = this.#queue.length > 0;
 		if (this.#scheduled) this.#schedule(() => this.#wakeSlice());
 	}

@@ -5,12 +5,12 @@ import { bytes, type Codec, converting, nullable, string, struct, type Value } f
 import { type Form, shapedForm } from "./fields.ts";
 import { sortedFreeForm } from "./free-form.ts";
 
-/** The hash of a policy, role or token. Answers have it in base64. */
+/** The hash of a policy, role or token. Responses encode it in base64. */
 export const hash: Form<Uint8Array | null> = shapedForm((value) => Buffer.from(value ?? []).toString("base64"), {
 	msgpack: bytes,
 });
 
-/** Returns the form of a list that is never null in records, but is null in answers and messages if it is empty. */
+/** Returns the form of a list that is never null in records, but is null in responses and messages if it is empty. */
 export function emptyAsNull<Item>(form: Form<readonly Item[] | null>): Form<readonly Item[]> {
 	const { msgpack, decode } = form;
 	const orNull = (items: readonly Item[]) => (items.length === 0 ? null : items);
@@ -25,7 +25,10 @@ export function emptyAsNull<Item>(form: Form<readonly Item[] | null>): Form<read
 	});
 }
 
-/** Returns the form of a field that Consul 1.14 does not know. Unlike with `isNewer`, the field keeps its place in the record. */
+/**
+ * Returns the form of a field that Consul 1.14 does not support. Unlike with `isNewer`, the field keeps its position in
+ * the record.
+ */
 export function omittedWhenEmpty<Item>(form: Form<Item>): Form<Item> {
 	return { ...form, msgpack: { ...form.msgpack, omits: decoders.isZero } };
 }
@@ -33,7 +36,7 @@ export function omittedWhenEmpty<Item>(form: Form<Item>): Form<Item> {
 const variablesCodec = nullable(struct({ Name: string }));
 const variablesDecoder = objectOf({ Name: decoders.text }, { ignoreUnknown: true });
 
-/** The only variable of a templated policy, which is in an object of its own. */
+/** The only variable of a templated policy, which is wrapped in an object. */
 export const templateVariable: Form<string> = shapedForm((Name) => ({ Name }), {
 	decode: withSchema(schemaOf(variablesDecoder), (value, field) => variablesDecoder(value, field).Name ?? ""),
 	msgpack: {

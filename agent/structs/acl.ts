@@ -33,29 +33,29 @@ interface Hashed {
 	readonly hash: Uint8Array | null;
 }
 
-/** A policy as answers and messages between agents have it. */
+/** A policy as it appears in responses and in messages between agents. */
 export interface PolicyMessage extends AclPolicyRecord, Hashed {}
 
-/** A role or a request for one. */
+/** A role, or a request to write one. */
 export interface RoleMessage extends Omit<AclRoleRecord, "policies">, Hashed {
 	readonly policies: LinksMessage;
 }
 
-/** A token or a request for one. */
+/** A token, or a request to write one. */
 export interface TokenMessage extends Omit<AclTokenRecord, "policies" | "roles" | "createdMs">, Hashed {
 	readonly policies: LinksMessage;
 	readonly roles: LinksMessage;
-	/** Only requests have it. */
+	/** Present only in requests. */
 	readonly expiresAfterMs?: number;
 	readonly createdMs?: number;
 }
 
-/** Returns a field that answers omit if it is empty. */
+/** Returns a field that responses omit if it is empty. */
 function unlessEmpty<Value>(name: string, form: Form<Value>) {
 	return field<Value, string>(name, form, { omits: isZero });
 }
 
-/** Clients of the Enterprise version send these. */
+/** Fields that Consul Enterprise clients send. */
 const accepts = ["Namespace", "Partition"];
 
 const datacenterList = emptyAsNull(textsOrNull);
@@ -155,14 +155,15 @@ export const authMethodMsgpack = msgpackOf<AclAuthMethodRecord>(authMethodFields
 export const bindingRuleMsgpack = msgpackOf<AclBindingRuleRecord>(bindingRuleFields);
 
 export const policyJson = recordJson<PolicyMessage>(policyFields);
-/** Lists show policies without their rules, and with `null` if they are valid in all datacenters. */
+/** Lists omit a policy's rules, and show its datacenters as `null` if it is valid in all of them. */
 export const listedPolicyJson = recordJson<PolicyMessage>({
 	...withoutField(policyFields, "rules"),
 	datacenters: field("Datacenters", datacenterList),
 });
 export const roleJson = recordJson<RoleMessage>(roleFields);
 export const tokenJson = recordJson<TokenMessage>(tokenFields);
-/** Consul's answers begin with `MaxTokenTTL`. */
+
+/** Consul's responses begin with `MaxTokenTTL`. */
 const shownMethodFields = {
 	maxTokenTtlMs: authMethodFields.maxTokenTtlMs,
 	...withoutField(authMethodFields, "maxTokenTtlMs"),
@@ -176,16 +177,20 @@ export const policyInput: Decoder<AclPolicyContent> = completed(
 	inputOf(policyFields, { accepts }),
 	contentOf(withoutHash(policyMsgpack.zero)),
 );
+
 export const roleInput: Decoder<RoleMessage> = completed(inputOf(roleFields, { accepts }), roleMsgpack.zero);
-/** Returns only the given fields. Tokens had `rules` before Consul 1.4. */
+
+/** Decodes only the fields that were given. Tokens had `rules` before Consul 1.4. */
 export const tokenInput: Decoder<Partial<TokenMessage & { readonly rules: string }>> = inputOf(
 	{ ...tokenFields, rules: field("Rules", text) },
 	{ accepts: ["AuthMethodNamespace", "Legacy", ...accepts] },
 );
+
 export const authMethodInput: Decoder<AclAuthMethodContent> = completed(
 	inputOf(authMethodFields, { accepts: ["NamespaceRules", "Hash", ...accepts] }),
 	contentOf(authMethodMsgpack.zero),
 );
+
 export const bindingRuleInput: Decoder<AclBindingRuleContent> = completed(
 	inputOf(bindingRuleFields, { accepts: ["Hash", ...accepts] }),
 	contentOf(bindingRuleMsgpack.zero),

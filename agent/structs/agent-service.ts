@@ -9,7 +9,7 @@ import { metaOrEmpty, serviceFields } from "./service.ts";
 interface AgentService {
 	readonly content: ServiceContent;
 	readonly datacenter: string;
-	/** Only some answers have it. */
+	/** Present only in some responses. */
 	readonly contentHash?: string;
 }
 
@@ -24,6 +24,7 @@ const {
 	peerName: _peer,
 	...others
 } = rest;
+
 const first = {
 	kind,
 	id,
@@ -40,7 +41,10 @@ const first = {
 
 export const agentServiceSelectors = selectorsOf(first);
 
-/** A service as its agent shows it: in another order, with empty values instead of null, and always with its datacenter. */
+/**
+ * A service as the agent API returns it: with its fields in a different order, with empty values instead of null, and
+ * always with its datacenter.
+ */
 export const agentServiceJson = joinedJson<AgentService>(
 	[first, ({ content }) => content],
 	[{ contentHash: optional("ContentHash", text) }, (all) => all],

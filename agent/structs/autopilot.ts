@@ -25,7 +25,8 @@ const autopilotFields = fieldsOf<AutopilotRecord>()({
 
 export const autopilotJson = recordJson<AutopilotRecord>(autopilotFields);
 export const autopilotMsgpack = msgpackOf<AutopilotRecord>(autopilotFields);
-/** Decodes the settings of autopilot. Fields that were not given are zero. */
+
+/** Decodes the autopilot settings. Fields that were not given are zero. */
 export const autopilotInput: Decoder<AutopilotContent> = completed(
 	inputOf(autopilotFields),
 	contentOf(autopilotMsgpack.zero),

@@ -59,7 +59,9 @@ const headers: Form<Readonly<Record<string, readonly string[] | null>> | null> =
 
 const size: Form<number> = { ...integer, protobuf: { type: "uint32" } };
 
-/** The fields of a check's definition in the order in which the API shows them. Records have them under the API's names. */
+/**
+ * The fields of a check's definition, in the order in which the API returns them. Records use the API's field names.
+ */
 const definitionFields = {
 	Interval: optional("Interval", duration, { protobuf: 6 }),
 	OutputMaxSize: optional("OutputMaxSize", size, { protobuf: 9 }),
@@ -95,12 +97,13 @@ const noneEncoded = encode(whole, none);
 const names = Object.keys(definitionFields);
 
 /**
- * Writes only known fields. Reads only fields that are not zero, in the order of the API. Most definitions are empty, so their bytes are
- * prepared.
+ * Writes only known fields. Reads only non-zero fields, in the API's order. Most definitions are empty, so the encoding
+ * of an empty definition is precomputed.
  */
 const definitionCodec: Codec<Definition> = {
 	zero: none,
 	write: (writer, value) => {
+		// The loop only tests whether the definition has any field.
 		for (const _ in value) {
 			whole.write(writer, value);
 			return;

@@ -38,7 +38,7 @@ const checkFields = shownAs<HealthCheck>()(
 export const checkJson = recordJson<CheckRecord>(checkFields);
 export const checkMsgpack = msgpackOf<CheckRecord>(checkFields);
 const { node: _node, ...empty } = contentOf(checkMsgpack.zero);
-/** A check whose fields are all empty, for checks that set only some of them. */
+/** A check whose fields are all empty, as a base for checks that set only some of them. */
 export const emptyCheck: CheckContent = Object.freeze(empty);
 
 /** Decodes a check as clients register it in the catalog. Fields that were not given are empty. */

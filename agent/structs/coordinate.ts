@@ -48,7 +48,7 @@ const coordinateFields = fieldsOf<CoordinateMessage>()({
 export const coordinateJson = recordJson<CoordinateRecord>(coordinateFields);
 export const coordinatesMsgpack: Codec<readonly CoordinateMessage[] | null> = list(msgpackOf(coordinateFields));
 
-/** Returns the records of coordinates that another agent has sent, without those that have none. */
+/** Converts the coordinate messages from another agent to records, skipping those without a coordinate. */
 export function coordinateRecordsOf(messages: readonly CoordinateMessage[] | null): readonly CoordinateRecord[] {
 	return (messages ?? []).flatMap(({ node, segment, coordinate: sent }) =>
 		sent === null ? [] : [{ node, segment, coordinate: sent }],

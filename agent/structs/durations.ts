@@ -5,7 +5,7 @@ import type { Form } from "./fields.ts";
 
 const nanosecondsPerMs = 1e6;
 
-/** A duration that is milliseconds in records, and nanoseconds in answers and messages. */
+/** A duration that is stored in milliseconds in records, but sent in nanoseconds in responses and messages. */
 export const nanoseconds: Form<number> = {
 	json: nanosecondsOf,
 	text: (ms) => encodeJson(nanosecondsOf(ms)),
@@ -17,7 +17,7 @@ export const nanoseconds: Form<number> = {
 	},
 };
 
-/** Like `nanoseconds`, but answers have text such as `10s`. */
+/** Like `nanoseconds`, but responses use a string such as `10s`. */
 export const durationText: Form<number> = {
 	...nanoseconds,
 	json: formatDuration,

@@ -12,25 +12,26 @@ import { Machine } from "../machine.ts";
 import type { EtcdWorld } from "./world.ts";
 
 export const leaseMs = 2_000;
-/** Time after which a server that refused to start is started again. */
+/** Delay before a server that failed to start is started again. */
 const restartMs = 1_000;
-/** Delay of a message that was lost once. */
+/** Extra delay of a message that was lost and retransmitted. */
 const lostMs = 400;
 
-/** A server without a disk, whose log is in the simulated etcd. */
+/** A simulated server that has no disk and keeps its log in the simulated etcd. */
 export class EtcdServer implements AskedServer {
 	readonly id: string;
 	readonly #self: Peer;
 	readonly #world: EtcdWorld;
 	#machine = new Machine();
 	#clock: Clock;
+	/** Counts boots, so that a slow start can detect that the server has booted again since. */
 	#life = 0;
 	readonly #sessionEnds = new Map<string, number>();
 	log: EtcdLog<CommandResult> | undefined;
 	store: StateStore | undefined;
 	endpoints: Endpoints | undefined;
 	stateSinceMs = 0;
-	/** Whether etcd's answers to this server are lost, while its requests arrive. */
+	/** Whether etcd's responses to this server are lost, although its requests still arrive. */
 	isDeaf = false;
 
 	constructor(world: EtcdWorld, self: Peer) {
@@ -72,6 +73,7 @@ export class EtcdServer implements AskedServer {
 		this.#clock = this.#machine.clock(world.clock);
 		this.log = undefined;
 		this.endpoints = undefined;
+
 		world.trace(`${this.id} boots`);
 		void this.#start();
 	}
@@ -90,7 +92,7 @@ export class EtcdServer implements AskedServer {
 	}
 
 	resume(): void {
-		this.#world.trace(`${this.id} continues`);
+		this.#world.trace(`${this.id} resumes`);
 		this.#machine.resume();
 	}
 
@@ -100,6 +102,7 @@ export class EtcdServer implements AskedServer {
 		const clock = this.#clock;
 		const store = new StateStore({ wakeSlices: (slice) => void clock.after(0, slice), hashSecret: String });
 		const observers: ((leads: boolean) => void)[] = [];
+
 		const log = new EtcdLog<CommandResult>({
 			self: this.#self,
 			client: world.sabotage(world.etcd.client(() => this.#journey(), clock)),
@@ -118,17 +121,19 @@ export class EtcdServer implements AskedServer {
 			},
 		});
 		this.log = log;
+
 		try {
 			await log.start();
 		} catch (error) {
 			const { code, message } = error as DiscoError;
 			world.trace(`${this.id} does not start: ${message}`);
-			// The service manager starts it again, until the leader has written a snapshot.
+			// The service manager keeps restarting the server until the leader has written a snapshot.
 			if (code === "LOG_CORRUPT" && world.hasLostBatches) clock.after(restartMs, () => this.boot());
 			else world.invariants.broken(`${this.id} does not start: ${message}`);
 			return;
 		}
 		if (this.#life !== life) return;
+
 		this.store = store;
 		// The endpoints observe only what is applied from now on.
 		this.stateSinceMs = world.clock.monotonicMs();
@@ -140,6 +145,7 @@ export class EtcdServer implements AskedServer {
 			leaderAddress: () => log.leader()?.address ?? "",
 			leadership: { leads: () => log.state().role === "leader", observe: (observer) => void observers.push(observer) },
 		});
+
 		store.observe({
 			sessionEnded: ({ session, keys }) => {
 				if (keys.length > 0) this.#sessionEnds.set(session.id, world.clock.monotonicMs());
@@ -150,7 +156,7 @@ export class EtcdServer implements AskedServer {
 		});
 	}
 
-	/** Returns how long a call to etcd travels. Some requests arrive only after the caller has given up. */
+	/** Picks the network delays for one call to etcd. Some requests arrive only after the caller has given up. */
 	#journey(): Journey {
 		const { weather } = this.#world;
 		const travel = () => {
@@ -159,11 +165,13 @@ export class EtcdServer implements AskedServer {
 			if (this.#world.chance(this.#world.lateRate)) return this.#world.between(500, 6_000);
 			return delayMs + (this.#world.chance(weather.faults.lossRate) ? lostMs : 0);
 		};
+
 		const { etcdDelayMsMax } = this.#world;
 		const workMs = etcdDelayMsMax === 0 ? 0 : this.#world.between(0, etcdDelayMsMax);
 		return { requestMs: travel() + workMs, answerMs: this.isDeaf ? Number.POSITIVE_INFINITY : travel() };
 	}
 
+	/** Wraps a state machine so that each applied command is checked against the invariants. */
 	#watched(machine: StateMachine<CommandResult>): StateMachine<CommandResult> {
 		const { invariants, written } = this.#world;
 		return {
@@ -175,6 +183,7 @@ export class EtcdServer implements AskedServer {
 					if (first !== index) invariants.broken(`exactly once: ${value} was written at ${first} and at ${index}`);
 					written.set(value, index);
 				}
+
 				return machine.apply(index, command);
 			},
 			snapshot: () => machine.snapshot(),
@@ -183,7 +192,7 @@ export class EtcdServer implements AskedServer {
 	}
 }
 
-/** Returns the value of a write by a `keyClient`, which writes each value once. */
+/** Returns the value that a command writes to a key, if any. A `keyClient` writes each value only once. */
 function writtenValue(encoded: Uint8Array): string | undefined {
 	const command = decodeCommand(encoded);
 	if (command.kind !== "kv") return undefined;

@@ -11,15 +11,15 @@ export class EtcdWorld extends World implements AskedWorld {
 	readonly sabotage: (client: EtcdClient) => EtcdClient;
 	readonly trustsLeader = true;
 	revokedUntilMs = 0;
-	/** Starts etcd again. Undefined while it runs. */
+	/** Restarts etcd. Undefined while etcd is running. */
 	startEtcd: (() => void) | undefined;
-	/** Whether etcd has lost a part of the log. */
+	/** Whether etcd has lost part of the log. */
 	hasLostBatches = false;
-	/** Share of the messages between servers and etcd that take seconds. */
+	/** Fraction of the messages between servers and etcd that are delayed by seconds. */
 	lateRate = 0.003;
-	/** Time that etcd needs for a call, at most. On a slow disk it can be longer than the deadline. */
+	/** Maximum time that etcd takes to process a call. On a slow disk, this can exceed the deadline. */
 	etcdDelayMsMax = 0;
-	/** The values that were written, with the index of their entry. */
+	/** Maps each written value to the index of its log entry. */
 	readonly written = new Map<string, number>();
 
 	constructor(

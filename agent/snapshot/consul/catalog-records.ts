@@ -2,13 +2,18 @@ import type { Infer } from "../../../lib/msgpack/index.ts";
 import type { registerRequest } from "../../rpc/index.ts";
 import type { SnapshotRecord } from "../../state/index.ts";
 
-/** Returns the records of a registration: Consul writes one for each node, one for each service, and one for each check. */
+/**
+ * Converts one of Consul's registrations to catalog records. Consul writes a separate registration for each node,
+ * service and check.
+ */
 export function catalogRecords(request: Infer<typeof registerRequest>): readonly SnapshotRecord[] {
-	// Services that another cluster exports to this one.
+	// Skip services that a peer cluster exports to this one.
 	if (request.PeerName !== "") return [];
+
 	const { Node: node, Service: service, Check: check } = request;
 	if (service !== null) return [{ kind: "service", value: { ...service, node } }];
 	if (check !== null) return [{ kind: "check", value: check }];
+
 	const { Locality: locality } = request;
 	return [
 		{

@@ -9,11 +9,14 @@ import { consulStateOf } from "./write-consul-state.ts";
 /** A snapshot that Consul can restore. */
 export interface ConsulArchive {
 	readonly archive: AsyncIterable<Uint8Array>;
-	/** Kinds of records that Consul does not have, with their number. */
+	/** The kinds of records that Consul does not support, with their counts. */
 	readonly leftOut: ReadonlyMap<string, number>;
 }
 
-/** Converts a snapshot of disco into one of Consul; `beforeJoin` is that of `consulStateOf`. Fails with `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`. */
+/**
+ * Converts a disco snapshot to a Consul snapshot. See `writeConsulState` for `beforeJoin`. Fails with
+ * `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`.
+ */
 export async function consulArchiveOf(
 	archive: AsyncIterable<Uint8Array>,
 	{ nowMs, beforeJoin }: { readonly nowMs: number; readonly beforeJoin: boolean },

@@ -26,12 +26,14 @@ import { IndexRows } from "./index-rows.ts";
 
 type ReadRecords = (reader: Reader) => readonly SnapshotRecord[];
 
-/** Returns how a record becomes records of disco's state. */
+/** Returns a function that decodes one of Consul's records and converts it to disco's records. */
 function from<Value>(codec: Codec<Value>, recordsOf: (value: Value) => readonly SnapshotRecord[]): ReadRecords {
 	return (reader) => recordsOf(codec.read(reader));
 }
 
-/** Records that disco's state can have, by the byte before each record (1.10 to 1.21). */
+/**
+ * Readers for the records that disco can store, keyed by the type byte that precedes each record (Consul 1.10 to 1.21).
+ */
 const readers: Readonly<Record<number, ReadRecords>> = {
 	0: from(registerRequest, catalogRecords),
 	2: from(keyMsgpack, (entry) => [{ kind: "kv", value: keyRecordOf(entry) }]),
@@ -45,7 +47,7 @@ const readers: Readonly<Record<number, ReadRecords>> = {
 	7: from(queryMsgpack, (value) => [{ kind: "query", value }]),
 	9: from(autopilotMsgpack, (value) => [{ kind: "autopilot", value }]),
 	17: from(tokenMsgpack, (token) => {
-		// Tokens of versions before 1.4 have no accessor ID.
+		// Tokens from before Consul 1.4 have no accessor ID.
 		return token.accessorId === "" ? [] : [{ kind: "acl-token", value: storedToken(token) }];
 	}),
 	19: from(policyMsgpack, (policy) => [{ kind: "acl-policy", value: withoutHash(policy) }]),
@@ -58,7 +60,10 @@ const header = struct({ LastIndex: u64 });
 const indexType = 16;
 const indexRow = struct({ Key: string, Value: u64 });
 
-/** Returns whether Consul wrote the state of a snapshot. It begins with a MessagePack map, which disco's never does. */
+/**
+ * Returns whether a snapshot's state was written by Consul. Consul's state begins with a MessagePack map, and disco's
+ * never does.
+ */
 export function isConsulState(state: Uint8Array): boolean {
 	return ((state[0] ?? 0) & 0xf0) === 0x80;
 }
@@ -67,8 +72,8 @@ export function isConsulState(state: Uint8Array): boolean {
 const stepBytes = 256 * 1024;
 
 /**
- * Converts the state of a snapshot of Consul into disco's records, and passes them to `add`. Adds the types of records that disco does not
- * have to `skipped`, with their number. Fails with `SNAPSHOT_INVALID`.
+ * Converts the state of a Consul snapshot to disco's records, and passes them to `add`. Record types that disco does
+ * not support are counted in `skipped`. Fails with `SNAPSHOT_INVALID`.
  */
 export function* convertConsulState(
 	state: Uint8Array,
@@ -77,17 +82,20 @@ export function* convertConsulState(
 ): Steps<void> {
 	const isPauseDue = pauseCounter();
 	let pauseAt = stepBytes;
+
 	const reader = new Reader(state);
 	const { LastIndex: lastIndex } = header.read(reader);
 	const indexes = new IndexRows(lastIndex);
-	/** The number of records that were skipped, by their type. */
+	/** The number of skipped records of each type. */
 	const counts = new Map<number, number>();
+
 	while (reader.leftBytes > 0) {
 		const at = reader.offset;
 		if (isPauseDue() || at >= pauseAt) {
 			pauseAt = at + stepBytes;
 			yield;
 		}
+
 		const number = reader.byte() & ~consulSkippable;
 		try {
 			const known = readers[number];
@@ -110,14 +118,16 @@ export function* convertConsulState(
 			);
 		}
 	}
+
 	for (const [number, count] of counts) skipped.set(nameOf(number), (skipped.get(nameOf(number)) ?? 0) + count);
+
 	for (const record of indexes.records()) {
 		add(record);
 		if (isPauseDue()) yield;
 	}
 }
 
-/** Works like `convertConsulState`, and returns the pieces of disco's snapshot. */
+/** Works like `convertConsulState`, but returns the encoded pieces of a disco snapshot. */
 export function* encodeConsulState(state: Uint8Array, skipped: Map<string, number>): Steps<Uint8Array[]> {
 	const encoder = new SnapshotEncoder();
 	const pieces: Uint8Array[] = [];

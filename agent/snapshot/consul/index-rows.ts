@@ -1,11 +1,13 @@
 import type { SnapshotRecord } from "../../state/index.ts";
 
-/** Rows of the local cluster have this prefix since Consul 1.13. */
+/** Since Consul 1.13, the rows of the local cluster have this prefix. */
 const localPeer = "peer.~:";
 
 /**
- * The rows with the index of the last change of each table, node and service. A client that waits with an index of the old cluster must hear
- * of the next change, so no index may be lower than before: where a row is missing, the index of the whole state is used.
+ * Collects Consul's index rows, which hold the index of the last change to each table, node and service.
+ *
+ * A client that blocks on an index from the old cluster must see the next change, so no index may be lower than before.
+ * If a row is missing, the index of the whole state is used instead.
  */
 export class IndexRows {
 	readonly #lastIndex: number;
@@ -22,7 +24,7 @@ export class IndexRows {
 		this.#rows.set(name, Math.max(index, this.#rows.get(name) ?? 0));
 	}
 
-	/** Notes a converted record, because nodes have indexes of their own. */
+	/** Tracks which nodes exist and whether ACLs are in use, because both need index records of their own. */
 	note(record: SnapshotRecord): void {
 		if (record.kind === "node") this.#nodes.add(record.value.node.toLowerCase());
 		if (record.kind.startsWith("acl-")) this.#hasAcls = true;
@@ -33,6 +35,7 @@ export class IndexRows {
 		const rowOf = (name: string) => this.#rows.get(name) ?? this.#lastIndex;
 		const checks = rowOf("checks");
 		const catalog = { nodes: rowOf("nodes"), services: rowOf("services"), checks, namedChecks: checks };
+
 		yield {
 			kind: "indexes",
 			value: {
@@ -44,13 +47,16 @@ export class IndexRows {
 				coordinates: this.#rows.get("coordinates") ?? 0,
 			},
 		};
+
 		for (const node of this.#nodes) {
 			yield { kind: "node-indexes", value: { node, services: rowOf(`node.${node}`), checks } };
 		}
+
 		for (const [name, index] of this.#rows) {
 			if (!name.startsWith("service.")) continue;
 			yield { kind: "service-index", value: { service: name.slice("service.".length), index } };
 		}
+
 		if (!this.#hasAcls) return;
 		const value = {
 			policies: rowOf("acl-policies"),
@@ -64,13 +70,13 @@ export class IndexRows {
 	}
 }
 
-/** Returns the rows of Consul for the indexes of disco's state. */
+/** Converts disco's index records to Consul's index rows. */
 export function* indexRowsOf(
 	records: readonly SnapshotRecord[],
 	nodes: ReadonlyMap<string, { readonly node: string }>,
 ): Generator<readonly [key: string, index: number]> {
 	for (const record of records) {
-		// An index without a change is 0, and Consul has no row for it.
+		// An index of 0 means that nothing has changed yet, and Consul has no row for it.
 		for (const row of rowsOf(record, nodes)) if (row[1] > 0) yield row;
 	}
 }
@@ -84,6 +90,7 @@ function rowsOf(
 		const { node, services, checks } = record.value;
 		return forEveryVersion(`node.${nodes.get(node)?.node ?? node}`, Math.max(services, checks));
 	}
+
 	if (record.kind === "acl-indexes") {
 		const { policies, roles, tokens, authMethods, bindingRules, bootstrap } = record.value;
 		return [
@@ -95,8 +102,10 @@ function rowsOf(
 			["acl-token-bootstrap", bootstrap],
 		];
 	}
-	// Parts of the latest changes repeat the indexes.
+
+	// Records that carry a part of the timeline only repeat the indexes.
 	if (record.kind !== "indexes" || record.value.timeline !== undefined) return [];
+
 	const { catalog, kv, sessions, queries, coordinates } = record.value;
 	const tables = [
 		["nodes", catalog.nodes],
@@ -114,7 +123,7 @@ function rowsOf(
 	];
 }
 
-/** Consul reads the first name before version 1.13, and the second one since then. */
+/** Returns a row under both of its names: Consul reads the first before version 1.13, and the second from then on. */
 function forEveryVersion(name: string, index: number): readonly (readonly [string, number])[] {
 	return [
 		[name, index],

@@ -25,7 +25,7 @@ import { indexRowsOf } from "./index-rows.ts";
 
 const header = struct({ LastIndex: u64 });
 const indexRow = struct({ Key: string, Value: u64 });
-/** Bytes before the records, as in `consulRecordNames`. */
+/** The type byte that precedes each record, as in `consulRecordNames`. */
 const types = {
 	register: 0,
 	kv: 2,
@@ -45,7 +45,7 @@ const pieceSizeBytes = 64 * 1024;
 const noBytes = new Uint8Array();
 const serverServiceId = "consul";
 const memberCheckId = "serfHealth";
-/** Records of disco that a Consul makes itself, or that only say when another record changed. */
+/** Kinds of records that Consul derives itself, or that only say when another record changed. */
 const derived: ReadonlySet<SnapshotRecord["kind"]> = new Set([
 	"indexes",
 	"node-indexes",
@@ -54,11 +54,12 @@ const derived: ReadonlySet<SnapshotRecord["kind"]> = new Set([
 ]);
 
 /**
- * Converts records of disco's state into the state of a snapshot of Consul 1.14, and returns it in pieces. Adds the kinds of records that Consul
- * does not have to `leftOut`, with their number. `records` may have any order.
+ * Converts disco's records to the state of a Consul 1.14 snapshot, and yields it in pieces. `records` may be in any
+ * order. Kinds of records that Consul does not support are counted in `leftOut`.
  *
- * `beforeJoin` leaves out the health of client agents that are alive. Each minute, Consul's leader removes the nodes that have this check and are not
- * in its pool, together with their sessions. Without the check, they stay until they join, and then get it again.
+ * `beforeJoin` omits the `serfHealth` check of live client agents. Once a minute, Consul's leader removes the nodes
+ * that have this check but are not in its gossip pool, together with their sessions. Without the check, the nodes stay
+ * until they join, and the check is then added again.
  */
 export function* consulStateOf(
 	records: Iterable<SnapshotRecord>,
@@ -68,8 +69,9 @@ export function* consulStateOf(
 ): Generator<Uint8Array> {
 	const writer = new Writer(pieceSizeBytes * 2);
 	header.write(writer, { LastIndex: lastIndex });
+
 	const nodes = new Map<string, NodeRecord>();
-	/** A service follows its node, and a check its service. */
+	/** These are written later, because a service must follow its node, and a check must follow its service. */
 	const services: ServiceRecord[] = [];
 	const checks: CheckRecord[] = [];
 	const indexes: SnapshotRecord[] = [];
@@ -78,6 +80,7 @@ export function* consulStateOf(
 		writer.appendByte(type);
 		codec.write(writer, value);
 	}
+
 	function register(node: NodeRecord, content: Partial<Parameters<typeof registerRequest.write>[1]>): void {
 		write(types.register, registerRequest, { ...registrationOf(node), ...content });
 	}
@@ -93,11 +96,13 @@ export function* consulStateOf(
 			leftOut.set(record.kind, (leftOut.get(record.kind) ?? 0) + 1);
 		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
 	}
+
 	for (const service of services) {
 		const node = nodes.get(service.node.toLowerCase());
 		if (node !== undefined) register(node, { Service: service });
 		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
 	}
+
 	const servers = new Set(services.filter(({ id }) => id === serverServiceId).map(({ node }) => node.toLowerCase()));
 	const isLeftOut = ({ checkId, status, node }: CheckRecord) =>
 		beforeJoin && checkId === memberCheckId && status === "passing" && !servers.has(node.toLowerCase());
@@ -107,6 +112,7 @@ export function* consulStateOf(
 		if (node !== undefined) register(node, { Check: check });
 		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
 	}
+
 	for (const [Key, Value] of indexRowsOf(indexes, nodes)) write(types.index, indexRow, { Key, Value });
 	yield writer.finish();
 }
@@ -116,7 +122,9 @@ type Write = <Value>(type: number, codec: Codec<Value>, value: Value) => void;
 type Kind = SnapshotRecord["kind"];
 type ValueOf<K extends Kind> = Extract<SnapshotRecord, { readonly kind: K }>["value"];
 
-/** Write the records that depend on no other one. Consul does not have the kinds that are missing here. */
+/**
+ * Writers for the records that do not depend on other records. Consul does not support the kinds that are missing here.
+ */
 const writers: { readonly [K in Kind]?: (value: ValueOf<K>, write: Write) => void } = {
 	kv: (value, write) => write(types.kv, keyMsgpack, value),
 	tombstone: ({ key, index }, write) => {
@@ -137,14 +145,14 @@ const writers: { readonly [K in Kind]?: (value: ValueOf<K>, write: Write) => voi
 	"acl-binding-rule": (value, write) => write(types["acl-binding-rule"], bindingRuleMsgpack, value),
 };
 
-/** Returns false if Consul has no such record. */
+/** Writes a record that does not depend on other records. Returns false if Consul does not support its kind. */
 function writeSingle<K extends Kind>({ kind, value }: { kind: K; value: ValueOf<K> }, write: Write): boolean {
 	const writeValue = writers[kind];
 	writeValue?.(value, write);
 	return writeValue !== undefined;
 }
 
-/** Consul looks the names up when it reads the record. */
+/** Returns a link with an empty name, because Consul looks up the name when it reads the record. */
 function linkTo(id: string) {
 	return { id, name: "" };
 }

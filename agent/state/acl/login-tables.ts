@@ -11,7 +11,7 @@ import type {
 	AclBindingRuleRecord,
 } from "./records.ts";
 
-/** Records with one key, which never changes and is compared without regard to case. */
+/** Stores records under a single case-insensitive key, which never changes. */
 class KeyedTable<Content, Value extends Content & Indexed> {
 	protected readonly table: ListedTable<Value>;
 	readonly #keyOf: (content: Content) => string;
@@ -26,10 +26,10 @@ class KeyedTable<Content, Value extends Content & Indexed> {
 	}
 
 	get(key: string, watchSet?: WatchSet): QueryResult<Value | undefined> {
-		return this.table.answer(this.table.get(tableKey(key)), watchSet);
+		return this.table.toResult(this.table.get(tableKey(key)), watchSet);
 	}
 
-	/** Returns the records in the order of their keys. */
+	/** Returns the records in key order. */
 	list(watchSet?: WatchSet): QueryResult<readonly Value[]> {
 		return this.table.list(watchSet);
 	}
@@ -52,12 +52,12 @@ class KeyedTable<Content, Value extends Content & Indexed> {
 		return this.table.snapshot();
 	}
 
-	/** Adds a record of a snapshot to a new table. */
+	/** Loads a snapshot record into a new table. */
 	load(record: Value): void {
 		this.table.put(tableKey(this.#keyOf(record)), record);
 	}
 
-	/** Ends a restore. */
+	/** Sets the table's index at the end of a restore. */
 	loadIndex(index: number): void {
 		this.table.loadIndex(index);
 	}

@@ -12,12 +12,15 @@ interface Named extends Indexed {
 	readonly name: string;
 }
 
-/** Policies or roles: records with an ID and a unique name, which may change. Both are compared without regard to case. */
+/**
+ * Stores policies or roles: records with an ID and a unique name, which may change. Both the ID and the name are
+ * case-insensitive.
+ */
 export class AclNamedTable<Value extends Named> {
 	readonly #kind: "policy" | "role";
 	/** Records, keyed by name. */
 	readonly #table: ListedTable<Value>;
-	/** ID -> key in the table. */
+	/** Maps an ID to the record's key in the table. */
 	readonly #keys: OrderedMap<string>;
 
 	constructor(kind: "policy" | "role", watches: Watches, journal: Journal) {
@@ -36,11 +39,11 @@ export class AclNamedTable<Value extends Named> {
 	}
 
 	get(id: string, watchSet?: WatchSet): QueryResult<Value | undefined> {
-		return this.#table.answer(this.#byId(id), watchSet);
+		return this.#table.toResult(this.#byId(id), watchSet);
 	}
 
 	named(name: string, watchSet?: WatchSet): QueryResult<Value | undefined> {
-		return this.#table.answer(this.#table.get(nameKey(name)), watchSet);
+		return this.#table.toResult(this.#table.get(nameKey(name)), watchSet);
 	}
 
 	/** Returns the records, ordered by name. */
@@ -56,6 +59,7 @@ export class AclNamedTable<Value extends Named> {
 			const text = `A ${this.#kind} with name "${name}" already exists`;
 			throw new DiscoError("ACL_NAME_TAKEN", text);
 		}
+
 		const previous = this.#byId(id);
 		if (previous !== undefined) this.#table.delete(nameKey(previous.name));
 		this.load({ ...content, createIndex: previous?.createIndex ?? index, modifyIndex: index } as Value);
@@ -75,13 +79,13 @@ export class AclNamedTable<Value extends Named> {
 		return this.#table.snapshot();
 	}
 
-	/** Adds a record of a snapshot to a new table. */
+	/** Loads a snapshot record into a new table. */
 	load(record: Value): void {
 		this.#table.put(nameKey(record.name), record);
 		this.#keys.set(idKey(record.id), nameKey(record.name));
 	}
 
-	/** Ends a restore. */
+	/** Sets the table's index at the end of a restore. */
 	loadIndex(index: number): void {
 		this.#table.loadIndex(index);
 	}

@@ -3,13 +3,13 @@ import type { Indexed } from "../records.ts";
 /** Limits rules to some datacenters; empty for all. */
 type Datacenters = readonly string[];
 
-/** Rights that tokens and roles have in common. */
+/** The permissions that both tokens and roles can have. */
 export interface AclGrants {
-	/** IDs of policies. One that does not exist (any more) grants nothing. */
+	/** Policy IDs. An ID grants nothing if its policy does not exist. */
 	readonly policies: readonly string[];
 	readonly serviceIdentities: readonly { readonly service: string; readonly datacenters: Datacenters }[];
 	readonly nodeIdentities: readonly { readonly node: string; readonly datacenter: string }[];
-	/** `name` is the template's variable, empty if it has none. */
+	/** `name` is the value of the template's variable, or empty if it has no variable. */
 	readonly templatedPolicies: readonly {
 		readonly template: string;
 		readonly name: string;
@@ -20,10 +20,10 @@ export interface AclGrants {
 export interface AclPolicyContent {
 	/** UUID. */
 	readonly id: string;
-	/** Unique, compared without regard to case. */
+	/** Unique and case-insensitive. */
 	readonly name: string;
 	readonly description: string;
-	/** As written; parsed before they are stored. */
+	/** The rules as they were written. They are parsed before they are stored. */
 	readonly rules: string;
 	readonly datacenters: Datacenters;
 }
@@ -31,7 +31,7 @@ export interface AclPolicyContent {
 export interface AclRoleContent extends AclGrants {
 	/** UUID. */
 	readonly id: string;
-	/** Unique, compared without regard to case. */
+	/** Unique and case-insensitive. */
 	readonly name: string;
 	readonly description: string;
 }
@@ -43,11 +43,11 @@ export interface AclTokenContent extends AclGrants {
 	readonly secretId: string;
 	readonly name: string;
 	readonly description: string;
-	/** IDs of roles. One that does not exist (any more) grants nothing. */
+	/** Role IDs. An ID grants nothing if its role does not exist. */
 	readonly roles: readonly string[];
-	/** Whether only this datacenter knows the token. */
+	/** Whether the token exists only in this datacenter. */
 	readonly local: boolean;
-	/** Name of the method that a login used, otherwise empty. */
+	/** Name of the auth method if a login created the token, otherwise empty. */
 	readonly authMethod: string;
 	readonly createdMs: number;
 	readonly expiresMs?: number;
@@ -57,29 +57,29 @@ export interface AclPolicyRecord extends AclPolicyContent, Indexed {}
 export interface AclRoleRecord extends AclRoleContent, Indexed {}
 export interface AclTokenRecord extends AclTokenContent, Indexed {}
 
-/** Says how programs without a token can log in. */
+/** Defines how programs without a token can log in. */
 export interface AclAuthMethodContent {
-	/** Unique, compared without regard to case. */
+	/** Unique and case-insensitive. */
 	readonly name: string;
-	/** Only `jwt` can log in. */
+	/** Only methods of type `jwt` support logins. */
 	readonly type: string;
 	readonly displayName: string;
 	readonly description: string;
-	/** Longest life of the tokens that logins create, in milliseconds; 0 for no limit. */
+	/** Maximum lifetime of the tokens that logins create, in milliseconds (0: no limit). */
 	readonly maxTokenTtlMs: number;
 	/** `local` or `global`: where the tokens are valid. */
 	readonly tokenLocality: string;
-	/** The settings of the type, as the client gave them. */
+	/** The type-specific settings, as the client sent them. */
 	readonly config: Readonly<Record<string, unknown>>;
 }
 
-/** Grants something to everybody who logs in with a method and matches a selector. */
+/** Grants permissions to every login that uses a given auth method and matches a selector. */
 export interface AclBindingRuleContent {
 	/** UUID. */
 	readonly id: string;
 	readonly description: string;
 	readonly authMethod: string;
-	/** A filter over the claims of the login. An empty one matches everybody. */
+	/** A filter on the login's claims. An empty selector matches every login. */
 	readonly selector: string;
 	/** `service`, `node`, `role`, `policy` or `templated-policy`. */
 	readonly bindType: string;
@@ -93,21 +93,21 @@ export interface AclAuthMethodRecord extends AclAuthMethodContent, Indexed {}
 export interface AclBindingRuleRecord extends AclBindingRuleContent, Indexed {}
 
 /**
- * One step of a change. All steps of a change happen together, or none of them. The log stores them: another kind of step, which older
- * versions do not know, needs a command number of its own.
+ * One step of an ACL change. Either all steps of a change are applied, or none of them. Steps are stored in the log, so
+ * a new kind of step, which older versions cannot read, needs its own command number.
  */
 export type AclChange =
 	| { readonly kind: "policy-set"; readonly policy: AclPolicyContent }
 	| { readonly kind: "policy-delete"; readonly id: string }
 	| { readonly kind: "role-set"; readonly role: AclRoleContent }
 	| { readonly kind: "role-delete"; readonly id: string }
-	/** Happens only if the token's `modifyIndex` is `expectedIndex` (0: the token does not exist). */
+	/** Applied only if the token's `modifyIndex` is `expectedIndex` (0: the token does not exist). */
 	| { readonly kind: "token-set"; readonly token: AclTokenContent; readonly expectedIndex: number }
 	| { readonly kind: "token-delete"; readonly accessorId: string }
 	/** Creates the first management token. `resetIndex` is the index of the last bootstrap, or 0. */
 	| { readonly kind: "bootstrap"; readonly token: AclTokenContent; readonly resetIndex: number }
 	| { readonly kind: "auth-method-set"; readonly authMethod: AclAuthMethodContent }
-	/** Also deletes the method's binding rules and the tokens of its logins. */
+	/** Also deletes the method's binding rules and the tokens that its logins created. */
 	| { readonly kind: "auth-method-delete"; readonly name: string }
 	| { readonly kind: "binding-rule-set"; readonly bindingRule: AclBindingRuleContent }
 	| { readonly kind: "binding-rule-delete"; readonly id: string };

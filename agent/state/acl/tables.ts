@@ -15,12 +15,15 @@ import type {
 } from "./records.ts";
 import { AclTokenTable, type HashSecret } from "./token-table.ts";
 
-/** The rights of a token together with those of its roles. */
+/** The combined permissions of a token and its roles. */
 export interface AclResolved extends Omit<AclGrants, "policies"> {
 	readonly policies: readonly AclPolicyRecord[];
 }
 
-/** Policies, roles, tokens and the settings for logins of a datacenter. Links to deleted policies and roles stay in the records and grant nothing. */
+/**
+ * A datacenter's policies, roles, tokens and login settings. Links to deleted policies and roles stay in the records
+ * but grant nothing.
+ */
 export class AclTables {
 	readonly policies: AclNamedTable<AclPolicyRecord>;
 	readonly roles: AclNamedTable<AclRoleRecord>;
@@ -50,7 +53,10 @@ export class AclTables {
 		);
 	}
 
-	/** Log index of the last change of a policy, role or token. It moves whenever the rights of a token may have changed. */
+	/**
+	 * Log index of the last change to a policy, role or token. It advances whenever a token's permissions may have
+	 * changed.
+	 */
 	get index(): number {
 		return Math.max(this.policies.index, this.roles.index, this.tokens.index);
 	}
@@ -60,9 +66,8 @@ export class AclTables {
 	}
 
 	/**
-	 * Creates the first management token. This works once. It works again for an operator who passes the index of the last bootstrap as
-	 * `resetIndex` (0: not given).
-	 * Errors: `ACL_BOOTSTRAP_DONE`, `ACL_BOOTSTRAP_INDEX`.
+	 * Creates the first management token. This works only once, unless an operator passes the index of the last bootstrap
+	 * as `resetIndex` (0: not given). Fails with `ACL_BOOTSTRAP_DONE` or `ACL_BOOTSTRAP_INDEX`.
 	 */
 	bootstrap(index: number, token: AclTokenContent, resetIndex: number): void {
 		const before = this.#bootstrapIndex;
@@ -70,16 +75,22 @@ export class AclTables {
 			throw new DiscoError("ACL_BOOTSTRAP_DONE", `ACL bootstrap no longer allowed (reset index: ${before})`);
 		}
 		if (before !== 0 && resetIndex !== before) {
-			throw new DiscoError("ACL_BOOTSTRAP_INDEX", `Invalid ACL bootstrap reset index ${resetIndex}; it is ${before}`);
+			throw new DiscoError(
+				"ACL_BOOTSTRAP_INDEX",
+				`Invalid ACL bootstrap reset index ${resetIndex}; expected ${before}`,
+			);
 		}
-		assert(this.tokens.set(index, token, 0), "the bootstrap token has a new accessor ID");
+
+		assert(this.tokens.set(index, token, 0), "the bootstrap token must have a new accessor ID");
 		this.#journal.note(() => {
 			this.#bootstrapIndex = before;
 		});
 		this.#bootstrapIndex = index;
 	}
 
-	/** Makes one step of a change. Returns false if its condition does not hold. Fails as the tables do. */
+	/**
+	 * Applies one step of a change. Returns false if its condition is not met, and passes on the errors of the tables.
+	 */
 	apply(index: number, change: AclChange): boolean {
 		switch (change.kind) {
 			case "policy-set":
@@ -117,7 +128,7 @@ export class AclTables {
 		}
 	}
 
-	/** Returns the rights of a token. Each policy appears once, even if several roles have it. */
+	/** Returns a token's permissions. Each policy appears once, even if several roles have it. */
 	resolve(token: AclTokenRecord): AclResolved {
 		const roles = [...new Set(token.roles)].flatMap((id) => this.roles.get(id).value ?? []);
 		const granted: readonly AclGrants[] = [token, ...roles];
@@ -130,13 +141,17 @@ export class AclTables {
 		};
 	}
 
-	/** Returns the records of a snapshot. A datacenter that never had ACLs has none, so that older versions can read its snapshots. */
+	/**
+	 * Returns the records for a snapshot. A datacenter that never used ACLs returns no records, so that older versions
+	 * can read its snapshots.
+	 */
 	snapshot(): Iterable<AclSnapshotRecord> {
 		const policies = this.policies.snapshot();
 		const roles = this.roles.snapshot();
 		const tokens = this.tokens.snapshot();
 		const authMethods = this.authMethods.snapshot();
 		const bindingRules = this.bindingRules.snapshot();
+
 		const indexes = {
 			policies: policies.index,
 			roles: roles.index,
@@ -145,6 +160,7 @@ export class AclTables {
 			bindingRules: bindingRules.index,
 			bootstrap: this.#bootstrapIndex,
 		};
+
 		return (function* records(): Generator<AclSnapshotRecord> {
 			if (Object.values(indexes).every((index) => index === 0)) return;
 			yield { kind: "acl-indexes", value: indexes };
@@ -156,7 +172,7 @@ export class AclTables {
 		})();
 	}
 
-	/** Adds a record of a snapshot to new tables. */
+	/** Loads a snapshot record into new tables. */
 	load(record: AclSnapshotRecord): void {
 		if (record.kind === "acl-policy") this.policies.load(record.value);
 		else if (record.kind === "acl-role") this.roles.load(record.value);
@@ -170,7 +186,10 @@ export class AclTables {
 		}
 	}
 
-	/** Marks new tables as bootstrapped if those before them were, so that a restored snapshot does not let anyone create a management token. */
+	/**
+	 * Marks restored tables as bootstrapped if the tables that they replace were, so that restoring a snapshot does not
+	 * let anyone create a management token.
+	 */
 	keepBootstrap(index: number): void {
 		if (this.#bootstrapIndex === 0) this.#bootstrapIndex = index;
 	}

@@ -8,7 +8,7 @@ import type { WatchSet } from "../watch-set.ts";
 import type { Watches } from "../watches.ts";
 import type { AclTokenContent, AclTokenRecord } from "./records.ts";
 
-/** Returns the hash by which a token is found, so that no look-up compares secrets. */
+/** Returns the hash under which a token is indexed, so that lookups never compare secrets. */
 export type HashSecret = (secret: string) => string;
 
 /** Tokens by accessor ID. */
@@ -17,9 +17,9 @@ export class AclTokenTable {
 	readonly #hash: HashSecret;
 
 	// Derived from the records.
-	/** Hash of the secret -> key in the table. */
+	/** Maps the hash of a secret to the token's key in the table. */
 	readonly #keys: OrderedMap<string>;
-	/** Keys in the table, sorted by time of expiry, then accessor ID. */
+	/** The tokens' keys in the table, sorted by expiry time, then accessor ID. */
 	readonly #expiring: OrderedMap<string>;
 
 	constructor(watches: Watches, journal: Journal, hash: HashSecret) {
@@ -39,13 +39,13 @@ export class AclTokenTable {
 	}
 
 	get(accessorId: string, watchSet?: WatchSet): QueryResult<AclTokenRecord | undefined> {
-		return this.#table.answer(this.#table.get(accessorKey(accessorId)), watchSet);
+		return this.#table.toResult(this.#table.get(accessorKey(accessorId)), watchSet);
 	}
 
-	/** Returns the token with a secret, expired or not. */
+	/** Returns the token with the given secret, even if it has expired. */
 	withSecret(secretId: string, watchSet?: WatchSet): QueryResult<AclTokenRecord | undefined> {
 		const key = this.#keys.get(this.#hash(secretId));
-		return this.#table.answer(key === undefined ? undefined : this.#table.get(key), watchSet);
+		return this.#table.toResult(key === undefined ? undefined : this.#table.get(key), watchSet);
 	}
 
 	/** Returns the tokens, ordered by accessor ID. */
@@ -53,7 +53,7 @@ export class AclTokenTable {
 		return this.#table.list(watchSet);
 	}
 
-	/** Returns at most `countMax` expired tokens, the oldest first. */
+	/** Returns at most `countMax` expired tokens, oldest first. */
 	expired(nowMs: number, countMax: number): readonly AclTokenRecord[] {
 		const found: AclTokenRecord[] = [];
 		this.#expiring.forEachPrefixed("", (key) => {
@@ -66,14 +66,17 @@ export class AclTokenTable {
 	}
 
 	/**
-	 * Creates a token, or replaces the one that has `expectedIndex` as its `modifyIndex` (0: none exists). Returns false and changes nothing
-	 * if it was changed or deleted meanwhile, so that a late update cannot bring a deleted token back.
+	 * Creates a token, or replaces the one whose `modifyIndex` is `expectedIndex` (0: no token exists). Returns false and
+	 * changes nothing if the token was changed or deleted in the meantime, so that a late update cannot bring back a
+	 * deleted token.
 	 *
-	 * Errors: `ACL_SECRET_TAKEN` if another token has the secret, `ACL_SECRET_FIXED` if the secret of an existing token differs.
+	 * Fails with `ACL_SECRET_TAKEN` if another token has the secret, or with `ACL_SECRET_FIXED` if the secret of an
+	 * existing token would change.
 	 */
 	set(index: number, content: AclTokenContent, expectedIndex: number): boolean {
 		const previous = this.#table.get(accessorKey(content.accessorId));
 		if ((previous?.modifyIndex ?? 0) !== expectedIndex) return false;
+
 		const holder = this.#keys.get(this.#hash(content.secretId));
 		if (previous === undefined && holder !== undefined) {
 			throw new DiscoError("ACL_SECRET_TAKEN", "SecretID is used by another token; choose another one");
@@ -81,6 +84,7 @@ export class AclTokenTable {
 		if (previous !== undefined && previous.secretId !== content.secretId) {
 			throw new DiscoError("ACL_SECRET_FIXED", "The SecretID of a token cannot change; create another token");
 		}
+
 		if (previous !== undefined) this.#unindex(previous);
 		this.load({ ...content, createIndex: previous?.createIndex ?? index, modifyIndex: index });
 		this.#table.changed(index);
@@ -98,7 +102,7 @@ export class AclTokenTable {
 		return this.#table.snapshot();
 	}
 
-	/** Adds a record of a snapshot to a new table. */
+	/** Loads a snapshot record into a new table. */
 	load(record: AclTokenRecord): void {
 		const key = accessorKey(record.accessorId);
 		this.#table.put(key, record);
@@ -106,7 +110,7 @@ export class AclTokenTable {
 		if (record.expiresMs !== undefined) this.#expiring.set(expiryKey(record.expiresMs, record.accessorId), key);
 	}
 
-	/** Removes a record from a new table, if it is there. */
+	/** Removes a token, if it exists, without advancing the index or waking waiters. */
 	unload(accessorId: string): void {
 		const token = this.#table.get(accessorKey(accessorId));
 		if (token === undefined) return;
@@ -114,7 +118,7 @@ export class AclTokenTable {
 		this.#unindex(token);
 	}
 
-	/** Ends a restore. */
+	/** Sets the table's index at the end of a restore. */
 	loadIndex(index: number): void {
 		this.#table.loadIndex(index);
 	}
@@ -129,7 +133,7 @@ function accessorKey(accessorId: string): string {
 	return compositeKey(foldCase(accessorId));
 }
 
-/** Returns a key that sorts by time of expiry: the number is padded, because keys are compared as text. */
+/** Returns a key that sorts by expiry time. The number is padded, because keys are compared as strings. */
 function expiryKey(expiresMs: number, accessorId: string): string {
 	return compositeKey(String(expiresMs).padStart(16, "0"), foldCase(accessorId));
 }

@@ -4,26 +4,31 @@ import { routeMetaKeys } from "../../../lib/catalog/route-meta-keys.ts";
 import type { ServiceRecord } from "../records.ts";
 import type { CatalogTables, ServiceIndex } from "./tables.ts";
 
-/** A service gets a new index record with each change. */
+/**
+ * Caches the entries of each service. They never go stale, because each change gives the service a new index record.
+ */
 const known = new WeakMap<ServiceIndex, readonly ChangedService[]>();
 
 /**
- * Returns the services that have changed after the index `since`. If a service has lost its last instance, it returns all, because the catalog
- * does not keep the names of such services. A service that changes between two steps is also in the next answer.
+ * Returns the services that have changed since the index `since`. If any service has lost its last instance, it returns
+ * all services, because the catalog does not keep the names of removed services. A service that changes between two
+ * steps also appears in the next result.
  */
 export function* changedServices(tables: CatalogTables, since: number): Steps<ServiceChanges> {
 	const IsWhole = since === 0 || tables.indexes.extinction > since;
 	const changed: ServiceIndex[] = [];
 	for (const each of tables.allServiceIndexes()) if (IsWhole || each.index > since) changed.push(each);
+
 	const services = yield* flatMapInSteps(changed, (each) => {
 		const entries = known.get(each) ?? entriesOf(tables.instances(each.service), each.index);
 		known.set(each, entries);
 		return entries;
 	});
+
 	return Object.freeze({ IsWhole, Services: Object.freeze(services) });
 }
 
-/** Returns one entry for each spelling of the name, because tokens distinguish them. */
+/** Returns one entry for each capitalization of the name, because ACL rules are case-sensitive. */
 function entriesOf(instances: readonly ServiceRecord[], Index: number): readonly ChangedService[] {
 	const HasRoutes = instances.some(({ meta }) => routeMetaKeys.some((key) => meta?.[key] !== undefined));
 	const HasTags = instances.some(({ tags }) => (tags?.length ?? 0) > 0);

@@ -5,10 +5,10 @@ import type { CheckRecord, InstanceRecord, NodeRecord, ServiceRecord } from "../
 
 /** Number of instances that are read in one step, which takes a few milliseconds. */
 const instancesPerStep = 512;
-/** Lists up to this length are read in one piece. */
+/** Lists up to this length are read in a single step. */
 const shortListMax = 2_048;
 
-/** The tables that the instances of a service are made from. */
+/** The tables from which a service's instances are built. */
 export interface InstanceTables {
 	/** Keyed by node. */
 	readonly nodes: OrderedMap<NodeRecord>;
@@ -20,7 +20,7 @@ export interface InstanceTables {
 	readonly serviceChecks: OrderedMap<CheckRecord>;
 }
 
-/** Returns a service with its node and the checks that count for it. */
+/** Combines a service with its node and the checks that apply to it. */
 export function instanceOf(
 	{ nodes, nodeChecks, serviceChecks }: InstanceTables,
 	service: ServiceRecord,
@@ -28,14 +28,18 @@ export function instanceOf(
 	const name = foldCase(service.node);
 	const nodeKey = compositeKey(name);
 	const node = nodes.get(nodeKey);
-	if (node === undefined) throw new Error(`invariant broken: service ${service.id} without its node ${service.node}`);
+	if (node === undefined)
+		throw new Error(`invariant broken: service ${service.id} refers to the missing node ${service.node}`);
 
 	const ofNode = nodeChecks.prefixed(nodeKey);
 	const ofService = serviceChecks.prefixed(compositeKey(name, foldCase(service.id)));
 	return Object.freeze({ node, service, checks: Object.freeze(ofNode.concat(ofService)) });
 }
 
-/** Reads services with many instances in steps. It makes one list of a service at a time, however often the service changes. */
+/**
+ * Reads services with many instances in steps. It builds only one list per service at a time, however often the service
+ * changes.
+ */
 export class LongInstanceLists {
 	readonly #tables: InstanceTables;
 	readonly #underWay = new Map<string, { readonly index: number; readonly list: () => Steps<InstanceRecord[]> }>();
@@ -50,16 +54,17 @@ export class LongInstanceLists {
 	}
 
 	/**
-	 * Returns the instances as they are at the first step; `index` is the service's. If an older list is still being made, completes that
-	 * one and returns undefined, and the caller has to ask again.
+	 * Returns the instances as they were at the first step. `index` is the service's current index. If an older list is
+	 * still being built, it finishes that list and returns undefined, and the caller must try again.
 	 */
 	*read(name: string, index: number): Steps<InstanceRecord[] | undefined> {
 		const prefix = compositeKey(foldCase(name));
 		const isJoining = this.#underWay.has(prefix);
 		const underWay = this.#underWay.get(prefix) ?? { index, list: sharedSteps(this.#collect(prefix)) };
 		this.#underWay.set(prefix, underWay);
+
 		try {
-			// One change can wake thousands of readers, which must not each do a step in the same turn.
+			// One change can wake thousands of readers. Yield first, so that they do not all run a step in the same turn.
 			if (isJoining) yield;
 			const list = yield* underWay.list();
 			return underWay.index === index ? list : undefined;
@@ -76,6 +81,7 @@ export class LongInstanceLists {
 			nodeChecks: nodeChecks.clone(),
 			serviceChecks: serviceChecks.clone(),
 		};
+
 		const found: InstanceRecord[] = [];
 		let after: string | undefined;
 		do {

@@ -9,20 +9,20 @@ interface Source {
 	readonly indexes: () => Iterable<NodeIndexes>;
 	/** Returns the names of all nodes in the same order. */
 	readonly names: () => readonly string[];
-	readonly infoOf: (name: string) => NodeInfoRecord | undefined;
+	readonly getInfo: (name: string) => NodeInfoRecord | undefined;
 }
 
 /**
- * Keeps every node with its services and checks, ordered by name. After a change, it asks only for the nodes with a newer index, like
- * `ServiceLists`.
+ * Caches every node with its services and checks, ordered by name. Like `ServiceLists`, it reloads only the nodes that
+ * have a newer index.
  */
 export class NodeList {
 	#index = 0;
 	#all: readonly NodeInfoRecord[] = Object.freeze([]);
-	/** Positions in `#all` by the node's name in lower case. */
+	/** Maps a node's lowercase name to its position in `#all`. */
 	#positions = new Map<string, number>();
 
-	/** Returns the names of the nodes that `read` has to ask for. */
+	/** Returns the names of the nodes that `read` has to reload. */
 	changed(indexes: Iterable<NodeIndexes>): string[] {
 		const changed: string[] = [];
 		for (const { node, services, checks } of indexes)
@@ -30,23 +30,27 @@ export class NodeList {
 		return changed;
 	}
 
-	read({ index, count, indexes, names, infoOf }: Source): readonly NodeInfoRecord[] {
+	read({ index, count, indexes, names, getInfo: infoOf }: Source): readonly NodeInfoRecord[] {
 		if (index === this.#index) return this.#all;
+
 		const all: NodeInfoRecord[] = [];
 		const order: string[] = [];
 		for (const { node, services, checks } of indexes()) {
-			const at = services <= this.#index && checks <= this.#index ? this.#positions.get(node) : undefined;
+			const isUnchanged = services <= this.#index && checks <= this.#index;
+			const at = isUnchanged ? this.#positions.get(node) : undefined;
 			const info = at === undefined ? infoOf(node) : this.#all[at];
 			if (info === undefined) continue;
 			all.push(info);
 			order.push(node);
 		}
+
 		this.#index = index;
 		if (all.length === count) {
 			this.#all = Object.freeze(all);
 			if (order.length !== this.#positions.size || order.some((node, at) => this.#positions.get(node) !== at))
 				this.#positions = new Map(order.map((node, at) => [node, at]));
 		} else {
+			// Some nodes have no index record, because they come from an older version's snapshot, so reload all nodes.
 			this.#all = Object.freeze(names().flatMap((node) => infoOf(node) ?? []));
 			this.#positions = new Map();
 		}

@@ -28,11 +28,14 @@ const cachedRecordsMax = 1_000_000;
 
 /** Number of checks that are read in one step, which takes about a millisecond. */
 const checksPerStep = 2_048;
-/** Up to this number, the failing checks are read from their own index without a pause, which is quicker than walking all checks. */
+/**
+ * Up to this many failing checks are read from their own index in a single step, which is faster than scanning all
+ * checks.
+ */
 const failingAtOnceMax = 16_384;
 /** Lists are prepared in steps if more services or nodes than this have changed. */
 const preparedNamesMin = 64;
-/** With more services than this, finding the changed ones and making the answer are separate steps. */
+/** With more services than this, finding the changed ones and building the result are separate steps. */
 const namesPerStep = 2_048;
 /** Number of instances or checks that are prepared in one step, which takes about a millisecond. */
 const preparedPerStep = 512;
@@ -41,8 +44,8 @@ const nothing: readonly never[] = Object.freeze([]);
 const noMeta: StringMap = Object.freeze({});
 
 /**
- * Answers queries about the catalog. The index of a result moves whenever the result changes, so a cached result is valid while its
- * index is current.
+ * Serves reads of the catalog. A result's index advances whenever the result changes, so a cached result is valid as
+ * long as its index is current.
  */
 export class CatalogReads {
 	readonly #tables: CatalogTables;
@@ -77,13 +80,18 @@ export class CatalogReads {
 		return { index: node?.modifyIndex ?? atLeastOne(this.#tables.indexes.nodes), value: node };
 	}
 
-	/** If much has changed since the last call, the tags are read in steps. */
+	/**
+	 * Returns all services with their tags. If many services have changed since the last call, the tags are read in
+	 * steps.
+	 */
 	*services(watchSet?: WatchSet, meta: StringMap = noMeta): Steps<QueryResult<readonly TaggedService[]>> {
-		// Blocking queries watch for changes while the tags are read.
+		// Start watching first, so that blocking queries notice changes made while the tags are read.
 		this.#watchServices(watchSet, meta);
+
 		const tags = this.#tagsFor(meta);
 		const names = tags.changed();
 		if (names.length > preparedNamesMin) yield* prepareAll(names, (name) => tags.prepare(name));
+
 		const { services, nodes } = this.#tables.indexes;
 		const index = Object.keys(meta).length > 0 ? Math.max(services, nodes) : services;
 		return this.#cached(`services ${metaKey(meta)}`, index, () => {
@@ -100,7 +108,7 @@ export class CatalogReads {
 
 		for (;;) {
 			const index = this.#tables.serviceIndex(name);
-			// Counting this as a use would cost more than reading an evicted service again.
+			// Use `peek`, because updating the eviction order would cost more than reading an evicted service again.
 			const cached = this.#cache.peek(question);
 			if (cached !== undefined && cached.index === index)
 				return { index: atLeastOne(index), value: cached.value as readonly InstanceRecord[] };
@@ -125,29 +133,36 @@ export class CatalogReads {
 		);
 	}
 
-	/** If much has changed since the last call, the instances are read in steps. */
+	/**
+	 * Returns the instances of every service. If many services have changed since the last call, they are read in steps.
+	 */
 	*allServices(watchSet?: WatchSet): Steps<QueryResult<readonly (readonly InstanceRecord[])[]>> {
 		this.#watchAll(watchSet);
 		const startIndex = this.#newestIndex();
 		const changed = this.#services.changed(this.#tables.allServiceIndexes());
-		// A service with very many instances is too much for one step.
+
+		// A service with a very large number of instances cannot be read in one step.
 		const long = new Map<string, QueryResult<readonly InstanceRecord[]>>();
 		const isPauseDue = pauseCounter();
 		for (const name of changed) {
 			if (this.#longLists.isLong(name)) long.set(name, yield* this.serviceInstances(name));
 			else if (isPauseDue()) yield;
 		}
+
 		const instancesOf = (name: string) => (long.get(name) ?? this.#serviceInstances(name, undefined)).value;
 		yield* this.#prepare(changed, (name) => instancesOf(name).length);
-		// Such a service may change faster than it can be read. The answer then has the former index, so that its reader asks again.
+
+		// A very large service may change faster than it can be read. The result then has the index from the start of the
+		// read, so that the caller reads again.
 		const outdated = new Set(
 			[...long].filter(([name, { index }]) => index !== this.#tables.serviceIndex(name)).map(([name]) => name),
 		);
+
 		const index = this.#newestIndex();
 		const value = this.#services.read({
 			index,
 			services: () => this.#tables.allServiceIndexes(),
-			instancesOf,
+			getInstances: instancesOf,
 			outdated,
 		});
 		return { index: atLeastOne(outdated.size === 0 ? index : startIndex), value };
@@ -163,6 +178,7 @@ export class CatalogReads {
 		watchSet?.add(this.#watches, "service", foldCase(name));
 		watchSet?.add(this.#watches, "named-checks", foldCase(name));
 		followAll(watchSet);
+
 		const ofInstances = this.#tables.serviceIndex(name);
 		const index = Math.max(ofInstances ?? this.#absentServiceIndex(), this.#tables.indexes.namedChecks);
 		if (ofInstances === undefined && this.#tables.namedChecks(name).length === 0) return { index, value: nothing };
@@ -175,8 +191,11 @@ export class CatalogReads {
 		watchSet?.add(this.#watches, "node-services", foldCase(name));
 		const node = this.#tables.node(name);
 		const { nodes, services } = this.#tables.indexes;
-		if (node === undefined) followAll(watchSet);
-		if (node === undefined) return { index: atLeastOne(Math.max(nodes, services)), value: undefined };
+		if (node === undefined) {
+			followAll(watchSet);
+			return { index: atLeastOne(Math.max(nodes, services)), value: undefined };
+		}
+
 		const index = this.#tables.nodeIndexes(name)?.services ?? node.modifyIndex;
 		return this.#cached(`node-services ${foldCase(name)}`, index, () => {
 			const found = Object.freeze(this.#tables.servicesOfNode(name));
@@ -186,12 +205,14 @@ export class CatalogReads {
 
 	nodeChecks(name: string, watchSet?: WatchSet): QueryResult<readonly CheckRecord[]> {
 		watchSet?.add(this.#watches, "node-checks", foldCase(name));
+
 		const index = this.#tables.nodeIndexes(name)?.checks ?? 0;
 		const found =
 			index === 0
 				? { index: atLeastOne(this.#tables.indexes.checks), value: nothing }
 				: this.#list(`node-checks ${foldCase(name)}`, index, () => this.#tables.checksOfNode(name));
-		// If the node has no checks, removing it moves the index.
+
+		// If the node has no checks, removing it advances the index.
 		if (found.value.length === 0) followAll(watchSet);
 		return found;
 	}
@@ -200,6 +221,7 @@ export class CatalogReads {
 		watchSet?.add(this.#watches, "node-checks", foldCase(name));
 		const found = this.nodeServices(name, watchSet);
 		if (found.value === undefined) return { ...found, value: undefined };
+
 		const { node, services } = found.value;
 		const index = Math.max(found.index, this.#tables.nodeIndexes(name)?.checks ?? 0);
 		return this.#cached(`node-info ${foldCase(name)}`, index, () => {
@@ -208,55 +230,67 @@ export class CatalogReads {
 		});
 	}
 
-	/** If much has changed since the last call, the nodes are read in steps. */
+	/**
+	 * Returns every node with its services and checks. If many nodes have changed since the last call, they are read in
+	 * steps.
+	 */
 	*allNodes(watchSet?: WatchSet): Steps<QueryResult<readonly NodeInfoRecord[]>> {
 		this.#watchAll(watchSet);
 		yield* this.#prepare(this.#nodes.changed(this.#tables.allNodeIndexes()), (name) => {
 			const info = this.nodeInfo(name).value;
 			return info === undefined ? 0 : info.services.length + info.checks.length;
 		});
+
 		const index = this.#newestIndex();
 		const value = this.#nodes.read({
 			index,
 			count: this.#tables.nodeCount,
 			indexes: () => this.#tables.allNodeIndexes(),
 			names: () => [...this.#tables.nodes()].map(({ node }) => node),
-			infoOf: (name) => this.nodeInfo(name).value,
+			getInfo: (name) => this.nodeInfo(name).value,
 		});
 		return { index: atLeastOne(index), value };
 	}
 
-	/** Many checks are read in steps, as they were at the first one. */
+	/**
+	 * Returns the checks with the given status. A large number of checks is read in steps, from a copy taken at the first
+	 * step.
+	 */
 	*checksInState(
 		status: string,
 		watchSet?: WatchSet,
 		meta: StringMap = noMeta,
 	): Steps<QueryResult<readonly CheckRecord[]>> {
-		const { question, index, hasStatus, isFiltered } = this.#checksQuestion(status, watchSet, meta);
+		const { cacheKey: question, index, hasStatus, isFiltered } = this.#checksQuestion(status, watchSet, meta);
 		const isFailing = status !== "any" && status.toLowerCase() !== "passing";
 		const isFew = isFailing ? this.#tables.failingCount <= failingAtOnceMax : this.#tables.checks.size <= checksPerStep;
+
 		if (isFew || this.#cachedAt(question, index) !== undefined) {
 			return this.#list(question, index, () => {
 				const checks = isFailing ? this.#tables.failingChecks() : this.#tables.checks.values();
 				return [...checks].filter((check) => hasStatus(check) && (!isFiltered || this.#nodeHasMeta(check.node, meta)));
 			});
 		}
+
+		// Try to patch the previous result with the checks that have changed since.
 		const { lastChecks, checks } = this.#tables;
 		const checkAt = (order: string) => {
 			const check = checks.get(order);
 			return check !== undefined && hasStatus(check) ? check : undefined;
 		};
-		const now = isFiltered ? undefined : lastChecks.now(question, checkAt);
+		const now = isFiltered ? undefined : lastChecks.refresh(question, checkAt);
 		if (now !== undefined) {
 			const result = this.#list(question, index, () => now.list);
 			lastChecks.keep(question, result);
 			return result;
 		}
+
 		const { position } = lastChecks;
-		// The nodes can change between the steps.
+		// Collect the matching nodes now, because they can change between steps.
 		const nodes = isFiltered ? new Set(this.nodes(undefined, meta).value.map(({ node }) => foldCase(node))) : undefined;
 		const matches = (check: CheckRecord) => hasStatus(check) && nodes?.has(foldCase(check.node)) !== false;
 		const found = yield* this.#matchingChecks(checks.clone(), matches);
+
 		const isCurrent = this.#checksQuestion(status, undefined, meta).index === index;
 		const result = isCurrent
 			? this.#list(question, index, () => found)
@@ -273,6 +307,7 @@ export class CatalogReads {
 		const visit = (check: CheckRecord) => {
 			if (matches(check)) found.push(check);
 		};
+
 		let after: string | undefined;
 		do {
 			after = checks.visitSome("", { after, countMax: checksPerStep }, visit);
@@ -285,9 +320,10 @@ export class CatalogReads {
 		watchSet?.addTable(this.#watches, "checks");
 		const isFiltered = Object.keys(meta).length > 0;
 		if (isFiltered) watchSet?.addTable(this.#watches, "nodes");
+
 		const { checks, nodes } = this.#tables.indexes;
 		const wanted = status.toLowerCase();
-		// Catalogs have few different texts, but many checks.
+		// Cache the comparison, because a catalog has many checks but few distinct statuses.
 		const isWanted = new Map<string, boolean>();
 		const hasStatus = (check: CheckRecord) => {
 			let found = isWanted.get(check.status);
@@ -297,8 +333,9 @@ export class CatalogReads {
 			}
 			return found;
 		};
+
 		return {
-			question: `state ${status} ${metaKey(meta)}`,
+			cacheKey: `state ${status} ${metaKey(meta)}`,
 			index: isFiltered ? Math.max(checks, nodes) : checks,
 			hasStatus,
 			isFiltered,
@@ -312,7 +349,7 @@ export class CatalogReads {
 		);
 	}
 
-	/** Works like `prepareAll`, unless the read is quick without it. */
+	/** Calls `prepareAll`, unless the read is fast enough without it. */
 	*#prepare(names: readonly string[], prepare: (name: string) => number): Steps<void> {
 		const isLarge = this.#tables.serviceCount > namesPerStep;
 		if (names.length > (isLarge ? 0 : preparedNamesMin)) yield* prepareAll(names, prepare);
@@ -333,26 +370,30 @@ export class CatalogReads {
 			.filter((service) => this.#nodeHasMeta(service.node, meta))
 			.flatMap((service) => this.#tables.checksOfInstance(service.node, service.id))
 			.concat(this.#tables.namedChecks(name).filter((check) => this.#nodeHasMeta(check.node, meta)))
-			.map((check) => ({ check, order: compositeKey(foldCase(check.node), foldCase(check.checkId)) }))
-			.sort((a, b) => (a.order < b.order ? -1 : 1))
+			.map((check) => ({ check, sortKey: compositeKey(foldCase(check.node), foldCase(check.checkId)) }))
+			.sort((a, b) => (a.sortKey < b.sortKey ? -1 : 1))
 			.map(({ check }) => check);
 	}
 
-	/** Returns the object that keeps the tags of all services. It follows the changes by itself, so it is cached without an index. */
+	/**
+	 * Returns the object that caches the tags of all services. It tracks changes by itself, so it is cached without an
+	 * index.
+	 */
 	#tagsFor(meta: StringMap): ServiceTags {
 		const cached = this.#cachedAt(tagsKey(meta), 0) as ServiceTags | undefined;
 		if (cached !== undefined) return cached;
+
 		const kept = new ServiceTags({
 			changes: this.#tables.serviceChanges,
 			services: () => this.#tables.allServiceIndexes(),
-			indexOf: (name) => this.#tables.serviceIndex(name),
-			instancesOf: (name) => this.#onNodesWith(meta, this.#tables.instances(name)),
+			getIndex: (name) => this.#tables.serviceIndex(name),
+			getInstances: (name) => this.#onNodesWith(meta, this.#tables.instances(name)),
 		});
 		this.#cache.set(tagsKey(meta), { index: 0, value: kept });
 		return kept;
 	}
 
-	/** Returns the instances that are on nodes with these pairs. */
+	/** Returns the instances that are on nodes with this metadata. */
 	#onNodesWith(meta: StringMap, instances: readonly ServiceRecord[]): readonly ServiceRecord[] {
 		return Object.keys(meta).length === 0 ? instances : instances.filter(({ node }) => this.#nodeHasMeta(node, meta));
 	}
@@ -363,8 +404,8 @@ export class CatalogReads {
 	}
 
 	/**
-	 * Returns the index for a service without instances: that of the last time any service lost its last instance. If that never happened,
-	 * it is the newest index of the catalog.
+	 * Returns the index for a service without instances: the latest index at which any service lost its last instance. If
+	 * that has never happened, returns the newest index of the catalog.
 	 */
 	#absentServiceIndex(): number {
 		return this.#tables.indexes.extinction || atLeastOne(this.#newestIndex());
@@ -394,15 +435,19 @@ export class CatalogReads {
 		compute: () => { readonly value: Value; readonly recordCount: number },
 	): QueryResult<Value> {
 		const cached = this.#cachedAt(question, index);
-		// The cast is safe: the question contains the method's name, and each method has one result type.
+		// The cast is safe: the cache key contains the method's name, and each method has one result type.
 		if (cached !== undefined) return { index: atLeastOne(index), value: cached as Value };
+
 		const { value, recordCount } = compute();
 		this.#cache.set(question, { index, value }, recordCount + 1);
 		return { index: atLeastOne(index), value };
 	}
 }
 
-/** Calls `prepare` for each name. It makes the following read cheaper, and returns how many records it has looked at. */
+/**
+ * Calls `prepare` for each name, in steps. `prepare` does work ahead of the following read, and returns the number of
+ * records that it visited.
+ */
 function* prepareAll(names: readonly string[], prepare: (name: string) => number): Steps<void> {
 	let count = 0;
 	for (const name of names) {
@@ -411,7 +456,8 @@ function* prepareAll(names: readonly string[], prepare: (name: string) => number
 		count = 0;
 		yield;
 	}
-	// Making the answer is a step of its own.
+
+	// Building the result is a separate step.
 	yield;
 }
 

@@ -10,25 +10,25 @@ interface Source {
 	readonly index: number;
 	/** Returns the indexes of all services that have an instance. */
 	readonly services: () => Iterable<ServiceIndex>;
-	readonly instancesOf: (foldedName: string) => Instances;
-	/** The services for which `instancesOf` returns a former state, so that they must be asked for again. */
+	readonly getInstances: (foldedName: string) => Instances;
+	/** The services for which `getInstances` returns an outdated list, so they must be reloaded next time. */
 	readonly outdated: ReadonlySet<string>;
 }
 
 /**
- * Keeps the instances of every service, one list for each name, ordered by name. After a change, it asks only for the services with a newer
- * index, because catalogs with thousands of services change many times a second.
+ * Caches one list of instances for each service name, ordered by name. After a change, it reloads only the services
+ * that have a newer index, because catalogs with thousands of services change many times per second.
  */
 export class ServiceLists {
 	#index = 0;
 	#outdated: ReadonlySet<string> = new Set();
 	#all: readonly Instances[] = Object.freeze([]);
-	/** By the service's name in lower case: one list for each spelling. */
+	/** Maps a service's lowercase name to one list for each capitalization of that name. */
 	#byName = new Map<string, readonly Instances[]>();
-	/** Positions in `#all` of names with one spelling. */
+	/** The position in `#all` of each name that has only one capitalization. */
 	#positions = new Map<string, number>();
 
-	/** Returns the names of the services that `read` has to ask for. */
+	/** Returns the names of the services that `read` has to reload. */
 	changed(services: Iterable<ServiceIndex>): string[] {
 		const changed: string[] = [];
 		for (const { service, index } of services)
@@ -38,20 +38,24 @@ export class ServiceLists {
 
 	read(source: Source): readonly Instances[] {
 		if (source.index === this.#index && this.#outdated.size === 0) return this.#all;
+
 		const all = [...this.#all];
 		let count = 0;
 		let isInPlace = true;
 		for (const { service, index } of source.services()) {
 			count++;
 			if (index <= this.#index && !this.#outdated.has(service)) continue;
-			const lists = bySpelling(source.instancesOf(service));
+
+			const lists = bySpelling(source.getInstances(service));
 			this.#byName.set(service, lists);
+
 			const at = this.#positions.get(service);
 			const [list] = lists;
 			if (at !== undefined && list !== undefined && lists.length === 1 && nameOf(list) === nameOf(all[at]))
 				all[at] = list;
 			else isInPlace = false;
 		}
+
 		this.#index = source.index;
 		this.#outdated = source.outdated;
 		if (isInPlace && count === this.#byName.size) this.#all = Object.freeze(all);
@@ -59,7 +63,7 @@ export class ServiceLists {
 		return this.#all;
 	}
 
-	/** Makes the list anew, because names were added or removed. */
+	/** Rebuilds the list after names were added or removed. */
 	#arrange(services: Iterable<ServiceIndex>): void {
 		this.#byName = new Map([...services].map(({ service }) => [service, this.#byName.get(service) ?? []]));
 		const all = [...this.#byName.values()].flat().sort((a, b) => compareUtf8(nameOf(a), nameOf(b)));
@@ -73,7 +77,7 @@ function nameOf(list: Instances | undefined): string {
 	return list?.[0]?.service.service ?? "";
 }
 
-/** Returns one list for each spelling of the name. Nearly all services have one. */
+/** Returns one list for each capitalization of the name. Nearly all services have only one. */
 function bySpelling(instances: Instances): readonly Instances[] {
 	const first = nameOf(instances);
 	if (first !== "" && instances.every(({ service }) => service.service === first)) return [instances];

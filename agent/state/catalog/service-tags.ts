@@ -5,32 +5,35 @@ import type { RecentChanges } from "../recent-changes.ts";
 import type { ServiceRecord, TaggedService } from "../records.ts";
 import type { ServiceIndex } from "./tables.ts";
 
-/** With more changes than this, sorting the whole list is faster than changing a copy. */
+/** With more changes than this, sorting the whole list is faster than patching a copy. */
 const patchedMax = 512;
 
 interface Source {
-	/** The names of services, in lower case. */
+	/** The lowercase names of the recently changed services. */
 	readonly changes: RecentChanges;
 	/** Returns the indexes of all services that have an instance. */
 	readonly services: () => Iterable<ServiceIndex>;
 	/** Returns the index of a service, or undefined if it has no instance. */
-	readonly indexOf: (foldedName: string) => number | undefined;
-	readonly instancesOf: (foldedName: string) => readonly ServiceRecord[];
+	readonly getIndex: (foldedName: string) => number | undefined;
+	readonly getInstances: (foldedName: string) => readonly ServiceRecord[];
 }
 
-/** The tags of a service, and its index when they were read. Nearly all services have one spelling of their name. */
+/**
+ * A service's tags, and its index at the time they were read. There is one entry for each capitalization of the name,
+ * so nearly always just one.
+ */
 interface CachedTags {
 	readonly index: number;
 	readonly entries: readonly TaggedService[];
 }
 
-/** Keeps the list of all services with their tags. After a change, it looks only at the services that have changed. */
+/** Caches the list of all services with their tags. After a change, it reloads only the services that have changed. */
 export class ServiceTags {
 	readonly #source: Source;
-	/** By the service's name in lower case. */
+	/** Keyed by the service's lowercase name. */
 	readonly #cache = new Map<string, CachedTags>();
 	#all: readonly TaggedService[] = Object.freeze([]);
-	/** The entries that differ from those in `#all`, by the order of their names. */
+	/** The entries that differ from those in `#all`, keyed by sort key. Undefined marks a removed entry. */
 	#moved = new Map<string, TaggedService | undefined>();
 	/** The position of the newest change that `#cache` contains; undefined before the first `read`. */
 	#position: number | undefined;
@@ -44,11 +47,12 @@ export class ServiceTags {
 		return this.#all.length;
 	}
 
-	/** Returns the names of the services that `read` has to look at, in lower case. */
+	/** Returns the lowercase names of the services that `read` has to reload. */
 	changed(): string[] {
-		const { changes, services, indexOf } = this.#source;
+		const { changes, services, getIndex } = this.#source;
 		const recent = this.#position === undefined ? undefined : changes.since(this.#position);
-		if (recent !== undefined) return [...recent].filter((name) => this.#cache.get(name)?.index !== indexOf(name));
+		if (recent !== undefined) return [...recent].filter((name) => this.#cache.get(name)?.index !== getIndex(name));
+
 		const changed: string[] = [];
 		const present = new Set<string>();
 		for (const { service, index } of services()) {
@@ -59,15 +63,17 @@ export class ServiceTags {
 		return changed;
 	}
 
-	/** Does for one service what `read` does for all. Returns the number of its instances. */
+	/** Reloads the tags of one service, so that `read` has less to do. Returns the number of its instances. */
 	prepare(name: string): number {
-		const { indexOf, instancesOf } = this.#source;
+		const { getIndex, getInstances } = this.#source;
 		const before = this.#cache.get(name)?.entries ?? [];
-		const index = indexOf(name);
-		const instances = index === undefined ? [] : instancesOf(name);
+		const index = getIndex(name);
+		const instances = index === undefined ? [] : getInstances(name);
 		const entries = entriesOf(instances).map((entry) => before.find((known) => isSame(known, entry)) ?? entry);
+
 		if (index === undefined) this.#cache.delete(name);
 		else this.#cache.set(name, { index, entries });
+
 		if (entries.length === before.length && entries.every((entry) => before.includes(entry))) return instances.length;
 		for (const [service] of before) this.#moved.set(byteOrderKey(service), undefined);
 		for (const entry of entries) this.#moved.set(byteOrderKey(entry[0]), entry);
@@ -79,6 +85,7 @@ export class ServiceTags {
 		for (const name of this.changed()) this.prepare(name);
 		this.#position = this.#source.changes.end;
 		if (this.#moved.size === 0) return this.#all;
+
 		const all =
 			this.#moved.size > patchedMax
 				? [...this.#cache.values()].flatMap(({ entries }) => entries).sort(([a], [b]) => compareUtf8(a, b))

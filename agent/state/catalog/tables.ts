@@ -11,15 +11,18 @@ import { checkChange, nodeChange, serviceChange } from "../timeline-changes.ts";
 import type { TableName, Watches } from "../watches.ts";
 import type { InstanceTables } from "./long-instance-lists.ts";
 
-/** Log indexes of the last change of each table (0: never). `extinction` is the last time that any service lost its last instance. */
+/**
+ * The log index of the last change to each table (0: never). `extinction` is the latest index at which any service lost
+ * its last instance.
+ */
 export interface CatalogIndexes {
 	readonly nodes: number;
 	readonly services: number;
 	readonly checks: number;
 	readonly extinction: number;
 	/**
-	 * Last change of any named check: a check of a node that has a service's name but no service ID. Queries for the service's checks find
-	 * it by that name.
+	 * Last change to any named check, which is a node check that has a service name but no service ID. Queries for a
+	 * service's checks find it by that name.
 	 */
 	readonly namedChecks: number;
 }
@@ -27,24 +30,25 @@ export interface CatalogIndexes {
 const noIndexes: CatalogIndexes = Object.freeze({ nodes: 0, services: 0, checks: 0, extinction: 0, namedChecks: 0 });
 
 export interface NodeIndexes {
-	/** Name of the node in lower case. */
+	/** The node's lowercase name. */
 	readonly node: string;
-	/** Last change of the node or of its services. */
+	/** Last change to the node or its services. */
 	readonly services: number;
-	/** Last change of the node's checks, including those of its services. */
+	/** Last change to the node's checks, including those of its services. */
 	readonly checks: number;
 }
 
 export interface ServiceIndex {
-	/** Name of the service in lower case. */
+	/** The service's lowercase name. */
 	readonly service: string;
-	/** Last change of an instance, of its node, or of a check that counts for it. */
+	/** Last change to an instance, its node, or a check that applies to it. */
 	readonly index: number;
 }
 
 /**
- * Stores nodes, services and checks with their indexes. Every put and remove moves the indexes and wakes the waiters that depend on the
- * record, so callers write only real changes. A service always has its node, and a check has its node and, if it names one, its service.
+ * Stores nodes, services and checks with their indexes. Every put and remove advances the indexes and wakes the waiters
+ * that depend on the record, so callers should write only real changes. A service's node always exists, and so do a
+ * check's node and, if it refers to one, its service.
  */
 export class CatalogTables {
 	readonly #watches: Watches;
@@ -59,9 +63,9 @@ export class CatalogTables {
 	readonly #nodeIndexes: OrderedMap<NodeIndexes>;
 	readonly #serviceIndexes: OrderedMap<ServiceIndex>;
 	#indexes = noIndexes;
-	/** The services whose index has moved, in lower case. */
+	/** The lowercase names of the services whose index has advanced. */
 	readonly serviceChanges = new RecentChanges();
-	/** The last lists of checks, by node, then check ID. */
+	/** Caches long lists of checks, ordered by node, then check ID. */
 	readonly lastChecks = new LastLists(orderOfCheck);
 
 	// Derived from the tables above.
@@ -70,7 +74,10 @@ export class CatalogTables {
 	readonly #instances: OrderedMap<ServiceRecord>;
 	/** Keyed by node, service ID, check ID. */
 	readonly #serviceChecks: OrderedMap<CheckRecord>;
-	/** The same for checks with an empty service ID. Each read of an instance searches them, which is faster in a small map. */
+	/**
+	 * The same for checks with an empty service ID. Every read of an instance searches these, which is faster in a small,
+	 * separate map.
+	 */
 	readonly #nodeChecks: OrderedMap<CheckRecord>;
 	/** Keyed by service name, node, check ID. */
 	readonly #namedChecks: OrderedMap<CheckRecord>;
@@ -88,11 +95,13 @@ export class CatalogTables {
 		this.#journal = journal;
 		this.#timeline = timeline;
 		this.#followers = followers;
+
 		this.#nodes = new OrderedMap<NodeRecord>(journal, recordBytes);
 		this.#services = new OrderedMap<ServiceRecord>(journal, serviceBytes);
 		this.#checks = new OrderedMap<CheckRecord>(journal, checkBytes);
 		this.#nodeIndexes = new OrderedMap(journal);
 		this.#serviceIndexes = new OrderedMap(journal);
+
 		this.#nodeNamesById = new OrderedMap(journal);
 		this.#instances = new OrderedMap(journal);
 		this.#serviceChecks = new OrderedMap(journal);
@@ -119,7 +128,10 @@ export class CatalogTables {
 		return this.#nodes.size;
 	}
 
-	/** Returns the indexes of all nodes, ordered by name. Those of nodes from snapshots of older versions may be missing. */
+	/**
+	 * Returns the indexes of all nodes, ordered by name. They may be missing for nodes that were restored from an older
+	 * version's snapshot.
+	 */
 	allNodeIndexes(): IterableIterator<NodeIndexes> {
 		return this.#nodeIndexes.values();
 	}
@@ -156,12 +168,16 @@ export class CatalogTables {
 		return this.#instances.prefixed(compositeKey(foldCase(serviceName)));
 	}
 
-	/** Returns the instances at an address, ordered like `allInstances`. Those without an address have their node's. */
+	/**
+	 * Returns the instances at an address, ordered like `allInstances`. An instance without an address has its node's
+	 * address.
+	 */
 	instancesAt(address: string): ServiceRecord[] {
 		const own = address === "" ? [] : this.#addressed.prefixed(compositeKey(address));
 		const nodes = [...this.#nodes.values()].filter((node) => node.address === address);
 		const ofNodes = nodes.flatMap(({ node }) => this.servicesOfNode(node).filter((service) => service.address === ""));
 		if (ofNodes.length === 0) return own;
+
 		return [...own, ...ofNodes]
 			.map((service) => ({ service, order: instanceKey(service) }))
 			.sort((a, b) => (a.order < b.order ? -1 : 1))
@@ -197,7 +213,9 @@ export class CatalogTables {
 		return this.#checks.prefixed(compositeKey(foldCase(node)));
 	}
 
-	/** Returns the checks of one service instance, or the node's own if `serviceId` is empty, ordered by check ID. */
+	/**
+	 * Returns the checks of one service instance, or the node's own checks if `serviceId` is empty, ordered by check ID.
+	 */
 	checksOfInstance(node: string, serviceId: string): CheckRecord[] {
 		return this.#checksFor(serviceId).prefixed(compositeKey(foldCase(node), foldCase(serviceId)));
 	}
@@ -235,18 +253,20 @@ export class CatalogTables {
 		this.#unindexNode(existing);
 		this.#noteNode(existing, record);
 		this.#indexNode(deepFreeze(record));
+
 		this.#tableChanged(index, "nodes");
 		this.#watches.changed("node", foldCase(record.node));
 		this.#nodeServicesChanged(index, record.node);
 		this.#servicesOfNodeChanged(index, record.node);
 	}
 
-	/** Removes a node. The caller has removed its services and checks. */
+	/** Removes a node. The caller must already have removed its services and checks. */
 	removeNode(index: number, record: NodeRecord): void {
 		const name = foldCase(record.node);
 		this.#unindexNode(record);
 		this.#nodes.delete(compositeKey(name));
 		this.#nodeIndexes.delete(compositeKey(name));
+
 		this.#tableChanged(index, "nodes");
 		this.#watches.changed("node", name);
 		this.#watches.changed("node-services", name);
@@ -256,19 +276,20 @@ export class CatalogTables {
 
 	putService(index: number, record: ServiceRecord): void {
 		const existing = this.service(record.node, record.id);
-		// Entries whose keys stay the same are overwritten.
+		// Remove the old index entries only if their keys change. Otherwise they are simply overwritten.
 		if (existing !== undefined && (existing.service !== record.service || existing.address !== record.address))
 			this.#unindexService(existing);
 		this.#indexService(deepFreeze(record));
 		this.#noteService(existing, record);
 		if (existing !== undefined && foldCase(existing.service) !== foldCase(record.service))
 			this.#instanceGone(index, existing.service);
+
 		this.#tableChanged(index, "services");
 		this.#nodeServicesChanged(index, record.node);
 		this.#serviceChanged(index, record.service);
 	}
 
-	/** Removes a service. The caller has removed its checks. */
+	/** Removes a service. The caller must already have removed its checks. */
 	removeService(index: number, record: ServiceRecord): void {
 		this.#services.delete(compositeKey(foldCase(record.node), foldCase(record.id)));
 		this.#unindexService(record);
@@ -283,9 +304,10 @@ export class CatalogTables {
 		if (existing !== undefined) this.#unindexCheck(existing);
 		this.#indexCheck(deepFreeze(record));
 		this.lastChecks.changed(orderOfCheck(record));
+
 		this.#noteCheck(existing, record);
 		this.#checkChanged(index, record);
-		// The check belonged to another service, or to the node, before.
+		// If the check previously belonged to another service or to the node, that owner has changed, too.
 		if (existing !== undefined && !isOfSameService(existing, record)) this.#checkChanged(index, existing);
 		if (record.status === "critical") this.#followers.checkLost(index, record.node, record.checkId);
 	}
@@ -310,7 +332,7 @@ export class CatalogTables {
 		};
 	}
 
-	/** Adds a record of a snapshot to new, empty tables. */
+	/** Loads a snapshot record into new tables. */
 	load(record: CatalogRecord): void {
 		switch (record.kind) {
 			case "node":
@@ -331,7 +353,7 @@ export class CatalogTables {
 		}
 	}
 
-	/** Ends a restore. Snapshots of older versions lack some of the indexes. */
+	/** Sets the indexes at the end of a restore. Snapshots from older versions lack some of them. */
 	loadIndexes(indexes: Partial<CatalogIndexes>): void {
 		this.#indexes = Object.freeze({ ...noIndexes, ...indexes });
 	}
@@ -354,6 +376,7 @@ export class CatalogTables {
 	#noteCheck(before: CheckRecord | undefined, after: CheckRecord | undefined): void {
 		const change = this.#timeline.isRecording ? checkChange(before, after) : undefined;
 		if (change === undefined) return;
+
 		this.#timeline.add(change);
 		if (change.serviceName !== undefined) this.#touchService(change.serviceName);
 		else {
@@ -416,6 +439,7 @@ export class CatalogTables {
 	#moveIndex(name: keyof CatalogIndexes, index: number): void {
 		const before = this.#indexes;
 		if (before[name] === index) return;
+
 		this.#journal.note(() => {
 			this.#indexes = before;
 		});
@@ -434,6 +458,7 @@ export class CatalogTables {
 		this.#tableChanged(index, "checks");
 		this.#moveNodeIndexes(check.node, { checks: index });
 		this.#watches.changed("node-checks", foldCase(check.node));
+
 		if (check.serviceId === "") {
 			this.#servicesOfNodeChanged(index, check.node);
 			if (!isNamed(check)) return;
@@ -441,6 +466,7 @@ export class CatalogTables {
 			this.#watches.changed("named-checks", foldCase(check.serviceName));
 			return;
 		}
+
 		const service = this.service(check.node, check.serviceId);
 		if (service !== undefined) this.#serviceChanged(index, service.service);
 	}
@@ -453,7 +479,7 @@ export class CatalogTables {
 		this.#nodeIndexes.set(key, Object.freeze({ node: name, services, checks }));
 	}
 
-	/** Marks all services of a node as changed, because answers about a service include the node's fields and checks. */
+	/** Marks all services of a node as changed, because results for a service include the node's fields and checks. */
 	#servicesOfNodeChanged(index: number, node: string): void {
 		for (const { service } of this.servicesOfNode(node)) this.#serviceChanged(index, service);
 	}
@@ -471,6 +497,7 @@ export class CatalogTables {
 			this.#serviceChanged(index, service);
 			return;
 		}
+
 		this.#serviceIndexes.delete(compositeKey(service));
 		this.serviceChanges.add(service);
 		this.#moveIndex("extinction", index);
@@ -478,7 +505,7 @@ export class CatalogTables {
 	}
 }
 
-/** Receives changes that end records outside of the catalog: sessions and coordinates. */
+/** Is notified of changes that invalidate records outside of the catalog: sessions and coordinates. */
 export interface CatalogFollowers {
 	/** Called when a check becomes critical, is written again while critical, or is removed. */
 	checkLost(index: number, node: string, checkId: string): void;

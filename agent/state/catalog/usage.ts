@@ -16,6 +16,7 @@ export function catalogUsage(catalog: CatalogTables): QueryResult<CatalogUsage> 
 	const names = new Set<string>();
 	let instances = 0;
 	let ordinaryInstances = 0;
+
 	for (const { service, kind, connect } of catalog.allInstances()) {
 		names.add(service);
 		instances++;
@@ -24,8 +25,10 @@ export function catalogUsage(catalog: CatalogTables): QueryResult<CatalogUsage> 
 		if (ofKind !== undefined) meshInstances[kind] = ofKind + 1;
 		else if (service !== "consul") ordinaryInstances++;
 	}
+
 	let nodes = 0;
 	for (const _ of catalog.nodes()) nodes++;
+
 	const { indexes } = catalog;
 	const value = { nodes, services: names.size, instances, meshInstances, ordinaryInstances };
 	return { index: Math.max(1, indexes.nodes, indexes.services), value };

@@ -14,20 +14,24 @@ import type { CatalogTables } from "./tables.ts";
 /** The check that shows whether gossip considers a node's agent alive. */
 const aliveCheckId = "serfHealth";
 
-/** The fields that a record has in addition to its content. */
+/** The fields that a service record has in addition to its content. */
 const addedToService: ReadonlySet<string> = new Set(["node", "createIndex", "modifyIndex"]);
-/** Also has the fields that say how a check runs, because a change of only these is ignored, as in Consul (measured). */
+/**
+ * The fields that are ignored when checks are compared. They include those that define how a check runs, because Consul
+ * also ignores a change to only these.
+ */
 const ignoredInCheck: ReadonlySet<string> = new Set([
 	...addedToService,
 	...["serviceName", "serviceTags", "type", "interval", "timeout", "exposedPort"],
 ]);
 
 /**
- * Writes a node, a service and checks in one step: either everything is written, or an error is thrown and nothing changes. Content that
- * is already stored moves no index.
+ * Writes a node, a service and checks atomically: either everything is written, or an error is thrown and nothing
+ * changes. Content that is already stored does not advance any index.
  *
- * A registration with a known node ID and a new name renames that node, which keeps its services and checks. Errors: `NODE_NAME_TAKEN` if
- * another living node has the name, `SERVICE_UNKNOWN` if a check names a service that the node does not have.
+ * A registration with a known node ID and a new name renames that node, which keeps its services and checks. Fails with
+ * `NODE_NAME_TAKEN` if another live node has the name, or with `SERVICE_UNKNOWN` if a check refers to a service that
+ * the node does not have.
  */
 export function register(tables: CatalogTables, index: number, registration: Registration): void {
 	const byName = tables.node(registration.node);
@@ -38,12 +42,16 @@ export function register(tables: CatalogTables, index: number, registration: Reg
 
 	if (renamed !== undefined) renameNode(tables, index, renamed, registration);
 	else if (byName === undefined || !registration.skipNodeUpdate) ensureNode(tables, index, byName, registration);
+
 	const node = tables.node(registration.node)?.node ?? registration.node;
 	if (registration.service !== undefined) ensureService(tables, index, node, registration.service);
 	for (const check of registration.checks) ensureCheck(tables, index, node, check);
 }
 
-/** Removes a node with its services and checks, a service with its checks, or a single check. Succeeds if it does not exist. */
+/**
+ * Removes a node with its services and checks, a service with its checks, or a single check. Succeeds even if the
+ * target does not exist.
+ */
 export function deregister(tables: CatalogTables, index: number, { node, serviceId, checkId }: Deregistration): void {
 	if (serviceId !== undefined) removeService(tables, index, node, serviceId);
 	else if (checkId !== undefined) {
@@ -53,8 +61,8 @@ export function deregister(tables: CatalogTables, index: number, { node, service
 }
 
 /**
- * Fails if another living agent has the node's name. A node whose `serfHealth` check is critical or missing loses its name to the new
- * one.
+ * Fails if another live agent has the node's name. A node whose `serfHealth` check is critical or missing loses its
+ * name to the new node.
  */
 function assertNameFree(
 	tables: CatalogTables,
@@ -62,18 +70,22 @@ function assertNameFree(
 	holder: NodeRecord | undefined,
 	renaming: boolean,
 ): void {
-	if (id === "" || holder === undefined || foldCase(holder.id) === foldCase(id) || (holder.id === "" && !renaming))
-		return;
+	if (id === "" || holder === undefined) return;
+	const isSameNode = foldCase(holder.id) === foldCase(id);
+	const isGainingId = holder.id === "" && !renaming;
+	if (isSameNode || isGainingId) return;
+
 	const alive = tables.check(holder.node, aliveCheckId);
 	if (alive === undefined || alive.status === "critical") return;
+
 	throw new DiscoError(
 		"NODE_NAME_TAKEN",
-		`node name ${holder.node} belongs to the living node with ID ${JSON.stringify(holder.id)}; give node ${id} another name than ${node}`,
+		`node name ${holder.node} is already used by the live node with ID ${JSON.stringify(holder.id)}; give node ${id} a name other than ${node}`,
 	);
 }
 
 function assertServicesKnown(tables: CatalogTables, registration: Registration, renamed: NodeRecord | undefined): void {
-	// Unlike elsewhere, the case of the ID counts here (measured with Consul).
+	// Unlike elsewhere, the service ID is case-sensitive here, as it is in Consul.
 	const has = (node: string, id: string) => tables.service(node, id)?.id === id;
 	for (const { serviceId, checkId } of registration.checks) {
 		if (serviceId === "" || serviceId === registration.service?.id || has(registration.node, serviceId)) continue;
@@ -88,14 +100,14 @@ function ensureNode(
 	existing: NodeRecord | undefined,
 	registration: Registration,
 ): void {
-	const record = nodeRecord(registration, existing?.node ?? registration.node, existing);
-	if (existing !== undefined && sameContent(record(existing.modifyIndex), existing)) return;
-	tables.putNode(index, record(index));
+	const buildRecord = nodeRecord(registration, existing?.node ?? registration.node, existing);
+	if (existing !== undefined && sameContent(buildRecord(existing.modifyIndex), existing)) return;
+	tables.putNode(index, buildRecord(index));
 }
 
 /**
- * Returns a function that makes the node's record for a log index. `node` is the stored name: a registration in other capitals does not
- * change it.
+ * Returns a function that builds the node's record for a log index. `node` is the stored name, which a registration
+ * with different capitalization does not change.
  */
 function nodeRecord(
 	{ id, address, datacenter, taggedAddresses, meta, locality }: Registration,
@@ -117,7 +129,8 @@ function nodeRecord(
 
 function renameNode(tables: CatalogTables, index: number, previous: NodeRecord, registration: Registration): void {
 	const node = tables.node(registration.node)?.node ?? registration.node;
-	// Add the new records first, so that no service is without an instance in between.
+
+	// Add the new records first, so that no service is temporarily left without an instance.
 	tables.putNode(index, nodeRecord(registration, node, previous)(index));
 	for (const service of tables.servicesOfNode(previous.node))
 		putService(tables, index, { ...service, node, modifyIndex: index });
@@ -126,7 +139,7 @@ function renameNode(tables: CatalogTables, index: number, previous: NodeRecord, 
 	removeNode(tables, index, previous.node);
 }
 
-/** Writes a service of an existing node. Does nothing if the same content is stored. */
+/** Writes a service on an existing node. Does nothing if the same content is already stored. */
 export function ensureService(tables: CatalogTables, index: number, node: string, content: ServiceContent): void {
 	const existing = tables.service(node, content.id);
 	if (existing?.node === node && sameContent(content, existing, addedToService)) return;
@@ -134,10 +147,11 @@ export function ensureService(tables: CatalogTables, index: number, node: string
 	putService(tables, index, Object.assign({}, content, added));
 }
 
-/** Writes a service. If its ID now belongs to another service name, its checks get that name. */
+/** Writes a service. If its ID now has a different service name, its checks are updated to that name. */
 function putService(tables: CatalogTables, index: number, record: ServiceRecord): void {
 	const existing = tables.service(record.node, record.id);
 	tables.putService(index, record);
+
 	if (existing === undefined || existing.service === record.service) return;
 	const moved = { serviceId: record.id, serviceName: record.service, serviceTags: record.tags };
 	for (const check of tables.checksOfInstance(record.node, record.id))
@@ -145,21 +159,22 @@ function putService(tables: CatalogTables, index: number, record: ServiceRecord)
 }
 
 /**
- * Writes a check of an existing node and, if it names one, of an existing service. The service's current name and tags are copied into
- * the check.
+ * Writes a check. Its node must exist, and so must its service if it refers to one. The service's current name and tags
+ * are copied into the check.
  */
 export function ensureCheck(tables: CatalogTables, index: number, node: string, content: CheckContent): void {
 	const service = content.serviceId === "" ? undefined : tables.service(node, content.serviceId);
 	const existing = tables.check(node, content.checkId);
 	const serviceName = service?.service ?? content.serviceName;
 	const serviceTags = service === undefined ? content.serviceTags : service.tags;
-	if (
+
+	const isUnchanged =
 		existing?.node === node &&
 		existing.serviceName === serviceName &&
 		sameContent(serviceTags, existing.serviceTags) &&
-		sameContent(content, existing, ignoredInCheck)
-	)
-		return;
+		sameContent(content, existing, ignoredInCheck);
+	if (isUnchanged) return;
+
 	const added = { node, serviceName, serviceTags, createIndex: existing?.createIndex ?? index, modifyIndex: index };
 	tables.putCheck(index, Object.assign({}, content, added));
 }

@@ -9,27 +9,27 @@ import { RevisionAges } from "./revision-ages.ts";
 import { WaitingRevisions } from "./waiting-revisions.ts";
 
 /**
- * Limits for the revisions of all keys together: their number, and the bytes of their values. Beyond either, the oldest revisions are
- * forgotten.
+ * Limits on the revisions of all keys together: their number, and the total size of their values. When either is
+ * exceeded, the oldest revisions are dropped.
  */
 export const historyRevisionsMax = 100_000;
 export const historyBytesMax = 64 * 1024 * 1024;
 
 /**
- * Remembers the states of keys whose prefix has a rule. Other keys cost nothing. If a key without revisions changes, its state before the
- * change is remembered, too, so that the last change of every key can be taken back.
+ * Keeps the revisions of keys whose prefix has a rule. Other keys cost nothing. When a key without revisions changes,
+ * its state before the change is kept, too, so that the last change to any key can be reverted.
  */
 export class KvHistory {
 	readonly #journal: Journal;
 	/** The revisions of each key, oldest first. Writes replace the lists. */
 	readonly #revisions: OrderedMap<readonly KvRevision[]>;
 	readonly #ages: RevisionAges;
-	/** Large recursive deletes that are not in the lists yet, and all changes after them. */
+	/** Large recursive deletes that are not in the lists yet, and all changes that came after them. */
 	readonly #waiting = new WaitingRevisions();
 	/** Number of revisions in all lists, and the size of their values and notes. */
 	#count = 0;
 	#sizeBytes = 0;
-	/** The memory of the revisions without their values and notes. */
+	/** The memory used by the revisions, excluding their values and notes. */
 	#overheadBytes = 0;
 	#rules = new PrefixMap<KvHistoryRule>();
 
@@ -43,12 +43,12 @@ export class KvHistory {
 		return this.#count;
 	}
 
-	/** The memory of all revisions. Values count even if a key still has them. */
+	/** The memory used by all revisions. A value counts even if it is also its key's current value. */
 	get memoryBytes(): number {
 		return this.#sizeBytes + this.#overheadBytes;
 	}
 
-	/** Forgets the oldest revisions until at most `countMax` are left. */
+	/** Drops the oldest revisions until at most `countMax` are left. */
 	keepNewest(countMax: number): void {
 		this.catchUp();
 		this.#forgetOldest(countMax);
@@ -64,7 +64,7 @@ export class KvHistory {
 		return rules;
 	}
 
-	/** Returns how many revisions of a key are kept. The rule with the longest matching prefix decides. */
+	/** Returns how many revisions of a key are kept. The rule with the longest matching prefix wins. */
 	revisionsMaxOf(key: string): number {
 		let decides: KvHistoryRule | undefined;
 		this.#rules.forEachPrefixOf(key, (rule) => {
@@ -77,6 +77,7 @@ export class KvHistory {
 	of(key: string): readonly KvRevision[] {
 		let revisions = this.#known(key);
 		if (this.#waiting.isEmpty) return revisions;
+
 		const most = this.revisionsMaxOf(key);
 		if (most === 0) return revisions;
 		for (const { revision, before } of this.#waiting.of(key))
@@ -92,15 +93,17 @@ export class KvHistory {
 	}
 
 	/**
-	 * Remembers a revision if a rule covers its key. If a key has several at one index, the last one is kept. `before` is the record that the
-	 * write replaces.
+	 * Stores a revision if a rule covers its key. If a key has several revisions at one index, the last one is kept.
+	 * `before` is the record that the write replaces.
 	 */
 	add(revision: KvRevision, before?: KvRecord): void {
 		const most = this.revisionsMaxOf(revision.key);
 		if (most === 0) return;
+
 		const { recording } = this.#journal;
-		// A transaction must not undo what it did not do.
+		// Do not catch up inside a transaction, because a rollback would then undo the revisions of other writes.
 		if (this.#waiting.isFull && !recording) this.catchUp();
+
 		if (this.#waiting.isEmpty) {
 			this.#add(revision, before, most);
 			return;
@@ -109,7 +112,7 @@ export class KvHistory {
 		if (recording) this.#journal.note(() => this.#waiting.removeLast());
 	}
 
-	/** Remembers the deletion of many keys. `catchUp` adds them to the lists. Not for transactions. */
+	/** Queues the deletion of many keys, which `catchUp` adds to the lists later. Do not call this in a transaction. */
 	addDeleted(tree: DeletedTree): void {
 		if (this.rules().some(({ revisionsMax }) => revisionsMax > 0)) this.#waiting.addTree(tree);
 	}
@@ -119,14 +122,14 @@ export class KvHistory {
 		return this.#waiting.isEmpty;
 	}
 
-	/** Whether so many revisions wait for `catchUp` that later writes should wait, too. */
+	/** Whether so many revisions are waiting for `catchUp` that later writes should wait, too. */
 	get isFarBehind(): boolean {
 		return this.#waiting.isLong;
 	}
 
 	/**
-	 * Adds the next waiting revisions to the lists. The lists do not depend on when this is called, because revisions are always added in the
-	 * order of their writes.
+	 * Adds the next waiting revisions to the lists. The lists do not depend on when this is called, because revisions are
+	 * always added in the order of their writes.
 	 */
 	catchUp(countMax = Number.POSITIVE_INFINITY): void {
 		if (!this.#waiting.isEmpty) this.#waiting.take(countMax, ({ revision, before }) => this.#add(revision, before));
@@ -134,18 +137,21 @@ export class KvHistory {
 
 	#add(revision: KvRevision, before: KvRecord | undefined, most = this.revisionsMaxOf(revision.key)): void {
 		if (most === 0) return;
+
 		const orderKey = byteOrderKey(revision.key);
 		const known = this.#revisions.get(orderKey) ?? nothing;
 		const { kept, previous, forgotten } = extended(known, most, revision, before);
 		this.#revisions.set(orderKey, kept);
 		if (previous !== undefined) this.#ages.add(previous);
 		this.#ages.add(revision);
+
 		let addedBytes = sizeOf(revision) + (previous === undefined ? 0 : sizeOf(previous));
 		for (const each of forgotten) {
 			addedBytes -= sizeOf(each);
 			this.#ages.forget(each);
 		}
 		this.#resize(revision.key, kept.length - known.length, addedBytes);
+
 		this.#forgetOldest();
 		this.#ages.compact();
 	}
@@ -155,7 +161,7 @@ export class KvHistory {
 		this.#ages.compact();
 	}
 
-	/** Replaces all rules and forgets the revisions that the new ones do not keep. */
+	/** Replaces all rules, and drops the revisions that the new rules do not keep. */
 	setRules(rules: readonly KvHistoryRule[]): void {
 		this.catchUp();
 		this.loadRules(rules);
@@ -172,7 +178,7 @@ export class KvHistory {
 		return { rules: this.rules(), revisions: eachOf(lists.values()) };
 	}
 
-	/** Adds a revision of a snapshot to a new, empty history. Those of each key must come in their order. */
+	/** Loads a revision from a snapshot into a new history. The revisions of each key must arrive in order. */
 	load(revision: KvRevision): void {
 		this.#revisions.set(byteOrderKey(revision.key), [...this.of(revision.key), Object.freeze(revision)]);
 		this.#ages.load(revision);
@@ -185,24 +191,25 @@ export class KvHistory {
 		for (const { prefix, revisionsMax } of rules) this.#rules.set(prefix, Object.freeze({ prefix, revisionsMax }));
 	}
 
-	/** Returns the revisions of a key in its list, without those that wait. */
+	/** Returns the revisions in a key's list, excluding those that are still queued. */
 	#known(key: string): readonly KvRevision[] {
 		return this.#revisions.get(byteOrderKey(key)) ?? nothing;
 	}
 
-	/** Forgets the oldest revisions of a key. */
+	/** Drops the oldest `count` revisions of a key. */
 	#forget(key: string, count: number): void {
 		if (count <= 0) return;
 		for (const revision of this.#known(key).slice(0, count)) this.#ages.forget(revision);
 		this.#shorten(key, count);
 	}
 
-	/** Removes the oldest revisions from the list of a key. */
+	/** Removes the oldest revisions from a key's list, without updating `#ages`. */
 	#shorten(key: string, count: number): void {
 		const revisions = this.#known(key);
 		const forgottenCount = Math.min(count, revisions.length);
 		let forgottenBytes = 0;
 		for (let at = 0; at < forgottenCount; at++) forgottenBytes += sizeOf(revisions[at] as KvRevision);
+
 		if (count >= revisions.length) this.#revisions.delete(byteOrderKey(key));
 		else this.#revisions.set(byteOrderKey(key), revisions.slice(count));
 		this.#resize(key, -forgottenCount, -forgottenBytes);
@@ -216,7 +223,7 @@ export class KvHistory {
 		}
 	}
 
-	/** Counts added or removed revisions of a key. Each has a copy of the key. */
+	/** Updates the totals after revisions of a key were added or removed. Each revision holds a copy of the key. */
 	#resize(key: string, addedCount: number, addedBytes: number): void {
 		if (this.#journal.recording) this.#journal.note(() => this.#resize(key, -addedCount, -addedBytes));
 		this.#count += addedCount;
@@ -227,7 +234,10 @@ export class KvHistory {
 
 const nothing: readonly KvRevision[] = [];
 
-/** Adds a revision to those of a key, of which `most` are kept. */
+/**
+ * Adds a revision to a key's list, keeping at most `keepCount`. Returns the new list, the key's previous state if that
+ * was added too, and the revisions that were dropped.
+ */
 function extended(
 	known: readonly KvRevision[],
 	most: number,
@@ -240,15 +250,20 @@ function extended(
 } {
 	const isFirst = known.length === 0 && most > 1 && before !== undefined && before.modifyIndex < revision.index;
 	const previous = isFirst ? previousState(before, revision.index) : undefined;
+
 	const end = known.at(-1)?.index === revision.index ? known.length - 1 : known.length;
 	const start = Math.max(0, end + 1 - most);
 	Object.freeze(revision);
 	const kept = previous === undefined ? appended(known, start, end, revision) : [previous, revision];
+
 	const isWhole = start === 0 && end === known.length;
 	return { kept, previous, forgotten: isWhole ? nothing : known.filter((_, at) => at < start || at >= end) };
 }
 
-/** Returns a part of a list and one more revision. `push` would reserve room for 16 more, and `concat` takes several times as long. */
+/**
+ * Returns a slice of a list followed by one more revision. It copies by hand, because `push` would reserve room for 16
+ * more items, and `concat` takes several times as long.
+ */
 function appended(known: readonly KvRevision[], start: number, end: number, last: KvRevision): readonly KvRevision[] {
 	const list = new Array<KvRevision>(end - start + 1);
 	for (let at = start; at < end; at++) list[at - start] = known[at] as KvRevision;

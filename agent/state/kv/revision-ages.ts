@@ -1,28 +1,32 @@
 import type { Journal } from "../journal.ts";
 import type { KvRevision } from "../records.ts";
 
-/** The list is compacted when it has at least this many revisions and half of them are forgotten, or when their values are this large. */
+/**
+ * The list is compacted once it has at least this many revisions and has doubled since the last compaction, or once the
+ * values of forgotten revisions reach `forgottenBytesMax`.
+ */
 const compactedMin = 1_024;
 const forgottenBytesMax = 8 * 1024 * 1024;
 
 /**
- * The revisions of all keys in the order in which they are forgotten. Log indexes never decrease, so new ones come last. Forgotten revisions
- * stay in the list until their turn, which costs less than looking them up.
+ * Lists the revisions of all keys in the order in which they will be forgotten. Log indexes never decrease, so new
+ * revisions come last. A revision that is forgotten early stays in the list until its turn, which is cheaper than
+ * searching for it.
  */
 export class RevisionAges {
 	readonly #journal: Journal;
-	/** Revisions in the list that the history does not have any more. */
+	/** Revisions that are still in the list but no longer in the history. */
 	readonly #forgotten = new Set<KvRevision>();
 	#forgottenBytes = 0;
 	#revisions: KvRevision[] = [];
 	/** Position of the oldest revision. */
 	#start = 0;
 	#isSorted = true;
-	/** Writes that did not add their revisions in the order of `byKey`. */
+	/** Indexes of the writes that did not add their revisions in `byKey` order. */
 	#unordered = new Set<number>();
-	/** The write whose revisions `takeOldest` has put into order. */
+	/** Index of the write whose revisions `takeOldest` has sorted. */
 	#orderedAt = -1;
-	/** Length at which the list is looked through next. */
+	/** The length at which the list is next compacted. */
 	#compactedAt = compactedMin;
 
 	constructor(journal: Journal) {
@@ -43,11 +47,12 @@ export class RevisionAges {
 		if (this.#journal.recording) this.#journal.note(() => this.forget(revision));
 	}
 
-	/** Notes that the history does not have a revision any more. */
+	/** Marks a revision as no longer in the history. */
 	forget(revision: KvRevision): void {
 		const sizeBytes = revision.value?.length ?? 0;
 		this.#forgotten.add(revision);
 		this.#forgottenBytes += sizeBytes;
+
 		if (!this.#journal.recording) return;
 		this.#journal.note(() => {
 			this.#forgotten.delete(revision);
@@ -55,10 +60,14 @@ export class RevisionAges {
 		});
 	}
 
-	/** Frees the memory of forgotten revisions if they are many or large. Does nothing in a transaction, which may bring them back. */
+	/**
+	 * Frees the memory of forgotten revisions if they are many or large. Does nothing in a transaction, which may bring
+	 * them back.
+	 */
 	compact(): void {
 		if (this.#journal.recording) return;
 		if (this.#revisions.length < this.#compactedAt && this.#forgottenBytes < forgottenBytesMax) return;
+
 		this.#revisions = this.#revisions.slice(this.#start);
 		if (this.#forgotten.size > 0)
 			this.#revisions = this.#revisions.filter((revision) => !this.#forgotten.has(revision));
@@ -66,13 +75,14 @@ export class RevisionAges {
 			const unordered = this.#revisions.map(receivedAt).filter((index) => this.#unordered.has(index));
 			this.#unordered = new Set(unordered);
 		}
+
 		this.#forgotten.clear();
 		this.#forgottenBytes = 0;
 		this.#start = 0;
 		this.#compactedAt = Math.max(compactedMin, this.#revisions.length * 2);
 	}
 
-	/** Adds a revision of a snapshot, which may come in any order. */
+	/** Loads a revision from a snapshot. Revisions may arrive in any order. */
 	load(revision: KvRevision): void {
 		this.#revisions.push(revision);
 		this.#isSorted = false;
@@ -88,6 +98,7 @@ export class RevisionAges {
 				this.#forgottenBytes = forgottenBytes;
 			});
 		}
+
 		while (this.#start < this.#revisions.length) {
 			this.#orderOldestWrite();
 			const revision = this.#revisions[this.#start++] as KvRevision;
@@ -99,14 +110,16 @@ export class RevisionAges {
 	}
 
 	/**
-	 * Orders the revisions of the oldest write by key. A snapshot does not have the order in which a write changed its keys, and all servers
-	 * must forget the same revisions. While the write itself is applied, all servers have the same order anyway.
+	 * Sorts the revisions of the oldest write by key. All servers must forget the same revisions, but a snapshot does not
+	 * preserve the order in which a write changed its keys. The write that is being applied needs no sorting, because all
+	 * servers have the same order for it anyway.
 	 */
 	#orderOldestWrite(): void {
 		const index = receivedAt(this.#revisions[this.#start] as KvRevision);
 		if (index === this.#orderedAt || index === receivedAt(this.#revisions.at(-1) as KvRevision)) return;
 		this.#orderedAt = index;
-		// Sorting the keys of a large recursive delete would take long, and they are in order.
+
+		// Skip writes that are already in order, such as a large recursive delete, whose keys would take long to sort.
 		if (!this.#unordered.delete(index)) return;
 		let end = this.#start + 1;
 		while (receivedAt(this.#revisions[end] as KvRevision) === index) end++;
@@ -125,6 +138,7 @@ export class RevisionAges {
 			if (receivedAt(this.#revisions[middle] as KvRevision) < index) low = middle + 1;
 			else high = middle;
 		}
+
 		const found: KvRevision[] = [];
 		for (let at = low; at < this.#revisions.length; at++) {
 			const revision = this.#revisions[at] as KvRevision;
@@ -149,6 +163,7 @@ function byKey(a: KvRevision, b: KvRevision): number {
 	return a.key < b.key ? -1 : 1;
 }
 
+/** Returns the index of the write that added a revision to the history. */
 function receivedAt({ index, replacedAt }: KvRevision): number {
 	return replacedAt ?? index;
 }

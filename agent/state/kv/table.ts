@@ -16,21 +16,27 @@ import { type Tombstone, Tombstones, tombstonesMax } from "./tombstones.ts";
 import { KvViews, type PrefixIndexes } from "./views.ts";
 import { deletion } from "./waiting-revisions.ts";
 
-/** What the table needs to know about sessions. */
+/** The part of the session table that the KV table needs. */
 export interface SessionLookup {
 	has(id: string): boolean;
 }
 
-/** Used when a session's end changes a key, which has no author, and for log entries from versions without a history. */
+/**
+ * The origin of changes that have no author: those caused by the end of a session, and log entries from versions
+ * without a history.
+ */
 const unknownOrigin: WriteOrigin = Object.freeze({ timeMs: 0, author: "" });
 
-/** Number of deleted keys that are noted in one slice, which takes about a millisecond. */
+/** Number of deleted keys that receive a tombstone in one slice, which takes about a millisecond. */
 export const deletedPerSlice = 512;
 
 /** Number of deleted keys whose sizes are subtracted in one slice, which takes a few milliseconds. */
 export const uncountedPerSlice = 16_384;
 
-/** Keys with their values, locks and tombstones. The rules for indexes are in test/conformance/http/README.md, "Indexes" and "KV". */
+/**
+ * Stores keys with their values, locks and tombstones. The rules for indexes are in test/conformance/http/README.md,
+ * "Indexes" and "KV".
+ */
 export class KvTable {
 	readonly #watches: Watches;
 	readonly #sessions: SessionLookup;
@@ -40,11 +46,11 @@ export class KvTable {
 	readonly #timeline: Timeline;
 	readonly #records: OrderedMap<KvRecord>;
 	readonly #tombstones: Tombstones;
-	/** Locked keys, keyed by session, key. Derived from the records. */
+	/** The locked keys, indexed by session and then by key. Derived from the records. */
 	readonly #held: OrderedMap<string>;
-	/** A large recursive delete whose keys are not all in the tombstones yet. */
+	/** A large recursive delete whose keys do not all have tombstones yet. */
 	#deleted: DeletedTree | undefined;
-	/** Large recursive deletes whose keys still count in `sizeBytes`. */
+	/** Large recursive deletes whose keys still count toward `sizeBytes`. */
 	readonly #counted: DeletedTree[] = [];
 	/** Index of the last write that changed anything, deletes included. */
 	#index = 0;
@@ -65,6 +71,7 @@ export class KvTable {
 		this.#sessions = parts.sessions;
 		this.#history = parts.history;
 		this.#timeline = parts.timeline;
+
 		this.#records = new OrderedMap<KvRecord>(parts.journal, keyBytes);
 		this.#tombstones = new Tombstones(parts.journal);
 		this.#held = new OrderedMap(parts.journal);
@@ -83,19 +90,22 @@ export class KvTable {
 		return this.#tombstones;
 	}
 
-	/** Whether `uncountDeleted` has something to do. */
+	/** Whether `uncountDeleted` has work left. */
 	get countsDeletedKeys(): boolean {
 		return this.#counted.length > 0;
 	}
 
-	/** Subtracts the next keys of large recursive deletes from `sizeBytes`. */
+	/** Subtracts the sizes of up to `countMax` more keys of a large recursive delete from `sizeBytes`. */
 	uncountDeleted(countMax: number): void {
 		const [tree] = this.#counted;
 		for (const record of tree?.take(countMax) ?? []) this.#records.uncount(record);
-		if (tree?.isTaken === true) this.#counted.shift();
+		if (tree?.isDrained === true) this.#counted.shift();
 	}
 
-	/** Returns the record of a key. For a missing key the index is the table's, but its waiters wake only when the key is created. */
+	/**
+	 * Returns the record of a key. A missing key reports the table's index, but its waiters wake only when the key is
+	 * created.
+	 */
 	get(key: string, watchSet: WatchSet | undefined): QueryResult<KvRecord | undefined> {
 		watchSet?.add(this.#watches, "key", key);
 		const record = this.#records.get(byteOrderKey(flatCopy(key)));
@@ -116,14 +126,14 @@ export class KvTable {
 	}
 
 	/**
-	 * Returns the same records as `list`, for use in a transaction: the result is not cached, because the transaction may be rolled
-	 * back.
+	 * Returns the same records as `list`, for use in a transaction: the result is not cached, because the transaction may
+	 * be rolled back.
 	 */
 	scan(prefix: string): readonly KvRecord[] {
 		return this.#records.prefixed(byteOrderKey(prefix));
 	}
 
-	/** Returns the remembered revisions of a key, oldest first. */
+	/** Returns the stored revisions of a key, oldest first. */
 	history(key: string, watchSet: WatchSet | undefined): QueryResult<readonly KvRevision[]> {
 		watchSet?.add(this.#watches, "key", key);
 		followAll(watchSet);
@@ -136,8 +146,8 @@ export class KvTable {
 	}
 
 	/**
-	 * Applies a write. Returns false if the condition of cas, lock, unlock or delete-cas does not hold. Fails with `SESSION_UNKNOWN`
-	 * (lock).
+	 * Applies a write. Returns false if the condition of a cas, lock, unlock or delete-cas is not met. A lock can fail
+	 * with `SESSION_UNKNOWN`.
 	 */
 	write(index: number, write: KvWrite, origin: WriteOrigin = unknownOrigin): boolean {
 		this.#origin = origin;
@@ -163,15 +173,15 @@ export class KvTable {
 	}
 
 	/**
-	 * Releases or deletes the keys of a session that ended, and returns them. A released key keeps its `lockIndex`, but its `modifyIndex`
-	 * moves.
+	 * Releases or deletes the keys of a session that ended, and returns them. A released key keeps its `lockIndex`, but
+	 * its `modifyIndex` advances.
 	 */
 	sessionEnded(index: number, session: string, behavior: "release" | "delete"): readonly string[] {
 		const keys = this.#held.prefixed(compositeKey(session));
 		this.#origin = unknownOrigin;
 		for (const key of keys) {
 			const record = this.#records.get(byteOrderKey(key));
-			assert(record?.session === session, () => `key ${key} is held by session ${session}`);
+			assert(record?.session === session, () => `key ${key} must be held by session ${session}`);
 			if (behavior === "delete") this.#delete(index, key);
 			else this.#store(index, record, { ...record, session: undefined });
 		}
@@ -185,47 +195,49 @@ export class KvTable {
 		return keys;
 	}
 
-	/** Whether `noteDeleted` has something to do. */
+	/** Whether `addPendingTombstones` has work left. */
 	get hasDeletedKeysLeft(): boolean {
 		return this.#deleted !== undefined;
 	}
 
 	/**
-	 * Adds the keys of a large recursive delete to the tombstones. Answers are the same before and after, but later writes need all of them
-	 * there.
+	 * Adds tombstones for the keys of a large recursive delete. Reads return the same results before and after, but later
+	 * writes need all tombstones to be in place.
 	 */
 	noteDeleted(countMax = Number.POSITIVE_INFINITY): void {
 		const deleted = this.#deleted;
 		if (deleted === undefined) return;
 		const keys = deleted.take(countMax).map(({ key }) => key);
 		this.#tombstones.addMany(keys, deleted.index);
-		if (deleted.isTaken) this.#deleted = undefined;
+		if (deleted.isDrained) this.#deleted = undefined;
 	}
 
 	snapshot(): KvSnapshot {
 		return { index: this.#index, records: this.#records.clone().values(), ...this.#tombstones.snapshot() };
 	}
 
-	/** Adds a record of a snapshot to a new, empty table. */
+	/** Loads a snapshot record into a new table. */
 	load(record: KvRecord): void {
 		this.#records.set(byteOrderKey(record.key), Object.freeze(record));
 		this.#hold(record.session, record.key);
 	}
 
-	/** Ends a restore. */
+	/** Sets the index and the tombstones at the end of a restore. */
 	loadIndexes(index: number, floor: number, tombstones: readonly Tombstone[]): void {
 		this.#index = index;
 		this.#tombstones.restore(floor, tombstones);
 	}
 
 	/**
-	 * Returns the longest beginning of a prefix that some key has. Readers of a prefix without keys wait for changes there, as in Consul's radix
-	 * tree. Spring Cloud depends on this, because it waits for one folder after the other, also for empty ones.
+	 * Returns the longest leading part of `prefix` that some key begins with. A reader of a prefix that has no keys waits
+	 * for changes under that part, as it would in Consul's radix tree. Spring Cloud relies on this, because it waits on
+	 * one directory after another, including empty ones.
 	 */
 	#nearestBranch(prefix: string): string {
 		const orderKey = byteOrderKey(prefix);
 		const hasKeys = (length: number) => this.#records.firstPrefixed(orderKey.slice(0, length)) !== undefined;
 		if (hasKeys(prefix.length)) return prefix;
+
 		let [longest, tooLong] = [0, prefix.length];
 		while (tooLong - longest > 1) {
 			const middle = (longest + tooLong) >> 1;
@@ -242,7 +254,7 @@ export class KvTable {
 		return true;
 	}
 
-	/** Writes a value. The key stays locked if it was, but its `lockIndex` becomes 0 (measured with Consul). */
+	/** Writes a value. A locked key stays locked, but its `lockIndex` becomes 0, as it does in Consul. */
 	#set(index: number, write: { readonly key: string; readonly value: Uint8Array; readonly flags: bigint }): void {
 		const existing = this.#records.get(byteOrderKey(write.key));
 		this.#store(index, existing, {
@@ -258,6 +270,7 @@ export class KvTable {
 		if (!this.#sessions.has(write.session)) {
 			throw new DiscoError("SESSION_UNKNOWN", `invalid session ${JSON.stringify(write.session)}`);
 		}
+
 		const { key, value, flags, session } = write;
 		const existing = this.#records.get(byteOrderKey(key));
 		if (existing?.session !== undefined && existing.session !== session) return false;
@@ -274,7 +287,7 @@ export class KvTable {
 		return true;
 	}
 
-	/** Deletes a key if it has the given index. Succeeds if the key does not exist. */
+	/** Deletes a key if it has the given index. Also succeeds if the key does not exist. */
 	#compareAndDelete(index: number, write: KvWrite & { operation: "delete-cas" }): boolean {
 		const existing = this.#records.get(byteOrderKey(write.key));
 		if (existing !== undefined && existing.modifyIndex !== write.index) return false;
@@ -288,39 +301,50 @@ export class KvTable {
 		if (existing === undefined) return;
 		this.#records.delete(orderKey);
 		this.#letGo(existing.session, key);
+
 		this.#tombstones.add(key, index);
 		this.#history.add(deletion(key, { index, origin: this.#origin }), existing);
 		this.#timeline.add({ kind: "key", key, before: null });
 		this.#changed(index, key);
 	}
 
+	/**
+	 * Deletes all keys under a prefix. Small trees, and all trees in a transaction, are deleted key by key. A large tree
+	 * is detached in one step, and its tombstones, sizes and history are updated later, in slices.
+	 */
 	#deleteTree(index: number, prefix: string): void {
 		const orderKey = byteOrderKey(prefix);
 		const first: string[] = [];
 		const range = { after: undefined, countMax: deletedPerSlice };
 		const isSmall = this.#records.visitSome(orderKey, range, ({ key }) => first.push(key)) === undefined;
+
 		if (isSmall || this.#journal.recording) {
 			const keys = isSmall ? first : this.#records.prefixed(orderKey).map(({ key }) => key);
 			for (const key of keys) this.#delete(index, key);
 			return;
 		}
+
 		const records = this.#records.takePrefixed(orderKey);
 		const locks = [...this.#held.entries()].filter(([, key]) => key.startsWith(prefix));
 		for (const [lock] of locks) this.#held.delete(lock);
+
 		const deleted = new DeletedTree(index, this.#origin, records);
 		this.#tombstones.makeRoom(records.size, index);
-		// The tombstones forget larger trees immediately.
+		// A larger tree needs no tombstones, because `makeRoom` has already raised the floor to its index.
 		if (records.size <= tombstonesMax) this.#deleted = deleted;
+
 		this.#counted.push(new DeletedTree(index, this.#origin, records));
 		this.uncountDeleted(uncountedPerSlice);
+
 		this.#history.addDeleted(new DeletedTree(index, this.#origin, records));
 		this.#timeline.addDeleted([first[0] ?? "", records.last()?.key ?? ""], records.size);
+
 		this.#index = index;
 		this.#views.treeDeleted(deleted);
 		this.#watches.treeDeleted(deleted);
 	}
 
-	/** Stores a record. If the content is the same as before, no index moves and no waiter wakes. */
+	/** Stores a record. If the content is unchanged, it neither advances an index nor wakes a waiter. */
 	#store(
 		index: number,
 		existing: KvRecord | undefined,
@@ -329,24 +353,28 @@ export class KvTable {
 		const { key, value, flags, session, lockIndex } = content;
 		const hasSameValue = existing !== undefined && existing.flags === flags && sameBytes(existing.value, value);
 		if (hasSameValue && existing.lockIndex === lockIndex && existing.session === session) return;
+
 		const createIndex = existing?.createIndex ?? index;
 		const record = { key, value, flags, lockIndex, createIndex, modifyIndex: index };
 		this.#records.set(byteOrderKey(key), Object.freeze(session === undefined ? record : { ...record, session }));
+
 		if (existing?.session !== session) {
 			this.#letGo(existing?.session, key);
 			this.#hold(session, key);
 			if (this.#timeline.isRecording) this.#timeline.add(lockChange(key, existing?.session, session));
 		}
+
 		if (existing === undefined) this.#tombstones.remove(key);
 		if (!hasSameValue) {
 			const { timeMs, author, note } = this.#origin;
-			// Objects that are made with a spread need more memory.
+			// Avoid a spread in the common case, because objects created with one need more memory.
 			const revision = { key, index, value, flags, timeMs, author };
 			this.#history.add(note === undefined ? revision : { ...revision, note }, existing);
 			this.#timeline.add(
 				existing === undefined ? { kind: "key", key, after: null } : { kind: "key", key, before: null, after: null },
 			);
 		}
+
 		this.#changed(index, key);
 	}
 
@@ -359,7 +387,11 @@ export class KvTable {
 	}
 
 	#changed(index: number, key: string): void {
-		assert(index >= this.#index, () => `log index ${index} is not below the key-value table's ${this.#index}`);
+		assert(
+			index >= this.#index,
+			() => `log index ${index} must not be lower than the index of the key-value table (${this.#index})`,
+		);
+
 		const before = this.#index;
 		if (before !== index) {
 			this.#journal.note(() => {
@@ -367,6 +399,7 @@ export class KvTable {
 			});
 		}
 		this.#index = index;
+
 		this.#watches.whenHappened(() => this.#views.keyChanged(key));
 		this.#watches.keyChanged(key);
 	}

@@ -3,10 +3,13 @@ import type { Journal } from "../journal.ts";
 import { OrderedMap } from "../ordered-map.ts";
 import { textBytes } from "../sizes.ts";
 
-/** Limits the number of remembered deletes. Beyond it, the oldest are forgotten and the floor rises. */
+/** Maximum number of remembered deletes. When it is exceeded, the oldest are forgotten and the floor rises. */
 export const tombstonesMax = 65_536;
 
-/** Number of remembered keys that are checked for each new one, so that forgotten deletes are removed faster than new ones are added. */
+/**
+ * Number of tombstones that are scanned for each new one (in `add` and in `addMany`), so that forgotten deletes are
+ * removed faster than new ones are added.
+ */
 const checkedPerKey = 16;
 const checkedPerKeyOfMany = 2;
 
@@ -15,30 +18,31 @@ export interface Tombstone {
 	readonly index: number;
 }
 
-/** The number of remembered deletes with one log index. */
+/** The number of remembered deletes that share one log index. */
 interface Group {
 	readonly index: number;
 	readonly count: number;
 }
 
 /**
- * Remembers the indexes of deleted keys, so that the index of a prefix also moves on deletes. When deletes are forgotten, the floor rises
- * to their index. No prefix has an index below the floor, so a client that missed a forgotten delete still learns that something has
- * changed.
+ * Remembers the indexes of deleted keys, so that deletes also advance the index of a prefix. When deletes are
+ * forgotten, the floor rises to their index. No prefix has an index below the floor, so a client that missed a
+ * forgotten delete still learns that something has changed.
  *
- * The floor rises past all deletes of one log index together, and only the number of deletes above it decides when. So all servers agree, in whatever order
- * they added them. Deletes up to the floor count no more, and later calls remove them, so that no call takes long.
+ * The floor rises past all deletes of one log index together, and when it does so depends only on the number of deletes
+ * above it. All servers therefore agree, regardless of the order in which they added the deletes. Deletes at or below
+ * the floor no longer count. Later calls remove them gradually, so that no single call takes long.
  */
 export class Tombstones {
 	readonly #journal: Journal | undefined;
-	/** Also has forgotten deletes that are not removed yet. */
+	/** Also contains forgotten deletes that have not been removed yet. */
 	#byKey: OrderedMap<Tombstone>;
 	/** The remembered deletes by index, so that the oldest come first. */
 	#groups: OrderedMap<Group>;
-	/** The sum of all groups. */
+	/** The total count of all groups. */
 	#count = 0;
 	#floor = 0;
-	/** The last key that was checked for forgotten deletes. */
+	/** The key at which the scan for forgotten deletes last stopped. */
 	#checked: string | undefined;
 
 	constructor(journal?: Journal) {
@@ -69,8 +73,10 @@ export class Tombstones {
 
 	add(key: string, index: number): void {
 		this.remove(key);
-		// Deletes at this index are already forgotten: the key belongs to a large tree whose first keys no longer fitted.
+		// Deletes at this index are already forgotten if the key belongs to a large tree whose earlier keys exceeded the
+		// limit.
 		if (index <= this.#floor) return;
+
 		this.#byKey.set(byteOrderKey(key), { key, index });
 		this.#resize(index, 1);
 		this.#forgetOldest(tombstonesMax);
@@ -78,7 +84,7 @@ export class Tombstones {
 		else this.#removeForgotten(checkedPerKey);
 	}
 
-	/** Does the same as `add` for each key, in less time. `makeRoom` must have been called for these deletes. */
+	/** Does the same as calling `add` for each key, but faster. `makeRoom` must have been called for these deletes. */
 	addMany(keys: readonly string[], index: number): void {
 		for (const key of keys) {
 			const orderKey = byteOrderKey(key);
@@ -90,8 +96,8 @@ export class Tombstones {
 	}
 
 	/**
-	 * Raises the floor as far as `add` would raise it for the next deletes, which all have the same index. The floor decides the index of
-	 * answers, which must not move while the deletes are added in slices.
+	 * Raises the floor as far as `add` would raise it for the next `count` deletes, which all have the same index. The
+	 * floor affects the index of results, which must not change while the deletes are added in slices.
 	 */
 	makeRoom(count: number, index: number): void {
 		if (count <= tombstonesMax) {
@@ -102,7 +108,7 @@ export class Tombstones {
 		this.#clear();
 	}
 
-	/** Forgets the delete of a key that exists again: its record has a newer index. */
+	/** Removes the tombstone of a key that exists again, because its record has a newer index. */
 	remove(key: string): void {
 		const orderKey = byteOrderKey(key);
 		const tombstone = this.#byKey.get(orderKey);
@@ -111,7 +117,7 @@ export class Tombstones {
 		if (tombstone.index > this.#floor) this.#resize(tombstone.index, -1);
 	}
 
-	/** Returns the index of the newest remembered delete below `prefix` (0: none). */
+	/** Returns the index of the newest remembered delete under `prefix` (0: none). */
 	newestBelow(prefix: string): number {
 		let newest = 0;
 		this.#byKey.forEachPrefixed(byteOrderKey(prefix), ({ index }) => {
@@ -121,12 +127,12 @@ export class Tombstones {
 		return newest;
 	}
 
-	/** Returns a consistent copy, which costs nothing. */
+	/** Returns a consistent copy at almost no cost. */
 	snapshot(): { readonly floor: number; readonly tombstones: IterableIterator<Tombstone> } {
 		return { floor: this.#floor, tombstones: above(this.#floor, this.#byKey.clone().values()) };
 	}
 
-	/** Fills a new, empty object. */
+	/** Loads the tombstones of a snapshot into a new instance. */
 	restore(floor: number, tombstones: readonly Tombstone[]): void {
 		this.#floor = floor;
 		for (const { key, index } of [...tombstones].sort((a, b) => a.index - b.index)) this.add(key, index);
@@ -141,9 +147,10 @@ export class Tombstones {
 		}
 	}
 
-	/** Removes forgotten deletes among the next keys. */
+	/** Scans up to `checkedMax` more keys, and removes the forgotten deletes among them. */
 	#removeForgotten(checkedMax: number): void {
 		if (this.#byKey.size === this.#count) return;
+
 		const forgotten: string[] = [];
 		const range = { after: this.#checked, countMax: checkedMax };
 		this.#checked = this.#byKey.visitSome("", range, ({ key, index }) => {
@@ -167,6 +174,7 @@ export class Tombstones {
 			this.#byKey = byKey;
 			this.#groups = groups;
 		});
+
 		this.#byKey = new OrderedMap(this.#journal, tombstoneBytes);
 		this.#groups = new OrderedMap(this.#journal);
 		this.#setCount(0);
@@ -198,7 +206,7 @@ function* above(floor: number, tombstones: Iterable<Tombstone>): Generator<Tombs
 	for (const tombstone of tombstones) if (tombstone.index > floor) yield tombstone;
 }
 
-/** Returns the index as a text that sorts like it. 2^53 has 11 digits in base 36. */
+/** Encodes an index as a string that sorts in numeric order. 2^53 has 11 digits in base 36. */
 function ageOf(index: number): string {
 	return index.toString(36).padStart(11, "0");
 }

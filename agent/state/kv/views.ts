@@ -7,14 +7,17 @@ import type { OrderedMap } from "../ordered-map.ts";
 import { PrefixMap } from "../prefix-map.ts";
 import type { KvRecord, QueryResult } from "../records.ts";
 
-/** Limits how many records all cached lists together may refer to, and separately how many names: 16 MB of references each. */
+/**
+ * Limits the total number of records that cached lists may refer to and, separately, the total number of names. Each
+ * limit amounts to 16 MB of references.
+ */
 const cachedRecordsMax = 2_000_000;
 /** Number of records that are read in one step, which takes about a millisecond. */
 const recordsPerStep = 2_048;
 
-/** The indexes that decide the index of an answer about a prefix. */
+/** The indexes that determine the index of a prefix query's result. */
 export interface PrefixIndexes {
-	/** Index of the newest remembered delete below the prefix (0: none). */
+	/** Index of the newest remembered delete under the prefix (0: none). */
 	readonly deleted: number;
 	readonly floor: number;
 	readonly table: number;
@@ -27,13 +30,16 @@ interface Cached<Value> {
 	readonly result: QueryResult<Value>;
 }
 
-/** A query for all keys below a prefix. */
+/** A query for all keys under a prefix. */
 interface Question<Item> {
 	readonly name: string;
 	readonly prefix: string;
 	readonly cache: BoundedMap<string, Cached<readonly Item[]>>;
 	readonly collect: () => Collecting<Item>;
-	/** Caches an answer also after a change. `position` is that of the newest change that it contains. */
+	/**
+	 * Keeps a result so that it can be patched after later changes. `position` identifies the newest change that the
+	 * result contains.
+	 */
 	readonly keep?: (result: QueryResult<readonly Item[]>, position: number) => void;
 }
 
@@ -44,14 +50,14 @@ interface Collecting<Item> {
 }
 
 interface UnderWay {
-	readonly collecting: Collecting<unknown>;
-	readonly answer: () => Steps<QueryResult<readonly unknown[]>>;
+	readonly collector: Collecting<unknown>;
+	readonly finish: () => Steps<QueryResult<readonly unknown[]>>;
 }
 
-/** Answers queries for whole prefixes and caches the answers until a key below the prefix changes. */
+/** Serves queries for whole prefixes, and caches each result until a key under its prefix changes. */
 export class KvViews {
 	readonly #indexes: (prefix: string) => PrefixIndexes;
-	/** Maps a prefix to the queries about it that are cached or being answered. */
+	/** Maps a prefix to the names of its cached or running queries. */
 	readonly #questions = new PrefixMap<Set<string>>();
 	readonly #lists = new BoundedMap<string, Cached<readonly KvRecord[]>>({
 		weightMax: cachedRecordsMax,
@@ -62,14 +68,14 @@ export class KvViews {
 		onRemoved: (question, { prefix }) => this.#forget(prefix, question),
 	});
 	readonly #last = new LastLists<KvRecord>(({ key }) => byteOrderKey(key));
-	/** Queries that are being answered in steps. They are removed if a key below their prefix changes. */
+	/** Queries that are being read in steps. They are removed if a key under their prefix changes. */
 	readonly #underWay = new Map<string, UnderWay>();
 
 	constructor(indexes: (prefix: string) => PrefixIndexes) {
 		this.#indexes = indexes;
 	}
 
-	/** Returns the records below a prefix as they are at the first step. */
+	/** Returns the records under a prefix as they were at the first step. */
 	*list(prefix: string, records: OrderedMap<KvRecord>): Steps<QueryResult<readonly KvRecord[]>> {
 		const question = this.#listQuestion(prefix);
 		return this.#fromLast(question, records) ?? (yield* this.#read(question, records));
@@ -91,7 +97,7 @@ export class KvViews {
 		});
 	}
 
-	/** Does the same as `keyChanged` for each key of a tree. */
+	/** Does the same as calling `keyChanged` for each key of a tree. */
 	treeDeleted(tree: DeletedTree): void {
 		this.#last.manyChanged();
 		for (const prefix of this.#questions.prefixes()) if (tree.hasBelow(prefix)) this.keyChanged(prefix);
@@ -104,13 +110,15 @@ export class KvViews {
 		return { name, prefix, cache: this.#lists, collect: collectRecords, keep };
 	}
 
-	/** Makes the answer from the one before the last changes, if there is one. */
+	/** Builds the result by patching the previous one with the latest changes, if possible. */
 	#fromLast(question: Question<KvRecord>, records: OrderedMap<KvRecord>): QueryResult<readonly KvRecord[]> | undefined {
 		const { name, prefix, cache } = question;
 		if (cache.get(name) !== undefined || this.#underWay.has(name)) return undefined;
+
 		const below = byteOrderKey(prefix);
-		const now = this.#last.now(name, (order) => (order.startsWith(below) ? records.get(order) : undefined));
+		const now = this.#last.refresh(name, (order) => (order.startsWith(below) ? records.get(order) : undefined));
 		if (now === undefined || now.list.length === 0) return undefined;
+
 		const { list: found, indexBefore, changed } = now;
 		const newest = changed.reduce((index, { modifyIndex }) => Math.max(index, modifyIndex), indexBefore);
 		return this.#answer(question, { found, newest });
@@ -124,21 +132,24 @@ export class KvViews {
 	*#read<Item>(question: Question<Item>, records: OrderedMap<KvRecord>): Steps<QueryResult<readonly Item[]>> {
 		const cached = question.cache.get(question.name);
 		if (cached !== undefined) return cached.result;
+
 		const underWay = this.#underWay.get(question.name);
 		if (underWay !== undefined) {
-			// One change can wake thousands of readers, which must not each do a step in the same turn.
+			// One change can wake thousands of readers. Yield first, so that they do not all run a step in the same turn.
 			yield;
-			// The cast is safe: the name of a question decides the type of its answer.
-			return (yield* underWay.answer()) as QueryResult<readonly Item[]>;
+			// The cast is safe: a query's name determines the type of its result.
+			return (yield* underWay.finish()) as QueryResult<readonly Item[]>;
 		}
+
 		const collecting = question.collect();
 		const range = { after: undefined, countMax: recordsPerStep };
 		const last = records.visitSome(byteOrderKey(question.prefix), range, collecting.visit);
 		if (last === undefined) return this.#answer(question, collecting);
-		const answer = sharedSteps(this.#finish(question, collecting, { records: records.clone(), last }));
-		this.#underWay.set(question.name, { collecting, answer });
+
+		const finish = sharedSteps(this.#finish(question, collecting, { records: records.clone(), last }));
+		this.#underWay.set(question.name, { collector: collecting, finish });
 		this.#ask(question);
-		return yield* answer();
+		return yield* finish();
 	}
 
 	*#finish<Item>(
@@ -149,24 +160,27 @@ export class KvViews {
 		const { name, prefix, cache, keep } = question;
 		const indexes = this.#indexes(prefix);
 		const { position } = this.#last;
+
 		for (let after: string | undefined = rest.last; after !== undefined; ) {
 			yield;
 			const range = { after, countMax: recordsPerStep };
 			after = rest.records.visitSome(byteOrderKey(prefix), range, collecting.visit);
 		}
+
 		const result = { index: indexOf(indexes, collecting.newest), value: Object.freeze(collecting.found) };
 		keep?.(result, position);
-		// If a key changed meanwhile, the answer is right for this caller but already outdated, so it is not cached. The query may have been
-		// asked again since.
-		if (this.#underWay.get(name)?.collecting !== collecting) return result;
+
+		// If a key changed in the meantime, the result is valid for this caller but already outdated, so it is not cached.
+		// The same query may have been started again since.
+		if (this.#underWay.get(name)?.collector !== collecting) return result;
 		this.#underWay.delete(name);
 		cache.set(name, { prefix, result }, result.value.length + 1);
 		return result;
 	}
 
 	/**
-	 * Makes the answer and caches it. An empty answer is not cached, because it may have the table's index, which other prefixes
-	 * move.
+	 * Builds the result and caches it. An empty result is not cached, because it may have the table's index, which also
+	 * advances when other prefixes change.
 	 */
 	#answer<Item>(
 		question: Question<Item>,
@@ -175,6 +189,7 @@ export class KvViews {
 		const { name, prefix, cache, keep } = question;
 		const index = indexOf(this.#indexes(prefix), newest);
 		if (found.length === 0) return { index, value: nothing };
+
 		const result = { index, value: Object.freeze(found) };
 		this.#ask(question);
 		cache.set(name, { prefix, result }, found.length + 1);
@@ -210,7 +225,10 @@ function collectRecords(): Collecting<KvRecord> {
 	return collecting;
 }
 
-/** Collects names in byte order. Each is cut after the first separator behind the prefix, and names that are then equal appear once. */
+/**
+ * Collects names in byte order. Each name is truncated after the first separator that follows the prefix, and
+ * duplicates are removed.
+ */
 function collectNames(prefix: string, separator: string): Collecting<string> {
 	const collecting: Collecting<string> = {
 		found: [],
@@ -219,7 +237,7 @@ function collectNames(prefix: string, separator: string): Collecting<string> {
 			collecting.newest = Math.max(collecting.newest, modifyIndex);
 			const at = separator === "" ? -1 : key.indexOf(separator, prefix.length);
 			const name = at < 0 ? key : key.slice(0, at + separator.length);
-			// Names with the same cut form follow each other, because all keys between them begin with the same characters.
+			// Duplicates are always adjacent, because all keys between them begin with the same characters.
 			if (collecting.found.at(-1) !== name) collecting.found.push(name);
 		},
 	};

@@ -1,17 +1,20 @@
 import type { DeletedTree } from "../deleted-tree.ts";
 import type { KvRecord, KvRevision, WriteOrigin } from "../records.ts";
 
-/** Beyond this number of later changes or bytes of their values, the log waits until some of them are in the history. */
+/** When the queue exceeds either limit, the log waits until some of the changes have been added to the history. */
 const changesMax = 16_384;
 const sizeBytesMax = 16 * 1024 * 1024;
 
-/** A revision that the history does not have yet, and the record that its write has replaced. */
+/** A revision that is not in the history yet, and the record that its write replaced. */
 export interface WaitingRevision {
 	readonly revision: KvRevision;
 	readonly before: KvRecord | undefined;
 }
 
-/** The keys of large recursive deletes and the changes after them, in the order in which the history must add them. */
+/**
+ * Queues the keys of large recursive deletes and the changes that follow them, in the order in which the history must
+ * add them.
+ */
 export class WaitingRevisions {
 	#parts: (DeletedTree | WaitingRevision)[] = [];
 	#sizeBytes = 0;
@@ -25,7 +28,7 @@ export class WaitingRevisions {
 		return this.#parts.length > changesMax || this.#sizeBytes > sizeBytesMax;
 	}
 
-	/** Whether the queue is so long that the next change must empty it, because a log did not wait. */
+	/** Whether the queue is so long that the next change must drain it. This happens only if the log did not wait. */
 	get isFull(): boolean {
 		return this.#parts.length > 2 * changesMax || this.#sizeBytes > 2 * sizeBytesMax;
 	}
@@ -39,16 +42,17 @@ export class WaitingRevisions {
 		this.#parts.push(tree);
 	}
 
-	/** Takes back the last `add`, when a transaction fails. */
+	/** Undoes the last `add` when a transaction fails. */
 	removeLast(): void {
 		const last = this.#parts.pop();
 		if (last !== undefined && "revision" in last) this.#sizeBytes -= sizeOf(last);
 	}
 
-	/** Removes the next revisions, at most `countMax`, and passes each to `visit`. */
+	/** Removes up to `countMax` revisions from the front of the queue, and passes each to `visit`. */
 	take(countMax: number, visit: (waiting: WaitingRevision) => void): void {
 		let left = countMax;
 		let done = 0;
+
 		for (const part of this.#parts) {
 			if (left <= 0) break;
 			if ("revision" in part) {
@@ -59,10 +63,11 @@ export class WaitingRevisions {
 				const records = part.take(left);
 				for (const before of records) visit({ revision: deletion(before.key, part), before });
 				left -= records.length;
-				if (!part.isTaken) break;
+				if (!part.isDrained) break;
 			}
 			done++;
 		}
+
 		this.#parts.splice(0, done);
 	}
 
@@ -74,14 +79,14 @@ export class WaitingRevisions {
 				if (part.revision.key === key) found.push(part);
 				continue;
 			}
-			const before = part.left(key);
+			const before = part.getRemaining(key);
 			if (before !== undefined) found.push({ revision: deletion(key, part), before });
 		}
 		return found;
 	}
 }
 
-/** Returns the revision of a deleted key. */
+/** Returns the revision that records the deletion of a key. */
 export function deletion(
 	key: string,
 	{ index, origin }: { readonly index: number; readonly origin: WriteOrigin },

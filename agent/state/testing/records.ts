@@ -1,6 +1,6 @@
 import type { CheckContent, QueryService, Registration, ServiceContent } from "../index.ts";
 
-// Records for tests. Fields that a test does not set have the simplest valid value.
+// Record factories for tests. Fields that a test does not set get the simplest valid value.
 
 export function serviceContent(name: string, fields: Partial<ServiceContent> = {}): ServiceContent {
 	return {

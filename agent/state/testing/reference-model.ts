@@ -1,8 +1,9 @@
 import type { KvHistoryRule, KvWrite, Registration, TxnOperation } from "../records.ts";
 
 /**
- * A reference model for tests that is too simple to be wrong. It stores rows in plain arrays, answers every query by looking at all rows,
- * and finds every index by comparing the answer with the one before. The store has to agree with it after every command.
+ * A reference model for tests that is too simple to be wrong. It stores rows in plain arrays, evaluates every query by
+ * scanning all rows, and derives every index by comparing a result with the previous one. The store has to agree with
+ * it after every command.
  */
 
 export type Command =
@@ -35,6 +36,7 @@ export interface NodeRow {
 	address: string;
 	modifyIndex: number;
 }
+
 export interface ServiceRow {
 	node: string;
 	id: string;
@@ -42,6 +44,7 @@ export interface ServiceRow {
 	tags: readonly string[] | null;
 	modifyIndex: number;
 }
+
 export interface CheckRow {
 	node: string;
 	checkId: string;
@@ -51,6 +54,7 @@ export interface CheckRow {
 	status: string;
 	modifyIndex: number;
 }
+
 interface KeyRow {
 	key: string;
 	value: string;
@@ -58,12 +62,14 @@ interface KeyRow {
 	lockIndex: number;
 	modifyIndex: number;
 }
+
 interface SessionRow {
 	id: string;
 	node: string;
 	behavior: "release" | "delete";
 	checks: readonly string[];
 }
+
 interface QueryRow {
 	id: string;
 	name: string;
@@ -71,6 +77,7 @@ interface QueryRow {
 	template: string;
 	modifyIndex: number;
 }
+
 interface RevisionRow {
 	key: string;
 	index: number;
@@ -91,17 +98,19 @@ export class Model {
 	coordinates: { node: string; at: number }[] = [];
 	rules: readonly KvHistoryRule[] = [];
 	revisions: RevisionRow[] = [];
-	/** The last command that changed a key, and the last one that removed a service name's last instance. */
+	/** The index of the last command that changed a key, and of the last one that removed a service's last instance. */
 	kvIndex = 0;
 	extinction = 0;
 
-	/** Returns whether the command is accepted. For a transaction it returns the positions of the operations that fail. */
+	/**
+	 * Returns whether the command is accepted. For a transaction it returns the positions of the operations that fail.
+	 */
 	run(index: number, command: Command): boolean | number[] {
 		if (command.do === "txn") return this.transaction(index, command.operations);
-		return this.step(index, () => this.one(index, command));
+		return this.step(index, () => this.applyCommand(index, command));
 	}
 
-	private one(index: number, command: Exclude<Command, { do: "txn" }>): boolean {
+	private applyCommand(index: number, command: Exclude<Command, { do: "txn" }>): boolean {
 		switch (command.do) {
 			case "register":
 				return this.register(command.registration);
@@ -116,7 +125,7 @@ export class Model {
 			case "session": {
 				const { id, node, behavior, nodeChecks } = command;
 				const row = { id, node, behavior, checks: nodeChecks };
-				if (!this.mayLive(row) || this.sessions.some((other) => other.id === id)) return false;
+				if (!this.isSessionValid(row) || this.sessions.some((other) => other.id === id)) return false;
 				this.sessions.push(row);
 				return true;
 			}
@@ -146,20 +155,23 @@ export class Model {
 		const keys = structuredClone(this.keys);
 		const names = new Set(this.services.map((row) => row.service));
 		const accepted = happen();
-		this.endSessions(index, (session) => !this.mayLive(session));
+
+		this.endSessions(index, (session) => !this.isSessionValid(session));
 		this.coordinates = this.coordinates.filter(({ node }) => this.nodes.some((row) => same(row.node, node)));
 		for (const name of names) if (!this.services.some((row) => row.service === name)) this.extinction = index;
 		if (JSON.stringify(keys) !== JSON.stringify(this.keys)) this.kvIndex = index;
+
 		for (const key of new Set([...keys, ...this.keys].map((row) => row.key))) {
 			const before = keys.find((row) => row.key === key);
 			const value = this.keys.find((row) => row.key === key)?.value;
 			if (before?.value === value) continue;
-			// A key that is older than its rule begins its history with the state before this change.
+			// If a key is older than its rule, its history begins with the state before this change.
 			if (before !== undefined && !this.revisions.some((row) => row.key === key))
 				this.revisions.push({ key, index: before.modifyIndex, value: before.value });
 			this.revisions = this.revisions.filter((row) => row.key !== key || row.index !== index);
 			this.revisions.push({ key, index, value });
 		}
+
 		this.trimRevisions();
 		return accepted;
 	}
@@ -167,15 +179,17 @@ export class Model {
 	private transaction(index: number, operations: readonly TxnOperation[]): number[] {
 		const { nodes, services, checks, keys, sessions, queries, coordinates, revisions, kvIndex, extinction } = this;
 		const before = structuredClone({ nodes, services, checks, keys, sessions, queries, coordinates, revisions });
+
 		const failed: number[] = [];
 		operations.forEach((operation, position) => {
-			if (!this.step(index, () => this.operation(index, operation))) failed.push(position);
+			if (!this.step(index, () => this.applyOperation(index, operation))) failed.push(position);
 		});
+
 		if (failed.length > 0) Object.assign(this, before, { kvIndex, extinction });
 		return failed;
 	}
 
-	private operation(index: number, operation: TxnOperation): boolean {
+	private applyOperation(index: number, operation: TxnOperation): boolean {
 		switch (operation.kind) {
 			case "kv": {
 				const { verb, key, value, flags, session } = operation;
@@ -225,14 +239,15 @@ export class Model {
 		const { serviceId } = given;
 		const owning = this.services.find((row) => same(row.node, node) && same(row.id, serviceId));
 		if (serviceId !== "" && owning === undefined) return false;
+
 		const { checkId, status, serviceName, serviceTags } = given;
-		const of =
+		const serviceFields =
 			owning === undefined ? { serviceName, serviceTags } : { serviceName: owning.service, serviceTags: owning.tags };
-		this.putCheck({ node, checkId, serviceId, ...of, status, modifyIndex: this.now }, false);
+		this.putCheck({ node, checkId, serviceId, ...serviceFields, status, modifyIndex: this.now }, false);
 		return true;
 	}
 
-	private mayLive({ node, checks }: SessionRow): boolean {
+	private isSessionValid({ node, checks }: SessionRow): boolean {
 		const status = (checkId: string) =>
 			this.checks.find((row) => same(row.node, node) && same(row.checkId, checkId))?.status ?? "critical";
 		return this.nodes.some((row) => same(row.node, node)) && checks.every((checkId) => status(checkId) !== "critical");
@@ -262,6 +277,7 @@ export class Model {
 				.filter(({ prefix }) => key.startsWith(prefix))
 				.sort((a, b) => b.prefix.length - a.prefix.length)
 				.map(({ revisionsMax }) => revisionsMax)[0] ?? 0;
+
 		this.revisions = this.revisions.filter(
 			(row) =>
 				this.revisions.filter((other) => other.key === row.key && other.index > row.index).length < most(row.key),
@@ -273,16 +289,19 @@ export class Model {
 		const holder = this.nodes.find((row) => same(row.node, node));
 		const renamed = owner !== undefined && owner !== holder ? owner : undefined;
 		const names = [node, ...(renamed === undefined ? [] : [renamed.node])];
+
 		for (const { serviceId } of checks) {
-			// The case of the ID counts here.
+			// The service ID is case-sensitive here.
 			if (serviceId === "" || service?.id === serviceId) continue;
 			if (!this.services.some((row) => names.some((name) => same(name, row.node)) && row.id === serviceId))
 				return false;
 		}
+
 		const name = holder?.node ?? node;
 		if (renamed !== undefined || holder === undefined || !skipNodeUpdate)
 			this.putNode({ node: name, id, address, modifyIndex: this.now }, renamed !== undefined);
 		if (renamed !== undefined) this.moveAll(renamed.node, name);
+
 		if (service !== undefined) {
 			const { id: serviceId, service: serviceName } = service;
 			this.putService(
@@ -295,9 +314,11 @@ export class Model {
 	}
 
 	private moveAll(from: string, to: string): void {
-		const at = { node: to, modifyIndex: this.now };
-		for (const row of this.services.filter(({ node }) => same(node, from))) this.putService({ ...row, ...at }, true);
-		for (const row of this.checks.filter(({ node }) => same(node, from))) this.putCheck({ ...row, ...at }, true);
+		const target = { node: to, modifyIndex: this.now };
+		for (const row of this.services.filter(({ node }) => same(node, from)))
+			this.putService({ ...row, ...target }, true);
+		for (const row of this.checks.filter(({ node }) => same(node, from))) this.putCheck({ ...row, ...target }, true);
+
 		const elsewhere = ({ node }: { node: string }) => !same(node, from);
 		this.nodes = this.nodes.filter(elsewhere);
 		this.services = this.services.filter(elsewhere);
@@ -314,6 +335,7 @@ export class Model {
 		const previous = this.services.find((other) => same(other.node, row.node) && same(other.id, row.id));
 		if (previous !== undefined && !always && unchanged(previous, row)) return;
 		this.services = [...this.services.filter((other) => other !== previous), row];
+
 		if (previous === undefined || previous.service === row.service) return;
 		const moved = { serviceId: row.id, serviceName: row.service, serviceTags: row.tags, modifyIndex: this.now };
 		this.checks = this.checks.map((check) =>
@@ -328,6 +350,7 @@ export class Model {
 	}
 
 	private now = 0;
+
 	at(index: number): this {
 		this.now = index;
 		return this;
@@ -366,6 +389,7 @@ export class Model {
 			this.keys = this.keys.filter((row) => !row.key.startsWith(write.prefix));
 			return true;
 		}
+
 		const row = this.keys.find(({ key }) => key === write.key);
 		const put = (session: string, lockIndex: number) => {
 			if (!("value" in write)) return;
@@ -377,6 +401,7 @@ export class Model {
 		const remove = () => {
 			this.keys = this.keys.filter((other) => other !== row);
 		};
+
 		switch (write.operation) {
 			case "set":
 				put(row?.session ?? "", 0);
@@ -425,7 +450,9 @@ export class Model {
 	/** Returns the checks of the service's instances and the node checks that have the service's name. */
 	checksOf(name: string): CheckRow[] {
 		const isInstance = (row: CheckRow) =>
-			this.services.some((of) => same(of.service, name) && same(of.node, row.node) && same(of.id, row.serviceId));
+			this.services.some(
+				(each) => same(each.service, name) && same(each.node, row.node) && same(each.id, row.serviceId),
+			);
 		return this.checksBy((row) => (row.serviceId === "" ? same(row.serviceName, name) : isInstance(row)));
 	}
 
