@@ -13,10 +13,10 @@ export interface SocketStatus {
 	readonly Version: string | null;
 	readonly Pid: number | null;
 	readonly UptimeSeconds: number | null;
-	/** How often another process was found behind the socket and got the wanted servers. */
+	/** The number of times a new process was found behind the socket and its servers were restored. */
 	readonly Restored: number;
 	readonly Commands: number;
-	/** Backends and servers that the process gets only by a reload. */
+	/** Backends and servers that the process will only have after a reload. */
 	readonly Lacking: readonly string[];
 	readonly Error: string | null;
 }
@@ -25,18 +25,18 @@ export interface BackendStatus {
 	readonly Name: string;
 	readonly Service: string;
 	readonly Mode: "dynamic" | "slots";
-	/** Why the backend has slots. */
+	/** The reason why the backend uses slots. */
 	readonly Reason: string | null;
-	/** Number of slots; 0 if it has none. */
+	/** The number of slots, or 0 if the backend does not use slots. */
 	readonly Slots: number;
 	readonly Ready: number;
 	readonly Draining: number;
-	/** Number of instances without a place. */
+	/** The number of instances for which the backend has no server or slot. */
 	readonly Homeless: number;
 	readonly LeftOut: readonly string[];
-	/** Whether all sockets have the newest state. */
+	/** Whether all sockets have the latest state. */
 	readonly Applied: boolean;
-	/** `catalog`, or the sockets that do not have the newest state. */
+	/** Either `catalog`, or the sockets that do not have the latest state yet. */
 	readonly WaitsFor: readonly string[];
 	readonly ChangedAt: string | null;
 	readonly Error: string | null;
@@ -52,13 +52,13 @@ export function isApplied(blocks: readonly HaproxyStatus[]): boolean {
 	);
 }
 
-/** Returns the status as lines for a terminal. */
+/** Formats the status as lines for a terminal. */
 export function haproxyText(blocks: readonly HaproxyStatus[]): readonly string[] {
 	return blocks.flatMap(({ Sockets, Backends, Reloads }) => [
 		...Sockets.map((socket) => {
 			const { Socket, Version, Pid, Restored, Lacking } = socket;
 			const process = Pid === null ? "" : ` ${Version}, pid ${Pid}, restored ${Restored} times, ${Reloads} reloads`;
-			const lacking = Lacking.length === 0 ? "" : `; lacks ${Lacking.join(", ")} until a reload`;
+			const lacking = Lacking.length === 0 ? "" : `; missing ${Lacking.join(", ")} until the next reload`;
 			return `haproxy   ${Socket}${process}${lacking}${socket.Error === null ? "" : `: ${socket.Error}`}`;
 		}),
 		...Backends.map((backend) => {
@@ -73,8 +73,9 @@ export function haproxyText(blocks: readonly HaproxyStatus[]): readonly string[]
 				WaitsFor,
 				Propagation: { LastSeconds },
 			} = backend;
+
 			const last = LastSeconds === null ? "" : `, last change in ${(LastSeconds * 1000).toFixed(1)} ms`;
-			const waits = Applied ? "" : `; waits for ${WaitsFor.join(", ")}`;
+			const waits = Applied ? "" : `; waiting for ${WaitsFor.join(", ")}`;
 			const slots = Slots > 0 ? ` of ${Slots} slots` : "";
 			const error = backend.Error === null ? "" : `: ${backend.Error}`;
 			return `backend   ${Name} <- ${Service} (${Mode}, ${Ready} ready, ${Draining} draining${slots}${last})${waits}${error}`;

@@ -5,22 +5,22 @@ import type { RunningProcess } from "./running-process.ts";
 import type { RunningServer } from "./server.ts";
 import type { ServerOptions } from "./server-options.ts";
 
-/** The wanted state of a backend, from the driver. */
+/** The desired state of a backend, as set by the driver. */
 export interface BackendGoal extends Pick<Goal, "servers" | "hasCookies" | "holdsRequests"> {
 	/** Increases with each change. */
 	readonly generation: number;
-	/** Servers may be added to and removed from this backend, if HAProxy supports it. */
+	/** Whether servers may be added to and removed from this backend, provided that HAProxy supports it. */
 	readonly mayAdd: boolean;
 	/** The options that follow the weight on each server's line. */
 	readonly options: ServerOptions;
 }
 
-/** A command that HAProxy refused. */
+/** A command that HAProxy rejected. */
 interface Refusal {
 	readonly server: string;
-	/** The command, HAProxy's answer and advice. */
+	/** A message with the command, HAProxy's reply and advice. */
 	readonly text: string;
-	/** Whether a reload could have the refused effect. */
+	/** Whether a reload could achieve what the command could not. */
 	readonly mayReload: boolean;
 }
 
@@ -31,50 +31,57 @@ interface Options {
 	readonly socket: string;
 	readonly log: Logger;
 	readonly goal: () => BackendGoal | undefined;
-	/** Whether a command can make HAProxy read its file again. Without it, servers keep weights that cannot be changed at run time. */
+	/**
+	 * Whether a reload command is available. Without one, a weight that cannot be changed at runtime keeps its old value.
+	 */
 	readonly canReload: boolean;
-	/** Called when the backend has the state of this generation. */
+	/** Called when the backend has reached the state of this generation. */
 	readonly onApplied: (generation: number) => void;
-	/** Called when a server could not be added, with HAProxy's answer. */
+	/** Called with HAProxy's reply when a server could not be added. */
 	readonly onAddRefused: (reply: string) => void;
 }
 
-/** Attempts to bring a backend to its goal before an error is reported. */
+/** The maximum number of attempts to bring a backend to its goal before an error is reported. */
 const roundsMax = 3;
+
 /**
- * Refusals of `add server` that say nothing about the backend: its state has changed since it was read, or the socket does not
- * permit changes.
+ * Matches rejections of `add server` that do not mean the backend is unable to add servers: either its state has
+ * changed since it was read, or the socket does not permit changes.
  */
 const passing = /^(?:Already exists|No such backend|Permission denied)/i;
 
-/** One backend of one HAProxy. Sends the commands that bring it to its goal, and remembers what HAProxy refuses. */
+/** One backend of one HAProxy. Sends the commands that bring it to its goal, and remembers what HAProxy rejects. */
 export class TargetBackend {
 	readonly #options: Options;
-	/** Generation of the last goal that the backend had. */
+	/** The generation of the last goal that the backend reached. */
 	#applied: number | undefined;
 	/** Servers in maintenance that can be removed when they are no longer used. */
 	#removable: readonly string[] = [];
 	/** Servers that HAProxy can never remove. */
 	readonly #fixed = new Set<string>();
 	#lacking: readonly string[] = [];
-	/** Whether this process always refuses `add server`, or weights other than 0 and the initial one. */
+	/** Whether this process always rejects `add server`. */
 	#cannotAdd = false;
+	/** Whether this process rejects weights other than 0 and the initial weight. */
 	#hasStaticWeights = false;
 	/** See `Goal.seenReady`. */
 	readonly #seenReady = new Set<string>();
-	/** The last message about weights that cannot be set. */
+	/** The weights named in the last warning about weights that cannot be set. */
 	#keptWeights = "";
 
 	constructor(options: Options) {
 		this.#options = options;
 	}
 
-	/** Parts that the running process does not have and gets only by a reload: the backend (`api`), or some of its servers (`api/s1`). */
+	/**
+	 * The parts that the running process will only have after a reload: the backend (`api`), or some of its servers
+	 * (`api/s1`).
+	 */
 	get lacking(): readonly string[] {
 		return this.#lacking;
 	}
 
-	/** Forgets what applied to the process before this one. */
+	/** Forgets what was learned about the previous process. */
 	reset(): void {
 		this.#applied = undefined;
 		this.#fixed.clear();
@@ -88,31 +95,39 @@ export class TargetBackend {
 		this.#lacking = [this.#options.name];
 	}
 
-	/** Brings the backend from these servers to its goal. Returns why HAProxy still refuses that after several rounds. */
+	/**
+	 * Brings the backend to its goal, starting from these servers. Returns an error message if that still fails after
+	 * several rounds.
+	 */
 	async bring(servers: readonly RunningServer[]): Promise<string | undefined> {
 		const { name, process, goal: goalNow } = this.#options;
 		let now = servers;
 		let refusals: readonly Refusal[] = [];
 		let generation: number | undefined;
+
 		for (let round = 0; round < roundsMax; round++) {
 			const goal = goalNow();
 			if (goal === undefined) return undefined;
-			// The goal has changed, so the rounds are counted again.
+
+			// Restart the round count when the goal has changed.
 			if (goal.generation !== generation) round = 0;
 			generation = goal.generation;
+
 			const steps = this.#plan(goal, now);
 			if (steps.length === 0) {
 				this.#reached(goal);
 				return undefined;
 			}
+
 			refusals = await this.#take(goal, steps);
 			now = (await process.servers(name)).get(name) ?? [];
 		}
+
 		const helped = refusals.filter(({ mayReload }) => mayReload).map(({ server }) => `${name}/${server}`);
 		this.#lacking = [...new Set([...this.#lacking, ...helped])];
 		return (
 			refusals[0]?.text ??
-			`backend ${name} still differs from the catalog after ${roundsMax} attempts; does another program change it?`
+			`backend ${name} still differs from the catalog after ${roundsMax} attempts; is another program changing it?`
 		);
 	}
 
@@ -121,6 +136,7 @@ export class TargetBackend {
 		for (const { name: server, state, agent } of now) {
 			if (state === "ready" && agent === "on") this.#seenReady.add(server);
 		}
+
 		const canAdd = goal.mayAdd && process.features.addsServers && !this.#cannotAdd;
 		const { steps, missing, weights, removable } = plan(now, {
 			servers: goal.servers,
@@ -132,6 +148,7 @@ export class TargetBackend {
 			staticWeights: this.#hasStaticWeights,
 			seenReady: this.#seenReady,
 		});
+
 		if (!canReload) this.#reportWeights(weights);
 		this.#lacking = (canReload ? [...missing, ...weights] : missing).map((server) => `${name}/${server}`);
 		this.#removable = canAdd ? removable : [];
@@ -144,48 +161,55 @@ export class TargetBackend {
 		if (this.#lacking.length === 0) this.#options.onApplied(generation);
 	}
 
-	/** Logs the servers that keep their weight, because HAProxy cannot be reloaded. */
+	/** Warns about servers that keep their old weight because HAProxy cannot be reloaded. */
 	#reportWeights(weights: readonly string[]): void {
 		const text = weights.join(", ");
 		if (text === this.#keptWeights) return;
 		this.#keptWeights = text;
+
 		if (text === "") return;
 		this.#options.log.warn(
-			`haproxy backend ${this.#options.name}: cannot set ${text}: its balancing algorithm needs a reload for that; set "reload" in the haproxy block`,
+			`haproxy backend ${this.#options.name}: cannot set ${text}: the backend's balancing algorithm requires a reload to change weights; set "reload" in the haproxy block`,
 		);
 	}
 
-	/** Sends the commands for all steps, except for steps that depend on a refused one. Returns the refusals. */
+	/** Sends the commands for all steps, except for steps that depend on a rejected one. Returns the rejections. */
 	async #take(goal: BackendGoal, steps: readonly Step[]): Promise<readonly Refusal[]> {
 		const refusals: Refusal[] = [];
-		/** Servers that were not added or still have another address: they must not become ready. */
+		/** Servers that were not added or still have their old address. They must not become ready. */
 		const notReady = new Set<string>();
+
 		for (const step of steps) {
 			const server = serverOf(step);
 			if (step.kind === "add" && this.#cannotAdd) notReady.add(server);
 			const stops = step.kind === "state" && step.state !== "ready";
 			if (notReady.has(server) && !stops) continue;
+
 			const command = commandOf(this.#options.name, step, (name) => goal.options.socketText(name) ?? "");
 			const reply = await this.#options.process.tell(command, { experimental: step.kind === "add" });
 			if (isDone(reply)) continue;
+
 			const [reason = ""] = reply.split("\n");
 			if (step.kind === "weight" && /static LB algorithm/i.test(reason)) {
 				// The next plan takes this into account.
 				this.#hasStaticWeights = true;
 				continue;
 			}
+
 			const isForbidden = /^Permission denied/i.test(reason);
 			const advice = isForbidden ? '; add "level admin" to its "stats socket" line' : "";
 			const refusal = {
 				server,
-				text: `refused "${command}": ${reason}${advice}`,
+				text: `rejected "${command}": ${reason}${advice}`,
 				mayReload: !passing.test(reason),
 			};
 			refusals.push(refusal);
 			if (isForbidden) break;
+
 			if (step.kind === "add" || step.kind === "address") notReady.add(server);
 			if (step.kind === "add" && refusal.mayReload) this.#refuseAdding(refusal, reason);
 		}
+
 		return refusals;
 	}
 
@@ -205,10 +229,13 @@ export class TargetBackend {
 	async remove(server: string): Promise<void> {
 		const { name, process } = this.#options;
 		const reply = await process.tell(`del server ${name}/${server}`, { experimental: true });
+
 		if (isDone(reply) || /^No such server/i.test(reply)) {
-			this.#removable = this.#removable.filter((one) => one !== server);
+			this.#removable = this.#removable.filter((other) => other !== server);
+			return;
 		}
-		// The server still has requests or idle connections, so try again at the next poll. Other reasons are permanent.
-		else if (!/connection|session|queue/i.test(reply)) this.#fixed.add(server);
+
+		// A server that still has requests or idle connections is retried at the next poll. Any other reason is permanent.
+		if (!/connection|session|queue/i.test(reply)) this.#fixed.add(server);
 	}
 }

@@ -149,7 +149,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		model.refusal = "Backend must use a dynamic load balancing to support dynamic servers.";
 		await want([a]);
 		expect(told).toContain(`refused api: ${model.refusal}`);
-		expect(lines).toEqual([`haproxy at s: refused "add server api/a 10.0.0.1:80 weight 1 check": ${model.refusal}`]);
+		expect(lines).toEqual([`haproxy at s: rejected "add server api/a 10.0.0.1:80 weight 1 check": ${model.refusal}`]);
 		expect(target.status().lacking).toEqual(["api/a"]);
 		await target.close();
 	});
@@ -194,7 +194,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		await want([a]);
 		expect(told).toEqual(["process 100"]);
 		expect(target.status().error).toMatch(
-			/^refused ".*": Permission denied; add "level admin" to its "stats socket" line$/,
+			/^rejected ".*": Permission denied; add "level admin" to its "stats socket" line$/,
 		);
 		await target.close();
 	});

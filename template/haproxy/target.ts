@@ -10,12 +10,12 @@ import { type BackendGoal, TargetBackend } from "./target-backend.ts";
 export interface TargetStatus {
 	readonly socket: string;
 	readonly process: ProcessInfo | undefined;
-	/** Why HAProxy cannot be reached, or why it does not have the wanted state. */
+	/** The reason why HAProxy cannot be reached or does not have the desired state. */
 	readonly error: string | undefined;
-	/** How often another process was found behind the socket and got the wanted servers. */
+	/** The number of times a new process was found behind the socket and its servers were restored. */
 	readonly restored: number;
 	readonly commands: number;
-	/** Backends and servers (`api`, `api/s1`) that the running process lacks and gets only by a reload. */
+	/** Backends and servers (`api`, `api/s1`) that the running process will only have after a reload. */
 	readonly lacking: readonly string[];
 }
 
@@ -24,57 +24,66 @@ export interface TargetSettings {
 	readonly socket: string;
 	readonly clock: Clock;
 	readonly log: Logger;
-	/** Sends one command and returns the answer; fails if there is no answer. */
+	/** Sends one command and returns the reply. Fails if HAProxy does not reply. */
 	readonly ask: (command: string) => Promise<string>;
 	/** How often to check whether the process is still the same. */
 	readonly pollMs: number;
-	/** Slows the polls down while nothing happens, for a caller that learns of reloads in another way. */
+	/** Polls less often while nothing is happening. Meant for callers that learn about reloads in another way. */
 	readonly idle?: { readonly activity: Activity; readonly pollMs: number };
 	readonly goals: () => ReadonlyMap<string, BackendGoal>;
-	/** Returns the servers that are not ours, by backend. Called when another process is found. */
+	/** Returns the servers that we do not manage, by backend. Called when a new process is found. */
 	readonly others?: (backends: readonly string[]) => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
-	/** Called when another process than before is behind the socket, and for the first one. */
+	/** Called when a new process is found behind the socket, including the first one. */
 	readonly onProcess?: (info: ProcessInfo, features: Features) => void;
 	/** Called before `onProcess` with the servers that the process had when it was found. */
 	readonly onServers?: (servers: ServersByBackend) => void;
-	/** Called when the backend has the state of this generation. */
+	/** Called when the backend has reached the state of this generation. */
 	readonly onApplied?: (backend: string, generation: number) => void;
-	/** Called when a server could not be added, with HAProxy's answer. */
+	/** Called with HAProxy's reply when a server could not be added. */
 	readonly onAddRefused?: (backend: string, reply: string) => void;
-	/** Called when HAProxy cannot be reached or does not have the wanted state; `status` says why. */
+	/** Called when HAProxy cannot be reached or does not have the desired state. `status` returns the reason. */
 	readonly onFailed?: (error: unknown) => void;
-	/** Called in each pass before the goals are read, and after the backends have them. They may send further commands. */
+	/** Called in each pass before the goals are read. It may send additional commands. */
 	readonly beforeServers?: () => Promise<void>;
+	/** Called in each pass after the goals have been applied. It may send additional commands. */
 	readonly afterServers?: () => Promise<void>;
-	/** Whether a command can make HAProxy read its file again. Without it, servers keep weights that cannot be changed at run time. */
+	/**
+	 * Whether a reload command is available. Without one, a weight that cannot be changed at runtime keeps its old value.
+	 */
 	readonly canReload: boolean;
-	/** Called when the running process still lacks things that only a reload brings, although it had time to reload. */
+	/**
+	 * Called when the running process is still missing backends or servers that require a reload, although it has had
+	 * time to reload.
+	 */
 	readonly onLacking?: (lacking: readonly string[]) => void;
 }
 
-/** Keeps the servers of one HAProxy equal to the goals. */
+/** Keeps the servers of one HAProxy in sync with the goals. */
 export interface Target {
-	/** Starts; `goals` may still be empty. */
+	/** Starts polling. `goals` may still be empty. */
 	start(): void;
-	/** Called when the goal of this backend has changed, or without one if only a pass is needed. */
+	/** Requests a pass. `backend` is the backend whose goal has changed, if any. */
 	wake(backend?: string): void;
-	/** Called after a reload was requested: checks immediately, and then often until another process answers. */
+	/**
+	 * Called after a reload was requested. Checks the process immediately, and then frequently until a new process
+	 * replies.
+	 */
 	reloaded(): void;
-	/** Whether the process has not been checked since `reloaded`, so that the current pass may know the previous one. */
+	/**
+	 * Whether the process has not been checked since `reloaded`, in which case the current pass may still assume the
+	 * previous process.
+	 */
 	readonly isCheckDue: boolean;
 	status(): TargetStatus;
 	/** Resolves when no command is in progress. */
 	close(): Promise<void>;
 }
 
-/**
- * The whole state is compared only at every third poll, in case somebody changed it by hand. The other polls check only the
- * process.
- */
+/** The full state is compared on every third poll, to detect manual changes. The other polls only check the process. */
 const pollsPerComparison = 3;
-/** With many backends, the comparisons are so rare that they cover this many for each poll. */
+/** With many backends, full comparisons are spaced out so that they average this many backends per poll. */
 const backendsPerPoll = 100;
-/** Reading one backend alone costs as much as reading this many as a part of the whole state. */
+/** Reading a single backend costs as much as reading this many backends as part of the full state. */
 const backendsPerRead = 20;
 /** Maximum number of servers that are removed in one poll. */
 const removalsMax = 50;
@@ -90,19 +99,20 @@ class PolledTarget implements Target {
 	readonly #settings: TargetSettings;
 	readonly #process: RunningProcess;
 	readonly #backends = new Map<string, TargetBackend>();
-	/** Backends whose goals have changed, and whether all of them must be compared. */
+	/** Backends whose goals have changed. */
 	readonly #dirty = new Set<string>();
+	/** Whether the next pass must compare all backends. */
 	#isAllDirty = true;
 	#isPassDue = false;
 	#isCheckDue = false;
 	#polls = 0;
 	#pollAtMs = Number.NEGATIVE_INFINITY;
-	/** Until then another process is expected to answer, because a reload was requested. */
+	/** After a reload was requested, a new process is expected to take over before this time. */
 	#handoverUntilMs = Number.NEGATIVE_INFINITY;
 	#restored = 0;
 	#error: string | undefined;
 	#isClosed = false;
-	/** Ends the pause between two passes. */
+	/** Interrupts the pause between two passes. */
 	#idle = new AbortController();
 	#running: Promise<void> | undefined;
 
@@ -117,21 +127,24 @@ class PolledTarget implements Target {
 
 	async #run(): Promise<void> {
 		const { clock, log, socket, pollMs, idle } = this.#settings;
+
 		while (!this.#isClosed) {
 			let pauseMs = pollMs;
 			try {
 				await this.#pass();
-				if (this.#error !== undefined) log.info(`haproxy at ${socket}: has the wanted servers`);
+				if (this.#error !== undefined) log.info(`haproxy at ${socket}: the servers are now in sync`);
 				this.#error = undefined;
 				pauseMs = Math.max(0, this.#pollAtMs - clock.monotonicMs());
 			} catch (thrown) {
 				this.#failed(thrown);
 				if (errorCode(thrown) === "HAPROXY_STOPPING") pauseMs = handoverPauseMs;
 			}
+
 			if (clock.monotonicMs() < this.#handoverUntilMs) {
 				pauseMs = Math.min(pauseMs, handoverPauseMs);
 				this.#pollAtMs = Number.NEGATIVE_INFINITY;
 			} else if (this.#handoverUntilMs > 0 && this.#error === undefined) this.#handoverEnded();
+
 			if (this.#isClosed || (this.#hasNews() && this.#error === undefined)) continue;
 			this.#idle = new AbortController();
 			if (idle === undefined) await pause(pauseMs, clock, this.#idle.signal);
@@ -142,11 +155,13 @@ class PolledTarget implements Target {
 	/** Checks the process if a poll is due, and brings all changed backends to their goals. Error: `HAPROXY_REFUSED`. */
 	async #pass(): Promise<void> {
 		const { clock, goals: goalsNow, pollMs, idle, onLacking } = this.#settings;
+
 		const isDue = this.#process.info === undefined || this.#isCheckDue || clock.monotonicMs() >= this.#pollAtMs;
 		if (isDue) {
 			this.#isCheckDue = false;
 			await this.#lookAtProcess();
 			this.#pollAtMs = clock.monotonicMs() + pollMs;
+
 			this.#polls++;
 			const pollsMin = idle?.activity.isIdle ? 1 : pollsPerComparison;
 			if (this.#polls >= Math.max(pollsMin, this.#backends.size / backendsPerPoll)) {
@@ -154,13 +169,16 @@ class PolledTarget implements Target {
 				this.#isAllDirty = true;
 			}
 		}
+
 		this.#isPassDue = false;
 		await this.#settings.beforeServers?.();
+
 		const goals = goalsNow();
 		for (const name of this.#backends.keys()) if (!goals.has(name)) this.#backends.delete(name);
 		const names = this.#isAllDirty ? [...goals.keys()] : [...this.#dirty].filter((name) => goals.has(name));
 		this.#isAllDirty = false;
 		this.#dirty.clear();
+
 		let refusal: string | undefined;
 		try {
 			refusal = await this.#bring(names);
@@ -170,8 +188,10 @@ class PolledTarget implements Target {
 			this.#isAllDirty = true;
 			throw thrown;
 		}
+
 		const lacking = this.#lacking();
 		if (isDue && lacking.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs) onLacking?.(lacking);
+
 		if (refusal === undefined) return;
 		this.#isAllDirty = true;
 		throw new DiscoError("HAPROXY_REFUSED", refusal);
@@ -183,30 +203,36 @@ class PolledTarget implements Target {
 		const servers = await this.#process.look();
 		const { info, features } = this.#process;
 		if (servers === undefined || info === undefined) return;
+
 		this.#isAllDirty = true;
 		this.#handoverUntilMs = Number.NEGATIVE_INFINITY;
 		for (const backend of this.#backends.values()) backend.reset();
+
 		if (!isFirst) {
 			this.#restored++;
-			log.info(`haproxy at ${socket}: a new process (pid ${info.pid}) answers; restoring its servers`);
+			log.info(`haproxy at ${socket}: found a new process (pid ${info.pid}); restoring its servers`);
 		}
+
 		onServers?.(servers);
 		onProcess?.(info, features);
 	}
 
-	/** Brings backends to their goals. Returns the first refusal, if there are any. */
+	/** Brings these backends to their goals. Returns the first error message, if any. */
 	async #bring(names: readonly string[]): Promise<string | undefined> {
 		const known = names.filter((name) => this.#process.hasBackend(name));
 		for (const name of names) if (!this.#process.hasBackend(name)) this.#backend(name).missing();
 		if (known.length === 0) return undefined;
+
 		const isFew = names.length <= Math.max(1, this.#backends.size / backendsPerRead);
 		const all = isFew ? undefined : await this.#process.servers();
+
 		let refusal: string | undefined;
 		for (const name of known) {
 			const servers = all ?? (await this.#process.servers(name));
 			const refused = await this.#backend(name).bring(servers.get(name) ?? []);
 			refusal ??= refused;
 		}
+
 		return refusal;
 	}
 
@@ -214,6 +240,7 @@ class PolledTarget implements Target {
 		const { socket, log, canReload, goals, onApplied, onAddRefused } = this.#settings;
 		const known = this.#backends.get(name);
 		if (known !== undefined) return known;
+
 		const backend = new TargetBackend({
 			name,
 			process: this.#process,
@@ -224,6 +251,7 @@ class PolledTarget implements Target {
 			onApplied: (generation) => onApplied?.(name, generation),
 			onAddRefused: (reply) => onAddRefused?.(name, reply),
 		});
+
 		this.#backends.set(name, backend);
 		return backend;
 	}
@@ -232,8 +260,9 @@ class PolledTarget implements Target {
 		const unused = [...this.#backends.values()].flatMap((backend) =>
 			backend.removable().map((server) => ({ backend, server })),
 		);
+
 		for (const { backend, server } of unused.slice(0, removalsMax)) {
-			// New changes are more urgent than removals.
+			// Pending changes are more urgent than removals.
 			if (this.#hasNews()) return;
 			await backend.remove(server);
 		}
@@ -242,9 +271,11 @@ class PolledTarget implements Target {
 	#failed(thrown: unknown): void {
 		const { log, socket, onFailed } = this.#settings;
 		const message = errorMessage(thrown);
+
 		// This is not a problem yet: disco-template may be started before HAProxy, and may start HAProxy itself.
 		const isNotStarted = this.#process.info === undefined && errorCode(thrown) === "HAPROXY_UNREACHABLE";
 		if (this.#error !== message) log[isNotStarted ? "info" : "warn"](`haproxy at ${socket}: ${message}`);
+
 		this.#error = message;
 		this.#pollAtMs = Number.NEGATIVE_INFINITY;
 		onFailed?.(thrown);
@@ -252,10 +283,11 @@ class PolledTarget implements Target {
 
 	#handoverEnded(): void {
 		this.#handoverUntilMs = Number.NEGATIVE_INFINITY;
-		// Do not warn if the new process was found before the command had ended.
+
+		// Do not warn if the new process was found before the reload command finished.
 		if ((this.#process.info?.uptimeS ?? 0) * 1000 <= handoverMs + startToleranceMs) return;
 		this.#settings.log.warn(
-			`haproxy at ${this.#settings.socket}: the old process still answers after the reload command; does the command reload this HAProxy?`,
+			`haproxy at ${this.#settings.socket}: the old process is still responding after the reload command; does the command reload this HAProxy?`,
 		);
 	}
 

@@ -1,21 +1,24 @@
 import type { Clock } from "../../lib/env/index.ts";
 
-/** Callers that wait for a state of the driver. */
+/** Lets callers wait until the driver reaches a certain state. */
 export interface Waiters {
 	/** Called when the state has changed. */
 	wake(): void;
-	/** Resolves when `seen` returns true, after `waitMs`, or when `signal` is aborted. */
+	/** Resolves when `isReached` returns true, after `waitMs`, or when `signal` is aborted. */
 	until(seen: () => boolean, waitMs: number, signal: AbortSignal): Promise<void>;
 }
 
 export function createWaiters(clock: Clock): Waiters {
 	const waiting = new Set<() => void>();
+
 	return {
 		wake() {
 			for (const look of [...waiting]) look();
 		},
+
 		until(seen, waitMs, signal) {
 			if (seen() || signal.aborted) return Promise.resolve();
+
 			return new Promise((resolve) => {
 				const done = () => {
 					waiting.delete(look);
@@ -26,6 +29,7 @@ export function createWaiters(clock: Clock): Waiters {
 				const look = () => {
 					if (seen()) done();
 				};
+
 				const timer = clock.after(waitMs, done);
 				signal.addEventListener("abort", done, { once: true });
 				waiting.add(look);

@@ -5,12 +5,15 @@ import type { RuntimeConfig } from "../config/index.ts";
 import type { ExecMark } from "../runner/index.ts";
 
 /**
- * The command of `-exec` often starts a server, so it runs at every start of disco-template. Earlier attempts count only
- * for this time, which is enough to end a loop in which the command restarts disco-template.
+ * How long earlier attempts count. The `-exec` command often starts a server, so it must run every time disco-template
+ * starts. This period is still long enough to break a loop in which the command restarts disco-template.
  */
 const rememberedMs = 600_000;
 
-/** Returns the mark `.NAME.exec.pending` next to the first destination, if `-exec` is a command that is retried. */
+/**
+ * Returns the marker file `.NAME.exec.pending` next to the first destination, if `-exec` is a command that can be
+ * retried.
+ */
 export function createExecMark(
 	{ exec, templates, groups, once, dry, compat }: RuntimeConfig,
 	clock: Clock,

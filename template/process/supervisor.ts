@@ -10,37 +10,43 @@ import { mayMeanStop, SupervisedProgram } from "../../lib/process/supervisor.ts"
 import type { ExecConfig } from "../config/index.ts";
 import { shownCommand } from "../report/progress-log.ts";
 
-/** Changes wait this long for a command with the word `reload` that has never ended. After that, a change restarts it like a program. */
+/**
+ * How long changes wait for a command that contains the word `reload` but has never exited. After that, a change
+ * restarts it as if it were a long-running program.
+ */
 const patienceMs = 5_000;
-/** The exit status after a signal that has found no program to pass its status on. */
+/** The exit status after a signal when there is no running program whose status could be returned. */
 const interruptedStatus = 12;
 
-/** How a program has ended by itself. */
+/** Describes how a program exited on its own. */
 interface ChildExit {
-	/** The exit status; 255 if a signal ended the program. */
+	/** The exit status, or 255 if the program was killed by a signal. */
 	readonly status: number;
 	readonly signal: NodeJS.Signals | null;
-	/** Whether a signal that asks the program to end was passed on to it. */
+	/** Whether a signal that asks the program to exit was forwarded to it. */
 	readonly requested: boolean;
 	readonly ranMs: number;
 	/** See `exitAdvice`. */
 	readonly advice: string;
 }
 
-/** Runs the command of `-exec`: supervises a program, or runs a command that ends again after each change. */
+/**
+ * Runs the `-exec` command. It either supervises a long-running program, or reruns a short-lived command after each
+ * change.
+ */
 export interface Supervisor {
 	/**
-	 * Starts the command after the first rendering. If files have changed after that, reloads, restarts or repeats it. Resolves with
-	 * the error of a command that has failed, and rejects if a program cannot be started.
+	 * Starts the command after the first rendering. When files change later, reloads, restarts or reruns it. Resolves
+	 * with the error if a command fails, and rejects if a program cannot be started.
 	 */
 	rendered(changed: boolean): Promise<DiscoError | undefined>;
-	/** Lets the command wait for the next change, instead of running after the first rendering. */
+	/** Makes the command wait for the next change instead of running after the first rendering. */
 	skipStart(): void;
-	/** Resolves with the exit status if a supervised program ends by itself. */
+	/** Resolves with the exit status if a supervised program exits on its own. */
 	readonly ended: Promise<number>;
-	/** Returns whether a program was started that is not known to be a command that ends. */
+	/** Returns whether a program was started that is not known to be a short-lived command. */
 	started(): boolean;
-	/** Passes a signal on to the program, if it is running. */
+	/** Forwards a signal to the program, if it is running. */
 	signal(name: NodeJS.Signals): void;
 	/** Stops the program, and does not start it again. */
 	stop(): Promise<void>;
@@ -49,27 +55,28 @@ export interface Supervisor {
 export interface SupervisorOptions {
 	readonly variablesFor: (filter: EnvironmentFilter) => Readonly<Record<string, string>>;
 	readonly log: Logger;
-	/** Whether to log why disco-template ends together with its program. */
+	/** Whether to log the reason when disco-template exits because its program has exited. */
 	readonly explainsEnd: boolean;
 	/** Called if a slow command fails after `rendered` has stopped waiting for it. */
 	readonly onLateFailure: (error: DiscoError) => Promise<void>;
 }
 
-/** Creates the supervisor; without `config` it does nothing. */
+/** Creates the supervisor. Without `config`, it does nothing. */
 export function createSupervisor(
 	config: ExecConfig | undefined,
 	{ variablesFor, log, explainsEnd, onLateFailure }: SupervisorOptions,
 ): Supervisor {
 	let child: SupervisedProgram | undefined;
-	/** The last child that we have stopped, whose exit does not end disco-template. */
+	/** The last child that we stopped ourselves. Its exit does not stop disco-template. */
 	let stopped: SupervisedProgram | undefined;
 	let hasRun = false;
 	/** Whether the first word of the command was a file at the last start. */
 	let wasFile = false;
-	/** Whether the program has got a signal that may explain its end. */
+	/** Whether the program has received a signal that may explain its exit. */
 	let mayBeStopped = false;
-	/** The user has said that the command ends, or it has ended successfully before. */
+	/** Whether the command is short-lived: either the user said so, or it has exited successfully before. */
 	let isCommand = config?.mode === "command";
+
 	const stopping = new AbortController();
 	let onEnded: (code: number) => void = () => {};
 	const ended = new Promise<number>((resolve) => {
@@ -82,11 +89,12 @@ export function createSupervisor(
 		} catch (error) {
 			return new DiscoError(errorCode(error) ?? "COMMAND_FAILED", `exec: ${errorMessage(error)}`, { cause: error });
 		}
+
 		log.info(`ran command: ${shownCommand(exec.command)}`);
 		return undefined;
 	}
 
-	/** Handles the end of a child; returns the error of a command that has failed. */
+	/** Handles the exit of a child. Returns the error if the child was a command and has failed. */
 	function childEnded(exec: ExecConfig, exit: ChildExit): DiscoError | undefined {
 		const shown = shownCommand(exec.command);
 		if (!wasCommand(exec, exit)) {
@@ -95,11 +103,13 @@ export function createSupervisor(
 			onEnded(exit.status);
 			return undefined;
 		}
+
 		child = undefined;
 		if (exit.status !== 0) {
 			const code = exit.signal === null ? "COMMAND_FAILED" : "COMMAND_INTERRUPTED";
 			return new DiscoError(code, `exec: command "${shown}" ${howEnded(exit)}`);
 		}
+
 		isCommand = true;
 		log.info(`ran command: ${shown}; it runs again after each change`);
 		return undefined;
@@ -117,6 +127,7 @@ export function createSupervisor(
 			if (exec.mode === "reload-word" && error instanceof DiscoError) return error;
 			throw error;
 		}
+
 		child = program;
 		wasFile = startObstacle(invocationOf(exec.command).program, environment["PATH"]) === undefined;
 		log.info(`started program: ${shownCommand(exec.command)}`);
@@ -138,8 +149,8 @@ export function createSupervisor(
 		if (child === undefined) return;
 		mayBeStopped ||= mayMeanStop(signal, config?.killSignal);
 
-		// After a stop request, neither a restart in progress nor a later change may start a successor. consul-template only
-		// passes the signal on.
+		// After a stop request, neither a restart in progress nor a later change may start a new program. consul-template
+		// only forwards the signal.
 		const isStop = signal === "SIGTERM" || (child === stopped && mayMeanStop(signal, config?.killSignal));
 		const isFinal = isStop && config?.scope !== "group";
 		if (isFinal) stopping.abort();
@@ -157,7 +168,7 @@ export function createSupervisor(
 		const invocation = invocationOf(exec.command);
 		const obstacle = commandObstacle(invocation, variablesFor(exec.environment)["PATH"], wasFile);
 		if (obstacle !== undefined) {
-			return new DiscoError("EXEC_FAILED", `exec "${invocation.shown}": ${obstacle}; the running program stays`);
+			return new DiscoError("EXEC_FAILED", `exec "${invocation.shown}": ${obstacle}; keeping the running program`);
 		}
 
 		await stopChild();
@@ -171,6 +182,7 @@ export function createSupervisor(
 
 	return {
 		ended,
+
 		async rendered(changed) {
 			if (config === undefined || (hasRun && !changed)) return undefined;
 			if (hasRun && config.splayMs > 0) await pause(nodeRandom.next() * config.splayMs, nodeClock, stopping.signal);
@@ -184,25 +196,27 @@ export function createSupervisor(
 			if (config.reloadSignal !== "none") await reload(child, config.reloadSignal, shownCommand(config.command));
 			return undefined;
 		},
+
 		skipStart() {
 			hasRun = true;
 		},
 		started: () => child !== undefined,
 		signal: forward,
+
 		async stop() {
 			stopping.abort();
 			await stopChild();
-			// With -once, the session waits for nothing else.
+			// With -once, this is the only thing that the session waits for.
 			onEnded(0);
 		},
 	};
 }
 
 function interruption({ command }: ExecConfig): DiscoError {
-	return new DiscoError("COMMAND_INTERRUPTED", `exec: command "${shownCommand(command)}" was interrupted by the stop`);
+	return new DiscoError("COMMAND_INTERRUPTED", `exec: command "${shownCommand(command)}" was interrupted by shutdown`);
 }
 
-/** Error: `EXEC_FAILED`. */
+/** Starts the supervised program. Error: `EXEC_FAILED`. */
 async function startProgram(exec: ExecConfig, env: Readonly<Record<string, string>>): Promise<SupervisedProgram> {
 	const { file, args, shell, shown } = invocationOf(exec.command);
 	const { scope, killSignal, killTimeoutMs } = exec;
@@ -232,16 +246,19 @@ async function untilExit(
 	};
 }
 
-/** Returns whether a child that has ended was a command that has done its work, and not a program that disco-template ends with. */
+/**
+ * Returns whether an exited child was a short-lived command, rather than a program whose exit also stops
+ * disco-template.
+ */
 function wasCommand({ mode, timeoutMs }: ExecConfig, { status, requested, ranMs }: ChildExit): boolean {
 	if (requested || (timeoutMs > 0 && ranMs > timeoutMs)) return false;
-	// `firewall-cmd --reload` is a command, but `flask run --reload` is a program, and ends only if it fails.
+	// `firewall-cmd --reload` is a command, but `flask run --reload` is a program that exits only if it fails.
 	return mode === "reload-word" || (mode === "reload-option" && status === 0);
 }
 
 function howEnded({ status, signal, advice }: ChildExit): string {
-	if (signal !== null) return `was ended by ${signal}`;
-	return status === 0 ? "ended with status 0" : `ended with the non-zero status ${status}${advice}`;
+	if (signal !== null) return `was killed by ${signal}`;
+	return status === 0 ? "exited with status 0" : `exited with non-zero status ${status}${advice}`;
 }
 
 function endLine(shown: string, exit: ChildExit): string {

@@ -12,6 +12,7 @@ export function createProgramLog(config: RuntimeConfig): Logger {
 	const withoutFile = createLogger({ ...options, write: (line) => void process.stderr.write(line) });
 	const file = config.logFile === undefined ? undefined : createLogFile(config.logFile, withoutFile);
 	const syslog = config.syslog && openSyslog(config.syslog.facility, withoutFile.warn, config.syslog.name);
+
 	return createLogger({
 		...options,
 		write: (line) => {
@@ -23,8 +24,11 @@ export function createProgramLog(config: RuntimeConfig): Logger {
 }
 
 /**
- * Returns a function that appends to `NAME-STAMP.EXT`. At the size or age limit it starts a new file and removes old ones. The first of
- * several errors in a row goes to `logger`. It does not end the program, because the lines are also on standard error.
+ * Returns a function that appends to `NAME-STAMP.EXT`. When the size or age limit is reached, it starts a new file and
+ * removes old ones.
+ *
+ * Only the first of several consecutive errors is reported to `logger`. Errors are not fatal, because the lines also go
+ * to standard error.
  */
 function createLogFile(config: LogFileConfig, logger: Logger): (line: string) => void {
 	const dir = dirname(config.path);
@@ -32,17 +36,20 @@ function createLogFile(config: LogFileConfig, logger: Logger): (line: string) =>
 	const stem = basename(config.path, ending);
 	let current: { readonly path: string; readonly beganMs: number; bytes: number } | undefined;
 	let isFailing = false;
+
 	const begin = () => {
 		const nowMs = nodeClock.nowMs();
 		const path = join(dir, `${stem}-${nowMs}${ending === "" ? ".log" : ending}`);
 		removeOld(dir, stem, ending, config.maxFiles);
 		return { path, beganMs: nowMs, bytes: sizeOf(path) };
 	};
+
 	return (line) => {
 		try {
 			const full = config.rotateBytes > 0 && (current?.bytes ?? 0) >= config.rotateBytes;
 			const old = config.rotateMs > 0 && nodeClock.nowMs() - (current?.beganMs ?? 0) >= config.rotateMs;
 			if (current === undefined || full || old) current = begin();
+
 			appendFileSync(current.path, line, { mode: 0o640 });
 			current.bytes += Buffer.byteLength(line);
 			isFailing = false;
@@ -54,9 +61,10 @@ function createLogFile(config: LogFileConfig, logger: Logger): (line: string) =>
 	};
 }
 
-/** Removes old files except for the newest `maxFiles` (0: keeps all, below 0: none). */
+/** Removes all but the newest `maxFiles` log files. 0 keeps all files, and a negative number keeps none. */
 function removeOld(dir: string, stem: string, ending: string, maxFiles: number): void {
 	if (maxFiles === 0) return;
+
 	const own = readdirSync(dir)
 		.filter((name) => name.startsWith(`${stem}-`) && (ending === "" || name.endsWith(ending)))
 		.sort();

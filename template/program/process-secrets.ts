@@ -3,7 +3,7 @@ import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 
-/** Creates the secrets of this process, which all its sessions share. */
+/** Creates the secrets of this process, which are shared by all of its sessions. */
 export function createSecrets({ secrets }: RuntimeConfig, log: Logger): ProcessSecrets {
 	return new ProcessSecrets(secrets, { clock: nodeClock, random: nodeRandom, log, variables: process.env });
 }
@@ -21,5 +21,6 @@ export function vaultVariables({ secrets: { vault } }: RuntimeConfig): Readonly<
 		VAULT_CACERT_BYTES: ssl.ca_cert_bytes,
 		VAULT_TLS_SERVER_NAME: ssl.server_name,
 	};
+
 	return Object.fromEntries(Object.entries(variables).flatMap(([name, value]) => (value ? [[name, value]] : [])));
 }

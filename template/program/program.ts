@@ -43,20 +43,24 @@ const commands: Readonly<Record<(typeof commandNames)[number], (args: readonly s
 	status: async (args) => (await import("../report/status-command.ts")).statusCommand(args, print),
 };
 
-/** Limits the wait for daemons at a stop, if no `exec.kill_timeout` does. */
+/** The maximum time to wait for daemons during shutdown, unless `exec.kill_timeout` is set. */
 const daemonsMsMax = 30_000;
 
 const isNode20 = process.versions.v8.startsWith("11.");
+
 /**
- * Lets V8 optimize functions after nine times as much executed bytecode as by default. Otherwise the program would spend up to a quarter of its
- * processor time on optimizing functions that it then hardly calls. Newer versions of V8 do not have this flag, and would print an error.
+ * Makes V8 wait nine times longer than usual (in executed bytecode) before it optimizes a function. Otherwise the
+ * program spends up to a quarter of its CPU time optimizing functions that it rarely calls afterwards. Newer versions
+ * of V8 do not have this flag and would print an error.
  */
 const commonFlags = isNode20 ? ["--interrupt-budget=600000"] : [];
+
 /**
- * Keeps the heap small. In Node 20, `--optimize-for-size` collects the whole heap so often that changes cost up to half as much again. Newer
- * versions need it to stay below the memory of consul-template.
+ * Keeps the heap small. In Node 20, `--optimize-for-size` triggers so many full collections that changes cost up to 50%
+ * more. Newer versions need that flag to use less memory than consul-template.
  */
 const smallHeapFlag = isNode20 ? "--heap-growing-percent=30" : "--optimize-for-size";
+
 const daemonFlags = [...commonFlags, "--semi-space-growth-factor=1", ...safeExitFlags];
 
 /** Runs the whole program and resolves with its exit status (RUNNER.md "Exit codes"). */
@@ -64,6 +68,7 @@ export async function runProgram(args: readonly string[]): Promise<number> {
 	const [word = "", ...rest] = args;
 	const command = Object.hasOwn(commands, word) ? commands[word as keyof typeof commands] : undefined;
 	if (command === undefined) return render(args);
+
 	try {
 		return await command(rest);
 	} catch (error) {
@@ -76,11 +81,12 @@ function print(text: string): void {
 	process.stdout.write(text);
 }
 
-/** Renders templates, which is what the program does without a command. */
+/** Renders templates. This is what the program does when no command is given. */
 function render(args: readonly string[]): Promise<number> {
 	return configured(args, supervise);
 }
 
+/** Parses the command line, loads the configuration and calls `run`. Also handles `-help` and `-version`. */
 async function configured(
 	args: readonly string[],
 	run: (commandLine: CommandLine, config: RuntimeConfig, secrets: ProcessSecrets) => Promise<number>,
@@ -92,10 +98,12 @@ async function configured(
 		process.stderr.write(`disco-template: ${errorMessage(error)}\n`);
 		return exitCodes.usage;
 	}
+
 	if (commandLine.version || commandLine.help) {
 		process.stdout.write(commandLine.version ? await versionLine() : helpText());
 		return 0;
 	}
+
 	let config: RuntimeConfig;
 	try {
 		config = loadConfig(commandLine, process.env);
@@ -103,13 +111,14 @@ async function configured(
 		process.stderr.write(`disco-template: ${errorMessage(error)}\n`);
 		return exitCodes.configuration;
 	}
+
 	const secrets = createSecrets(config, createProgramLog(config));
 	return run(commandLine, config, secrets).finally(() => secrets.close());
 }
 
 /**
- * Runs sessions one after the other until one ends by itself or the kill signal arrives. SIGTERM also ends the program.
- * consul-template ignores it if it has no child, so that containers are only ended by SIGKILL.
+ * Runs one session after another, until a session finishes on its own or the kill signal arrives. SIGTERM also stops
+ * the program. (consul-template ignores SIGTERM if it has no child, so its containers only stop on SIGKILL.)
  */
 async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets: ProcessSecrets): Promise<number> {
 	const { log } = secrets;
@@ -119,15 +128,18 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 	let stopTelemetry = async () => {};
 	let isTerminating = false;
 	const signals = createSignals(first);
+
 	try {
 		writePidFile(config);
 		if (process.pid === 1 && config.routes === undefined && !config.once && !config.compat) log.warn(zombieWarning);
 
-		// A balancer's heap grows until its proxy runs. Keeping it small meanwhile would cost a quarter of a large start.
+		// A balancer's heap may grow freely until its proxy is running. Keeping it small would add a quarter to the time of
+		// a large startup.
 		const keepHeapSmall = () => setFlagsFromString(smallHeapFlag);
 		session = await prepareSession(config, log, { strict: config.compat, secrets, onProxyLoaded: keepHeapSmall });
 
-		// V8 refuses stored functions of parts that are loaded after a change of its flags. By now, the usual ones are loaded.
+		// V8 rejects the code cache of any module that is loaded after its flags have changed. The common modules are
+		// loaded by now.
 		for (const flag of config.once ? commonFlags : daemonFlags) setFlagsFromString(flag);
 		if (!config.once && config.routes === undefined) keepHeapSmall();
 
@@ -136,6 +148,7 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 			const { startStatusServer } = await import("../report/status-server.ts");
 			server = await startStatusServer(http, () => (session as Session).status(), log);
 		}
+
 		stopTelemetry = await startTelemetry(process.env, {
 			name: "disco-template",
 			load: async () => {
@@ -145,13 +158,16 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 			clock: nodeClock,
 			logger: log,
 		});
+
 		for (;;) {
 			secrets.keepToken();
 			const running = session.run();
+
 			let next: { readonly config: RuntimeConfig; readonly session: Session } | undefined;
 			while (next === undefined) {
 				const event = await Promise.race([running, signals.next()]);
 				if (typeof event === "number") return event;
+
 				const terminated = event === "SIGTERM" && !config.compat;
 				const ends = event === config.killSignal || (isStopRequest(event, config) && !session.supervises());
 				if (ends || terminated) await session.leaveDns();
@@ -162,12 +178,14 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 					if (!config.compat) await stopDaemons(event, config.exec?.killTimeoutMs ?? daemonsMsMax, nodeClock);
 					return exitCodes.interrupted;
 				}
+
 				isTerminating ||= terminated;
 				if (event !== config.reloadSignal) session.forward(event);
 				else if (!isTerminating) next = await reloaded(commandLine, config, secrets);
 				// A child that ignores SIGTERM must not keep a container running until it is killed from outside.
 				if (terminated) nodeClock.after(config.exec?.killTimeoutMs ?? 0, () => session?.forward("SIGKILL"));
 			}
+
 			process.stderr.write("Reloading configuration...\n");
 			await session.stop();
 			await running;
@@ -186,8 +204,8 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 }
 
 /**
- * Returns the new configuration with a prepared session. If the configuration is invalid, returns undefined, and the running one
- * stays active (consul-template exits with 15).
+ * Loads the new configuration and prepares its session. If the configuration is invalid, returns undefined, and the
+ * current one stays active (consul-template exits with status 15).
  */
 async function reloaded(commandLine: CommandLine, old: RuntimeConfig, secrets: ProcessSecrets) {
 	const { log } = secrets;
@@ -202,7 +220,10 @@ async function reloaded(commandLine: CommandLine, old: RuntimeConfig, secrets: P
 	}
 }
 
-/** Checks the program of a new configuration before the running one is stopped. Error: `EXEC_FAILED`. */
+/**
+ * Checks that the program of a new configuration can start, before the running program is stopped. Error:
+ * `EXEC_FAILED`.
+ */
 function checkProgram({ exec, templates, groups }: RuntimeConfig): void {
 	if (exec === undefined) return;
 
@@ -215,7 +236,10 @@ function checkProgram({ exec, templates, groups }: RuntimeConfig): void {
 	if (obstacle !== undefined) throw new DiscoError("EXEC_FAILED", `exec "${invocation.shown}": ${obstacle}`);
 }
 
-/** Returns whether a signal asks for a stop. The images of nginx and HAProxy are stopped with SIGQUIT and SIGUSR1. */
+/**
+ * Returns whether a signal is a request to stop. The nginx and HAProxy images use SIGQUIT and SIGUSR1 as their stop
+ * signals.
+ */
 function isStopRequest(signal: NodeJS.Signals, { compat, reloadSignal }: RuntimeConfig): boolean {
 	if (compat) return false;
 	if (signal === "SIGTERM") return true;

@@ -4,9 +4,11 @@ import type { RuntimeConfig } from "../config/index.ts";
 import { prepareSession } from "./session.ts";
 
 /**
- * Implements `disco-template record [options]`: renders once without writing files, and prints the data that the templates have
- * used, in the format that `test` reads. Resolves with the exit status of `-once`. The output is as secret as the keys it comes
- * from. The values of secrets are replaced, except with `-show-secrets`.
+ * Implements `disco-template record [options]`: renders once without writing files, and prints the data that the
+ * templates used, in the format that `test` reads. Resolves with the same exit status as `-once`.
+ *
+ * The output is as sensitive as the keys it comes from. The values of secrets are replaced unless `-show-secrets` is
+ * set.
  */
 export async function record(
 	config: RuntimeConfig,
@@ -23,11 +25,14 @@ export async function record(
 			else received.set(secrets.redactor.redact(id), secret === undefined ? value : withoutMembers(value, secret));
 		},
 	});
+
 	const code = await session.run();
 	if (code !== 0) return code;
+
 	const used = new Set(session.status().Templates.flatMap(({ Dependencies }) => Dependencies));
 	const ids = [...received.keys()].filter((id) => used.has(secrets.redactor.redact(id))).sort();
-	// JSON has no bigint. The records use it for numbers above 2^53, but test data does not need to be that exact.
+
+	// JSON has no bigint. The records use bigints for numbers above 2^53, but test data does not need that precision.
 	const plain = (_key: string, value: unknown) => (typeof value === "bigint" ? Number(value) : value);
 	print(`${JSON.stringify(Object.fromEntries(ids.map((id) => [id, received.get(id)])), plain, "\t")}\n`);
 	return 0;

@@ -47,50 +47,53 @@ import { type LoadedUnits, loadUnits } from "../units/load-units.ts";
 import { runnerTemplate, type Unit, type UnitDependencies } from "../units/unit.ts";
 import { vaultVariables } from "./process-secrets.ts";
 
-/** Exit codes of RUNNER.md. `changes` (`-dry -diff`) and `expired` (`-once -timeout`) do not exist in consul-template. */
+/**
+ * The exit codes from RUNNER.md. `changes` (`-dry -diff`) and `expired` (`-once -timeout`) do not exist in
+ * consul-template.
+ */
 export const exitCodes = { changes: 2, expired: 3, interrupted: 12, usage: 13, failed: 14, configuration: 15 } as const;
 
 /** Runs one configuration: its templates, watches and supervised program. A reload creates a new session. */
 export interface Session {
 	/** Resolves with the exit status when the work is done or has failed, and also after `stop`. */
 	run(): Promise<number>;
-	/** Returns the status of the templates and the data that they wait for. */
+	/** Returns the status of the templates, including the data that they are waiting for. */
 	status(): Status;
 	/** Returns whether a supervised program is running. */
 	supervises(): boolean;
-	/** Passes a signal on to the supervised program, if it is running. */
+	/** Forwards a signal to the supervised program, if it is running. */
 	forward(signal: NodeJS.Signals): void;
-	/** Takes a balancer's machine out of DNS. Call it before a stop after which the machine serves nothing. */
+	/** Removes a balancer's machine from DNS. Call it before a stop that leaves the machine unable to serve requests. */
 	leaveDns(): Promise<void>;
-	/** Stops the supervised program and the watches; resolves when both have ended. */
+	/** Stops the supervised program and the watches, and resolves when both have stopped. */
 	stop(): Promise<void>;
 }
 
 export interface SessionOptions {
-	/** Fail if a template cannot be loaded. */
+	/** Whether to fail if a template cannot be loaded. */
 	readonly strict: boolean;
 	readonly secrets: ProcessSecrets;
-	/** Receives the output of `-dry`; if absent, it goes to standard output. */
+	/** Receives the output of `-dry`. By default, it goes to standard output. */
 	readonly print?: (text: string) => void;
-	/** Called with all data that arrives. */
+	/** Called with every value that arrives. */
 	readonly onData?: (dependency: Dependency, value: unknown) => void;
 	/** Called when a balancer has started or reloaded its proxy. */
 	readonly onProxyLoaded?: () => void;
 }
 
-/** How long `-once` waits until HAProxy has the servers of the catalog. */
+/** How long `-once` waits for HAProxy's servers to match the catalog. */
 const settledMs = 10_000;
 
-/** Consul's default limit for connections of one client; disco has no such limit. */
+/** Consul's default limit on connections per client. disco has no such limit. */
 const connectionsOfAgent = 200;
 
-/** Removes the random part of pauses before retries, because consul-template has none; recorded tests measure them. */
+/** Disables the jitter of retry delays. consul-template has no jitter, and the recorded tests measure these delays. */
 const exactly: Random = { next: () => 1, bytes: nodeRandom.bytes };
 
-/** Returns the variables of a child process. */
+/** Returns the environment variables for a child process. */
 type VariablesFor = (filter: EnvironmentFilter) => Readonly<Record<string, string>>;
 
-/** The environment in which a session is prepared. */
+/** The objects that are needed to prepare a session. */
 interface Dependencies {
 	readonly config: RuntimeConfig;
 	readonly log: Logger;
@@ -101,51 +104,55 @@ interface Dependencies {
 	readonly haproxy: Haproxy | undefined;
 	/** Undefined if the configuration has no `routes` block. */
 	readonly balancer: Balancer | undefined;
-	/** Measures how long changes take; undefined if the agent is not informed. */
+	/** Measures how long changes take. Undefined if this program does not report to an agent. */
 	readonly times: ChangeTimes | undefined;
 }
 
-/** The parts of a prepared session. */
+/** Everything that a prepared session consists of. */
 interface Parts extends Dependencies, LoadedUnits {
-	readonly world: RenderingDependencies;
+	readonly renderingDeps: RenderingDependencies;
 	readonly program: Supervisor;
 	readonly health: WatchHealth;
 	readonly watches: Watches;
 	readonly sharing: Sharing | undefined;
 	readonly runner: Runner;
-	/** Set while the sources of templates are watched. */
+	/** Set while the template sources are being watched. */
 	hotReload?: SourceWatch;
 }
 
 /**
- * Loads the templates and prepares everything; nothing starts before `run`.
+ * Loads the templates and prepares the session. Nothing starts until `run` is called.
  *
- * A template that cannot be loaded is reported when it is rendered, and does not stop the others. With `strict` it is an error
- * instead (with `-compat`, and when reloading, because the old session then continues). Errors: those of `loadTemplate` and
- * `openSource`.
+ * A template that cannot be loaded is reported when it is rendered, and does not stop the others. With `strict`, it is
+ * an error instead. `strict` is used with `-compat`, and during a reload, where the old session can keep running.
+ *
+ * Errors: those of `loadTemplate` and `openSource`.
  */
 export async function prepareSession(config: RuntimeConfig, log: Logger, options: SessionOptions): Promise<Session> {
 	const { secrets } = options;
 	for (const warning of config.warnings ?? []) log.warn(warning);
 
-	let deps: Parts | undefined;
+	// Set at the end of this function. The callbacks below may be called earlier.
+	let session: Parts | undefined;
 	const times = isAnnounced(config) && config.etcdAddress === undefined ? new ChangeTimes(nodeClock) : undefined;
 	const activity = new Activity(nodeClock);
-	// Only the balancer reports its events, so the state of other templates must be polled.
+
+	// Only the balancer reports its activity, so the state of any other template must be polled.
 	const isOnlyBalancer = config.routes?.byName === false && config.templates.length === 1;
 	const tool: AnnouncedTool = {
 		...(isOnlyBalancer && { activity }),
 		name: "disco-template",
-		// Most programs start faster without this file.
+		// Imported lazily, because most runs do not need the version and start faster without it.
 		version: async () => (await import("../../lib/version.ts")).version,
 		state: () =>
-			deps === undefined
+			session === undefined
 				? { Ready: false, Summary: "starting", Files: [] }
 				: {
-						...announcedState(statusOf(deps), announcedReports(deps), config.announce === "changes"),
+						...announcedState(statusOf(session), announcedReports(session), config.announce === "changes"),
 						...(times === undefined ? {} : { Changes: times.log.changes }),
 					},
 	};
+
 	const source = await openSource(config, hiddenEntriesLog(log), isAnnounced(config) ? tool : undefined);
 	const { client, checked } = source;
 	const agent = { ...source.variables, ...vaultVariables(config) };
@@ -153,19 +160,21 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		const variables = Object.entries(ownVariables(config) as Record<string, string>);
 		return Object.fromEntries(childEnvironment({ variables, added: Object.entries(agent), filter, globs: "shell" }));
 	};
+
 	const haproxy = haproxyOf({ config, log, client, checked, times }, variablesFor);
 	const balancer = await balancerOf(config, variablesFor, {
 		client: checked(client),
 		activity,
 		log,
-		onPartials: () => deps?.hotReload?.reloadAll(),
+		onPartials: () => session?.hotReload?.reloadAll(),
 		onLoaded(file) {
 			haproxy?.reloaded([file]);
 			options.onProxyLoaded?.();
 		},
 	});
+
 	const dependencies: Dependencies = { config, log, client, secrets, checked, haproxy, balancer, times };
-	const world: RenderingDependencies = {
+	const renderingDeps: RenderingDependencies = {
 		environment: { ...ownVariables(config), ...agent },
 		nowMs: nodeClock.nowMs,
 		log,
@@ -175,21 +184,25 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		dry: (config.dry || config.parseOnly) && !config.compat,
 		isolatesPartials: balancer !== undefined && !isPassive(config),
 	};
-	const loaded = await loadUnits(config, world, { strict: options.strict, reloads: reloadsTemplates(config) });
+	const loaded = await loadUnits(config, renderingDeps, { strict: options.strict, reloads: reloadsTemplates(config) });
+
 	const unitDependencies = unitWorldOf(dependencies, variablesFor, options.print);
 	const templates = loaded.units.map((unit) => {
 		const template = runnerTemplate(balancer?.withPartialCheck(unit) ?? unit, unitDependencies);
 		return times?.measured(template, destinationOf(unit)) ?? template;
 	});
+
 	const program = createSupervisor(config.exec, {
 		variablesFor,
 		log,
 		explainsEnd: !config.once && !config.compat,
-		onLateFailure: async (error) => deps?.runner.execFailed(error),
+		onLateFailure: async (error) => session?.runner.execFailed(error),
 	});
+
 	const following = follow(dependencies, loaded.units, templates, program, options);
-	const prepared: Parts = { ...dependencies, ...loaded, ...following, world, program };
-	deps = prepared;
+	const prepared: Parts = { ...dependencies, ...loaded, ...following, renderingDeps, program };
+	session = prepared;
+
 	return {
 		run: () => run(prepared),
 		status: () => statusOf(prepared),
@@ -203,14 +216,17 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	};
 }
 
-/** Returns the variables that templates and child processes may see. */
+/** Returns the environment variables that templates and child processes are allowed to see. */
 function ownVariables({ routes }: RuntimeConfig): NodeJS.ProcessEnv {
 	return routes === undefined
 		? process.env
 		: withoutBalancerSecrets(routes.acme?.dnsProvider ?? routes.dnsRecords?.provider, process.env);
 }
 
-/** Only long-running programs are announced. With -compat, the agent gets exactly the requests of consul-template. */
+/**
+ * Returns whether the program announces itself to the agent. Only long-running programs do. With -compat, the agent
+ * must receive exactly the requests that consul-template would send.
+ */
 function isAnnounced({ announce, compat, once, dry, parseOnly }: RuntimeConfig): boolean {
 	return announce !== "off" && !compat && !once && !dry && !parseOnly;
 }
@@ -219,8 +235,9 @@ function haproxyOf(
 	{ config, client, checked, log, times }: Omit<Dependencies, "haproxy" | "balancer" | "secrets">,
 	variablesFor: VariablesFor,
 ): Haproxy | undefined {
-	// For routes, it only decides whether a new file needs a reload.
+	// With only a `routes` block, the driver just decides whether a new file requires a reload.
 	if (config.haproxy.length === 0 && config.routes === undefined) return undefined;
+
 	return createHaproxy(config.haproxy, {
 		client: checked(client),
 		clock: nodeClock,
@@ -237,7 +254,7 @@ function haproxyOf(
 	});
 }
 
-/** Returns whether a balancer only reads routes, and runs no program. */
+/** Returns whether a balancer only reads routes, without running a proxy. */
 function isPassive({ dry, parseOnly, exec }: RuntimeConfig): boolean {
 	return dry || parseOnly || exec === undefined;
 }
@@ -245,12 +262,13 @@ function isPassive({ dry, parseOnly, exec }: RuntimeConfig): boolean {
 async function balancerOf(
 	config: RuntimeConfig,
 	variablesFor: VariablesFor,
-	world: Pick<BalancerDependencies, "client" | "activity" | "log" | "onPartials" | "onLoaded">,
+	deps: Pick<BalancerDependencies, "client" | "activity" | "log" | "onPartials" | "onLoaded">,
 ): Promise<Balancer | undefined> {
 	if (config.routes === undefined) return undefined;
+
 	const { Balancer } = await import("../balancer/main.ts");
 	return new Balancer(config.routes, {
-		...world,
+		...deps,
 		clock: nodeClock,
 		random: nodeRandom,
 		waitMs: config.blockQueryWaitMs,
@@ -259,7 +277,7 @@ async function balancerOf(
 	});
 }
 
-/** Returns whether a template is loaded again when its source changes. */
+/** Returns whether a template is reloaded when its source changes. */
 function reloadsTemplates({ watchTemplates, once, parseOnly }: RuntimeConfig): boolean {
 	return watchTemplates && !once && !parseOnly;
 }
@@ -270,6 +288,7 @@ function unitWorldOf(
 	print: SessionOptions["print"],
 ): UnitDependencies {
 	const onlyParses = config.parseOnly && !config.dry && !config.compat;
+
 	return {
 		log,
 		variablesFor,
@@ -281,14 +300,14 @@ function unitWorldOf(
 		noCommands: config.noCommands,
 		print: print ?? ((text) => onlyParses || process.stdout.write(text)),
 		leftovers: createLeftovers((path) =>
-			log.info(`removed ${path}, a temporary file that a killed disco-template left`),
+			log.info(`removed ${path}, a temporary file left behind by a killed disco-template process`),
 		),
 		snapshot: (used, valueFor) => keySnapshot(client, log, used, valueFor),
 		haproxy,
 	};
 }
 
-/** Creates the runner and what delivers data to it: the watches, or other programs with the same templates (`sharing`). */
+/** Creates the runner and its data sources: the watches, and other programs with the same templates (`sharing`). */
 function follow(
 	deps: Dependencies,
 	units: readonly Unit[],
@@ -297,10 +316,12 @@ function follow(
 	options: SessionOptions,
 ): Pick<Parts, "health" | "watches" | "sharing" | "runner"> {
 	const { config, log, haproxy, balancer } = deps;
+
 	const health = createWatchHealth(nodeClock.nowMs);
-	// Watches and runner call each other, but not before the runner exists.
+	// The watches and the runner refer to each other, but the watches do not call the runner until it exists.
 	const watches = watchesOf(deps, health, options, certificatePathsOf(units), () => runner);
 	const sharing = sharingOf(deps, templates, () => runner);
+
 	let toldReady = false;
 	const runner = createRunner({
 		clock: nodeClock,
@@ -318,6 +339,7 @@ function follow(
 			if (!toldReady)
 				tellSystemdReady(ownVariables(config), ({ message }) => log.warn(`failed to notify systemd: ${message}`));
 			toldReady = true;
+
 			if (config.once) await haproxy?.settled(settledMs);
 			if (config.dry) return undefined;
 			if (isSkipped) program.skipStart();
@@ -328,13 +350,14 @@ function follow(
 			for (const line of waitLines(waits, (id) => reasonFor(id, health, haproxy))) log.warn(line);
 		},
 		onStale({ name }, stale) {
-			if (stale) log.warn(`${name}: its data is older than max_age; running on_stale`);
-			else log.warn(`${name}: its data is current again`);
+			if (stale) log.warn(`${name}: its data is older than max_age; applying on_stale`);
+			else log.warn(`${name}: its data is up to date again`);
 		},
 		reloads: reloadsTemplates(config),
 		onDebug: (message) => log.debug(`(runner) ${message}`),
 		...(sharing === undefined ? {} : { sharing: ownGroups(sharing, config.templates.length) }),
 	});
+
 	return { health, watches, sharing, runner };
 }
 
@@ -358,13 +381,15 @@ function watchesOf(
 		if (hinted || count < connectionsOfAgent || config.compat) return;
 		hinted = true;
 		log.warn(
-			`${count} dependencies are watched, each with its own connection. Consul closes connections above limits.http_max_conns_per_client (default: ${connectionsOfAgent}); raise it there`,
+			`watching ${count} dependencies, each with its own connection. Consul closes connections above limits.http_max_conns_per_client (default: ${connectionsOfAgent}); raise that limit in Consul's configuration`,
 		);
 	};
+
 	const refusals = createRefusals();
-	// With -compat, the agent gets exactly the requests of consul-template.
+	// With -compat, the agent must receive exactly the requests that consul-template would send.
 	const joinsReads = !config.compat && config.etcdAddress === undefined;
 	const joined = checked(joinsReads ? withJoinedReads(client) : client);
+
 	let reading: Promise<NomadRead> | undefined;
 	const nomad: NomadRead = async (...query) => {
 		reading ??= import("../sources/nomad-client.ts").then(({ nomadReader }) =>
@@ -372,6 +397,7 @@ function watchesOf(
 		);
 		return (await reading)(...query);
 	};
+
 	const receive = (dependency: Dependency, value: unknown) => {
 		const { id } = dependency;
 		health.received(id);
@@ -379,6 +405,7 @@ function watchesOf(
 		log.trace(`received ${id}`);
 		runner().received(id, value);
 	};
+
 	const listenerOf = (dependency: Dependency): SecretListener => ({
 		onValue(value) {
 			health.answered(dependency.id);
@@ -391,6 +418,7 @@ function watchesOf(
 		},
 		onFailure: (error) => runner().watchFailed(dependency, error),
 	});
+
 	const warnIfUnknown = joinsReads && config.routes === undefined ? unknownServiceWarner(client, log) : undefined;
 	const watches = createWatches({
 		clock: nodeClock,
@@ -423,12 +451,13 @@ function watchesOf(
 		},
 		onHang({ id }) {
 			health.restarted();
-			log.warn(`${id}: no answer and no error in time; asking again`);
+			log.warn(`${id}: the read hung without a response or an error; retrying`);
 		},
 		onRetry({ id }, error, attempt, retryInMs) {
 			health.failed(id, error);
 			hintAtLimit(watches.size());
 			runner().confirmed(id, false);
+
 			const wait = formatDuration(Math.round(retryInMs));
 			const next = config.compat ? ` (retry attempt ${attempt} after "${wait}")` : `; retrying in ${wait}`;
 			const news = error.code === "READ_DENIED" ? "error" : "warn";
@@ -437,6 +466,7 @@ function watchesOf(
 		},
 		onFailed: (dependency, error) => runner().watchFailed(dependency, error),
 	});
+
 	return withSecrets(watches, secrets, listenerOf, certificatePaths);
 }
 
@@ -454,6 +484,7 @@ function sharingOf(
 	runner: () => Runner,
 ): Sharing | undefined {
 	if (config.dedup === undefined) return undefined;
+
 	return createSharing({
 		client,
 		clock: nodeClock,
@@ -469,36 +500,43 @@ function sharingOf(
 	});
 }
 
-/** Groups come after the templates and are not shared: each program queries their data itself. */
-function ownGroups(sharing: Sharing, templates: number): Pick<Sharing, "leads" | "publish"> {
+/**
+ * Excludes groups from sharing, so that each program queries their data itself. The positions of groups come after
+ * those of the templates.
+ */
+function ownGroups(sharing: Sharing, templateCount: number): Pick<Sharing, "leads" | "publish"> {
 	return {
-		leads: (position) => position >= templates || sharing.leads(position),
+		leads: (position) => position >= templateCount || sharing.leads(position),
 		publish(position, data) {
-			if (position < templates) sharing.publish(position, data);
+			if (position < templateCount) sharing.publish(position, data);
 		},
 	};
 }
 
-/** Starts everything, waits for the end, and returns the exit status. */
-async function run(deps: Parts): Promise<number> {
-	const { config, log, client, haproxy, sharing, runner, program, units } = deps;
+/** Starts everything, waits until the session is over, and returns the exit status. */
+async function run(session: Parts): Promise<number> {
+	const { config, log, client, haproxy, sharing, runner, program, units } = session;
 	log.debug(`(runner) ${units.length} templates, agent ${client.address}`);
 	if (units.length === 0 && config.exec === undefined && config.haproxy.length === 0 && !config.compat) {
 		log.warn("no template is configured; use -template SOURCE:DESTINATION or -config PATH");
 	}
+
 	sharing?.start();
 	if (!config.parseOnly) haproxy?.start();
 	const expiry = config.timeoutMs === undefined ? undefined : nodeClock.after(config.timeoutMs, () => runner.expire());
+
 	try {
-		if (!config.parseOnly) await deps.balancer?.prepare();
+		if (!config.parseOnly) await session.balancer?.prepare();
 		if (reloadsTemplates(config)) {
 			const { watchSources } = await import("../render/hot-reload.ts");
-			const load = (template: TemplateConfig) => loadTemplate(template, deps.world);
-			deps.hotReload = watchSources(deps.replaceable, load, () => runner.reloaded(), log);
+			const load = (template: TemplateConfig) => loadTemplate(template, session.renderingDeps);
+			session.hotReload = watchSources(session.replaceable, load, () => runner.reloaded(), log);
 		}
-		const rendered = runner.run().then((end) => codeOf(end, deps));
-		const balanced = config.parseOnly ? undefined : deps.balancer?.run().then(() => 0);
+
+		const rendered = runner.run().then((end) => codeOf(end, session));
+		const balanced = config.parseOnly ? undefined : session.balancer?.run().then(() => 0);
 		const code = await Promise.race([rendered, program.ended, balanced ?? rendered]);
+
 		runner.stop();
 		await rendered.catch(() => undefined);
 		return code;
@@ -511,15 +549,15 @@ async function run(deps: Parts): Promise<number> {
 		await Promise.all([
 			program.stop(),
 			sharing?.close(),
-			deps.hotReload?.close(),
+			session.hotReload?.close(),
 			haproxy?.close(),
-			deps.balancer?.close(),
+			session.balancer?.close(),
 		]);
 		client.close();
 	}
 }
 
-/** Logs why the runner ended, and returns the exit status. With a supervised program, waits for its end. */
+/** Logs why the runner stopped, and returns the exit status. If there is a supervised program, waits for it to exit. */
 async function codeOf(end: RunnerEnd, { config, log, runner, program, health, haproxy }: Parts): Promise<number> {
 	if (end.kind === "expired") {
 		const waits = runner.report().flatMap((report) => report.waits);
@@ -527,10 +565,12 @@ async function codeOf(end: RunnerEnd, { config, log, runner, program, health, ha
 		log.error(`gave up after ${formatDuration(config.timeoutMs ?? 0)} (-timeout) because data is missing`);
 		return exitCodes.expired;
 	}
+
 	if (end.kind === "failed") {
 		if (!end.reported) log.error(end.error.message);
 		return exitCodes.failed;
 	}
+
 	if (config.diff && runner.report().some(({ counts }) => counts.rendered > 0)) return exitCodes.changes;
 	return end.kind === "done" && program.started() ? program.ended : 0;
 }
@@ -544,6 +584,7 @@ function statusOf({ client, secrets, haproxy, balancer, health, runner, units, w
 	const blocks = haproxy?.status();
 	const routes = balancer?.status();
 	const expiries = secrets.expiries();
+
 	const status: Status = {
 		Ready: reports.every(({ state }) => state === "rendered") && isApplied(blocks ?? []) && routes?.Ready !== false,
 		Agent: client.address,
@@ -557,6 +598,7 @@ function statusOf({ client, secrets, haproxy, balancer, health, runner, units, w
 		...(expiries.length === 0 ? {} : { Expiries: expiries }),
 		Balancer: routes,
 	};
+
 	return redactedStatus(status, (text) => secrets.redactor.redact(text));
 }
 
@@ -568,7 +610,10 @@ function waitLines(waits: readonly Waiting[], reasonOf: (id: string) => Reason):
 	return waits.map(({ dependency: { id }, at }) => `${at} waits for ${id}: ${reasonOf(id).text}`);
 }
 
-/** Returns why the data of a dependency is missing. HAProxy's server lines come from the driver, not from a watch. */
+/**
+ * Returns the reason why the data of a dependency is missing. HAProxy's server lines come from the driver, not from a
+ * watch.
+ */
 function reasonFor(id: string, health: WatchHealth, haproxy: Haproxy | undefined): Reason {
 	const text = haproxy?.waitsFor(id);
 	return text === undefined ? health.reasonFor(id) : { code: "asked", text };

@@ -2,8 +2,8 @@ import { onSignal } from "../../lib/process/terminal-signals.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 
 /**
- * Signals that are passed on to the supervised program. Node does not support SIGPROF and similar signals; SIGCHLD and SIGURG are
- * only for this process.
+ * The signals that are forwarded to the supervised program. Node does not support SIGPROF and similar signals, and
+ * SIGCHLD and SIGURG only concern this process.
  */
 const forwarded: readonly NodeJS.Signals[] = [
 	"SIGHUP",
@@ -17,7 +17,7 @@ const forwarded: readonly NodeJS.Signals[] = [
 	"SIGWINCH",
 ];
 
-/** Creates a queue of signals, so that none is lost while another one is handled. */
+/** Creates a queue of signals, so that no signal is lost while another one is being handled. */
 export function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
 	// No program can handle SIGKILL and SIGSTOP.
 	const own = [killSignal, reloadSignal].flatMap((signal) =>
@@ -36,10 +36,12 @@ export function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
 			waiting = undefined;
 		}
 	};
+
 	const removers = [...handled].map((signal) => onSignal(signal, receive));
-	// Signal handlers alone do not keep the process running, and a program whose templates use no data has nothing else to wait
-	// for.
+	// Signal handlers alone do not keep the process alive, and a program whose templates use no data has nothing else to
+	// wait for.
 	const alive = setInterval(() => {}, 2 ** 30);
+
 	return {
 		next(): Promise<NodeJS.Signals> {
 			const first = queue.shift();

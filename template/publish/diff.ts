@@ -2,9 +2,10 @@ import { diffArrays } from "diff/lib/diff/array.js";
 
 /** Number of unchanged lines that are shown before and after a change. */
 const contextLines = 3;
+
 /**
- * Maximum number of different lines for which the shortest diff is searched, because the search takes time and memory in
- * proportion to their square.
+ * The maximum number of differing lines for which the shortest diff is computed. The time and memory required grow with
+ * the square of that number.
  */
 const editsMax = 2_000;
 
@@ -14,9 +15,11 @@ interface Edit {
 }
 
 /**
- * Returns the differences between two texts as a unified diff, whose header names the file; empty for equal texts. Undefined
- * means that the file does not exist. The diff is the shortest one if at most 2,000 lines differ. Otherwise all lines between the
- * common start and end are shown as replaced.
+ * Returns a unified diff of two texts with `name` in its header, or an empty string if they are equal. An undefined
+ * text means that the file does not exist.
+ *
+ * The diff is minimal if at most 2,000 lines differ. Otherwise, all lines between the common prefix and the common
+ * suffix are shown as replaced.
  */
 export function unifiedDiff(name: string, before: string | undefined, after: string | undefined): string {
 	if (before === after) return "";
@@ -27,17 +30,22 @@ function headerOf(name: string, before: string | undefined, after: string | unde
 	return `--- ${before === undefined ? "/dev/null" : name}\n+++ ${after === undefined ? "/dev/null" : name}\n`;
 }
 
-/** Limits for an excerpt. A large text is not compared as a whole, because that would block the program. */
+/** Limits for an excerpt. Large texts are not compared in full, because that would block the program. */
 const excerptEditsMax = 100;
 const excerptLength = 65_536;
 
-/** Returns the first lines of `unifiedDiff` for texts of any length, without reading much more of them than it shows. */
+/**
+ * Returns the first `count` lines of `unifiedDiff`. It works for texts of any length, because it reads little more than
+ * it shows.
+ */
 export function changeExcerpt(name: string, before: string | undefined, after: string, count: number): string {
 	const from = lineAbove(before ?? "", commonLength(before ?? "", after), contextLines);
 	const shown = (text: string) => wholeLines(text.slice(from, from + excerptLength), text.length - from);
 	const skipped = (before ?? "").slice(0, from).split("\n").length - 1;
+
 	const edits = editsBetween(linesOf(shown(before ?? "")), linesOf(shown(after)), excerptEditsMax);
 	const text = excerpt(headerOf(name, before, after) + hunks(edits, skipped), count);
+
 	const cut = Math.max(before?.length ?? 0, after.length) - from > excerptLength;
 	return cut ? text.replace(/^\.\.\. \d+ more lines$/m, "... and more") : text;
 }
@@ -50,7 +58,7 @@ function commonLength(left: string, right: string): number {
 	return at;
 }
 
-/** Returns the start of the line that is `lines` lines above the one that contains the character at `at`. */
+/** Returns the offset of the line that is `lines` lines above the line containing offset `at`. */
 function lineAbove(text: string, at: number, lines: number): number {
 	const lineOf = (place: number) => (place <= 0 ? 0 : text.lastIndexOf("\n", place - 1) + 1);
 	let start = lineOf(at);
@@ -63,14 +71,14 @@ function wholeLines(text: string, lengthOfAll: number): string {
 	return text.length < lengthOfAll ? text.slice(0, text.lastIndexOf("\n") + 1) : text;
 }
 
-/** Returns the first `count` lines, and how many were left out. */
+/** Returns the first `count` lines, followed by the number of omitted lines. */
 function excerpt(diff: string, count: number): string {
 	const lines = diff.replace(/\n$/, "").split("\n");
 	if (lines.length <= count) return lines.join("\n");
 	return [...lines.slice(0, count), `... ${lines.length - count} more lines`].join("\n");
 }
 
-/** Splits a text into lines. As in diff(1), a last line without a line end is marked. */
+/** Splits a text into lines. As in diff(1), a last line without a newline is marked. */
 function linesOf(text: string): readonly string[] {
 	if (text === "") return [];
 	const lines = text.split("\n");
@@ -81,9 +89,11 @@ function linesOf(text: string): readonly string[] {
 function editsBetween(before: readonly string[], after: readonly string[], most = editsMax): readonly Edit[] {
 	let start = 0;
 	while (start < before.length && start < after.length && before[start] === after[start]) start++;
+
 	let end = 0;
 	const shorter = Math.min(before.length, after.length) - start;
 	while (end < shorter && before[before.length - 1 - end] === after[after.length - 1 - end]) end++;
+
 	const removed = before.slice(start, before.length - end);
 	const added = after.slice(start, after.length - end);
 	const kept = (lines: readonly string[]) => lines.map((line): Edit => ({ kind: " ", line }));
@@ -111,9 +121,12 @@ function hunks(edits: readonly Edit[], linesBefore = 0): string {
 	let oldLine = 1 + linesBefore;
 	let newLine = 1 + linesBefore;
 	let position = 0;
+
 	while (position < edits.length) {
 		const first = edits.findIndex(({ kind }, index) => index >= position && kind !== " ");
 		if (first < 0) break;
+
+		// The hunk continues until a run of unchanged lines is too long for the context of its neighbors to touch.
 		const start = Math.max(position, first - contextLines);
 		let end = first;
 		for (let index = first, calm = 0; index < edits.length && calm <= 2 * contextLines; index++) {
@@ -121,23 +134,27 @@ function hunks(edits: readonly Edit[], linesBefore = 0): string {
 			if (calm === 0) end = index;
 		}
 		const stop = Math.min(edits.length, end + 1 + contextLines);
+
 		oldLine += start - position;
 		newLine += start - position;
 		const inside = edits.slice(start, stop);
 		const oldCount = inside.filter(({ kind }) => kind !== "+").length;
 		const newCount = inside.filter(({ kind }) => kind !== "-").length;
+
 		parts.push(`@@ -${span(oldLine, oldCount)} +${span(newLine, newCount)} @@\n`);
 		for (const { kind, line } of inside) parts.push(`${kind}${line}\n`);
+
 		oldLine += oldCount;
 		newLine += newCount;
 		position = stop;
 	}
+
 	return parts.join("");
 }
 
 /**
- * Returns the position of a hunk as in POSIX diff: an empty range refers to the line before it, and a range of one line has no
- * length.
+ * Formats the range of a hunk as POSIX diff does: an empty range refers to the preceding line, and a one-line range
+ * omits the length.
  */
 function span(line: number, count: number): string {
 	if (count === 0) return `${line - 1},0`;

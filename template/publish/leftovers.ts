@@ -2,25 +2,31 @@ import { readdir, unlink } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { leftBehind } from "../../lib/node/index.ts";
 
-/** Removes temporary files that a killed program has left next to the files that this one writes. */
+/** Removes temporary files that a killed process has left next to the destinations. */
 export interface Leftovers {
-	/** Removes the temporary files of a destination whose writer no longer runs. Each folder is searched only once. */
+	/**
+	 * Removes a destination's temporary files if the process that wrote them is no longer running. Each directory is
+	 * scanned only once.
+	 */
 	remove(destination: string): Promise<void>;
 }
 
-/** Creates the cleaner; a program needs only one. */
+/** Creates the cleaner. A program needs only one. */
 export function createLeftovers(onRemoved: (path: string) => void): Leftovers {
-	/** Temporary files by the name of their destination, for each folder. */
+	/** For each directory, its temporary files by the name of their destination. */
 	const dirs = new Map<string, Promise<Map<string, string[]>>>();
+
 	return {
 		async remove(destination) {
 			if (destination === "") return;
+
 			const dir = dirname(resolve(destination));
 			let found = dirs.get(dir);
 			if (found === undefined) {
 				found = temporaryFiles(dir);
 				dirs.set(dir, found);
 			}
+
 			const files = await found;
 			const name = basename(destination);
 			for (const path of files.get(name) ?? []) {
@@ -34,7 +40,9 @@ export function createLeftovers(onRemoved: (path: string) => void): Leftovers {
 	};
 }
 
-/** Returns no files if the folder cannot be read, because it may not exist yet. */
+/**
+ * Lists the leftover temporary files in a directory. Returns none if it cannot be read, because it may not exist yet.
+ */
 async function temporaryFiles(dir: string): Promise<Map<string, string[]>> {
 	const found = new Map<string, string[]>();
 	for (const file of await readdir(dir).catch(() => [])) {

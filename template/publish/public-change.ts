@@ -2,29 +2,30 @@ import { textOfBytes } from "../gotmpl/index.ts";
 import { changeExcerpt } from "./diff.ts";
 import type { PreparedFile } from "./write-file.ts";
 
-/** Maximum number of lines of a file's change. */
+/** The maximum number of diff lines per file. */
 const linesMax = 100;
-/** Maximum length of all changes together. */
+/** The maximum total length of all diffs. */
 const lengthMax = 16_000;
 
 type WrittenFile = Pick<PreparedFile, "destination" | "previous" | "worldReadable">;
 
 /**
- * Returns a function that describes the changes of files, for people who may see them in the web UI. It leaves out files that not everyone on
- * this machine can read, because they may contain secrets. The changes are compared when they are first asked for.
+ * Returns a function that describes the changes to files, for display in the web UI. Files that are not world-readable
+ * are omitted, because they may contain secrets. The diff is computed on the first call.
  */
 export function publicChange(
 	changed: readonly WrittenFile[],
 	texts: readonly { readonly destination: string; readonly text: string }[],
 ): () => string {
 	let shown: string | undefined;
+
 	return () => {
 		shown ??= changed
 			.filter(({ worldReadable }) => worldReadable)
 			.flatMap(({ destination, previous }) => {
 				const before = previous === undefined ? undefined : textOfBytes(previous);
 				const after = texts.find((file) => file.destination === destination)?.text ?? "";
-				// A file may have got only another owner.
+				// The text is unchanged if only the file's owner has changed.
 				return before === after ? [] : [changeExcerpt(destination, before, after, linesMax)];
 			})
 			.join("\n")

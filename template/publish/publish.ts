@@ -4,11 +4,11 @@ import type { TemplateConfig } from "../config/index.ts";
 import { bytesOfText } from "../gotmpl/index.ts";
 import { type Existing, type PreparedFile, prepareFile } from "./write-file.ts";
 
-/** A text and the settings of the file that gets it. */
+/** A rendered text and the settings of its destination file. */
 export interface PublishedFile {
 	readonly settings: TemplateConfig;
 	readonly text: string;
-	/** Its template has used a secret, so the text must not be shown. */
+	/** Whether its template has used a secret, in which case the text must not be shown. */
 	readonly isSecret?: boolean;
 }
 
@@ -20,21 +20,29 @@ export interface Publication {
 	rollBack(): Promise<void>;
 }
 
-/** The files that a program has written, with which it can check whether they are unchanged without reading them. */
+/** The files that this program has written. Allows checking that a file is unchanged without reading it. */
 export type FileCache = Map<string, { readonly text: string; readonly stamp: string; readonly isStream: boolean }>;
 
-/** Number of files that are checked and written at the same time, because most of the time is spent waiting for the disk. */
+/**
+ * The number of files that are compared and written concurrently, because most of the time is spent waiting for the
+ * disk.
+ */
 const atOnce = 16;
-/** Number of files that are renamed without a pause for other work. The few files of a group are therefore renamed without a pause. */
+/**
+ * The number of files that are renamed before yielding to other work. A group has fewer files, so it is renamed without
+ * interruption.
+ */
 const renamesInRow = 256;
 
 /**
- * Replaces either all files or none: first writes all of them next to their destinations, then checks all, then renames all.
+ * Replaces either all files or none. It first writes all of them next to their destinations, then checks them, and
+ * finally renames them.
  *
- * Each rename is atomic, so every destination has either its complete old or its complete new content at any time, even if the
- * program is killed. Between the first and the last rename, a reader can see some old and some new files. `check` throws to
- * refuse a file. Then, as after any other failure, all destinations have their previous content. Errors: those of `check` and of
- * `prepareFile`.
+ * Each rename is atomic, so a destination always has either its complete old content or its complete new content, even
+ * if the program is killed. Between the first and the last rename, a reader can see a mix of old and new files.
+ *
+ * `check` rejects a file by throwing. After that or any other failure, all destinations have their previous content.
+ * Errors: those of `check` and `prepareFile`.
  */
 export async function publishFiles(
 	files: readonly PublishedFile[],
@@ -44,24 +52,29 @@ export async function publishFiles(
 ): Promise<Publication> {
 	const inOrder: ({ readonly file: PreparedFile; readonly published: PublishedFile } | undefined)[] = [];
 	const swapped: PreparedFile[] = [];
+
 	try {
 		await inParallel([...files.entries()], async ([position, published]) => {
 			const left = await asLeft(published, cache);
 			if (left?.text === published.text) return;
+
 			const file = await prepareFile(published.settings, bytesOfText(published.text), left?.file);
 			if (file !== undefined) inOrder[position] = { file, published };
 			else await addToCache(published, cache);
 		});
+
 		const prepared = preparedOf(inOrder);
 		for (const { file, published } of prepared) await check(file, published);
 		for (const { file } of prepared) await file.backUp();
 		await beforeReplace?.(prepared.map(({ file }) => file));
+
 		for (const { file } of prepared) {
 			await file.place();
-			// The files are renamed directly one after the other, so that a reader who opens several of them rarely sees both old
-			// and new ones.
+			// Rename the files back to back, so that a reader that opens several of them rarely sees a mix of old and new
+			// ones.
 			if (swapped.push(file) % renamesInRow === 0) await new Promise((resolve) => setImmediate(resolve));
 		}
+
 		const dirs = new Map(prepared.map(({ file }) => [dirname(file.temporary), file]));
 		for (const file of dirs.values()) await file.settle();
 	} catch (error) {
@@ -69,6 +82,7 @@ export async function publishFiles(
 		for (const { file } of preparedOf(inOrder)) await file.discard();
 		throw error;
 	}
+
 	await inParallel(preparedOf(inOrder), ({ file, published }) => addToCache(published, cache, file.isStream));
 	return {
 		changed: swapped,
@@ -85,12 +99,17 @@ function preparedOf<T>(inOrder: readonly (T | undefined)[]): readonly T[] {
 	return inOrder.filter((one) => one !== undefined);
 }
 
-/** Returns the destination's text and attributes if no one has changed the file since it was written here; otherwise undefined. */
+/**
+ * Returns the destination's text and attributes if the file is unchanged since this program wrote it, and undefined
+ * otherwise.
+ */
 async function asLeft({ settings }: PublishedFile, cache: FileCache) {
 	const before = cache.get(settings.destination);
 	if (before === undefined) return undefined;
+
 	const now = await stampOf(settings.destination);
 	if (now === undefined || (before.stamp !== now.stamp && !before.isStream)) return undefined;
+
 	const { text } = before;
 	const file: Existing = { ...now.file, content: () => bytesOfText(text) };
 	return { text, file };
@@ -101,7 +120,7 @@ async function addToCache({ settings, text }: PublishedFile, cache: FileCache, i
 	if (now !== undefined) cache.set(settings.destination, { text, stamp: now.stamp, isStream });
 }
 
-/** Returns a stamp that differs after any change to the file, and the file's attributes. */
+/** Returns the file's attributes, and a stamp that changes whenever the file does. */
 async function stampOf(path: string) {
 	const info = await stat(path, { bigint: true }).catch(() => undefined);
 	return (
@@ -113,18 +132,20 @@ async function stampOf(path: string) {
 }
 
 /**
- * Runs a function for all items, several at a time. After a failure it waits for those that have started, and then throws the
- * first error.
+ * Runs a function for each item, several at a time. After a failure, waits for the calls in progress and then throws
+ * the first error.
  */
 async function inParallel<T>(items: readonly T[], run: (item: T) => Promise<void>): Promise<void> {
 	const queue = items.values();
 	const failures: unknown[] = [];
+
 	const worker = async () => {
 		for (const item of queue) {
 			if (failures.length > 0) return;
 			await run(item).catch((error: unknown) => failures.push(error));
 		}
 	};
+
 	await Promise.all(Array.from({ length: Math.min(atOnce, items.length) }, worker));
 	if (failures.length > 0) throw failures[0];
 }

@@ -1,7 +1,10 @@
 import type { Logger } from "../../lib/log/index.ts";
 import type { Template } from "../runner/index.ts";
 
-/** Knows which templates have used a secret. A template stays marked, because its previous file is part of each diff. */
+/**
+ * Tracks which templates have used a secret. A template stays marked permanently, because each diff includes its
+ * previous file.
+ */
 export class SecretFiles {
 	readonly #templates: readonly Template[];
 	readonly #marked = new Set<number>();
@@ -11,12 +14,13 @@ export class SecretFiles {
 		this.#templates = templates;
 	}
 
-	/** Returns the template at a position, which is marked when an execution uses a secret. */
+	/** Returns a wrapper around the template at `position`, which marks the template when an execution uses a secret. */
 	observed(position: number): Template {
 		const template = this.#templates[position] as Template;
+
 		return {
 			name: template.name,
-			// A reload of the source replaces the text.
+			// This is a getter because reloading the source replaces the text.
 			get text() {
 				return template.text;
 			},
@@ -32,10 +36,12 @@ export class SecretFiles {
 		return this.#marked.has(position);
 	}
 
-	/** Warns that all users can read a template's file. */
+	/** Warns, once per template, that its file contains secrets and is world-readable. */
 	warnOnce(position: number, destination: string, log: Logger): void {
 		if (this.#warned.has(position)) return;
 		this.#warned.add(position);
-		log.warn(`${destination} has secrets, and all users can read it; set perms in its template block, such as "0640"`);
+		log.warn(
+			`${destination} contains secrets and is readable by all users; set perms in its template block, for example to "0640"`,
+		);
 	}
 }

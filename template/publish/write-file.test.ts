@@ -112,9 +112,9 @@ describe("writing a rendered file", () => {
 
 	it("fails with one line that names the destination, and keeps only the old file", async () => {
 		writeFileSync(join(dir, "plain"), "old");
-		await expect(write("plain/out", "x")).rejects.toThrow(/cannot write .*plain\/out: .*is a file, not a folder/);
+		await expect(write("plain/out", "x")).rejects.toThrow(/cannot write .*plain\/out: .*is a file, not a directory/);
 		await expect(write("none/out", "x", { createDirs: false })).rejects.toThrow("parent directory is missing");
-		await expect(write(".", "x")).rejects.toThrow("is a folder");
+		await expect(write(".", "x")).rejects.toThrow("is a directory");
 		await expect(write("out", "x", { user: "no-such-user" })).rejects.toThrow("unknown user no-such-user");
 		await expect(writeRendered({ destination: "", backup: false, createDirs: true }, new Uint8Array())).rejects.toThrow(
 			"missing destination",

@@ -6,7 +6,7 @@ import { makeDirs, writeFileAtomic } from "../../lib/node/index.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { groupId, userId } from "./owner.ts";
 
-/** The settings of a template that say where and how its text is written. */
+/** The template settings that determine where and how its text is written. */
 export type WriteSettings = Pick<
 	TemplateConfig,
 	"destination" | "mode" | "user" | "group" | "backup" | "createDirs" | "compat"
@@ -17,7 +17,7 @@ const newFileMode = 0o644;
 
 /** An existing destination. */
 export interface Existing {
-	/** Returns its bytes. */
+	/** Returns the file's content. */
 	readonly content: () => Uint8Array;
 	/** Permission bits. */
 	readonly mode: number;
@@ -25,32 +25,34 @@ export interface Existing {
 	readonly gid: number;
 }
 
-/** A new file that was written next to its destination, which it replaces in `swap`. */
+/** A new file that has been written next to its destination. `swap` moves it into place. */
 export interface PreparedFile {
 	readonly destination: string;
 	/** Whether the destination is a device or a pipe. */
 	readonly isStream: boolean;
 	/** Path of the new content until `swap`. */
 	readonly temporary: string;
-	/** The previous content of the destination; undefined if the file did not exist. */
+	/** The previous content of the destination, or undefined if the file did not exist. */
 	readonly previous: Uint8Array | undefined;
 	/** Whether users other than the owner and the group can read it. */
 	readonly worldReadable: boolean;
-	/** Replaces the destination in one step: `backUp`, `place`, `settle`. Error: `DESTINATION_UNWRITABLE`. */
+	/**
+	 * Replaces the destination atomically, by calling `backUp`, `place` and `settle`. Error: `DESTINATION_UNWRITABLE`.
+	 */
 	swap(): Promise<void>;
-	/** The three steps of `swap`, so that several files can be replaced almost simultaneously. */
+	/** The three steps of `swap`. They are exposed so that several files can be replaced almost simultaneously. */
 	backUp(): Promise<void>;
 	place(): Promise<void>;
 	settle(): Promise<void>;
-	/** Removes the new file; the destination stays unchanged. */
+	/** Removes the new file and leaves the destination unchanged. */
 	discard(): Promise<void>;
-	/** After `swap`: restores the previous file in one step, or removes the new one if there was none. */
+	/** Undoes `swap`: restores the previous file atomically, or removes the new file if there was no previous one. */
 	restore(): Promise<void>;
 }
 
 /**
- * Replaces the destination in one step, unless it already has the same content and the wanted owner (RUNNER.md "Writing"). With
- * `dry` nothing is changed. Errors: those of `prepareFile`.
+ * Replaces the destination atomically, unless it already has the desired content and owner (RUNNER.md "Writing"). With
+ * `dry`, nothing is changed. Errors: those of `prepareFile`.
  */
 export async function writeRendered(
 	settings: WriteSettings,
@@ -58,6 +60,7 @@ export async function writeRendered(
 	options: { readonly dry?: boolean } = {},
 ): Promise<{ readonly changed: boolean }> {
 	if (options.dry === true) return { changed: await differs(settings, content) };
+
 	const prepared = await prepareFile(settings, content);
 	try {
 		await prepared?.swap();
@@ -65,6 +68,7 @@ export async function writeRendered(
 		await prepared?.discard();
 		throw error;
 	}
+
 	return { changed: prepared !== undefined };
 }
 
@@ -74,11 +78,13 @@ export async function differs(settings: WriteSettings, content: Uint8Array): Pro
 }
 
 /**
- * Writes the new file next to its destination; returns undefined if the destination already has the wanted content and owner.
+ * Writes the new file next to its destination. Returns undefined if the destination already has the desired content and
+ * owner. An existing file keeps its mode and owner unless the template sets them.
  *
- * `known` is the existing destination, if the caller knows without reading it that its content differs. An existing file keeps
- * its mode and owner unless the template sets them. Errors, which name the destination
- * and leave the old file unchanged: `DESTINATION_MISSING`, `DESTINATION_UNWRITABLE`, `USER_UNKNOWN`, `GROUP_UNKNOWN`.
+ * Pass the existing destination as `known` if its content is already known to differ, so that it is not read.
+ *
+ * Errors name the destination and leave the old file unchanged: `DESTINATION_MISSING`, `DESTINATION_UNWRITABLE`,
+ * `USER_UNKNOWN`, `GROUP_UNKNOWN`.
  */
 export async function prepareFile(
 	settings: WriteSettings,
@@ -92,7 +98,8 @@ export async function prepareFile(
 			? await compared(settings, target, content)
 			: { existing: known, owner: wantedOwner(settings, known), same: false };
 	if (same) return undefined;
-	if (destination === "") throw new DiscoError("DESTINATION_MISSING", "missing destination; write SOURCE:DESTINATION");
+	if (destination === "") throw new DiscoError("DESTINATION_MISSING", "missing destination; use SOURCE:DESTINATION");
+
 	const mode = settings.mode ?? existing?.mode ?? newFileMode;
 	const named = <T>(step: () => Promise<T>): Promise<T> =>
 		step().catch((error: unknown) => unwritable(destination, error));
@@ -100,6 +107,7 @@ export async function prepareFile(
 		await prepareDir(settings, dirname(target.path));
 		return stageContent(target, content, { mode, ...ownerOption(owner, existing) });
 	});
+
 	const steps = {
 		backUp: () =>
 			named(async () => {
@@ -108,6 +116,7 @@ export async function prepareFile(
 		place: () => named(() => staged.place()),
 		settle: () => named(staged.settle),
 	};
+
 	return {
 		destination,
 		temporary: staged.temporary,
@@ -129,6 +138,7 @@ export async function prepareFile(
 					if (!target.isStream) await unlink(target.path);
 					return;
 				}
+
 				const { uid, gid } = existing;
 				const previousOwner = process.getuid?.() === 0 ? { owner: { uid, gid } } : {};
 				await writeContent(target, existing.content(), { mode: existing.mode, ...previousOwner });
@@ -145,7 +155,7 @@ function targetOf({ destination, compat }: WriteSettings): Destination {
 	}
 }
 
-/** Returns the existing destination, and whether it already has the wanted content, owner and mode. */
+/** Returns the existing destination, and whether it already has the desired content, owner and mode. */
 async function compared(settings: WriteSettings, { isStream }: Destination, content: Uint8Array) {
 	const { destination, mode, compat } = settings;
 	const existing = destination === "" || isStream ? undefined : await readExisting(destination);
@@ -168,11 +178,13 @@ function unwritable(destination: string, error: unknown): never {
 async function readExisting(destination: string): Promise<(Existing & { readonly bytes: Buffer }) | undefined> {
 	try {
 		const info = await stat(destination);
-		if (info.isDirectory()) throw new DiscoError("DESTINATION_UNWRITABLE", `cannot write ${destination}: is a folder`);
+		if (info.isDirectory())
+			throw new DiscoError("DESTINATION_UNWRITABLE", `cannot write ${destination}: is a directory`);
 		const bytes = await readFile(destination);
 		return { bytes, content: () => bytes, mode: info.mode & 0o7777, uid: info.uid, gid: info.gid };
 	} catch (error) {
-		// Ignore a missing file, a broken link or a path below a file here, because writing will fail with the exact reason.
+		// Ignore a missing file, a broken link, or a path that leads through a file. If that is a problem, the write will
+		// report the exact reason.
 		if (errorCode(error) === "ENOENT" || errorCode(error) === "ENOTDIR") return undefined;
 		if (error instanceof DiscoError) throw error;
 		throw new DiscoError("DESTINATION_UNWRITABLE", `cannot read ${destination}: ${reason(error)}`, { cause: error });
@@ -187,7 +199,10 @@ function wantedOwner(settings: WriteSettings, existing: Existing | undefined) {
 	};
 }
 
-/** Returns the owner to set. Another user's file keeps its owner if we run as root, because only root can change owners. */
+/**
+ * Returns the owner to set. An existing file keeps its owner only if we run as root, because only root can change
+ * owners.
+ */
 function ownerOption(
 	owner: { readonly uid: number; readonly gid: number } | undefined,
 	existing: Existing | undefined,
@@ -202,6 +217,7 @@ async function prepareDir({ destination, createDirs }: WriteSettings, dir: strin
 		makeDirs(dir, 0o755);
 		return;
 	}
+
 	const there = await stat(dir).then(
 		(info) => info.isDirectory(),
 		() => false,
@@ -214,7 +230,7 @@ async function prepareDir({ destination, createDirs }: WriteSettings, dir: strin
 	}
 }
 
-/** Links the old content to a second name, which replaces an earlier backup. */
+/** Backs up the old content as a hard link, replacing any earlier backup. */
 async function backUp(path: string, backup: string, { content, mode }: Existing): Promise<void> {
 	await unlink(backup).catch((error: unknown) => {
 		if (errorCode(error) !== "ENOENT") throw error;
@@ -224,18 +240,21 @@ async function backUp(path: string, backup: string, { content, mode }: Existing)
 	await link(path, backup).catch(() => writeFileAtomic(backup, content(), { mode }));
 }
 
-/** Returns Node's message without the system call and the paths, which the message already contains. */
+/**
+ * Describes a file system error. Unlike Node's message, it omits the system call and the path, which the caller adds.
+ */
 function reason(error: unknown): string {
 	const words: Readonly<Record<string, string>> = {
 		EACCES: "permission denied",
-		ENOENT: "the folder does not exist or takes no files",
+		ENOENT: "the directory does not exist or does not allow new files",
 		EPERM: "not permitted",
-		ENOTDIR: "a part of the path is a file, not a folder",
-		EEXIST: "a part of the path is a file, not a folder",
+		ENOTDIR: "part of the path is a file, not a directory",
+		EEXIST: "part of the path is a file, not a directory",
 		EROFS: "the file system is read-only",
 		ENOSPC: "no space left on the device",
-		ENXIO: "no program reads from this pipe or device",
-		EISDIR: "is a folder",
+		ENXIO: "no program is reading from this pipe or device",
+		EISDIR: "is a directory",
 	};
+
 	return words[errorCode(error) ?? ""] ?? errorMessage(error);
 }

@@ -6,12 +6,15 @@ export interface BundledFile {
 	readonly text: string;
 }
 
-/** Combines several files into one text, because the runner compares, delays and writes texts without knowing what they contain. */
+/**
+ * Combines several files into one text, because the runner compares, delays and writes texts without knowing what they
+ * contain.
+ */
 export function bundleText(files: readonly BundledFile[]): string {
 	return JSON.stringify(files.map(({ member, destination, text }) => [member, destination, text]));
 }
 
-/** Returns the files in a text from `bundleText`. */
+/** Returns the files in a text that `bundleText` has created. */
 export function filesOfBundle(text: string): readonly BundledFile[] {
 	const rows = JSON.parse(text) as readonly (readonly [number, string, string])[];
 	return rows.map(([member, destination, content]) => ({ member, destination, text: content }));

@@ -11,14 +11,17 @@ import type { Renderer } from "./renderer.ts";
 /** Name of the function that collects the pipeline's elements; it cannot conflict with a user's function. */
 const collector = "disco_element";
 
-/** File systems allow names of 255 bytes, and the name of a temporary file is 26 bytes longer than that of its destination. */
+/**
+ * File systems allow names of 255 bytes, and the name of a temporary file is 26 bytes longer than that of its
+ * destination.
+ */
 const nameBytesMax = 229;
 /** Linux allows paths of 4,095 bytes. */
 const pathBytesMax = 4_000;
 
 /**
- * Returns the folder that contains all files of a destination with actions: the part before the first action, up to its last
- * slash.
+ * Returns the directory that contains all files of a destination with template actions. This is the text before the
+ * first action, up to its last slash.
  */
 export function fixedDir(destination: string): string {
 	const fixed = destination.split("{{", 1)[0] ?? "";
@@ -26,12 +29,12 @@ export function fixedDir(destination: string): string {
 }
 
 /**
- * Turns one template into many files: executes the template and its destination for each element of `pipeline`, with the element
- * as dot. Returns a bundle (`bundleText`). An element whose destination is too long for a file is skipped with a warning, so that it
- * does not stop the others.
+ * Turns one template into many files. It executes the template and its destination for each element of `pipeline`, with
+ * the element as dot, and returns a bundle (`bundleText`). An element whose destination is too long for a file name is
+ * skipped with a warning, so that it does not block the others.
  *
- * Errors: `TEMPLATE_PARSE`; executions fail with `TEMPLATE_EXECUTE` and with `DESTINATION_INVALID` (two elements with the same
- * destination, or a destination outside the folder before the first action).
+ * Error: `TEMPLATE_PARSE`. Executions can fail with `TEMPLATE_EXECUTE`, or with `DESTINATION_INVALID` if two elements
+ * have the same destination or a destination is outside `fixedDir`.
  */
 export async function forEachTemplate(
 	renderer: Renderer,
@@ -48,6 +51,7 @@ export async function forEachTemplate(
 			return "";
 		}),
 	);
+
 	const parsed = (what: string, text: string): GoTemplate => {
 		try {
 			return parse({ name: "", text, functions });
@@ -55,6 +59,7 @@ export async function forEachTemplate(
 			throw new DiscoError("TEMPLATE_PARSE", `${name}: ${what}: ${errorMessage(error)}`, { cause: error });
 		}
 	};
+
 	const executed = (what: string, template: GoTemplate, data: GoValue): string => {
 		try {
 			return template.execute({ functions, data, missingKey: "error" });
@@ -62,9 +67,11 @@ export async function forEachTemplate(
 			throw new DiscoError("TEMPLATE_EXECUTE", `${name}: ${what}: ${errorMessage(error)}`, { cause: error });
 		}
 	};
+
 	const range = parsed("for_each", `{{ range ${pipeline} }}{{ ${collector} . }}{{ end }}`);
 	const destination = parsed("destination", config.destination);
 	let skipped: ReadonlySet<string> = new Set();
+
 	return {
 		name,
 		text: renderer.text,
@@ -72,6 +79,7 @@ export async function forEachTemplate(
 			recorder.render(lookup, async () => {
 				elements = [];
 				executed("for_each", range, null);
+
 				const files: BundledFile[] = [];
 				const tooLong = new Set<string>();
 				for (const element of elements) {
@@ -80,10 +88,12 @@ export async function forEachTemplate(
 					else files.push({ member: 0, destination: path, text: await renderer.render(element, pacer) });
 					if (pacer.due()) await pacer.rest();
 				}
+
 				for (const path of tooLong) {
 					if (!skipped.has(path)) log.warn(`${name}: skipped ${quoteShort(path)}: the name is too long for a file`);
 				}
 				skipped = tooLong;
+
 				checkDestinations(name, config.destination, files);
 				return bundleText(files);
 			}),
@@ -98,18 +108,20 @@ function isTooLong(path: string): boolean {
 }
 
 /**
- * Checks the destinations. They can contain names from the catalog, which other people write, so none may be outside the folder,
- * and no two may be the same file.
+ * Checks that all destinations are inside the fixed directory and that no two are the same file. Destinations can
+ * contain names from the catalog, which other people control.
  */
 function checkDestinations(name: string, pattern: string, files: readonly BundledFile[]): void {
 	const dir = resolve(fixedDir(pattern));
 	const seen = new Set<string>();
+
 	for (const { destination } of files) {
 		const path = resolve(normalize(destination));
 		const inside = path.startsWith(dir.endsWith(sep) ? dir : dir + sep) && !destination.includes("\0");
 		if (!inside || destination.endsWith(sep)) {
 			throw new DiscoError("DESTINATION_INVALID", `${name}: destination "${destination}" is not a file in ${dir}`);
 		}
+
 		if (seen.has(path)) {
 			throw new DiscoError("DESTINATION_INVALID", `${name}: two elements have the destination "${destination}"`);
 		}

@@ -7,7 +7,7 @@ import { createRecorder, type RenderingDependencies } from "./recorder.ts";
 import type { Renderer } from "./renderer.ts";
 
 /**
- * Loads a Go template. Error: `TEMPLATE_PARSE` (`SOURCE: parse: template: :LINE: REASON`); executions fail with
+ * Loads a Go template. Error: `TEMPLATE_PARSE` (`SOURCE: parse: template: :LINE: REASON`). Executions can fail with
  * `TEMPLATE_EXECUTE` (`SOURCE: execute: template: :LINE:COLUMN: ...`).
  */
 export async function loadGoTemplate(
@@ -16,12 +16,13 @@ export async function loadGoTemplate(
 	config: TemplateConfig,
 	deps: RenderingDependencies,
 ): Promise<Renderer> {
-	/** The partials that cannot be used, with the reason. */
+	/** The partials that cannot be used, each with the reason. */
 	const broken = new Map<string, string>();
 	const isolates = deps.isolatesPartials === true;
 	const partials = readPartials(config, isolates ? (file, reason) => broken.set(file, reason) : undefined);
 	const texts = [text, ...partials.map((partial) => partial.text), ...broken.values()];
 	await preloadFunctions(texts.join("\n"));
+
 	let budget: Budget = newBudget();
 	const recorder = createRecorder(deps, {
 		text,
@@ -47,6 +48,7 @@ export async function loadGoTemplate(
 			broken.set(partial.name, errorMessage(error));
 		}
 	}
+
 	const shared = partials.filter((partial) => !broken.has(partial.name));
 	const parsed = located(`${name}: parse`, "TEMPLATE_PARSE", () => parse({ ...syntax, name: "", text, shared }));
 	const onCall = (offset: number, source: Source | undefined) =>
@@ -57,6 +59,7 @@ export async function loadGoTemplate(
 		onCall,
 		memo: parsed.memo(isPure, { isRead, ...recorder.reads }),
 	};
+
 	return {
 		name,
 		text: texts.join("\0"),
@@ -72,6 +75,7 @@ export async function loadGoTemplate(
 	};
 }
 
+/** Runs a function, and rethrows its error with this code and with `where` as a prefix. */
 function located<T>(where: string, code: string, run: () => T): T {
 	try {
 		return run();

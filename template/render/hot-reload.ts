@@ -8,19 +8,22 @@ import type { Template } from "../runner/index.ts";
 import { isPartial } from "./partials.ts";
 import type { Replaceable } from "./replaceable.ts";
 
-/** A file that has not changed for this time is assumed to be complete. */
+/** A file that has not changed for this long is assumed to be completely written. */
 const calmMs = 150;
 
 export interface SourceWatch {
-	/** Reads all sources again, for changes that cause no event, such as a replaced link to their folder. */
+	/** Rereads all sources. Use it for changes that trigger no event, such as replacing a symlink to their directory. */
 	reloadAll(): void;
 	close(): Promise<void>;
 }
 
 /**
- * Reloads a template after its source or one of its partials was written (for Handlebars, any file in the same folder). If the
- * new text is empty or has a syntax error, this is logged and the old template stays active. It also stays active if its file was
- * removed. A valid text that renders a bad file is caught by the template's limits and check.
+ * Reloads a template when its source or one of its partials is written (for Handlebars, any file in the same
+ * directory).
+ *
+ * If the new text is empty or has a syntax error, the problem is logged and the old template stays active. The old
+ * template also stays active if its file is removed. A valid template that renders a bad file is caught by the
+ * template's limits and check.
  */
 export function watchSources(
 	templates: readonly Replaceable[],
@@ -33,6 +36,7 @@ export function watchSources(
 		const dirs = config.partials.map((glob) => dirname(resolve(glob)));
 		return config.engine === "handlebars" ? [source, dirname(source), ...dirs] : [source, ...dirs];
 	});
+
 	const watcher = watch([...new Set(paths)], {
 		ignoreInitial: true,
 		depth: 0,
@@ -41,36 +45,40 @@ export function watchSources(
 
 	async function reload(one: Replaceable, isCheck = false): Promise<void> {
 		const name = one.current().name;
+
 		try {
 			const template = await load(one.config);
 			const isSame = template.text === one.current().text;
 			if (isSame && one.config.engine === "go") return;
 			if (/^(?:\0|$)/.test(template.text)) {
-				log.warn(`${name} is empty; using its last text`);
+				log.warn(`${name} is empty; keeping the previous template`);
 				return;
 			}
+
 			one.replace(template);
 			if (!(isCheck && isSame)) log.info(`reloaded ${name}`);
 			reloaded();
 		} catch (error) {
 			// The runner reports a template that has never been loaded.
 			if (isCheck && one.current().text === "") return;
-			log.error(`${errorMessage(error)}; using its last text`);
+			log.error(`${errorMessage(error)}; keeping the previous template`);
 		}
 	}
 
-	// An edit between the first reading and the start of the watch causes no event, so every source is read once more.
+	// An edit between the first read and the start of the watcher triggers no event, so every source is read once more.
 	let check: NodeJS.Timeout | undefined;
 	watcher.once("ready", () => {
 		const stamps = templates.map(stampOf);
 		check = setTimeout(() => {
-			// A source that is still being written causes an event when it is complete.
+			// Skip sources that are still being written, because they trigger an event when they are complete.
 			for (const [at, one] of templates.entries()) if (stampOf(one) === stamps[at]) void reload(one, true);
 		}, calmMs);
 	});
+
 	watcher.on("all", (event, path) => {
 		if (event !== "add" && event !== "change") return;
 		const changed = resolve(path);
+
 		for (const one of templates) {
 			const source = resolve(one.config.source ?? "");
 			const { engine, partials } = one.config;
@@ -82,9 +90,11 @@ export function watchSources(
 			if (changed === source || beside || shared) void reload(one);
 		}
 	});
+
 	watcher.on("error", (error) =>
-		log.warn(`failed to watch template files: ${errorMessage(error)}; changes need SIGHUP`),
+		log.warn(`failed to watch template files: ${errorMessage(error)}; send SIGHUP to apply changes`),
 	);
+
 	return {
 		reloadAll() {
 			for (const one of templates) void reload(one);
@@ -96,7 +106,7 @@ export function watchSources(
 	};
 }
 
-/** Returns a text that changes when a template's source is written, or the reason why it cannot be read. */
+/** Returns a stamp that changes whenever a template's source is written, or the error message if it cannot be read. */
 function stampOf({ config }: Replaceable): string {
 	try {
 		const { mtimeMs, size } = statSync(config.source ?? "");

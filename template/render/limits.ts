@@ -14,9 +14,10 @@ export interface Candidate {
 }
 
 /**
- * Checks that a file is large enough, matches the expressions often enough, and passes the check command.
+ * Checks that a file is large enough, matches each pattern often enough, and passes the check command.
  *
- * Error: `CHECK_FAILED`, whose message names the destination, the limit and the actual value, and contains the command's output.
+ * Error: `CHECK_FAILED`. Its message names the destination, the limit and the actual value, and includes the command's
+ * output.
  */
 export async function checkLimits(
 	candidate: Candidate,
@@ -25,15 +26,19 @@ export async function checkLimits(
 ): Promise<void> {
 	const { destination, temporary, text } = candidate;
 	const refuse = (reason: string, cause?: unknown): never => {
-		throw new DiscoError("CHECK_FAILED", `${destination}: ${reason}; the old file stays`, { cause });
+		throw new DiscoError("CHECK_FAILED", `${destination}: ${reason}; keeping the old file`, { cause });
 	};
+
 	const sizeBytes = limits.minBytes > 0 ? bytesOfText(text).length : 0;
-	if (sizeBytes < limits.minBytes) refuse(`has ${sizeBytes} bytes, min_bytes is ${limits.minBytes}`);
+	if (sizeBytes < limits.minBytes)
+		refuse(`the new file is ${sizeBytes} bytes long, but min_bytes is ${limits.minBytes}`);
+
 	if (limits.minMatches.length > 0) await loadRegex();
 	for (const { pattern, count } of limits.minMatches) {
 		const found = await countMatches(pattern, text, count, () => new Promise((resolve) => setImmediate(resolve)));
-		if (found < count) refuse(`"${pattern}" matches ${found} times, min_matches is ${count}`);
+		if (found < count) refuse(`"${pattern}" matches ${found} times, but min_matches is ${count}`);
 	}
+
 	if (limits.check === undefined) return;
 	const command = withSource(limits.check, temporary);
 	await runCommand(command, { environment, timeoutMs: limits.checkTimeoutMs, capture: true }).catch((error: unknown) =>

@@ -15,13 +15,14 @@ export interface Partial {
 
 const handlebarsEndings: ReadonlySet<string> = new Set([".hbs", ".handlebars"]);
 
-/** More files are refused, because the glob probably matches an unrelated folder. */
+/** The maximum number of partials. If more files match, the glob probably points to an unrelated directory. */
 const filesMax = 1_000;
 
 /**
- * Returns the files of a template's `partials` that are in its language, sorted by path. Error: `TEMPLATE_SOURCE`, if a file
- * cannot be read, a path without a glob does not exist, or two files have the same name. With `onUnreadable`, a file that cannot
- * be read is left out instead.
+ * Returns the files in a template's `partials` that are written in the template's language, sorted by path.
+ *
+ * Error: `TEMPLATE_SOURCE`, if a file cannot be read, a path without wildcards does not exist, or two files have the
+ * same name. With `onUnreadable`, a file that cannot be read is skipped instead.
  */
 export function readPartials(
 	{ partials, engine }: Pick<TemplateConfig, "partials" | "engine">,
@@ -30,6 +31,7 @@ export function readPartials(
 	const paths = [...new Set(partials.flatMap(filesOf))].sort();
 	const wanted = paths.filter((path) => handlebarsEndings.has(extname(path)) === (engine === "handlebars"));
 	if (wanted.length > filesMax) fail(`${partials.join(" ")}: ${wanted.length} files match; the limit is ${filesMax}`);
+
 	const byName = new Map<string, string>();
 	return wanted.flatMap((path) => {
 		const name = basename(path);
@@ -37,6 +39,7 @@ export function readPartials(
 		if (other !== undefined)
 			fail(`${other} and ${path} have the same name; rename one, because templates call them by name`);
 		byName.set(name, path);
+
 		try {
 			return { name, path, text: readSourceText(path) };
 		} catch (error) {
@@ -48,19 +51,20 @@ export function readPartials(
 	});
 }
 
-/** Returns whether one of the globs matches the path; both must be written in the same way. */
+/** Returns whether one of the globs matches the path. Both must use the same form, for example absolute paths. */
 export function isPartial(partials: readonly string[], path: string): boolean {
 	return partials.some(
 		(glob) => dirname(glob) === dirname(path) && globExpression(basename(glob), "shell").test(basename(path)),
 	);
 }
 
-/** Returns the files that match a glob. Only the file name can contain one, not the folder. */
+/** Returns the files that match a glob. Wildcards are allowed only in the file name, not in the directory. */
 function filesOf(glob: string): readonly string[] {
 	const dir = dirname(glob);
 	const name = basename(glob);
-	if (/[*?[]/.test(dir)) fail(`${glob}: only the file name may have *, ? or [ ]`);
+	if (/[*?[]/.test(dir)) fail(`${glob}: only the file name may contain *, ? or [ ]`);
 	if (!/[*?[]/.test(name)) return [glob];
+
 	const pattern = globExpression(name, "shell");
 	try {
 		const entries = readdirSync(dir, { withFileTypes: true });

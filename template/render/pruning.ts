@@ -5,9 +5,9 @@ import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { makeDirs, writeFileAtomic } from "../../lib/node/index.ts";
 import { fixedDir } from "./for-each.ts";
 
-/** Remembers on disk which files a `for_each` template has written, because only these may be removed. */
+/** Records on disk which files a `for_each` template has written, because only those files may be removed. */
 export interface Ownership {
-	/** Records these files as owned. Call it before they are written, so that they are owned whatever happens next. */
+	/** Records these files as owned. Call it before writing them, so that they stay owned even after a crash. */
 	claim(destinations: readonly string[]): Promise<void>;
 	/** Removes owned files that are not in `destinations`, and returns their paths. */
 	prune(destinations: readonly string[]): Promise<readonly string[]>;
@@ -16,9 +16,11 @@ export interface Ownership {
 }
 
 /**
- * Opens the record of the files of one template. It is `.disco-template-HASH.json` in the folder of the destination `pattern`.
- * HASH is computed from the pattern, so that several templates can use the same folder. An existing file with other content
- * becomes owned when the template writes it. Error: `DESTINATION_UNWRITABLE`.
+ * Opens the record of the files that one template owns. The record is `.disco-template-HASH.json` in the fixed
+ * directory of the destination `pattern`. HASH is derived from the pattern, so that several templates can share a
+ * directory.
+ *
+ * An existing file with different content becomes owned when the template writes it. Error: `DESTINATION_UNWRITABLE`.
  */
 export function createOwnership(pattern: string): Ownership {
 	const dir = resolve(fixedDir(pattern));
@@ -34,6 +36,7 @@ export function createOwnership(pattern: string): Ownership {
 	async function store(paths: ReadonlySet<string>): Promise<void> {
 		const before = await owned();
 		if (paths.size === before.size && [...paths].every((path) => before.has(path))) return;
+
 		try {
 			makeDirs(dir);
 			await writeFileAtomic(record, `${JSON.stringify([...paths].sort(), null, "\t")}\n`, { mode: 0o644 });
@@ -42,6 +45,7 @@ export function createOwnership(pattern: string): Ownership {
 				cause: error,
 			});
 		}
+
 		known = paths;
 	}
 
@@ -59,11 +63,12 @@ export function createOwnership(pattern: string): Ownership {
 			const gone = await surplus(destinations);
 			for (const path of gone) {
 				await unlink(path).catch((error: unknown) => {
-					// A file is recorded before it is written, so the record can name one that could never be created.
+					// A file is recorded before it is written, so the record may list a file that could never be created.
 					if (["ENOENT", "ENOTDIR", "ENAMETOOLONG"].includes(errorCode(error) ?? "")) return;
 					throw new DiscoError("DESTINATION_UNWRITABLE", `cannot remove ${path}: ${errorMessage(error)}`);
 				});
 			}
+
 			await store(new Set(destinations.map((destination) => resolve(destination))));
 			return gone;
 		},
@@ -78,6 +83,7 @@ async function readRecord(record: string): Promise<readonly string[]> {
 		if (errorCode(error) === "ENOENT" || errorCode(error) === "ENOTDIR") return [];
 		throw new DiscoError("DESTINATION_UNWRITABLE", `cannot read ${record}: ${errorMessage(error)}`, { cause: error });
 	}
+
 	try {
 		const paths: unknown = JSON.parse(text);
 		if (Array.isArray(paths) && paths.every((path) => typeof path === "string")) return paths;

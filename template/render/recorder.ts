@@ -6,30 +6,33 @@ import type { FunctionContext } from "../functions/index.ts";
 import type { GoValue, Reads } from "../gotmpl/index.ts";
 import type { Lookup, Rendering } from "../runner/index.ts";
 
-/** The environment of templates in both languages. */
+/** The dependencies of templates in both languages. */
 export interface RenderingDependencies {
 	readonly environment: Readonly<Record<string, string | undefined>>;
 	readonly nowMs: () => number;
-	/** Log for messages of templates. */
+	/** The log for messages from templates. */
 	readonly log: Logger;
-	/** Returns the server lines of a backend; absent if the configuration has no `haproxy` blocks. */
+	/** Returns the dependency on a backend's server lines. Absent if the configuration has no `haproxy` blocks. */
 	readonly haproxyServers?: ((backend: string) => Dependency) | undefined;
 	readonly routes?: FunctionContext["routes"];
-	/** A balancer replaces partials that fail, so these must not fail or delay its template. */
+	/**
+	 * Whether a partial is prevented from failing or delaying its template. A balancer sets this, because it substitutes
+	 * partials that fail.
+	 */
 	readonly isolatesPartials?: boolean;
-	/** Functions must not write files. */
+	/** If set, functions must not write files. */
 	readonly dry?: boolean;
-	/** Behave like consul-template where we are stricter by default. */
+	/** Whether to behave like consul-template in cases where we are stricter by default. */
 	readonly compat: boolean;
 }
 
-/** A position in a template's text; line and column start at 1. */
+/** A position in a template's text. Lines and columns start at 1. */
 export interface Place {
 	readonly line: number;
 	readonly column: number;
 }
 
-/** An offset in another file than the template's source. */
+/** An offset in a file other than the template's source. */
 interface SharedPlace {
 	readonly offset: number;
 	readonly source: { readonly path: string; readonly text: string };
@@ -37,18 +40,21 @@ interface SharedPlace {
 
 type AnyPlace = Place | SharedPlace | number;
 
-/** Maximum number of warnings that are kept, so that each is logged only once. */
+/** The maximum number of warnings that are remembered in order to log each only once. */
 const warnedMax = 10_000;
 
 /** Records which data an execution uses, and provides the data that has arrived. */
 export interface Recorder {
 	/** Context for `createFunctions`. */
 	readonly context: FunctionContext;
-	/** Called before the template calls a function at `place`, so that the dependencies that it uses get this position. */
+	/**
+	 * Called before the template calls a function at `place`, so that the function's dependencies are attributed to that
+	 * position.
+	 */
 	called(place: AnyPlace): void;
 	/** Records which data a part of an execution reads. */
 	readonly reads: Omit<Reads, "isRead">;
-	/** Runs one execution. Call it only after the previous one has ended. */
+	/** Runs one execution. Executions must not overlap. */
 	render(lookup: Lookup, execute: () => string | Promise<string>): Promise<Rendering>;
 }
 
@@ -64,7 +70,10 @@ export function createRecorder(
 	},
 ): Recorder {
 	let lookup: Lookup = () => undefined;
-	/** The dependencies of this execution and of the one before, by id. The map is kept, because most executions use the same ones again. */
+	/**
+	 * The dependencies of this execution and the previous one, by ID. The map is reused, because most executions have the
+	 * same dependencies.
+	 */
 	const uses = new Map<string, Use>();
 	let execution = 0;
 	let used: Dependency[] = [];
@@ -85,6 +94,7 @@ export function createRecorder(
 				use.place = lastCall;
 			}
 		}
+
 		const received = lookup(dependency);
 		if (received === undefined) missing.set(id, dependency);
 		noted?.push({ dependency, place: lastCall, received: received !== undefined, value: received?.value });
@@ -95,11 +105,12 @@ export function createRecorder(
 		const outer = missing;
 		missing = new Map(outer);
 		const waiting = () => [...missing.keys()].find((id) => !outer.has(id));
+
 		try {
 			const text = run();
-			return waiting() === undefined ? { text } : { reason: `it waits for ${waiting()}` };
+			return waiting() === undefined ? { text } : { reason: `it is waiting for ${waiting()}` };
 		} catch (error) {
-			return { reason: waiting() === undefined ? errorMessage(error) : `it waits for ${waiting()}` };
+			return { reason: waiting() === undefined ? errorMessage(error) : `it is waiting for ${waiting()}` };
 		} finally {
 			missing = outer;
 		}
@@ -131,7 +142,7 @@ export function createRecorder(
 				try {
 					return options.executeNamed(name, given);
 				} finally {
-					// Another template may call any function, so the part that has executed it is not cached.
+					// The other template may call any function, so the part that executed it must not be cached.
 					noted = undefined;
 				}
 			},
@@ -164,8 +175,10 @@ export function createRecorder(
 			missing = new Map();
 			scratch = new Map();
 			noted = undefined;
+
 			const result = await attempt(execute);
 			if (uses.size > used.length) for (const [id, use] of uses) if (use.execution !== execution) uses.delete(id);
+
 			return {
 				used,
 				missing: [...missing.values()],
@@ -184,7 +197,7 @@ export function createRecorder(
 	};
 }
 
-/** The last execution that used a dependency, and where it did so first. */
+/** The last execution that used a dependency, and the position of its first use in that execution. */
 interface Use {
 	execution: number;
 	place: AnyPlace;

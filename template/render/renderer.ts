@@ -4,15 +4,15 @@ import type { Recorder } from "./recorder.ts";
 
 /** A parsed template in either language, which can be executed once or for several elements. */
 export interface Renderer {
-	/** Name in messages. */
+	/** The name used in messages. */
 	readonly name: string;
-	/** The text of the source, followed by those of its partials, each after a NUL. */
+	/** The source text, followed by the texts of its partials. A NUL separates them. */
 	readonly text: string;
 	readonly recorder: Recorder;
 	/** The Go functions, which use the recorder. */
 	readonly functions: TemplateFunctions;
 	/**
-	 * Executes the template once with `data` as dot; null means no data. Call it only inside `recorder.render`. Error:
+	 * Executes the template once with `data` as dot (null for no data). Call it only inside `recorder.render`. Error:
 	 * `TEMPLATE_EXECUTE`.
 	 */
 	readonly render: (data: GoValue, pacer: Pacer) => string | Promise<string>;

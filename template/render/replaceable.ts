@@ -1,9 +1,9 @@
 import type { TemplateConfig } from "../config/index.ts";
 import type { Template } from "../runner/index.ts";
 
-/** A template that can be replaced by another one while the runner uses it. */
+/** A template that can be replaced while the runner is using it. */
 export interface Replaceable {
-	/** The template for the runner; it executes the current one. */
+	/** The template to pass to the runner. It delegates to the current one. */
 	readonly template: Template;
 	readonly config: TemplateConfig;
 	current(): Template;
@@ -12,6 +12,7 @@ export interface Replaceable {
 
 export function replaceableTemplate(first: Template, config: TemplateConfig): Replaceable {
 	let current = first;
+
 	return {
 		config,
 		template: {

@@ -3,14 +3,17 @@ import type { ToolFile, Use } from "../../lib/api/index.ts";
 import type { TemplateReport } from "../runner/index.ts";
 import type { Status, TemplateStatus, WaitStatus } from "./status.ts";
 
-/** Why data is missing. Texts of errors stay here, because they may quote an answer. */
+/**
+ * Fixed texts that explain why data is missing. Error messages are not sent to the agent, because they may quote a
+ * response.
+ */
 const reasons: Readonly<Record<WaitStatus["Reason"], string>> = {
 	absent: "does not exist",
-	denied: "the token has no permission",
+	denied: "the token lacks permission",
 	no_datacenter: "unknown datacenter",
 	unreachable: "the agent cannot be reached",
 	error: "cannot be read",
-	asked: "no answer yet",
+	asked: "no response yet",
 };
 
 /** Maximum number of files, dependencies and reasons that are sent. */
@@ -19,8 +22,8 @@ const usesMax = 200;
 const waitsMax = 20;
 
 /**
- * Returns the state that the web UI shows. It contains names of keys and services, but no values. With `changes`, it also contains the last
- * changes of the files, except of those that may be secret.
+ * Returns the state that the web UI shows. It contains the names of keys and services, but no values. With `changes`,
+ * it also contains the latest diff of each file, except for files that may be secret.
  */
 export function announcedState(
 	{ Ready, Templates, Balancer }: Status,
@@ -48,18 +51,23 @@ function fileOf(status: TemplateStatus, report: TemplateReport | undefined, chan
 		ChangedAt: ChangedAt ?? "",
 		Cause: report?.cause ?? "",
 		// The text of an error may quote the output of a command, which may contain secrets.
-		Error: report?.error === undefined ? "" : `failed (${report.error.code}); see its log`,
+		Error: report?.error === undefined ? "" : `failed (${report.error.code}); see the log of disco-template`,
 		Diff: changes ? (report?.change?.() ?? "") : "",
 	};
 }
 
-/** Returns what a dependency reads in the agent's own datacenter: `kv.block(app/name)` is a key. */
+/**
+ * Parses a dependency's ID into what it reads: `kv.block(app/name)` reads a key. Returns undefined for other kinds of
+ * dependencies, and for those outside the agent's own datacenter.
+ */
 export function useOf(id: string): Use | undefined {
 	const [, kind = "", text = ""] = /^([\w.]+)\((.*)\)$/s.exec(id) ?? [];
+
 	if (/^kv\.(?:block|get)$/.test(kind)) return text.includes("@") ? undefined : { Kind: "key", Name: text };
 	if (kind.startsWith("kv.")) return text.includes("@") ? undefined : { Kind: "prefix", Name: text };
 	if (kind === "catalog.node") return text.includes("@") ? undefined : { Kind: "node", Name: text };
 	if (!/^health\.(?:service|connect)$/.test(kind)) return undefined;
+
 	const [, quoted, plain, datacenter] =
 		/^(?:[\w=:.-]+\.)?(?:("(?:[^"\\]|\\.)*")|([\w-]+))(@[\w.-]+)?(?:~[\w.-]+)?(?:\|[\w,]*)?$/s.exec(text) ?? [];
 	const name = quoted === undefined ? plain : (JSON.parse(quoted) as string);

@@ -17,11 +17,14 @@ interface Responses {
 	readonly previous: Received | undefined;
 }
 
-/** Measures the time from an answer of the agent until the files with it are written and their command has ended. The agent shows it in `disco trace`. */
+/**
+ * Measures the time from an agent's response until the affected files are written and their command has finished. The
+ * agent shows these times in `disco trace`.
+ */
 export class ChangeTimes {
 	readonly #clock: Clock;
 	readonly log: ChangeLog;
-	/** The last two answers for each dependency that is a service. */
+	/** The last two responses for each service dependency. */
 	readonly #received = new BoundedMap<string, Responses>({ entriesMax: dependenciesMax });
 
 	constructor(clock: Clock) {
@@ -35,7 +38,7 @@ export class ChangeTimes {
 		this.#received.set(id, { newest: { index, atMs: this.#clock.monotonicMs() }, previous });
 	}
 
-	/** Records that the HAProxies have the servers of a backend. Times are by the clock's `monotonicMs`. */
+	/** Records that every HAProxy has received a backend's servers. Times come from the clock's `monotonicMs`. */
 	applied(change: {
 		readonly dependency: string;
 		readonly backend: string;
@@ -46,6 +49,7 @@ export class ChangeTimes {
 		const { since: Since, index: Index, backend: Target } = change;
 		const use = useOf(change.dependency);
 		if (use?.Kind !== "service" || Since === 0) return;
+
 		this.log.add(
 			{ Service: use.Name, Since, Index, Target },
 			["runtime"],
@@ -53,13 +57,14 @@ export class ChangeTimes {
 		);
 	}
 
-	/** Returns the template with measurements. `target` is its destination. */
+	/** Wraps a template so that its changes are measured. `target` is its destination. */
 	measured(template: RunnerTemplate, target: string): RunnerTemplate {
-		/** The indexes with which the template was last written. */
+		/** The index of each dependency when the template was last written. */
 		const written = new BoundedMap<string, number>({ entriesMax: dependenciesMax });
 		let startedMs = 0;
 		let used: Rendering["used"] = [];
 		let commands: ((name: "command") => void)[] = [];
+
 		return {
 			...template,
 			template: {
@@ -73,19 +78,23 @@ export class ChangeTimes {
 			},
 			write: async (text) => {
 				const result = await template.write(text);
+
 				commands = [];
 				for (const { id } of used) {
-					// An answer that arrived during the execution is in the next one.
+					// A response that arrived during the execution will only be used by the next one.
 					const responses = this.#received.peek(id);
 					const response =
 						responses !== undefined && responses.newest.atMs <= startedMs ? responses.newest : responses?.previous;
 					if (response === undefined || response.atMs > startedMs) continue;
+
 					const since = written.peek(id);
 					if (since === response.index) continue;
 					written.set(id, response.index);
+
 					if (result.changed && since !== undefined && response.index > since)
 						commands.push(...this.#rendered(id, target, { since, ...response }));
 				}
+
 				return result;
 			},
 			runCommand: async () => {
@@ -99,6 +108,7 @@ export class ChangeTimes {
 	#rendered(id: string, Target: string, { since, index, atMs }: Received & { readonly since: number }) {
 		const use = useOf(id);
 		if (use?.Kind !== "service") return [];
+
 		const change = { Service: use.Name, Target, Since: since, Index: index };
 		return [this.log.add(change, ["render"], [atMs, this.#clock.monotonicMs()])];
 	}

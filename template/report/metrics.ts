@@ -13,16 +13,16 @@ import type { Status, TemplateStatus } from "./status.ts";
 
 /** All metrics of disco-template except those of the process. */
 export const templateMetrics = {
-	disco_haproxy_applied: { type: "gauge", help: "1 when every HAProxy has the newest state of the backend." },
+	disco_haproxy_applied: { type: "gauge", help: "1 when every HAProxy has the latest state of the backend." },
 	disco_haproxy_commands_total: { type: "counter", help: "Commands sent to change servers." },
 	disco_haproxy_reloads_total: { type: "counter", help: "Reloads of HAProxy." },
 	disco_haproxy_restored_total: { type: "counter", help: "New HAProxy processes whose servers were restored." },
 	disco_haproxy_servers: { type: "gauge", help: "Servers of a backend by state." },
-	disco_haproxy_up: { type: "gauge", help: "1 when HAProxy answers and has the wanted servers." },
+	disco_haproxy_up: { type: "gauge", help: "1 when HAProxy responds and has the desired servers." },
 	disco_propagation_seconds: {
 		type: "histogram",
 		unit: "seconds",
-		help: "Time from the agent's answer until every HAProxy has the change (step runtime).",
+		help: "Time from the agent's response until every HAProxy has the change (step runtime).",
 	},
 	disco_route_certificate_expiry_seconds: {
 		type: "gauge",
@@ -35,49 +35,56 @@ export const templateMetrics = {
 		help: "5xx responses of a route, or its failed TCP connections.",
 	},
 	disco_route_instance_client_errors_total: { type: "counter", help: "Responses of one instance with a 4xx status." },
-	disco_route_instance_ejected: { type: "gauge", help: "1 while outlier ejection keeps requests from an instance." },
+	disco_route_instance_ejected: {
+		type: "gauge",
+		help: "1 while outlier ejection keeps requests away from an instance.",
+	},
 	disco_route_instance_errors_total: {
 		type: "counter",
-		help: "5xx responses, resets and time-outs of one instance, or its failed TCP connections.",
+		help: "5xx responses, resets and timeouts of one instance, or its failed TCP connections.",
 	},
 	disco_route_instance_mean_response_seconds: {
 		type: "gauge",
 		unit: "seconds",
-		help: "Recent mean time until the response headers of one instance.",
+		help: "Recent mean time until one instance sends its response headers.",
 	},
 	disco_route_instance_open_requests: { type: "gauge", help: "Requests in progress at one instance." },
-	disco_route_instance_requests_total: { type: "counter", help: "Requests that one instance of a route has got." },
-	disco_route_instances_ready: { type: "gauge", help: "Instances of a route that get requests." },
+	disco_route_instance_requests_total: { type: "counter", help: "Requests that one instance of a route has received." },
+	disco_route_instances_ready: { type: "gauge", help: "Instances of a route that receive requests." },
 	disco_route_mean_response_seconds: {
 		type: "gauge",
 		unit: "seconds",
-		help: "Recent mean time until the response headers of a route.",
+		help: "Recent mean time until a route sends its response headers.",
 	},
 	disco_route_open_requests: { type: "gauge", help: "Requests in progress for a route, including streams." },
-	disco_route_problems: { type: "gauge", help: "Problems of a route, or of a refused claim to it." },
+	disco_route_problems: { type: "gauge", help: "Problems of a route, or of a rejected claim to it." },
 	disco_route_requests_total: { type: "counter", help: "Requests for a route, or its TCP connections." },
 	disco_template_changed_seconds: {
 		type: "gauge",
 		unit: "seconds",
-		help: "Unix time of the last change of a template's files.",
+		help: "Unix time of the last change to a template's files.",
 	},
 	disco_template_failed_total: { type: "counter", help: "Other failures of a template." },
 	disco_template_ready: { type: "gauge", help: "1 when every template is rendered." },
-	disco_template_refused_total: { type: "counter", help: "New files refused by limits or check." },
-	disco_template_rendered_total: { type: "counter", help: "Times the files of a template changed." },
+	disco_template_refused_total: { type: "counter", help: "New files rejected by the limits or the check command." },
+	disco_template_rendered_total: { type: "counter", help: "Number of times that a template's files have changed." },
 	disco_template_rolled_back_total: { type: "counter", help: "Files restored after a failed command or verify." },
 	disco_template_secret_expiry_seconds: {
 		type: "gauge",
 		unit: "seconds",
-		help: "Unix time at which the Vault token, a lease or a certificate ends.",
+		help: "Unix time at which the Vault token, a lease or a certificate expires.",
 	},
 	disco_template_stale: { type: "gauge", help: "1 when a template's data is older than its max_age." },
-	disco_template_waits: { type: "gauge", help: "Missing data of a template." },
-	disco_template_watch_restarts_total: { type: "counter", help: "Watches restarted because they got no answer." },
+	disco_template_waits: { type: "gauge", help: "Dependencies that a template is waiting for." },
+	disco_template_watch_restarts_total: {
+		type: "counter",
+		help: "Watches restarted because they received no response.",
+	},
 	disco_template_watches: { type: "gauge", help: "Watched services, keys and files." },
 	disco_template_watches_failing: { type: "gauge", help: "Watches whose last request failed." },
 } as const satisfies MetricTable;
 
+/** Converts the program's status into metrics. */
 export function templateFamilies(status: Status): readonly MetricFamily[] {
 	const { Ready, Watches, WatchRestarts, Failing, Templates, Haproxy = [] } = status;
 	const each = (numberOf: (template: TemplateStatus) => number) =>
@@ -85,6 +92,7 @@ export function templateFamilies(status: Status): readonly MetricFamily[] {
 			labels: { template: template.Name, destination: template.Destination },
 			value: numberOf(template),
 		}));
+
 	return [
 		...familiesOf(templateMetrics, {
 			...haproxyReadings(Haproxy),
@@ -113,6 +121,7 @@ export function templateFamilies(status: Status): readonly MetricFamily[] {
 function haproxyReadings(blocks: readonly HaproxyStatus[]) {
 	const backends = blocks.flatMap(({ Backends }) => Backends);
 	const sockets = blocks.flatMap(({ Sockets }) => Sockets);
+
 	return {
 		disco_haproxy_applied: backends.map(({ Name, Applied }) => point({ backend: Name }, Number(Applied))),
 		disco_haproxy_commands_total: sockets.map(({ Socket, Commands }) => point({ socket: Socket }, Commands)),
@@ -143,7 +152,9 @@ function routeReadings(reports: readonly RouteReport[]) {
 	const ofRoutes = (read: TrafficReading) => routes.flatMap((route) => knownPoint(labelsOf(route), read(route)));
 	const ofInstances = (read: (instance: RouteInstanceReport) => number | undefined) =>
 		routes.flatMap((route) =>
-			route.Instances.flatMap((each) => knownPoint({ ...labelsOf(route), id: each.ID, node: each.Node }, read(each))),
+			route.Instances.flatMap((instance) =>
+				knownPoint({ ...labelsOf(route), id: instance.ID, node: instance.Node }, read(instance)),
+			),
 		);
 
 	return {
@@ -174,7 +185,9 @@ type TrafficReading = (subject: { readonly Traffic: RouteTraffic }) => number | 
 
 const meanSeconds: TrafficReading = ({ Traffic: { MeanMs } }) => (MeanMs === undefined ? undefined : MeanMs / 1000);
 
-/** Leaves out routes and instances that have had no request, of which there may be thousands. */
+/**
+ * Reads a field, but skips routes and instances that have received no requests, because there may be thousands of them.
+ */
 function ifUsed(field: "ClientErrors" | "Open"): TrafficReading {
 	return ({ Traffic }) => (Traffic.Requests > 0 ? (Traffic[field] ?? 0) : undefined);
 }

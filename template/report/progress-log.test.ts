@@ -11,7 +11,7 @@ it("logs a line for each file, and one line for many files", () => {
 		log,
 		Array.from({ length: 300 }, (_, at) => `/sites/${at}`),
 	);
-	expect(lines).toEqual(["rendered /a\n", "rendered /b\n", "rendered 300 files, /sites/0 and others\n"]);
+	expect(lines).toEqual(["rendered /a\n", "rendered /b\n", "rendered 300 files, including /sites/0\n"]);
 });
 
 it("shows commands without their arguments", () => {

@@ -1,16 +1,16 @@
 import type { Logger } from "../../lib/log/index.ts";
 import { type Command, invocationOf } from "../../lib/process/command.ts";
 
-/** If more files than this were written, they are reported on one line. */
+/** If more files than this were written, they are summarized on one line. */
 const filesMax = 10;
 
 /** Logs which files were written. */
 export function logRendered(log: Logger, destinations: readonly string[]): void {
 	if (destinations.length <= filesMax) for (const destination of destinations) log.info(`rendered ${destination}`);
-	else log.info(`rendered ${destinations.length} files, ${destinations[0]} and others`);
+	else log.info(`rendered ${destinations.length} files, including ${destinations[0]}`);
 }
 
-/** Returns a command as it is shown in the log. */
+/** Formats a command for the log. */
 export function shownCommand(command: Command): string {
 	return invocationOf(command).shown;
 }

@@ -1,15 +1,15 @@
 import { HttpStatusError } from "../../client/index.ts";
 
-/** Why data is missing: `code` for programs, `text` for people. */
+/** The reason why data is missing. `code` is for programs, and `text` is for people. */
 export interface Reason {
 	readonly code: "absent" | "denied" | "no_datacenter" | "unreachable" | "error" | "asked";
 	readonly text: string;
 }
 
-/** The agent has answered that the data does not exist. */
+/** The agent has reported that the data does not exist. */
 export const absent: Reason = { code: "absent", text: "does not exist" };
-/** The agent has not answered yet. */
-export const asked: Reason = { code: "asked", text: "no answer yet" };
+/** The agent has not responded yet. */
+export const asked: Reason = { code: "asked", text: "no response yet" };
 
 /** Returns the reason for a failed read. */
 export function reasonOf(error: Error & { readonly code?: string }): Reason {
@@ -17,11 +17,13 @@ export function reasonOf(error: Error & { readonly code?: string }): Reason {
 	if (error.code === "VAULT_SECRET_MISSING") return { code: "absent", text: error.message };
 	if (error.code === "VAULT_STATUS" && "status" in error && error.status === 403)
 		return { code: "denied", text: error.message };
+
 	if (error instanceof HttpStatusError) {
-		if (error.status === 403) return { code: "denied", text: `the token has no permission: ${error.body}` };
+		if (error.status === 403) return { code: "denied", text: `the token lacks permission: ${error.body}` };
 		if (/no path to datacenter/i.test(error.body)) {
 			return { code: "no_datacenter", text: "unknown datacenter" };
 		}
 	}
+
 	return { code: error.code === "AGENT_UNREACHABLE" ? "unreachable" : "error", text: error.message };
 }

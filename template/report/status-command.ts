@@ -2,11 +2,15 @@ import { flagsHelp, parseFlags } from "../../lib/options/flags.ts";
 import { parseListenAddress } from "../config/index.ts";
 import { type Status, statusText } from "./status.ts";
 
-/** Time-out for the answer of the running program. */
+/** The timeout for the running program's response. */
 const responseMs = 5_000;
 
 const flags = {
-	http: { kind: "string", usage: "Address of the running disco-template (its -http)", placeholder: "[HOST:]PORT" },
+	http: {
+		kind: "string",
+		usage: "Address of the running disco-template (its -http value)",
+		placeholder: "[HOST:]PORT",
+	},
 	json: { kind: "bool", usage: "Print JSON" },
 } as const;
 
@@ -19,8 +23,9 @@ ${flagsHelp(flags)}
 `;
 
 /**
- * Implements `disco-template status [-http ADDR] [-json]`, which prints the status of a running program. Resolves with 0 if it is
- * ready, otherwise with 1. Throws if a flag or the address is wrong, or if the program does not answer.
+ * Implements `disco-template status [-http ADDR] [-json]`, which prints the status of a running program. Resolves with
+ * 0 if it is ready, and with 1 otherwise. Throws if a flag or the address is invalid, or if the program does not
+ * respond.
  */
 export async function statusCommand(args: readonly string[], print: (text: string) => void): Promise<number> {
 	const { values, rest, help: wantsHelp } = parseFlags(args, flags);
@@ -28,13 +33,17 @@ export async function statusCommand(args: readonly string[], print: (text: strin
 		print(help);
 		return 0;
 	}
+
 	const given = values.http ?? rest[0] ?? process.env["DISCO_TEMPLATE_HTTP"];
-	if (given === undefined) throw new Error("status: set -http [HOST:]PORT, the address of the running disco-template");
+	if (given === undefined)
+		throw new Error("status: specify the address of the running disco-template with -http [HOST:]PORT");
 	const { host, port } = parseListenAddress(given);
+
 	const url = `http://${host.includes(":") ? `[${host}]` : host}:${port}/v1/templates`;
 	const response = await fetch(url, { signal: AbortSignal.timeout(responseMs) }).catch(() => undefined);
 	if (response?.ok !== true)
-		throw new Error(`status: no answer from ${url}: is disco-template running with -http ${given}?`);
+		throw new Error(`status: no response from ${url}; is disco-template running with -http ${given}?`);
+
 	const status = (await response.json()) as Status;
 	print(values.json === true ? `${JSON.stringify(status, null, "\t")}\n` : statusText(status));
 	return status.Ready ? 0 : 1;

@@ -5,8 +5,9 @@ import { templateFamilies } from "./metrics.ts";
 import type { Status } from "./status.ts";
 
 /**
- * Serves `/health` (200 while the program runs), `/ready` (200 if every template is rendered, otherwise 503 with the missing
- * data), `/metrics` and `/v1/templates`. Answers contain the names of keys and services, but no values. Error: `ADDRESS_IN_USE`.
+ * Serves `/health` (200 while the program is running), `/ready` (200 if every template is rendered, otherwise 503 with
+ * the missing data), `/metrics` and `/v1/templates`. Responses contain the names of keys and services, but no values.
+ * Error: `ADDRESS_IN_USE`.
  */
 export function startStatusServer(
 	{ host, port }: { readonly host: string; readonly port: number },
@@ -21,7 +22,7 @@ export function startStatusServer(
 		metrics: () => templateFamilies(status()),
 		wrongMethod: (method) => json(405, { Error: `method ${method} is not supported; use GET` }),
 		listenError: (error) =>
-			new DiscoError("ADDRESS_IN_USE", `http: cannot listen at ${host}:${port}: ${errorMessage(error)}`),
+			new DiscoError("ADDRESS_IN_USE", `http: cannot listen on ${host}:${port}: ${errorMessage(error)}`),
 	});
 }
 

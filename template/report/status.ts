@@ -43,14 +43,14 @@ export interface WaitStatus {
 export interface Status {
 	readonly Ready: boolean;
 	readonly Agent: string;
-	/** Number of different dependencies that are watched. */
+	/** The number of distinct dependencies that are being watched. */
 	readonly Watches: number;
-	/** How often a watch was restarted because it hung. */
+	/** The number of times a watch was restarted because it hung. */
 	readonly WatchRestarts: number;
-	/** Watches whose last read has failed; templates keep using the last data. */
+	/** Watches whose last read failed. Templates keep using the last data that was received. */
 	readonly Failing: readonly FailingWatch[];
 	readonly Templates: readonly TemplateStatus[];
-	/** When the token, the leases and the certificates from Vault end; absent if there are none. */
+	/** The expiry times of the Vault token, leases and certificates. Absent if there are none. */
 	readonly Expiries?: readonly Expiry[];
 	/** Absent if the configuration has no `haproxy` blocks. */
 	readonly Haproxy?: readonly HaproxyStatus[];
@@ -82,19 +82,24 @@ export function templateStatus(
 	};
 }
 
-/** Returns the status without secrets. Errors may quote one, and the name of a dependency may be made from one. */
+/**
+ * Returns the status with secrets removed. An error may quote a secret, and the name of a dependency may be derived
+ * from one.
+ */
 export function redactedStatus(status: Status, redact: (text: string) => string): Status {
 	const safe = <T extends FailingWatch | WaitStatus>(one: T): T => ({
 		...one,
 		Dependency: redact(one.Dependency),
 		Text: redact(one.Text),
 	});
+
 	const Templates = status.Templates.map((template) => ({
 		...template,
 		WaitsFor: template.WaitsFor.map(safe),
 		Dependencies: template.Dependencies.map(redact),
 		Error: template.Error === null ? null : redact(template.Error),
 	}));
+
 	const Balancer = status.Balancer && {
 		...status.Balancer,
 		Problems: status.Balancer.Problems.map(redact),
@@ -103,38 +108,44 @@ export function redactedStatus(status: Status, redact: (text: string) => string)
 			route.Problems.length === 0 ? route : { ...route, Problems: route.Problems.map(redact) },
 		),
 	};
+
 	return { ...status, Templates, Failing: status.Failing.map(safe), Balancer };
 }
 
-/** Returns a line about missing data: `t.ctmpl:3:5 waits for kv.block(a): does not exist`. */
+/** Formats a line about missing data: `t.ctmpl:3:5 waits for kv.block(a): does not exist`. */
 function waitLine({ At, Dependency, Text }: WaitStatus): string {
 	return `${At} waits for ${Dependency}: ${Text}`;
 }
 
-/** Returns the status as text for a terminal. */
+/** Formats the status for a terminal. */
 export function statusText(status: Status): string {
 	const { Ready, Agent, Watches, Failing, Templates, Expiries = [], Haproxy = [], Balancer } = status;
 	const lines = [`${Ready ? "ready" : "not ready"}: ${Templates.length} templates, ${Watches} watches, agent ${Agent}`];
+
 	for (const template of Templates) {
 		const name = template.Destination === "" ? template.Name : `${template.Name} -> ${template.Destination}`;
 		const counts = [
-			`${template.Rendered} times`,
+			`written ${template.Rendered} times`,
 			...(template.Refused > 0 ? [`${template.Refused} refused`] : []),
 			...(template.RolledBack > 0 ? [`${template.RolledBack} rolled back`] : []),
 			...(template.Failed > 0 ? [`${template.Failed} failed`] : []),
 			...(template.ChangedAt === null ? [] : [`last ${template.ChangedAt}`]),
 		];
+
 		lines.push(`${template.State.padEnd(8)}  ${name}  (${counts.join(", ")})`);
 		for (const wait of template.WaitsFor) lines.push(`          ${waitLine(wait)}`);
 		if (template.Error !== null) lines.push(`          ${template.Error}`);
 	}
+
 	for (const { Dependency, Since, Text } of Failing) lines.push(`failing   ${Dependency} since ${Since}: ${Text}`);
-	for (const { Name, Kind, EndsAt } of Expiries) lines.push(`ends      ${Name} at ${EndsAt}  (${Kind})`);
+	for (const { Name, Kind, EndsAt } of Expiries) lines.push(`expires   ${Name} at ${EndsAt}  (${Kind})`);
 	for (const problem of Balancer?.Problems ?? []) lines.push(`balancer  ${problem}`);
+
 	for (const { State, Address, Service, Ready, Total, Problems, Warnings = [] } of Balancer?.Routes ?? []) {
 		lines.push(`${State.padEnd(8)}  ${Address} -> ${Service}  (${Ready} of ${Total} instances)`);
 		for (const problem of Problems) lines.push(`          ${problem}`);
 		for (const warning of Warnings) lines.push(`          warning: ${warning}`);
 	}
+
 	return `${[...lines, ...haproxyText(Haproxy)].join("\n")}\n`;
 }

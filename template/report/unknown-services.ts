@@ -4,10 +4,16 @@ import type { Logger } from "../../lib/log/index.ts";
 import { nearest } from "../../lib/text/nearest.ts";
 import type { Dependency, Fetched, FetchOptions } from "../dependencies/dependency.ts";
 
-/** Limits the services that are looked up, so that a template with thousands of empty ones neither floods the log nor starts slowly. */
+/**
+ * The maximum number of services to look up, so that a template with thousands of empty services does not flood the log
+ * or start slowly.
+ */
 const lookupsMax = 20;
 
-/** Returns a function that warns if the first read of a service is empty because the catalog has no such name. */
+/**
+ * Returns a function that warns if the first read of a service is empty because no service with that name is in the
+ * catalog.
+ */
 export function unknownServiceWarner(client: Client, log: Logger) {
 	const lookedUp = new Set<string>();
 
@@ -23,7 +29,7 @@ export function unknownServiceWarner(client: Client, log: Logger) {
 
 			const meant = nearest(service, names);
 			const advice = meant === undefined ? "check the name with disco services" : `did you mean "${meant}"?`;
-			log.warn(`service ${JSON.stringify(service)} is not registered, so the template gets no instances; ${advice}`);
+			log.warn(`service ${JSON.stringify(service)} is not registered, so the template sees no instances; ${advice}`);
 		} catch (error) {
 			log.debug(`failed to check whether service ${service} exists: ${errorMessage(error)}`);
 		}

@@ -1,9 +1,9 @@
 import { absent, asked, type Reason, reasonOf } from "./reasons.ts";
 
-/** A watch whose last read has failed. */
+/** A watch whose last read failed. */
 export interface FailingWatch {
 	readonly Dependency: string;
-	/** Time of the first of these failures in a row, in RFC 3339 format. */
+	/** The time of the first of the consecutive failures, in RFC 3339 format. */
 	readonly Since: string;
 	readonly Reason: Reason["code"];
 	readonly Text: string;
@@ -13,24 +13,30 @@ export interface FailingWatch {
 export interface WatchHealth {
 	failed(id: string, error: Error): void;
 	answered(id: string): void;
-	/** Records that an answer had data. */
+	/** Records that a response contained data. */
 	received(id: string): void;
 	/** Records that the data does not exist (yet). */
 	absent(id: string): void;
-	/** Returns why the data of a dependency is missing. */
+	/** Returns the reason why the data of a dependency is missing. */
 	reasonFor(id: string): Reason;
 	/** Records that a watch was restarted because it hung. */
 	restarted(): void;
 	restarts(): number;
-	/** Returns the failing watches in the order of their first failure, without those for which `follows` returns false. */
+	/**
+	 * Returns the failing watches in the order of their first failure. Watches for which `isWatched` returns false are
+	 * dropped.
+	 */
 	failing(follows: (id: string) => boolean): readonly FailingWatch[];
 }
 
 export function createWatchHealth(nowMs: () => number): WatchHealth {
 	const failures = new Map<string, { readonly sinceMs: number; readonly reason: Reason }>();
-	/** Why data is missing. Dependencies without an entry have data, or have not been answered yet. */
+	/**
+	 * The reasons why data is missing. A dependency without an entry either has data or has not received a response yet.
+	 */
 	const reasons = new Map<string, Reason>();
 	let restarts = 0;
+
 	return {
 		failed(id, error) {
 			const reason = reasonOf(error);

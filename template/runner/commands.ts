@@ -3,44 +3,47 @@ import { DiscoError } from "../../lib/errors.ts";
 import { exhaustedText, outcomeOfError } from "../../lib/process/attempts.ts";
 import type { TemplateState } from "./template-state.ts";
 
-/** Limits the attempts with a file whose command works with the previous file, because each one can cost requests. */
+/**
+ * The maximum number of attempts with a new file when the command succeeds with the previous file. Each attempt can
+ * cause requests to fail.
+ */
 const rollbacksMax = 3;
 
-/** Commands run one after the other, but one that takes longer than this continues in the background. */
+/** Commands run one after another, but a command that takes longer than this continues in the background. */
 const patienceMs = 2_000;
 
 interface CommandOptions {
 	readonly clock: Clock;
-	/** Nothing is tried again. */
+	/** If set, nothing is retried. */
 	readonly once: boolean;
 	/** Whether to wait for every command, however long it takes. */
 	readonly isSequential: boolean;
 	/** Returns whether the tool is stopping, which may be why a command fails. */
 	readonly isStopping: () => boolean;
-	/** Called with each error, and the templates that it concerns. */
+	/** Called with each error and the templates that it affects. */
 	readonly onError: (error: DiscoError, states: readonly TemplateState[]) => void;
-	/** Called with errors that need no reaction, such as the end of the retries. */
+	/** Called with errors that only need to be reported, such as running out of retries. */
 	readonly onNotice: (error: DiscoError) => void;
-	/** Called when a template's command and `verify` are over. `isKept` says whether its new file has stayed. */
+	/** Called when a template's command and `verify` have finished. `isKept` is false if the new file was rolled back. */
 	readonly onDone: (state: TemplateState, isKept: boolean) => void;
-	/** Called when a command that had continued in the background is over. */
+	/** Called when a command that continued in the background has finished. */
 	readonly onLateEnd: () => void;
 }
 
 /** The templates that share one run of a command, or one template without a command. */
 type Batch = readonly TemplateState[];
 
-/** Runs the commands of templates, verifies their files, and decides about rollbacks and retries. */
+/** Runs the commands of templates, verifies their files, and decides when to roll back and retry. */
 export class TemplateCommands {
 	readonly #options: CommandOptions;
-	/** The batches that continue in the background. */
+	/** The batches that are running in the background. */
 	readonly #background = new Map<Batch, Promise<void>>();
 
 	constructor(options: CommandOptions) {
 		this.#options = options;
 	}
 
-	/** The templates whose command or `verify` continues in the background. */
+	/** The templates whose command or `verify` is running in the background. */
 	get busy(): readonly TemplateState[] {
 		return [...this.#background.keys()].flat();
 	}
@@ -56,7 +59,7 @@ export class TemplateCommands {
 		await Promise.all(this.#background.values());
 	}
 
-	/** Runs all commands, equal ones only once, and then verifies the files. */
+	/** Runs all commands, and then verifies the files. Identical commands run only once. */
 	async run(due: readonly TemplateState[]): Promise<void> {
 		const ended: (readonly [Batch, DiscoError | undefined])[] = [];
 
@@ -100,15 +103,15 @@ export class TemplateCommands {
 		this.#background.set(batch, over);
 	}
 
-	/** Reports a change whose attempts an earlier run of the tool has used up. */
+	/** Skips the command of a change whose attempts were used up by an earlier run of the tool, and reports that. */
 	async #skip(state: TemplateState): Promise<void> {
 		const { template, markPath = "", rollBack } = state.spec;
 		const error = new DiscoError(
 			"COMMAND_EXHAUSTED",
-			`${template.name}: the command does not run, because ${exhaustedText(markPath)}`,
+			`${template.name}: not running the command because ${exhaustedText(markPath)}`,
 		);
 
-		// Ending with `error_fatal` would only restart the tool again and again.
+		// Exiting because of `error_fatal` would only cause a restart loop.
 		if (this.#options.once) this.#options.onError(error, [state]);
 		else this.#options.onNotice(error);
 
@@ -133,12 +136,14 @@ export class TemplateCommands {
 		return this.#attempt(spec.runCommand, batch);
 	}
 
+	/** Verifies the files after their command has run, and then keeps them or rolls them back. */
 	async #conclude(batch: Batch, commandError: DiscoError | undefined): Promise<void> {
 		for (const state of batch) {
 			const { verify, rollBack } = state.spec;
 			const error = commandError ?? (verify && (await this.#attempt(verify, [state])));
 
-			// A command that was killed together with the tool may have restarted both, so its file must stay.
+			// A command that was killed together with the tool may have triggered that restart itself, so its file must be
+			// kept.
 			const isInterrupted = this.#options.isStopping() && outcomeOfError(error) === "unknown";
 			const isRolledBack = error !== undefined && rollBack !== undefined && state.canRollBack && !isInterrupted;
 
@@ -155,12 +160,14 @@ export class TemplateCommands {
 		state.applied();
 	}
 
+	/** Keeps a new file although its command or `verify` failed, and schedules a retry if one is allowed. */
 	async #keep(state: TemplateState, error: DiscoError, hasCommandFailed: boolean): Promise<void> {
 		const { once, isStopping } = this.#options;
-		const outcome = isStopping() ? "unknown" : hasCommandFailed ? outcomeOfError(error) : "failed";
+		const failureOutcome = hasCommandFailed ? outcomeOfError(error) : "failed";
+		const outcome = isStopping() ? "unknown" : failureOutcome;
 		const pauseMs = await state.attempts.end(outcome);
 
-		// A command that has succeeded is not repeated just because `verify` fails.
+		// A command that has succeeded is not run again just because `verify` failed.
 		const mayRetry = hasCommandFailed && !once && !isStopping();
 		state.commandRetry.failed(error, mayRetry ? pauseMs : undefined);
 		state.commandFailed();
@@ -178,7 +185,8 @@ export class TemplateCommands {
 		const isUnknown = hasCommandFailed && (outcomeOfError(error) === "unknown" || this.#options.isStopping());
 		const pauseMs = await attempts.end(isUnknown ? "unknown" : "failed");
 
-		// After an unknown outcome, the run with the old file is the one attempt that may follow.
+		// After an unknown outcome, only one more attempt is allowed, and running the command with the old file counts as
+		// that attempt.
 		if (isUnknown) await attempts.begin();
 		const rollbackError = await this.#attempt(() => rollBack({ runsCommand: true }), [state]);
 		state.commandRetry.reset();
@@ -187,7 +195,7 @@ export class TemplateCommands {
 		if (this.#options.once) state.giveUp(error);
 		if (this.#options.once || !hasCommandFailed) return;
 
-		// Unless the command works with the old file, the new one is not the cause.
+		// The new file is to blame only if the command succeeds with the old file.
 		const isWorthRetrying =
 			rollbackError === undefined ? state.rollbacks < rollbacksMax : outcomeOfError(rollbackError) === "failed";
 		const nextMs = isWorthRetrying && !isUnknown ? pauseMs : undefined;
@@ -222,12 +230,12 @@ function batchesOf(states: readonly TemplateState[]): readonly Batch[] {
 	return [...batches.values()];
 }
 
-/** Returns the notice that the retries of a command have ended. */
+/** Returns the notice that a command will not be retried. */
 export function lastAttemptError(name: string): DiscoError {
-	return new DiscoError("COMMAND_EXHAUSTED", `${name}: the command does not run again until the next change`);
+	return new DiscoError("COMMAND_EXHAUSTED", `${name}: the command will not run again until the next change`);
 }
 
-/** Returns an error of a template; errors that are not ours get the code `TEMPLATE_FAILED`. */
+/** Converts a thrown value to a `DiscoError`. Errors of other types get the code `TEMPLATE_FAILED`. */
 export function asDiscoError(thrown: unknown): DiscoError {
 	if (thrown instanceof DiscoError) return thrown;
 	return new DiscoError("TEMPLATE_FAILED", thrown instanceof Error ? thrown.message : String(thrown), {

@@ -10,7 +10,7 @@ interface ExecOptions {
 	readonly onError: (error: DiscoError) => void;
 }
 
-/** Informs the command or program of `-exec` about changes, and retries a command that has failed. */
+/** Notifies the `-exec` command or program of changes, and retries a command that has failed. */
 export class ExecRuns {
 	readonly #settings: RunnerSettings;
 	readonly #options: ExecOptions;
@@ -28,12 +28,12 @@ export class ExecRuns {
 		return this.#stage !== "none";
 	}
 
-	/** Returns the state for the status. Templates count as waiting during the first run of a command. */
+	/** Returns the state for the status report. Templates count as waiting during the first run of a command. */
 	report(): { readonly error: DiscoError | undefined; readonly isAwaited: boolean } {
 		return { error: this.#retry.error, isAwaited: this.#settings.awaitsExec === true && this.#stage === "first" };
 	}
 
-	/** Called after each pass. A retry counts as a change. Returns false if the command has not succeeded. */
+	/** Called after each pass. A retry counts as a change. Returns false if the command did not succeed. */
 	async run(hasChanged: boolean, texts: readonly string[]): Promise<boolean> {
 		const { clock, retriesCommands, execMark, onRendered } = this.#settings;
 		const isFirst = this.#stage === "none";
@@ -57,7 +57,7 @@ export class ExecRuns {
 		return error === undefined;
 	}
 
-	/** Reports a command that has not succeeded, and schedules its next attempt. */
+	/** Reports a failed command, and schedules its next attempt. */
 	async failed(error: DiscoError): Promise<void> {
 		const isStopping = this.#options.isStopping();
 		this.#options.onError(error);
@@ -69,7 +69,7 @@ export class ExecRuns {
 
 	async #skip(): Promise<false> {
 		const reason = exhaustedText(this.#settings.execMark?.path ?? "");
-		const error = new DiscoError("COMMAND_EXHAUSTED", `exec: the command does not run, because ${reason}`);
+		const error = new DiscoError("COMMAND_EXHAUSTED", `exec: not running the command because ${reason}`);
 
 		this.#stage = "done";
 		this.#retry.failed(error, undefined);

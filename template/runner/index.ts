@@ -1,6 +1,6 @@
 /**
- * Renders templates in passes, follows their data, and waits for changes to settle. Deterministic: clock and randomness are
- * arguments.
+ * Renders templates in passes, watches their data, and waits for changes to settle. This module is deterministic,
+ * because the clock and the source of randomness are passed in.
  */
 
 export { createPacer } from "./pacer.ts";

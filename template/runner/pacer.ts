@@ -1,7 +1,7 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
 import type { Pacer } from "./template.ts";
 
-/** Length of a slice, after which signals and other templates get their turn. */
+/** The length of a time slice, after which signals and other templates get their turn. */
 const sliceMs = 15;
 
 /** Creates a pacer that measures slices with the clock. */

@@ -1,24 +1,24 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../lib/env/index.ts";
 
-/** The value of one dependency. Each new value creates another object, so that `!==` shows whether the data has changed. */
+/** The value of one dependency. Each new value gets a new object, so that `!==` detects a change. */
 export interface Received {
 	readonly value: unknown;
 }
 
 interface Options {
 	readonly clock: Clock;
-	/** Also report data that is equal to the known data. */
+	/** Whether to also report data that is equal to the stored data. */
 	readonly reportEqual: boolean;
 	readonly onChange: (id: string) => void;
 }
 
-/** The data that has arrived, by the id of its dependency, and since when it could not be confirmed. */
+/** Stores the received data by dependency ID, and tracks how long each dependency's reads have been failing. */
 export class ReceivedData {
 	readonly #values = new Map<string, Received>();
-	/** Dependencies whose last read failed, with the time of the first of these failures in a row. */
+	/** Dependencies whose last read failed, with the time of the first of the consecutive failures. */
 	readonly #unconfirmed = new Map<string, number>();
-	/** Data that arrives while a template is being executed; undefined between executions. */
+	/** Buffers the data that arrives while a template is being executed. Undefined between executions. */
 	#held: (readonly [id: string, value: unknown])[] | undefined;
 	readonly #options: Options;
 
@@ -30,20 +30,22 @@ export class ReceivedData {
 		return this.#values.get(id);
 	}
 
-	/** Stores new data and reports the change. Between `hold` and `release` this is delayed. */
+	/** Stores new data and reports the change. Between `hold` and `release`, both are deferred. */
 	receive(id: string, value: unknown): void {
 		if (this.#held !== undefined) {
 			this.#held.push([id, value]);
 			return;
 		}
+
 		// Skip equal values. For example, every registration changes the index of `services`, but rarely its content.
 		const known = this.#values.get(id);
 		if (!this.#options.reportEqual && known !== undefined && isDeepStrictEqual(known.value, value)) return;
+
 		this.#values.set(id, { value });
 		this.#options.onChange(id);
 	}
 
-	/** Keeps the data as it is until `release`, so that an execution uses data from one moment. */
+	/** Freezes the data until `release`, so that an execution sees a consistent state. */
 	hold(): void {
 		this.#held = [];
 	}
@@ -63,7 +65,10 @@ export class ReceivedData {
 		return true;
 	}
 
-	/** Returns the time (monotonic) since which some of this data could not be confirmed; undefined if all of it is up to date. */
+	/**
+	 * Returns the monotonic time since which any of these dependencies has been failing, or undefined if all of them are
+	 * up to date.
+	 */
 	unconfirmedSinceMs(ids: ReadonlySet<string>): number | undefined {
 		const since = [...this.#unconfirmed].flatMap(([id, sinceMs]) => (ids.has(id) ? [sinceMs] : []));
 		return since.length === 0 ? undefined : Math.min(...since);

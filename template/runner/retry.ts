@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "../../lib/env/index.ts";
 import type { DiscoError } from "../../lib/errors.ts";
 
-/** Remembers that a command has failed, and says when to run it again. */
+/** Remembers that a command has failed, and signals when to run it again. */
 export class Retry {
 	readonly #clock: Clock;
 	readonly #onDue: () => void;
@@ -23,7 +23,7 @@ export class Retry {
 		return this.#isDue;
 	}
 
-	/** Keeps the error, and schedules the next attempt unless `pauseMs` is undefined. */
+	/** Stores the error, and schedules the next attempt unless `pauseMs` is undefined. */
 	failed(error: DiscoError, pauseMs: number | undefined): void {
 		this.reset();
 		this.#error = error;
@@ -37,7 +37,7 @@ export class Retry {
 		this.#onDue();
 	}
 
-	/** Records that an attempt starts. The error stays until it has succeeded. */
+	/** Records that an attempt has started. The error is kept until an attempt succeeds. */
 	started(): void {
 		this.#timer?.cancel();
 		this.#isDue = false;

@@ -9,16 +9,19 @@ import type { Pacer, Rendering } from "./template.ts";
 import { TemplateState } from "./template-state.ts";
 import type { Runner, RunnerEnd, RunnerSettings } from "./types.ts";
 
-/** Errors of `write` after which new data can help, even if nothing was ever written. */
+/** The codes of `write` errors that new data can resolve, even if the file has never been written. */
 const refusals: ReadonlySet<string> = new Set(["CHECK_FAILED", "DESTINATION_INVALID"]);
 
-/** If data has not arrived after this time, the user is told which data is missing. */
+/** How long to wait before logging which data is still missing. */
 const waitingNoticeMs = 5_000;
 
 /**
- * Renders the templates in passes (test/conformance/template/RUNNER.md, "Passes"): a pass executes the templates whose data has
- * changed, follows the data that they use, writes complete texts, and runs the commands of changed files. Deterministic: all
- * input comes through methods such as `received`, and all output goes through the settings.
+ * Creates a runner, which renders the templates in passes (test/conformance/template/RUNNER.md, "Passes"). A pass
+ * executes the templates whose data has changed, watches the data that they use, writes the texts that are complete,
+ * and runs the commands of changed files.
+ *
+ * The runner is deterministic: all input arrives through methods such as `received`, and all output goes through the
+ * settings.
  */
 export function createRunner(settings: RunnerSettings): Runner {
 	return new PassRunner(settings);
@@ -30,24 +33,27 @@ class PassRunner implements Runner {
 	readonly #states: readonly TemplateState[];
 	readonly #pacer: Pacer;
 
-	/** Another pass is necessary. `#wake` interrupts the wait for that. */
+	/** Whether another pass is needed. */
 	#isDue = true;
+	/** Interrupts the wait for the next pass. */
 	#wake: (() => void) | undefined;
 	#end: RunnerEnd | undefined;
 	/** The dependencies of each template when unused watches were last released. */
 	#watchedIds: readonly ReadonlySet<string>[] = [];
 	#waitingNotice: Timer | undefined;
 	/**
-	 * The first error of a command that did not end the runner. With `once`, the runner ends with this error after everything
+	 * The first command error that did not stop the runner. With `once`, the runner returns this error after everything
 	 * else is done.
 	 */
 	#commandError: DiscoError | undefined;
+
 	/** The templates that have changed since `onRendered` was last called. */
 	readonly #changedForExec = new Set<TemplateState>();
-	/** The templates that have changed, and whose command is not over yet. */
+	/** The templates that have changed and whose command has not finished yet. */
 	readonly #changed = new Set<TemplateState>();
-	/** The changed templates for which this is the first change. */
+	/** The changed templates that were written for the first time. */
 	readonly #starting = new Set<TemplateState>();
+
 	readonly #commands: TemplateCommands;
 	readonly #exec: ExecRuns;
 	#isStopping = false;
@@ -57,6 +63,7 @@ class PassRunner implements Runner {
 		this.#settings = settings;
 		this.#pacer = createPacer(clock);
 		this.#data = new ReceivedData({ clock, reportEqual: compat, onChange: (id) => this.#dataChanged(id) });
+
 		const options = {
 			clock,
 			data: this.#data,
@@ -91,19 +98,23 @@ class PassRunner implements Runner {
 
 	async run(): Promise<RunnerEnd> {
 		const { clock, watches } = this.#settings;
+
 		while (this.#end === undefined) {
 			if (this.#isDue) {
 				this.#isDue = false;
 				await this.#pass();
 				continue;
 			}
+
 			await new Promise<void>((resolve) => {
 				this.#wake = resolve;
 			});
 			this.#wake = undefined;
+
 			// Wait one turn of the event loop, so that one pass handles all data that arrives together.
 			await pause(0, clock);
 		}
+
 		this.#waitingNotice?.cancel();
 		await this.#commands.idle();
 		this.#exec.close();
@@ -124,11 +135,14 @@ class PassRunner implements Runner {
 
 	async #pass(): Promise<void> {
 		const { compat, once, parseOnly } = this.#settings;
+
 		let executed = false;
 		for (const state of this.#states) {
 			if (this.#end !== undefined) return;
-			const settled = state.dead !== undefined || (once && state.text !== undefined);
-			if (settled || !(state.dirty || compat) || this.#commands.blocks(state)) continue;
+
+			const isSettled = state.dead !== undefined || (once && state.text !== undefined);
+			const needsExecution = state.dirty || compat;
+			if (isSettled || !needsExecution || this.#commands.blocks(state)) continue;
 			executed = true;
 
 			const isFirst = state.text === undefined;
@@ -136,13 +150,17 @@ class PassRunner implements Runner {
 			this.#changed.add(state);
 			if (isFirst) this.#starting.add(state);
 		}
+
 		if (executed && !parseOnly) this.#releaseUnused();
 
 		await this.#commands.run(this.#dueForCommands());
 		if (this.#end === undefined) await this.#afterPass();
 	}
 
-	/** Returns the templates whose command must run. Such a run also applies other files whose equal command has failed. */
+	/**
+	 * Returns the templates whose command must run. This includes templates whose identical command failed earlier,
+	 * because the same run applies their files too.
+	 */
 	#dueForCommands(): readonly TemplateState[] {
 		const isDue = (state: TemplateState) =>
 			(this.#changed.has(state) || state.commandRetry.isDue) && !this.#commands.blocks(state);
@@ -162,20 +180,27 @@ class PassRunner implements Runner {
 		this.#commandError ??= error;
 	}
 
-	/** Executes a template, follows its data, and writes its text. Returns whether its file changed, so that its command must run. */
+	/**
+	 * Executes a template, watches its data, and writes its text. Returns whether its file has changed, in which case its
+	 * command must run.
+	 */
 	async #render(state: TemplateState): Promise<boolean> {
 		const { parseOnly, compat, watches, sharing } = this.#settings;
 		const { aging } = state.spec;
+
 		const rendering = await state.execute(this.#pacer);
 		if (!parseOnly) for (const dependency of this.#watchedBy(state)) watches.ensure(dependency);
+
 		const failed = failureOf(rendering, compat);
 		if (failed !== undefined) {
 			this.#fail(state, failed, rendering.used.length > 0);
 			return false;
 		}
+
 		if (rendering.missing.length > 0 || !("text" in rendering.result)) return false;
 		const text = state.stale && aging?.onStale === "empty" ? "" : rendering.result.text;
 		if (sharing?.leads(state.position) === true) sharing.publish(state.position, this.#shareable(state));
+
 		if (state.refuses(text) || state.waitsForCalm(text)) return false;
 		if (text !== state.text && !(await this.#isOfOneMoment(state))) return false;
 		return this.#write(state, text);
@@ -183,23 +208,27 @@ class PassRunner implements Runner {
 
 	async #write(state: TemplateState, text: string): Promise<boolean> {
 		const { template, write } = state.spec;
+
 		try {
 			const { changed, silent = false, isPending = false, change } = await write(text);
 			const isFirst = state.text === undefined;
 			state.written(text, changed, change);
+
 			if (isFirst && isPending) {
 				state.commandRetry.retryNow(
 					new DiscoError("COMMAND_FAILED", "the command for the last change has not succeeded yet"),
 				);
 			}
-			// Data that became too old before the first write has not been reported yet.
+
+			// Staleness is not reported before the first write, so report it now.
 			if (isFirst && state.stale) this.#aged(state, true);
+
 			this.#settings.onDebug(`${changed ? "rendered" : "nothing changed in"} ${template.name}`);
 			return changed && !silent;
 		} catch (thrown) {
 			const error = asDiscoError(thrown);
-			// If the file could never be written, new data does not help, except after the errors in `refusals`. If it was
-			// written before, the next change may succeed.
+			// If the file has never been written, new data cannot help, except after one of the `dataDependentErrors`. If it
+			// has been written before, the next change may succeed.
 			const heals = state.text !== undefined || (refusals.has(error.code) && state.used.length > 0);
 			this.#fail(state, error, heals);
 			return false;
@@ -211,30 +240,40 @@ class PassRunner implements Runner {
 		state.failed(error);
 		if (state.spec.errorFatal) this.#finish({ kind: "failed", error, reported: false });
 		else onError(error);
-		// consul-template tries again in every pass, and keeps running even if no data can help.
-		if (!(healsWithData || compat) || once || parseOnly) state.giveUp(error);
+
+		// consul-template retries in every pass, and keeps running even if no data can help.
+		const willRetry = (healsWithData || compat) && !once && !parseOnly;
+		if (!willRetry) state.giveUp(error);
 	}
 
-	/** Returns whether the template was executed with data from one moment. If not, consistent data is stored for the next pass. */
+	/**
+	 * Returns whether the template was executed with consistent data. If not, stores the consistent data for the next
+	 * pass.
+	 */
 	async #isOfOneMoment({ spec, used, dirty }: TemplateState): Promise<boolean> {
 		const data = this.#data;
 		if (spec.snapshot === undefined) return true;
-		// Data that arrived during the execution is stored but not in the text. It has already requested another pass.
+
+		// Data that arrived during the execution is stored, but is not in the text. Its arrival has already requested
+		// another pass.
 		if (dirty) return false;
+
 		const before = used.map(({ id }) => data.get(id));
 		const fresh = await spec.snapshot(used, (id) => data.get(id)?.value);
 		if (fresh === undefined) return false;
-		// A watch has delivered newer data while the snapshot was read, and will not deliver it again. This data has already
-		// requested another pass.
+
+		// A watch delivered newer data while the snapshot was being read, and will not deliver it again, so it must not be
+		// overwritten. Its arrival has already requested another pass.
 		if (used.some(({ id }, position) => data.get(id) !== before[position])) return false;
+
 		const different = [...fresh].filter(([id, value]) => data.get(id)?.value !== value);
 		for (const [id, value] of different) data.receive(id, value);
 		return different.length === 0;
 	}
 
 	/**
-	 * Returns the dependencies that this program queries itself. With `sharing`, a follower queries only those that are local to
-	 * the machine.
+	 * Returns the dependencies that this program queries itself. With `sharing`, a follower queries only those that are
+	 * local to the machine.
 	 */
 	#watchedBy({ position, used }: TemplateState): readonly Dependency[] {
 		const { sharing } = this.#settings;
@@ -251,19 +290,22 @@ class PassRunner implements Runner {
 		const alive = this.#states.filter(({ dead }) => dead === undefined);
 		const before = this.#watchedIds;
 		this.#watchedIds = alive.map(({ usedIds }) => usedIds);
+
 		const isSame = before.length === alive.length && before.every((ids, at) => ids === this.#watchedIds[at]);
-		// With `sharing`, the watched part of the dependencies also changes with the leader.
+		// With `sharing`, the set of watched dependencies also changes when the leader does.
 		if (isSame && this.#settings.sharing === undefined) return;
+
 		const used = new Set(alive.flatMap((state) => this.#watchedBy(state).map(({ id }) => id)));
 		for (const id of this.#settings.watches.release(used)) this.#data.forget(id);
 	}
 
-	/** Ends the runner if nothing is left to do. Otherwise prepares the wait for new data. */
+	/** Stops the runner if nothing is left to do. Otherwise, runs the `-exec` command once all templates are rendered. */
 	async #afterPass(): Promise<void> {
 		const { once, parseOnly, reloads } = this.#settings;
 		const dead = this.#states.flatMap((state) => state.dead ?? []);
 		const open = this.#states.filter((state) => state.dead === undefined && state.text === undefined);
 		const [error] = dead;
+
 		if (parseOnly || (once && open.length === 0 && error !== undefined)) {
 			this.#finish(error === undefined ? { kind: "done" } : { kind: "failed", error, reported: true });
 			return;
@@ -272,21 +314,24 @@ class PassRunner implements Runner {
 			this.#finish({ kind: "failed", error, reported: true });
 			return;
 		}
+
 		if (open.length > 0 || error !== undefined) {
 			if (open.length > 0) this.#startWaitingNotice();
 			return;
 		}
+
 		this.#waitingNotice?.cancel();
 		for (const state of this.#states) state.enableQuiescence();
 		await this.#runExec();
+
 		if (!once) return;
 		const failed = this.#commandError;
 		this.#finish(failed === undefined ? { kind: "done" } : { kind: "failed", error: failed, reported: true });
 	}
 
-	/** Informs the command or program for all templates. */
+	/** Notifies the `-exec` command or program, which applies to all templates. */
 	async #runExec(): Promise<void> {
-		// It must neither start before the commands of the templates, nor load a file that may still be rolled back.
+		// It must not start before the templates' own commands have finished, or load a file that may still be rolled back.
 		const { busy } = this.#commands;
 		if (busy.some(({ spec }) => !this.#exec.hasStarted || spec.rollBack !== undefined)) return;
 
@@ -317,14 +362,16 @@ class PassRunner implements Runner {
 		if (this.#settings.compat || this.#states.some(({ dirty }) => dirty)) this.#requestPass();
 	}
 
-	/** Does what the template's `onStale` says. */
+	/** Applies the template's `onStale` setting when its data becomes stale or is up to date again. */
 	#aged(state: TemplateState, stale: boolean): void {
 		const { template, aging } = state.spec;
 		this.#settings.onStale(template, stale);
+
 		if (aging?.onStale === "fail" && stale) {
 			const error = new DiscoError("TEMPLATE_STALE", `${template.name}: its data is older than max_age`);
 			this.#finish({ kind: "failed", error, reported: false });
 		}
+
 		if (aging?.onStale !== "empty") return;
 		state.makeDirty();
 		this.#requestPass();
@@ -344,6 +391,7 @@ class PassRunner implements Runner {
 			this.#finish({ kind: "failed", error, reported: false });
 			return;
 		}
+
 		this.#settings.onError(error);
 		for (const state of users) state.giveUp(error);
 		this.#requestPass();
@@ -362,7 +410,7 @@ class PassRunner implements Runner {
 	report() {
 		const exec = this.#exec.report();
 
-		// A routine reload does not make the tool unready, but the first command and a slow one do.
+		// A routine reload does not make the tool unready, but the first command or a slow command does.
 		const unapplied = new Set([...this.#starting, ...this.#commands.busy]);
 		return this.#states.map((state) => state.report({ ...exec, isAwaited: exec.isAwaited || unapplied.has(state) }));
 	}
@@ -377,6 +425,7 @@ class PassRunner implements Runner {
 	}
 }
 
+/** Returns the error of an execution. Errors are ignored while data is missing, except with `compat`. */
 function failureOf(rendering: Rendering, compat: boolean): DiscoError | undefined {
 	if (!("failed" in rendering.result)) return undefined;
 	if (rendering.missing.length > 0 && !compat) return undefined;

@@ -3,34 +3,40 @@ import type { Clock, Timer } from "../../lib/env/index.ts";
 /** Tracks whether the data of a template is too old. */
 export interface Staleness {
 	/**
-	 * Updates the state. `unconfirmedSinceMs` is the time (monotonic) since which the data could not be confirmed; undefined if
-	 * it is up to date.
+	 * Updates the state. `unconfirmedSinceMs` is the monotonic time since which reads of the data have been failing, or
+	 * undefined if it is up to date.
 	 */
 	review(unconfirmedSinceMs: number | undefined): void;
 	stale(): boolean;
 	close(): void;
 }
 
-/** Creates the tracker. `onChange` is called when the data becomes too old, and when it is confirmed again after that. */
+/**
+ * Creates the tracker. `onChange` is called when the data becomes too old, and when it is confirmed again after that.
+ */
 export function createStaleness(clock: Clock, maxAgeMs: number, onChange: (stale: boolean) => void): Staleness {
 	let sinceMs: number | undefined;
 	let timer: Timer | undefined;
 	let stale = false;
+
 	const become = (now: boolean) => {
 		if (stale === now) return;
 		stale = now;
 		onChange(now);
 	};
+
 	return {
 		review(unconfirmedSinceMs) {
 			if (unconfirmedSinceMs === sinceMs) return;
 			sinceMs = unconfirmedSinceMs;
 			timer?.cancel();
 			timer = undefined;
+
 			if (sinceMs === undefined) {
 				become(false);
 				return;
 			}
+
 			const leftMs = sinceMs + maxAgeMs - clock.monotonicMs();
 			if (leftMs <= 0) become(true);
 			else timer = clock.after(leftMs, () => become(true));

@@ -1,27 +1,36 @@
 import type { Clock, Timer } from "../../lib/env/index.ts";
 
-/** Maximum number of first reads at the same time: enough to keep the agent busy, and few enough to reuse kept connections. */
+/**
+ * The maximum number of concurrent initial reads: enough to keep the agent busy, but few enough to reuse keep-alive
+ * connections.
+ */
 const firstReadsMax = 64;
 /** Number of blocking reads that start together, and the pause between these batches. */
 const batchSize = 32;
 const batchPauseMs = 5;
-/** Most agents answer the last first reads within this time. */
+/** Most agents respond to the last batch of initial reads within this time. */
 const lastReadsMs = 50;
-/** After this time blocking reads start, even if first reads of other watches are still in progress. */
+/** After this time, blocking reads start even if the initial reads of other watches are still in progress. */
 const longestWaitMs = 500;
 
 /**
- * Orders the reads when thousands of watches start: first reads go before blocking reads. Nothing can be rendered until all first
- * answers have arrived, and a connection with a blocking read cannot be used for them.
+ * Orders the reads when thousands of watches start, so that initial reads go before blocking reads. Nothing can be
+ * rendered until all initial reads have returned, and they cannot use a connection that is held by a blocking read.
  */
 export interface StartOrder {
-	/** Runs a first read when it is its turn. One that is `joined` with others has no turn, because it needs no connection of its own. */
+	/**
+	 * Runs an initial read when its turn comes. A read that is `joined` with others does not queue, because it needs no
+	 * connection of its own.
+	 */
 	first<T>(read: () => Promise<T>, joined?: boolean): Promise<T>;
-	/** Resolves when no first read is in progress, or after half a second at the latest. Callers are released in batches. */
+	/**
+	 * Resolves when blocking reads may start: when no initial read is in progress, or after half a second at the latest.
+	 * Callers are released in batches.
+	 */
 	followers(): Promise<void>;
-	/** Returns whether first reads wait for their turn, or the last of them have just begun. */
+	/** Returns whether initial reads are still queued, or the last of them have only just started. */
 	isBusy(): boolean;
-	/** Stops the ordering: all reads can start immediately. */
+	/** Stops ordering reads, so that all of them can start immediately. */
 	close(): void;
 }
 
@@ -44,6 +53,7 @@ export function createStartOrder(clock: Clock): StartOrder {
 		const next = queue.shift();
 		if (next !== undefined && queue.length === 0) lastBeganAtMs = clock.monotonicMs();
 		next?.();
+
 		if (running > 0 || waiting.length === 0) return;
 		timer?.cancel();
 		timer = clock.after(batchPauseMs, release);
@@ -53,6 +63,7 @@ export function createStartOrder(clock: Clock): StartOrder {
 		async first(read, joined = false) {
 			if (joined) lastBeganAtMs = clock.monotonicMs();
 			else if (running >= firstReadsMax && !closed) await new Promise<void>((resolve) => queue.push(resolve));
+
 			running++;
 			try {
 				return await read();

@@ -8,33 +8,39 @@ import { createStaleness, type Staleness } from "./staleness.ts";
 import type { Pacer, Rendering, Template } from "./template.ts";
 import type { Counts, RunnerTemplate, TemplateReport, Waiting } from "./types.ts";
 
-/** A template that still lacks data is executed for at most one fifth of the time. */
+/** While a template is missing data, its executions may take at most one fifth of the time. */
 const partialShare = 5;
-/** Pause before looking again whether reads wait for their turn. */
+/** How long to wait before checking again whether reads are still queued. */
 const busyPauseMs = 5;
 
 interface StateOptions {
 	readonly clock: Clock;
 	readonly data: ReceivedData;
 	readonly retriesCommands: boolean;
-	/** Returns whether reads wait for their turn, so that reads of further data would have to wait, too. */
+	/** Returns whether reads are queued, in which case reads of additional data would have to wait too. */
 	readonly isBusy: () => boolean;
 	/** Whether the template's data can become too old. */
 	readonly ages: boolean;
-	/** Called when the template must be executed again, although no data has just arrived. */
+	/** Called when the template must be executed again, even though no new data has arrived. */
 	readonly onDue: () => void;
-	/** Called when the data of a rendered template has become too old, and with `stale` false when it is confirmed again. */
+	/**
+	 * Called with `stale` true when the data of a rendered template becomes too old, and with false when it is confirmed
+	 * again.
+	 */
 	readonly onStale: (state: TemplateState, stale: boolean) => void;
 }
 
-/** The runner's record of one template: the data that it uses, when to execute it again, and the result of the last attempt. */
+/**
+ * The runner's record of one template: the data that it uses, when to execute it again, and the result of the last
+ * attempt.
+ */
 export class TemplateState {
 	readonly spec: RunnerTemplate;
 	/** Index in `RunnerSettings.templates`. */
 	readonly position: number;
-	/** Retries the command for the file as it is. */
+	/** Retries the command with the current file. */
 	readonly commandRetry: Retry;
-	/** Retries a text that was rolled back because its command has failed. */
+	/** Retries a text that was rolled back because its command failed. */
 	readonly #textRetry: Retry;
 	#rolledBackText: string | undefined;
 	#rollbacks = 0;
@@ -45,10 +51,11 @@ export class TemplateState {
 	/** The dependencies that the last execution used. */
 	#used: readonly Dependency[] = [];
 	#usedIds: ReadonlySet<string> = new Set();
-	/** The last execution, and the ids of the dependencies whose data was missing then and is still missing. */
+	/** The result of the last execution. */
 	#rendering: Rendering | undefined;
+	/** The IDs of the dependencies that the last execution was missing and that have not arrived since. */
 	#pending = new Set<string>();
-	/** When the last execution ended, and how long it took. */
+	/** When the last execution finished, and how long it took. */
 	#executedAtMs = 0;
 	#executionMs = 0;
 	/** Starts the next execution if only some of the missing data has arrived. */
@@ -56,19 +63,20 @@ export class TemplateState {
 	#dirty = true;
 
 	#text: string | undefined;
-	/** The text before the last one, for a rollback. */
+	/** The text that was written before the current one, kept for a rollback. */
 	#previousText: string | undefined;
 	readonly #counts: Counts = { rendered: 0, refused: 0, rolledBack: 0, failed: 0 };
 	#changedAtMs: number | undefined;
-	/** Id of the data that arrived last, and that of the last change. */
+	/** The ID of the dependency whose data arrived last. */
 	#latest: string | undefined;
+	/** The ID of the dependency that caused the last change. */
 	#cause: string | undefined;
 	#change: TemplateReport["change"];
 	#error: DiscoError | undefined;
 	#dead: DiscoError | undefined;
 
 	#quiescence: Quiescence | undefined;
-	/** The quiescence wait is over, so the template is rendered now. */
+	/** Whether the quiescence wait is over, so that the next text is written immediately. */
 	#calm = false;
 	readonly #staleness: Staleness | undefined;
 
@@ -103,34 +111,34 @@ export class TemplateState {
 		return this.#text;
 	}
 
-	/** The error after which the template is not executed again, because no change of data can help. */
+	/** The error that stopped the template permanently, because no change of data can resolve it. */
 	get dead(): DiscoError | undefined {
 		return this.#dead;
 	}
 
-	/** Whether the last write has changed a file. */
+	/** Whether the last write changed a file. */
 	get canRollBack(): boolean {
 		return this.#canRollBack;
 	}
 
-	/** How often the last text was rolled back. */
+	/** The number of times the last text was rolled back. */
 	get rollbacks(): number {
 		return this.#rollbacks;
 	}
 
-	/** The attempts of the command for the last change. */
+	/** The command's attempts for the last change. */
 	get attempts(): CommandAttempts {
 		const { clock, retriesCommands: retries } = this.#options;
 		this.#attempts ??= new CommandAttempts({ clock, retries, record: this.spec.recordFor?.(this.#text ?? "") });
 		return this.#attempts;
 	}
 
-	/** Whether its data is too old. */
+	/** Whether the template's data is too old. */
 	get stale(): boolean {
 		return this.#staleness?.stale() === true;
 	}
 
-	/** The ids of `used`. This stays the same object while executions use the same dependencies. */
+	/** The IDs of `used`. It remains the same object for as long as executions use the same dependencies. */
 	get usedIds(): ReadonlySet<string> {
 		return this.#usedIds;
 	}
@@ -144,40 +152,48 @@ export class TemplateState {
 		this.#dirty = true;
 	}
 
-	/** Executes the template with the data of one moment. */
+	/** Executes the template. The data is frozen during the execution, so that it is consistent. */
 	async execute(pacer: Pacer): Promise<Rendering> {
 		const { clock, data } = this.#options;
 		const { template } = this.spec;
 		const beganAtMs = clock.monotonicMs();
 		this.#dirty = false;
 		this.#cancelPartial();
+
 		data.hold();
 		const rendering = await template.execute((dependency) => data.get(dependency.id), pacer);
 		this.#executedAtMs = clock.monotonicMs();
 		this.#executionMs = this.#executedAtMs - beganAtMs;
+
 		if (!haveSameIds(this.#used, rendering.used)) this.#usedIds = new Set(rendering.used.map(({ id }) => id));
 		this.#used = rendering.used;
 		this.#rendering = rendering;
 		this.#pending = new Set(rendering.missing.map(({ id }) => id));
-		// Only now is it known which of the new data this template uses.
+
+		// Release the buffered data only now that it is known which dependencies this template uses.
 		data.release();
 		this.reviewAge();
 		return rendering;
 	}
 
 	/**
-	 * Decides when to execute the template again after data has arrived. The data of a large template arrives in many pieces, and
-	 * executing it for each piece would waste time. But the first pieces may decide which data it needs next, so the execution is
-	 * not delayed for long.
+	 * Decides when to execute the template again after data has arrived. The data of a large template arrives in many
+	 * pieces, and executing it for each piece would waste time. However, the first pieces may determine which data it
+	 * needs next, so the execution is not delayed for long.
 	 */
 	dataArrived(id: string): void {
 		if (!this.#usedIds.has(id)) return;
 		this.#latest = id;
-		if (!this.#pending.delete(id) || this.#pending.size === 0) this.#dirty = true;
+
+		const wasMissing = this.#pending.delete(id);
+		if (!wasMissing || this.#pending.size === 0) this.#dirty = true;
 		else if (this.#partial === undefined) this.#executeSoon();
 	}
 
-	/** Executes the template with a part of the missing data when that can help. */
+	/**
+	 * Schedules an execution with only part of the missing data. It waits until enough time has passed and no reads are
+	 * queued.
+	 */
 	#executeSoon(): void {
 		const { clock, onDue, isBusy } = this.#options;
 		const pauseMs = this.#executedAtMs + this.#executionMs * (partialShare - 1) - clock.monotonicMs();
@@ -185,6 +201,7 @@ export class TemplateState {
 			this.#dirty = true;
 			return;
 		}
+
 		this.#partial = clock.after(Math.max(pauseMs, busyPauseMs), () => {
 			this.#partial = undefined;
 			this.#executeSoon();
@@ -197,10 +214,11 @@ export class TemplateState {
 		this.#staleness?.review(this.#options.data.unconfirmedSinceMs(this.#usedIds));
 	}
 
-	/** Lets all further renderings wait until no more changes come, if that is configured. */
+	/** Makes all later renderings wait until the data has stopped changing, if `wait` is configured. */
 	enableQuiescence(): void {
 		const { wait } = this.spec;
 		if (this.#quiescence !== undefined || wait === undefined) return;
+
 		this.#quiescence = createQuiescence(wait, this.#options.clock, () => {
 			this.#calm = true;
 			this.#dirty = true;
@@ -211,20 +229,23 @@ export class TemplateState {
 	/** Returns whether this new text must not be written yet, because more changes may come. */
 	waitsForCalm(text: string): boolean {
 		if (this.#quiescence === undefined) return false;
+
 		if (text === this.#text) {
 			this.#quiescence.cancel();
 			this.#calm = false;
 			return false;
 		}
+
 		if (this.#calm) {
 			this.#calm = false;
 			return false;
 		}
+
 		this.#quiescence.touch();
 		return true;
 	}
 
-	/** Records a successful write; `changed` says whether it changed a file, and `change` describes how. */
+	/** Records a successful write. `changed` is whether it changed a file, and `change` describes how. */
 	written(text: string, changed: boolean, change?: () => string): void {
 		const isRetry = text === this.#rolledBackText;
 		if (!isRetry) {
@@ -238,6 +259,7 @@ export class TemplateState {
 		this.#text = text;
 		this.#error = undefined;
 		this.#canRollBack = changed;
+
 		if (!changed) return;
 		this.#counts.rendered++;
 		this.#changedAtMs = this.#options.clock.nowMs();
@@ -252,7 +274,7 @@ export class TemplateState {
 		else this.#counts.failed++;
 	}
 
-	/** Counts a failure of a command after which the new file stays. */
+	/** Counts a command failure after which the new file is kept. */
 	commandFailed(): void {
 		this.#counts.failed++;
 	}
@@ -264,7 +286,7 @@ export class TemplateState {
 		this.#attempts = undefined;
 	}
 
-	/** Records that the text before the last one was restored. */
+	/** Records that the previous text was restored. */
 	rolledBack(error: DiscoError): void {
 		this.#error = error;
 		this.#counts.rolledBack++;
@@ -289,7 +311,7 @@ export class TemplateState {
 		this.#dead = error;
 	}
 
-	/** Lets the template be executed again, because its source has changed. */
+	/** Allows the template to be executed again after its source has changed. */
 	revive(): void {
 		this.#dirty = true;
 		this.#dead = undefined;
@@ -303,14 +325,17 @@ export class TemplateState {
 		return open.map((dependency) => ({ dependency, at: placeOf(this.spec.template, rendering, dependency.id) }));
 	}
 
-	/** Returns the status. `exec` is the state of the command for all templates. */
+	/** Returns the template's status. `exec` is the state of the `-exec` command, which applies to all templates. */
 	report(exec: { readonly error: DiscoError | undefined; readonly isAwaited: boolean }): TemplateReport {
 		const error = this.#dead ?? this.#error ?? this.commandRetry.error ?? this.#textRetry.error ?? exec.error;
 		const waits = this.openWaits();
 		const isWaiting = this.#text === undefined || waits.length > 0 || exec.isAwaited;
+		const renderedState = this.stale ? "stale" : "rendered";
+		const progress = isWaiting ? "waiting" : renderedState;
+
 		return {
 			name: this.spec.template.name,
-			state: error !== undefined ? "failed" : isWaiting ? "waiting" : this.stale ? "stale" : "rendered",
+			state: error === undefined ? progress : "failed",
 			waits,
 			dependencies: this.#used.map(({ id }) => id),
 			counts: { ...this.#counts },

@@ -1,19 +1,22 @@
 import type { Dependency } from "../dependencies/index.ts";
 
-/** Returns the received data of a dependency; undefined if none has arrived yet. */
+/** Returns the received data of a dependency, or undefined if none has arrived yet. */
 export type Lookup = (dependency: Dependency) => { readonly value: unknown } | undefined;
 
 /** The result of one execution of a template. */
 export interface Rendering {
 	/** All dependencies that it used, in the order of their first use. */
 	readonly used: readonly Dependency[];
-	/** Those in `used` whose data has not arrived. If there are any, the text must not be used. */
+	/** The dependencies in `used` whose data has not arrived. If there are any, the text must not be used. */
 	readonly missing: readonly Dependency[];
-	/** Returns where the source uses this dependency, with line and column from 1; undefined if that is not known. */
+	/**
+	 * Returns the position at which the source uses this dependency, or undefined if it is unknown. Lines and columns
+	 * start at 1.
+	 */
 	readonly placeOf?: (id: string) => { readonly line: number; readonly column: number } | undefined;
 	/** Returns which source uses this dependency, if the template consists of several sources. */
 	readonly sourceOf?: (id: string) => string | undefined;
-	/** The text, or the error that ended the execution. */
+	/** The text, or the error that aborted the execution. */
 	readonly result: { readonly text: string } | { readonly failed: Error };
 }
 
@@ -27,10 +30,13 @@ export interface Pacer {
 
 /** A loaded template in any of the supported languages. */
 export interface Template {
-	/** Name in messages: the path of the source, or `(dynamic)`. */
+	/** The name used in messages: the path of the source, or `(dynamic)`. */
 	readonly name: string;
 	/** The text of the source. */
 	readonly text: string;
-	/** Executes the template. It has no side effects, except through functions that exist for them (`plugin`, `writeToFile`). */
+	/**
+	 * Executes the template. This has no side effects, except through functions that exist for that purpose (`plugin`,
+	 * `writeToFile`).
+	 */
 	execute(lookup: Lookup, pacer: Pacer): Rendering | Promise<Rendering>;
 }

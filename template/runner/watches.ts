@@ -4,52 +4,64 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { Dependency, Fetched, FetchOptions } from "../dependencies/index.ts";
 import { createStartOrder, type StartOrder } from "./start-order.ts";
 
-/** Minimum time between two answers of one watch, except after the first answer (test/conformance/template/RUNNER.md, "Queries"). */
-const answerGapMs = 100;
 /**
- * A blocking read ends by itself after its wait, the sixteenth of it that the agent may add, and the client's 15 s. If it takes
- * longer than its wait, this sixteenth and 30 s, it hangs.
+ * The minimum time between two responses of one watch, except after the first (test/conformance/template/RUNNER.md,
+ * "Queries").
+ */
+const answerGapMs = 100;
+
+/**
+ * A blocking read normally finishes within its wait time, plus the 1/16 that the agent may add as jitter, plus the
+ * client's margin of 15 s. A read counts as hung if it exceeds the wait time and the jitter by this much.
  */
 const hangsAfterMs = 30_000;
-/** How often to look for watches that hang. */
+
+/** How often to check for hung watches. */
 const lookEveryMs = 10_000;
 
-/** Why reads are cancelled. Without this reason, Node would create an error with a stack for each of a thousand watches. */
+/**
+ * The abort reason for all reads. Without a shared reason, Node would create an error with a stack trace for each of a
+ * thousand watches.
+ */
 const stopped = new DiscoError("WATCH_ENDED", "the watch has ended");
 
 /**
- * Errors after which a retry cannot help: a lookup that must succeed immediately, and a source that does not have such data (etcd
- * has only keys).
+ * Errors that a retry cannot resolve: a lookup that had to succeed immediately, and a source that does not have that
+ * kind of data (etcd has only keys).
  */
 const neverAnswered: ReadonlySet<string> = new Set(["LOOKUP_FAILED", "SOURCE_KEYS_ONLY"]);
-/** An error that lasts until somebody changes the server's configuration. A daemon waits for that. */
+
+/** An error that persists until the server's configuration is changed. A daemon waits for that to happen. */
 const untilReconfigured = "ETCD_GATEWAY_OFF";
 
 export interface WatchSettings {
 	readonly clock: Clock;
 	readonly random: Random;
-	/** Reads a dependency once; the composition root binds it to the client. */
+	/** Reads a dependency once. The session binds it to the client. */
 	readonly fetch: (dependency: Dependency, options: FetchOptions) => Promise<Fetched>;
-	/** Whether `fetch` reads keys together that are wanted at the same time. */
+	/** Whether `fetch` combines concurrent key reads into one request. */
 	readonly joinsKeys: boolean;
 	readonly waitMs: number;
-	/** Maximum age of stale answers; 0: never send stale queries. */
+	/** The maximum age of stale responses. 0 disables stale queries. */
 	readonly maxStaleMs: number;
-	/** Retries after failures. Undefined: none; `attempts` 0: no limit. */
+	/** The retry policy. If undefined, failed reads are not retried. An `attempts` of 0 means no limit. */
 	readonly retry?: { readonly attempts: number; readonly backoffMs: number; readonly maxBackoffMs: number } | undefined;
-	/** The same for Nomad. */
+	/** The retry policy for Nomad. */
 	readonly nomadRetry?: WatchSettings["retry"];
-	/** Whether dependencies with `noRetry` are given up after their first failure. */
+	/** Whether to give up on dependencies with `noRetry` after their first failure. */
 	readonly honourNoRetry: boolean;
-	/** Stop after the first value (`-once`). */
+	/** Whether to stop after the first value (`-once`). */
 	readonly firstValueOnly: boolean;
-	/** False gives up a read whose answer is empty because of the token (default: it is repeated like other failed reads). */
+	/**
+	 * If false, a read whose response is empty because of the token's permissions is not retried. By default, it is
+	 * retried like any other failed read.
+	 */
 	readonly waitsForPermissions?: boolean;
 	/** Whether it is an error if a value still does not exist after one full wait. */
 	readonly errOnFailedLookup: boolean;
-	/** Called when the agent answers that the value does not exist (yet). */
+	/** Called when the agent reports that the value does not exist (yet). */
 	readonly onAbsent: (dependency: Dependency) => void;
-	/** `index` is the one of the answer, which identifies the state that the value belongs to. */
+	/** Called with each value. `index` comes from the response and identifies the state that the value belongs to. */
 	readonly onValue: (dependency: Dependency, value: unknown, index: number) => void;
 	readonly onRetry: (dependency: Dependency, error: DiscoError, attempt: number, retryInMs: number) => void;
 	/** Called after each successful read. */
@@ -60,18 +72,18 @@ export interface WatchSettings {
 	readonly onFailed: (dependency: Dependency, error: DiscoError) => void;
 }
 
-/** Follows dependencies; each one only once, even if several templates use it. */
+/** Watches dependencies. Each dependency is watched only once, even if several templates use it. */
 export interface Watches {
-	/** Starts to follow a dependency if it is not followed yet. */
+	/** Starts watching a dependency, unless it is already being watched. */
 	ensure(dependency: Dependency): void;
-	/** Stops following all dependencies whose id is not in `used`, and returns their ids. */
+	/** Stops watching all dependencies whose ID is not in `used`, and returns their IDs. */
 	release(used: ReadonlySet<string>): readonly string[];
-	/** Returns how many dependencies are followed. */
+	/** Returns the number of watched dependencies. */
 	size(): number;
 	has(id: string): boolean;
-	/** Returns whether so many watches have started that some still wait for their turn to read. */
+	/** Returns whether so many watches have started that some of their reads are still queued. */
 	isBusy(): boolean;
-	/** Stops everything; resolves when no read is in progress. */
+	/** Stops all watches, and resolves when no read is in progress. */
 	close(): Promise<void>;
 }
 
@@ -91,6 +103,7 @@ export function createWatches(settings: WatchSettings): Watches {
 				pulse.dueMs = settings.clock.monotonicMs() + pauseMs + longestReadMs;
 			},
 		};
+
 		// The loop starts in a later microtask, so that no callback is called during the caller's pass.
 		const ended = Promise.resolve().then(() => follow(dependency, settings, order, abort.signal, pulse));
 		running.set(dependency.id, { dependency, abort, ended, pulse });
@@ -127,6 +140,7 @@ export function createWatches(settings: WatchSettings): Watches {
 		async close() {
 			closed = true;
 			look?.cancel();
+
 			const all = [...running.values()];
 			running.clear();
 			for (const { abort, pulse } of all) if (!pulse.hasEnded) abort.abort(stopped);
@@ -143,15 +157,16 @@ interface Running {
 	readonly pulse: Pulse;
 }
 
-/** Distinguishes a watch that is waiting from one that hangs. */
+/** Distinguishes a watch that is waiting from one that is hung. */
 interface Pulse {
-	/** The watch hangs if `beat` is not called before this time. */
+	/** The watch counts as hung if `beat` is not called before this time. */
 	dueMs: number;
 	hasEnded: boolean;
-	/** Called when a read begins now, or after the given pause. */
+	/** Called when a read is about to start, either now or after the given pause. */
 	beat(pauseMs?: number): void;
 }
 
+/** Runs the read loop of one dependency until it is aborted or fails permanently. */
 async function follow(
 	dependency: Dependency,
 	settings: WatchSettings,
@@ -164,6 +179,7 @@ async function follow(
 	const noRetry = settings.honourNoRetry && dependency.noRetry === true;
 	let retries = 0;
 	let isFirst = true;
+
 	try {
 		const readNow = async (query: Query) => {
 			pulse.beat();
@@ -173,6 +189,7 @@ async function follow(
 		};
 		const isJoined = settings.joinsKeys && dependency.key !== undefined;
 		const ask = (query: Query) => (query.index > 0 ? readNow(query) : order.first(() => readNow(query), isJoined));
+
 		const responses = watch(ask, {
 			clock,
 			random: settings.random,
@@ -190,6 +207,7 @@ async function follow(
 				return "retry";
 			},
 		});
+
 		for await (const response of responses) {
 			retries = 0;
 			const answeredAtMs = clock.monotonicMs();
@@ -197,9 +215,11 @@ async function follow(
 				settings.onAbsent(dependency);
 				continue;
 			}
+
 			if (signal.aborted) return;
 			settings.onValue(dependency, response.value, response.index);
 			if (settings.firstValueOnly) return;
+
 			const leftMs = answeredAtMs + answerGapMs - clock.monotonicMs();
 			if (isFirst) await order.followers();
 			else if (leftMs > 0) await pause(leftMs, clock, signal);
@@ -221,14 +241,17 @@ interface Query {
 	readonly signal: AbortSignal;
 }
 
+/** Reads a dependency once. If a stale response is too old, reads it again from the leader. */
 async function read(dependency: Dependency, settings: WatchSettings, query: Query, pulse: Pulse) {
 	const stale = settings.maxStaleMs > 0;
 	const { index, waitMs, signal } = query;
+
 	let fetched = await settings.fetch(dependency, { index, waitMs, signal, consistency: stale ? "stale" : "default" });
 	if (stale && fetched.lastContactMs > settings.maxStaleMs) {
 		pulse.beat();
 		fetched = await settings.fetch(dependency, { index, waitMs, signal, consistency: "default" });
 	}
+
 	if (fetched.value === undefined && settings.errOnFailedLookup && query.index > 0) {
 		throw new DiscoError("LOOKUP_FAILED", "does not exist");
 	}

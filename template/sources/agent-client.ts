@@ -14,15 +14,19 @@ import type { ConsulConfig, RuntimeConfig } from "../config/index.ts";
 /** The connection to the configured source. */
 export interface Source {
 	readonly client: Client;
-	/** Returns a client that fails instead of returning lists that are empty because of the token; with `-compat` the same client. */
+	/**
+	 * Wraps a client so that it fails instead of returning lists that are empty because of the token's permissions. With
+	 * `-compat`, returns the client unchanged.
+	 */
 	readonly checked: (client: Client) => Client;
 	/** See `agentVariables`. */
 	readonly variables: Readonly<Record<string, string>>;
 }
 
 /**
- * Opens the configured source: an agent, or etcd instead. `onAllHidden` is called for answers that are empty because of the token. `tool` is
- * announced to the agent. Errors: `ADDRESS_INVALID`, `TOKEN_FILE_UNREADABLE`, `PROFILE_INVALID`.
+ * Opens the configured source, which is either an agent or etcd. `onAllHidden` is called for responses that are empty
+ * because of the token's permissions. `tool` is announced to the agent. Errors: `ADDRESS_INVALID`,
+ * `TOKEN_FILE_UNREADABLE`, `PROFILE_INVALID`.
  */
 export async function openSource(
 	{ consul, etcdAddress, compat }: RuntimeConfig,
@@ -31,24 +35,26 @@ export async function openSource(
 ): Promise<Source> {
 	if (etcdAddress !== undefined) {
 		const { createEtcdClient } = await import("./etcd-source.ts");
-		// The agent's token must not be sent to etcd, so only the TLS settings are used for both.
+		// The agent's token must not be sent to etcd, so only the TLS settings are shared.
 		const client = createEtcdClient({ address: etcdAddress, ...tlsOptions(consul) });
 		return { client, checked: (same) => same, variables: agentVariables(consul) };
 	}
+
 	const options = compat ? agentOptions(consul) : withToolAccess(agentOptions(consul), process.env);
 	const hasToken = Boolean(options.token ?? options.tokenFile);
 	return {
 		client: createClient({ ...options, quickReads: true, onAllHidden, ...(tool === undefined ? {} : { tool }) }),
 		checked: (client) => (compat ? client : refuseHiddenReads(client, { hasToken, clock: nodeClock })),
-		// Children get the address of the profile, but not its token.
+		// Child processes receive the profile's address, but not its token.
 		variables: agentVariables({ ...consul, address: options.address ?? consul.address }),
 	};
 }
 
 function agentOptions(config: ConsulConfig): ClientOptions {
 	const { token, tokenFile } = config;
-	// Only for the error, which says where the file was configured.
+	// Read the file only to fail early, with an error that says where it was configured.
 	if (tokenFile !== undefined) readTokenFile(tokenFile, "consul token file");
+
 	const basicAuth = parseBasicAuth(config.auth);
 	return {
 		...(config.isAddressGiven === true ? { address: config.address } : {}),
@@ -75,8 +81,8 @@ function tlsOptions({ tls }: ConsulConfig): Pick<ClientOptions, "tlsEnabled" | "
 }
 
 /**
- * Returns the variables with the agent's address and credentials for commands, the supervised program and `env` (RUNNER.md
- * "Commands").
+ * Returns the environment variables that pass the agent's address and credentials to commands, the supervised program
+ * and `env` (RUNNER.md "Commands").
  */
 function agentVariables(config: ConsulConfig): Readonly<Record<string, string>> {
 	return {

@@ -3,7 +3,9 @@ import { createClient, isClientError } from "../../client/index.ts";
 import type { KvPair } from "../../lib/api/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 
-/** How long a read waits for a change if the caller sets no time. Watches of templates always set one. */
+/**
+ * How long a read waits for a change if the caller does not set a wait time. The watches of templates always set one.
+ */
 const waitMsDefault = 60_000;
 
 interface EtcdPair {
@@ -19,15 +21,15 @@ interface TxnResponse {
 	readonly responses?: readonly { readonly response_range?: { readonly kvs?: readonly EtcdPair[] } }[];
 }
 
-/** A line in the answer of `/v3/watch`. */
+/** A line in the response from `/v3/watch`. */
 interface WatchLine {
 	readonly result?: { readonly events?: readonly unknown[]; readonly canceled?: boolean };
 	readonly error?: { readonly message?: string };
 }
 
 /**
- * The keys from `key` up to, but not including, `range_end`; without `range_end` a single key. Both are in base64, because etcd's
- * JSON gateway requires it for bytes.
+ * The keys from `key` up to, but not including, `range_end`. Without `range_end`, the range is a single key. Both are
+ * in base64, because etcd's JSON gateway requires it for bytes.
  */
 interface Range {
 	readonly key: string;
@@ -35,19 +37,24 @@ interface Range {
 }
 
 /**
- * Creates a client that reads etcd's v3 keys (through its JSON gateway, etcd 3.4 and later) instead of an agent's. Blocking reads
- * use etcd's watch. Keys with and without a leading slash are the same; if `/a` and `a` both exist, the first one is used. The
- * index of an answer is etcd's revision, read together with the keys.
+ * Creates a client that reads keys from etcd v3 instead of from an agent. It uses the JSON gateway of etcd 3.4 and
+ * later, and implements blocking reads with etcd's watch.
  *
- * Errors of reads: those of the client, `ETCD_REFUSED`, `ETCD_GATEWAY_OFF`, and `SOURCE_KEYS_ONLY` for everything except keys.
+ * A leading slash in a key is ignored. If both `/a` and `a` exist, `/a` is used. The index of a response is etcd's
+ * revision, which is read together with the keys.
+ *
+ * Read errors: those of the client, `ETCD_REFUSED`, `ETCD_GATEWAY_OFF`, and `SOURCE_KEYS_ONLY` for anything other than
+ * keys.
  */
 export function createEtcdClient(options: ClientOptions): Client {
 	const agent = createClient(options);
+
 	const unreachable = (error: unknown): never => {
 		if (!isClientError(error, "AGENT_UNREACHABLE")) throw error;
 		const text = `cannot reach etcd at ${agent.address}: ${errorMessage(error.cause)}; is etcd running there?`;
 		throw new DiscoError(error.code, text, { cause: error, retryable: true });
 	};
+
 	const call = async (path: string, body: unknown, signal?: AbortSignal): Promise<TxnResponse> => {
 		const options = { method: "POST", path, json: body, ...(signal === undefined ? {} : { signal }) } as const;
 		const response = await agent.request(options).catch(unreachable);
@@ -69,15 +76,17 @@ export function createEtcdClient(options: ClientOptions): Client {
 				signal,
 			})
 			.catch(unreachable);
+
 		try {
 			let text = "";
 			for await (const chunk of response.body) {
 				text += chunk.toString("utf8");
 				if (response.status !== 200) continue;
+
 				const lines = text.split("\n");
 				text = lines.pop() ?? "";
-				// Any event is enough, because the keys are read again afterwards. etcd also cancels a watch if its revision was
-				// compacted.
+				// Any event is enough, because the keys are read again afterwards. The same goes for a cancellation, which etcd
+				// sends if the revision was compacted.
 				if (lines.some(tellsOfChange)) return;
 			}
 			if (response.status !== 200) throw refusal(agent.address, response.status, text.slice(0, 4000));
@@ -92,10 +101,12 @@ export function createEtcdClient(options: ClientOptions): Client {
 		if (options.datacenter !== undefined) throw keysOnly(`datacenter "${options.datacenter}"`);
 		const { index = 0, waitMs = waitMsDefault, signal } = options;
 		if (index > 0) await change(ranges, index, waitMs, signal);
-		// Both spellings are read in one transaction, so that they are consistent.
+
+		// Read the keys with and without a leading slash in one transaction, so that they are consistent.
 		const serializable = options.consistency === "stale";
 		const success = ranges.map((range) => ({ request_range: { ...range, serializable } }));
 		const { header, responses = [] } = await call("/v3/kv/txn", { success }, signal);
+
 		const found = new Map<string, KvPair>();
 		for (const { response_range: range } of responses) {
 			for (const pair of range?.kvs ?? []) {
@@ -103,18 +114,20 @@ export function createEtcdClient(options: ClientOptions): Client {
 				if (!found.has(read.Key)) found.set(read.Key, read);
 			}
 		}
+
 		const value = [...found.values()].sort((a, b) => (a.Key < b.Key ? -1 : 1));
 		return { value, index: Number(header?.revision ?? 0), knownLeader: true, lastContactMs: 0 };
 	}
 
 	const kv: Client["kv"] = {
-		...refused<Client["kv"]>("this use of keys"),
+		...refused<Client["kv"]>("this KV operation"),
 		async get(key, options) {
 			const response = await pairs(bothSpellings(key, false), options);
 			return { ...response, value: response.value[0] };
 		},
 		list: (prefix, options) => pairs(bothSpellings(prefix, true), options),
 	};
+
 	const txn: TxnClient = {
 		...refused<TxnClient>("this kind of transaction"),
 		async kv(operations) {
@@ -125,10 +138,11 @@ export function createEtcdClient(options: ClientOptions): Client {
 			return { committed: false, errors: [{ OpIndex: differs, What: "a key was created or deleted" }] };
 		},
 	};
+
 	return {
 		...agent,
 		acl: refused("permissions"),
-		agent: refused("the agent"),
+		agent: refused("agent information"),
 		catalog: refused("services and nodes"),
 		health: refused("services"),
 		coordinate: refused("coordinates"),
@@ -137,7 +151,7 @@ export function createEtcdClient(options: ClientOptions): Client {
 		preparedQuery: refused("prepared queries"),
 		session: refused("sessions"),
 		snapshot: refused("snapshots"),
-		status: refused("the status"),
+		status: refused("cluster status"),
 		kv,
 		txn,
 	};
@@ -147,7 +161,7 @@ function tellsOfChange(line: string): boolean {
 	if (line.trim() === "") return false;
 	const { result, error } = JSON.parse(line) as WatchLine;
 	if (error !== undefined) {
-		throw new DiscoError("ETCD_REFUSED", `etcd ended the watch: ${error.message ?? line}`, { retryable: true });
+		throw new DiscoError("ETCD_REFUSED", `etcd closed the watch: ${error.message ?? line}`, { retryable: true });
 	}
 	return result?.canceled === true || (result?.events ?? []).length > 0;
 }
@@ -158,20 +172,23 @@ function refusal(address: string, status: number, text: string): DiscoError {
 	}
 	return new DiscoError(
 		"ETCD_GATEWAY_OFF",
-		`etcd at ${address} has its JSON gateway off: etcd 3.4 needs enable-grpc-gateway: true in its configuration file; versions before 3.4 are not supported`,
+		`the JSON gateway of etcd at ${address} is disabled: etcd 3.4 requires enable-grpc-gateway: true in its configuration file; versions before 3.4 are not supported`,
 	);
 }
 
 function keysOnly(what: string): DiscoError {
-	return new DiscoError("SOURCE_KEYS_ONLY", `etcd has keys, but not ${what}; use key, ls, tree and similar functions`);
+	return new DiscoError(
+		"SOURCE_KEYS_ONLY",
+		`the etcd source supports only keys, not ${what}; use key, ls, tree and similar functions`,
+	);
 }
 
-/** Returns a part of the API whose calls all fail, because etcd has only keys. */
+/** Returns an API family whose calls all fail, because etcd has only keys. */
 function refused<Family extends object>(what: string): Family {
 	return new Proxy({} as Family, { get: () => () => Promise.reject(keysOnly(what)) });
 }
 
-/** Returns the ranges of a key, or of all keys with this prefix: first with a leading slash, then without. */
+/** Returns two ranges for a key or a prefix: one with a leading slash, and one without. */
 function bothSpellings(text: string, isPrefix: boolean): readonly Range[] {
 	const key = bare(text);
 	if (isPrefix && key === "") return [{ key: base64("\0"), range_end: base64("\0") }];
@@ -185,7 +202,10 @@ function bare(key: string): string {
 	return key.replace(/^\//, "");
 }
 
-/** Returns the first key after all keys with this prefix. The last byte can always be increased, because UTF-8 never contains 0xff. */
+/**
+ * Returns the first key after all keys with this prefix. The last byte can always be incremented, because UTF-8 never
+ * contains 0xff.
+ */
 function following(prefix: Buffer): Buffer {
 	const end = Buffer.from(prefix);
 	const last = end.length - 1;

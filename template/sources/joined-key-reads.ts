@@ -10,8 +10,9 @@ type Response = Awaited<ReturnType<Get>>;
 const keysMax = 64;
 
 /**
- * Returns `client.kv.get` for programs that start with many keys: reads that begin at the same time become transactions, so that a thousand
- * keys need 16 requests. Keys that a transaction cannot read, such as missing ones, are read one by one.
+ * Returns a replacement for `client.kv.get` for programs that start with many keys. Reads that start at the same time
+ * are combined into transactions, so that a thousand keys need 16 requests. Keys that a transaction cannot read, such
+ * as missing ones, are read individually.
  */
 export function joinKeyReads(client: Client, clock: Clock): Get {
 	return joinReads<NonNullable<Parameters<Get>[1]>, Response>(clock, {
@@ -39,10 +40,11 @@ function partsOf(
 		const isNamed = keys.some((_, at) => failed.has(at));
 		return keys.map((_, at) => (isNamed && !failed.has(at) ? "together" : "alone"));
 	}
-	// The agent leaves out entries that the token may not read.
+
+	// The agent omits entries that the token is not allowed to read.
 	const { pairs } = value;
 	if (keys.some((key, at) => pairs[at]?.Key !== cleanKey(key))) return keys.map(() => "alone");
 	return (pairs as readonly KvPair[]).map((pair) => ({
-		answer: { ...response, value: pair, index: pair.ModifyIndex },
+		response: { ...response, value: pair, index: pair.ModifyIndex },
 	}));
 }

@@ -1,17 +1,19 @@
 import type { Clock } from "../../lib/env/index.ts";
 
-/** Maximum number of requests at the same time. */
+/** The maximum number of concurrent requests. */
 const requestsMax = 4;
-/** Fewer reads than this are sent one by one, which costs as little. */
+/** Fewer reads than this are sent individually, because joining them would save nothing. */
 const readsMin = 4;
 
-/** The result of one of the reads in a request: its answer, or how to repeat it. */
-export type Part<Response> = { readonly answer: Response } | "alone" | "together";
+/** The result of one read within a joined request: either its response, or how to retry it. */
+export type Part<Response> = { readonly response: Response } | "alone" | "together";
 
 interface Joined<Options, Reply> {
 	/** Maximum number of reads in a request. */
 	readonly readsMax: number;
-	/** Only reads with equal groups are sent in the same request. Undefined if a read with these options must be sent alone. */
+	/**
+	 * Only reads in the same group share a request. Returns undefined if a read with these options must be sent alone.
+	 */
 	readonly groupOf: (options: Options) => string | undefined;
 	readonly readAlone: (name: string, options: Options) => Promise<Reply>;
 	/** Returns undefined if the agent, or a proxy in front of it, does not support such requests. */
@@ -23,13 +25,14 @@ interface Wanted<Options, Result> {
 	readonly options: Options;
 	readonly group: string;
 	readonly resolve: (response: Result) => void;
-	/** Sends the read without others. If the caller has cancelled it, this fails immediately with the usual error. */
+	/** Sends the read on its own. If the caller has cancelled it, this fails immediately with the usual error. */
 	readonly readAlone: () => void;
 }
 
 /**
- * Returns a function like `readAlone` for programs that start with many reads. Those that begin at the same time are sent in few requests. The
- * answers are the same as without this. Reads that fail together are repeated one by one, which also returns their errors.
+ * Returns a replacement for `readAlone` for programs that start with many reads. Reads that start at the same time are
+ * combined into a few requests, with the same results. If a joined request fails, its reads are retried individually,
+ * so that each reports its own error.
  */
 export function joinReads<Options extends { readonly signal?: AbortSignal | undefined }, Response>(
 	clock: Clock,
@@ -45,6 +48,7 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 			const group = waiting[0]?.group;
 			const next = new Set(waiting.filter((each) => each.group === group).slice(0, readsMax));
 			waiting = waiting.filter((each) => !next.has(each));
+
 			running++;
 			void readAll([...next]).finally(() => {
 				running--;
@@ -53,24 +57,27 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 		}
 	}
 
-	/** Never fails, because all reads that fail together are sent alone. */
+	/** Never fails, because the reads of a failed request are retried individually. */
 	async function readAll(wanted: readonly Read[]): Promise<void> {
 		const parts = await partsOf(wanted);
+
 		const again: Read[] = [];
 		for (const [at, each] of wanted.entries()) {
 			const part = parts?.[at] ?? "alone";
 			if (part === "alone") each.readAlone();
 			else if (part === "together") again.push(each);
-			else each.resolve(part.answer);
+			else each.resolve(part.response);
 		}
+
 		if (again.length > 0) await readAll(again);
 	}
 
 	async function partsOf(wanted: readonly Read[]): Promise<readonly Part<Response>[] | undefined> {
 		const [first] = wanted;
 		if (first === undefined || isRefused || wanted.length < readsMin) return undefined;
+
 		try {
-			// One caller that cancels its read does not cancel the others.
+			// Drop the signal, so that a caller that cancels its read does not cancel the others.
 			const { signal: _, ...options } = first.options;
 			const names = wanted.map(({ name }) => name);
 			const parts = await readTogether(names, options as Options);
@@ -86,6 +93,7 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 		const { signal } = options;
 		const group = isRefused || signal?.aborted === true ? undefined : groupOf(options);
 		if (group === undefined) return readAlone(name, options);
+
 		return new Promise((resolve) => {
 			let hasEnded = false;
 			const end = (response: Response | Promise<Response>) => {
@@ -94,11 +102,14 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 				resolve(response);
 			};
 			const alone = () => {
-				// The request of a cancelled read may fail later. Nothing would handle the error of a second read.
+				// The joined request of a cancelled read may fail later. Do not read again then, because nothing would handle
+				// the error.
 				if (!hasEnded) end(readAlone(name, options));
 			};
+
 			signal?.addEventListener("abort", alone);
-			if (waiting.push({ name, options, group, resolve: end, readAlone: alone }) === 1) clock.after(0, start);
+			const waitingCount = waiting.push({ name, options, group, resolve: end, readAlone: alone });
+			if (waitingCount === 1) clock.after(0, start);
 		});
 	};
 }

@@ -4,17 +4,18 @@ import { openConnection, type Variables } from "../../lib/secrets/connection.ts"
 import { connectionSettings } from "../../lib/secrets/settings.ts";
 import type { NomadRead } from "../dependencies/index.ts";
 
-/** The time that Nomad has for an answer after the wait of a blocking query. */
+/** How long Nomad may take to respond, in addition to the wait time of a blocking query. */
 const responseMs = 15_000;
 
 /**
- * Returns the function that reads from Nomad. With `compat`, a list that the token may not read is empty. Errors of its reads:
- * `READ_DENIED`, `NOMAD_STATUS`, `ANSWER_INVALID`, and those of the connection.
+ * Returns a function that reads from Nomad. With `compat`, a list that the token is not allowed to read is returned as
+ * empty. Read errors: `READ_DENIED`, `NOMAD_STATUS`, `ANSWER_INVALID`, and connection errors.
  */
 export function nomadReader(layer: NomadLayer, variables: Variables, compat: boolean): NomadRead {
 	const variable = (name: string) => variables[`NOMAD_${name}`]?.trim() || undefined;
 	const address = layer.address || (variable("ADDR") ?? "127.0.0.1:4646");
 	const connection = openConnection(connectionSettings("Nomad", { ...layer, address }, variable, variables));
+
 	const token = layer.token || variable("TOKEN");
 	const { auth_username: user = "", auth_password: password = "" } = layer;
 	const auth = user === "" && password === "" ? variable("HTTP_AUTH") : `${user}:${password}`;
@@ -23,11 +24,13 @@ export function nomadReader(layer: NomadLayer, variables: Variables, compat: boo
 		...(auth === undefined ? {} : { Authorization: `Basic ${Buffer.from(auth).toString("base64")}` }),
 	};
 	const defaults = { namespace: layer.namespace || variable("NAMESPACE"), region: variable("REGION") };
+
 	return async (path, parameters, { index, waitMs, consistency, signal }) => {
 		const query = new URLSearchParams(index > 0 ? { index: String(index), wait: `${waitMs}ms` } : {});
 		if (consistency === "stale") query.set("stale", "");
 		for (const [name, value] of [...Object.entries(defaults), ...Object.entries(parameters)])
 			if (value) query.set(name, value);
+
 		const timeoutMs = responseMs + (index > 0 ? waitMs + waitMs / 16 : 0);
 		const response = await connection.send({ method: "GET", target: `${path}?${query}`, headers, timeoutMs, signal });
 		const { status, text } = response;
@@ -35,16 +38,19 @@ export function nomadReader(layer: NomadLayer, variables: Variables, compat: boo
 			index: Number(response.headers["x-nomad-index"] ?? 0),
 			lastContactMs: Number(response.headers["x-nomad-lastcontact"] ?? 0),
 		};
+
 		const isMissing = status === 404 && path.startsWith("/v1/var/");
 		if (isMissing || (status === 403 && compat && path === "/v1/vars")) return { ...meta, value: undefined };
-		const what = `Nomad answered ${status} to GET ${path}`;
+
+		const what = `Nomad returned ${status} for GET ${path}`;
 		if (status === 403) throw new DiscoError("READ_DENIED", `${what}: ${text.trim().slice(0, 200)}; check NOMAD_TOKEN`);
 		if (status !== 200) throw new DiscoError("NOMAD_STATUS", `${what}: ${text.trim().slice(0, 1000)}`);
+
 		try {
 			return { ...meta, value: JSON.parse(text) };
 		} catch {
 			// The parser's error may quote a secret.
-			throw new DiscoError("ANSWER_INVALID", `${what}, but not with JSON; check the address`);
+			throw new DiscoError("ANSWER_INVALID", `${what}, but the body is not JSON; check the address`);
 		}
 	};
 }

@@ -6,8 +6,8 @@ import type { Dependency } from "../dependencies/index.ts";
 import type { Watches } from "../runner/index.ts";
 
 /**
- * Returns watches that pass dependencies on Vault to the process's secrets, which renew and retry by themselves. `otherPaths` are the
- * destinations of all templates with certificates.
+ * Wraps the watches so that Vault dependencies go to the process's secrets, which handle renewals and retries
+ * themselves. `otherPaths` are the destinations of all templates that use certificates.
  */
 export function withSecrets(
 	watches: Watches,
@@ -16,11 +16,15 @@ export function withSecrets(
 	otherPaths: readonly string[],
 ): Watches {
 	const running = new Map<string, AbortController>();
-	/** The secrets that this pass has used first. They start after it, when all files of a certificate are known. */
+	/**
+	 * The secrets that were first used in this pass. Their watches start after the pass, when all files of a certificate
+	 * are known.
+	 */
 	const wanted = new Map<string, { dependency: Dependency; request: SecretRequest; files: CertificateFile[] }>();
-	/** The secrets whose first read has not ended. */
+	/** The secrets whose first read has not finished. */
 	const unanswered = new Set<string>();
 	let isClosed = false;
+
 	return {
 		isBusy: () => unanswered.size > busyAbove || watches.isBusy(),
 		size: () => watches.size() + running.size,
@@ -43,12 +47,14 @@ export function withSecrets(
 				secrets.follow({ ...request, files, otherPaths }, listener, abort.signal);
 			}
 			wanted.clear();
+
 			const dropped = [...running.keys()].filter((id) => !used.has(id));
 			for (const id of dropped) {
 				running.get(id)?.abort(ended);
 				running.delete(id);
 				unanswered.delete(id);
 			}
+
 			return [...watches.release(used), ...dropped];
 		},
 		close() {
@@ -60,7 +66,7 @@ export function withSecrets(
 	};
 }
 
-/** Returns a listener that also calls `note` after each read. */
+/** Returns a listener that also calls `onRead` after each read. */
 function noting(listener: SecretListener, note: () => void): SecretListener {
 	const noted =
 		<Args extends unknown[]>(call: (...args: Args) => void) =>
@@ -68,6 +74,7 @@ function noting(listener: SecretListener, note: () => void): SecretListener {
 			note();
 			call(...args);
 		};
+
 	return {
 		onValue: noted((value: unknown, endMs: number | undefined) => listener.onValue(value, endMs)),
 		onTrouble: noted((error: DiscoError) => listener.onTrouble(error)),
@@ -75,8 +82,8 @@ function noting(listener: SecretListener, note: () => void): SecretListener {
 	};
 }
 
-/** While more first reads than this are in progress, executing a template with a part of its data only wastes time. */
+/** While more initial reads than this are in progress, executing a template with partial data only wastes time. */
 const busyAbove = 4;
 
-/** Without a reason, Node would create an error with a stack for each secret. */
+/** The abort reason. Without one, Node would create an error with a stack trace for each secret. */
 const ended = "the watch has ended";

@@ -9,19 +9,19 @@ import type { Logger } from "../../lib/log/index.ts";
 import { createRefusals } from "../../lib/tools/refusals.ts";
 import type { DedupConfig, TemplateConfig } from "../config/index.ts";
 
-/** The data that a template was made from, by the id of each dependency. */
+/** The data that a template was rendered from, by dependency ID. */
 export type SharedData = ReadonlyMap<string, unknown>;
 
 /**
- * Deduplication (RUNNER.md): of several programs with the same templates, only the leader queries the agent. It stores the data
- * under a key that it has locked, and the other programs watch only that key.
+ * Implements deduplication (RUNNER.md). When several programs have the same templates, only the leader queries the
+ * agent. It stores the data under a key that it has locked, and the other programs watch only that key.
  */
 export interface Sharing {
 	/** Returns whether this program itself queries the data of the template at `position`. */
 	leads(position: number): boolean;
 	/** Publishes the data from which the leader has rendered a template. */
 	publish(position: number, data: SharedData): void;
-	/** Starts to compete for the leadership of each template. */
+	/** Starts competing for the leadership of each template. */
 	start(): void;
 	/** Releases the locks, which also removes the shared data. */
 	close(): Promise<void>;
@@ -40,9 +40,9 @@ export interface SharingSettings {
 	readonly contents: readonly string[];
 	readonly waitMs: number;
 	readonly log: Logger;
-	/** Called with the data of another program that is the leader. */
+	/** Called with the data that another program has published as the leader. */
 	readonly onData: (data: SharedData) => void;
-	/** Called when this program has become a leader or has lost the leadership. */
+	/** Called when this program has gained or lost the leadership of a template. */
 	readonly onLead: () => void;
 }
 
@@ -51,30 +51,35 @@ export function createSharing(settings: SharingSettings): Sharing {
 	const keys = settings.templates.map(
 		(template, position) => `${config.prefix}${identity(template, settings.contents[position] ?? "")}/data`,
 	);
+
 	const leading = new Set<number>();
 	const published = new Map<number, string>();
 	const abort = new AbortController();
 	const { signal } = abort;
 	const loops: Promise<void>[] = [];
+
 	const refusals = createRefusals();
 	const warn = (subject: string, error: unknown) => {
 		const isNews = !(error instanceof Error) || refusals.isNews(subject, error);
 		log[isNews ? "warn" : "debug"](`(dedup) ${subject}: ${errorMessage(error)}`);
 	};
+
 	let session: string | undefined;
 	let keeping: Promise<void> | undefined;
 	let renewal: Timer | undefined;
 
 	function setLeading(position: number, leads: boolean): void {
 		if (leading.has(position) === leads) return;
+
 		if (leads) leading.add(position);
 		else leading.delete(position);
 		published.delete(position);
+
 		log.info(`(dedup) ${leads ? "leader" : "not the leader"} for ${keys[position]}`);
 		settings.onLead();
 	}
 
-	/** Renews the session, or creates one. All templates share it, so calls at the same time share one request. */
+	/** Renews the session, or creates one. All templates share the session, so concurrent calls share one request. */
 	function keepSession(): Promise<void> {
 		keeping ??= renewOrCreate().finally(() => {
 			keeping = undefined;
@@ -104,7 +109,10 @@ export function createSharing(settings: SharingSettings): Sharing {
 		});
 	}
 
-	/** Watches the key of one template. Acquires the lock if it is free; otherwise uses the data of the program that has it. */
+	/**
+	 * Watches the key of one template. Acquires the lock if it is free, and otherwise uses the data of the program that
+	 * holds it.
+	 */
 	async function compete(position: number): Promise<void> {
 		const key = keys[position] ?? "";
 		let index = 0;
@@ -113,6 +121,7 @@ export function createSharing(settings: SharingSettings): Sharing {
 				if (session === undefined) await keepSession();
 				const response = await client.kv.get(key, { index, waitMs: settings.waitMs, signal });
 				index = response.index;
+
 				const holder = response.value?.Session;
 				if (holder === undefined && session !== undefined) {
 					const taken = await client.kv.put(key, "", { acquire: session, flags: lockFlag, signal });
@@ -141,6 +150,7 @@ export function createSharing(settings: SharingSettings): Sharing {
 			const key = keys[position];
 			const text = encodeText(data);
 			if (key === undefined || session === undefined || published.get(position) === text) return;
+
 			published.set(position, text);
 			client.kv.put(key, deflateSync(text), { acquire: session, flags: lockFlag, signal }).catch((error: unknown) => {
 				published.delete(position);
@@ -160,13 +170,19 @@ export function createSharing(settings: SharingSettings): Sharing {
 	};
 }
 
-/** Returns a template's identity. Programs share only templates with the same source, contents and destination. */
+/**
+ * Returns a hash that identifies a template. Programs share a template only if its source, contents and destination are
+ * the same.
+ */
 function identity(template: TemplateConfig, contents: string): string {
 	const text = [template.source ?? "", contents, template.destination].join("\0");
 	return createHash("sha256").update(text).digest("hex");
 }
 
-/** Encodes shared data. JSON has no bigint, which a key's flags can be. */
+/**
+ * Encodes shared data as JSON. Bigints, which occur in the flags of keys, are wrapped because JSON does not support
+ * them.
+ */
 function encodeText(data: SharedData): string {
 	return JSON.stringify([...data], (_, value: unknown) =>
 		typeof value === "bigint" ? { $bigint: String(value) } : value,

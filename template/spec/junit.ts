@@ -2,7 +2,7 @@
 export interface Outcome {
 	readonly file: string;
 	readonly name: string;
-	/** Why it failed; undefined if it passed. */
+	/** The reason why it failed, or undefined if it passed. */
 	readonly failure: string | undefined;
 }
 
@@ -17,10 +17,11 @@ export function junitReport(outcomes: readonly Outcome[]): string {
 		});
 		return `\t<testsuite name="${escaped(file)}" tests="${cases.length}" failures="${failures}">\n${lines.join("\n")}\n\t</testsuite>`;
 	});
+
 	return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites>\n${suites.join("\n")}\n</testsuites>\n`;
 }
 
-/** Escapes a text. Most control characters are removed, because XML 1.0 cannot express them. */
+/** Escapes a text for XML. Most control characters are removed, because XML 1.0 cannot represent them. */
 function escaped(text: string): string {
 	const printable = [...text].filter((character) => character >= " " || "\t\n\r".includes(character)).join("");
 	return printable.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;").replaceAll('"', "&quot;");

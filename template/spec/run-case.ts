@@ -17,18 +17,19 @@ import type { SpecCase } from "./read-spec.ts";
 
 /** The result of a case. */
 export interface CaseResult {
-	/** Why it failed; undefined if it passed. */
+	/** The reason why it failed, or undefined if it passed. */
 	readonly failure: string | undefined;
 	/** The rendered text, if there is one. */
 	readonly text: string | undefined;
 }
 
-const noAgent = new Error("a case has no agent");
+const noAgent = new Error("test cases run without an agent");
 
-/** Renders one case only with its own data, clock and environment, without an agent. */
+/** Renders one case without an agent, using only the case's own data, clock and environment. */
 export async function runCase(spec: SpecCase): Promise<CaseResult> {
 	const { template: config, data, expected } = spec;
 	const failed = (failure: string, text?: string): CaseResult => ({ failure, text });
+
 	let rendering: Rendering;
 	try {
 		const deps: RenderingDependencies = {
@@ -41,24 +42,32 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 			routes: (read) =>
 				templateFunctions(() => read({ id: "routes", local: true, fetch: () => Promise.reject(noAgent) })),
 		};
+
 		const template = await loadTemplate(config, deps);
 		const lookup: Lookup = ({ id }) => (Object.hasOwn(data, id) ? { value: data[id] } : undefined);
 		rendering = await template.execute(lookup, createPacer(nodeClock));
 	} catch (error) {
 		return wantedError(errorMessage(error), expected.error);
 	}
+
 	const missing = rendering.missing.map(({ id }) => id);
 	if (expected.waits !== undefined) {
 		const [wanted, found] = [[...expected.waits].sort().join(", "), [...missing].sort().join(", ")];
-		return wanted === found ? passed() : failed(`waits for ${found || "nothing"}, not for ${wanted}`);
+		return wanted === found
+			? passed()
+			: failed(`expected the template to wait for ${wanted}, but it waits for ${found || "nothing"}`);
 	}
 	if (missing.length > 0)
-		return failed(`waits for ${missing.join(", ")}, which is not in the data; the data has ${knownIds(data)}`);
+		return failed(
+			`the template waits for ${missing.join(", ")}, which is not in the data; available data: ${knownIds(data)}`,
+		);
+
 	if ("failed" in rendering.result) return wantedError(rendering.result.failed.message, expected.error);
 	const { text } = rendering.result;
 	if (expected.error !== undefined) return failed(`rendered without the expected error "${expected.error}"`, text);
 	const difference = config.forEach === undefined ? textDifference(spec, text) : filesDifference(spec, text);
 	if (difference !== "") return failed(difference, text);
+
 	if (!expected.check) return passed(text);
 	const refusal = await refusalOf(spec, text);
 	return refusal === undefined ? passed(text) : failed(refusal, text);
@@ -70,7 +79,10 @@ function passed(text?: string): CaseResult {
 
 function wantedError(message: string, wanted: string | undefined): CaseResult {
 	if (wanted !== undefined && message.includes(wanted)) return passed();
-	return { failure: wanted === undefined ? message : `fails with "${message}", not with "${wanted}"`, text: undefined };
+	return {
+		failure: wanted === undefined ? message : `expected the error "${wanted}", got "${message}"`,
+		text: undefined,
+	};
 }
 
 function knownIds(data: SpecCase["data"]): string {
@@ -79,9 +91,10 @@ function knownIds(data: SpecCase["data"]): string {
 
 function textDifference({ expected }: SpecCase, text: string): string {
 	const absent = expected.contains.filter((part) => !text.includes(part));
-	if (absent.length > 0) return `does not contain ${absent.map((part) => JSON.stringify(part)).join(", ")}:\n${text}`;
+	if (absent.length > 0)
+		return `the output does not contain ${absent.map((part) => JSON.stringify(part)).join(", ")}:\n${text}`;
 	if (expected.text !== undefined) return unifiedDiff("expected", expected.text, text);
-	return expected.file === undefined ? "" : `${expected.file} does not exist; -update writes it`;
+	return expected.file === undefined ? "" : `${expected.file} does not exist; run with -update to create it`;
 }
 
 function filesDifference({ expected }: SpecCase, bundle: string): string {
@@ -91,8 +104,10 @@ function filesDifference({ expected }: SpecCase, bundle: string): string {
 	return names.map((name) => unifiedDiff(name, wanted[name], found.get(name))).join("");
 }
 
+/** Applies the template's limits and check to the text. Returns the error message if the text is rejected. */
 async function refusalOf({ template }: SpecCase, text: string): Promise<string | undefined> {
 	const dir = await mkdtemp(join(tmpdir(), "disco-template-test-"));
+
 	try {
 		const files =
 			template.forEach === undefined ? [{ destination: template.destination || "output", text }] : filesOfBundle(text);
@@ -100,6 +115,7 @@ async function refusalOf({ template }: SpecCase, text: string): Promise<string |
 			const temporary = join(dir, basename(file.destination));
 			const bytes = bytesOfText(file.text);
 			await writeFile(temporary, bytes);
+
 			const environment = Object.fromEntries(
 				Object.entries(process.env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
 			);

@@ -1,6 +1,9 @@
 import type { PlainYaml } from "../../lib/yaml/index.ts";
 
-/** A value of a spec, and the same value with every scalar as it is written (`010`, `1.10`), for fields that contain text. */
+/**
+ * A value in a spec. `written` is the same value with every scalar exactly as it was written (`010`, `1.10`), for
+ * fields that contain text.
+ */
 export interface SpecValue {
 	readonly value: PlainYaml | undefined;
 	readonly written: PlainYaml | undefined;

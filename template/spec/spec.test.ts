@@ -74,7 +74,7 @@ describe("tests of templates", () => {
 		[
 			"missing data",
 			'- { name: n, template: { contents: "{{ key `b` }}" } }',
-			"waits for kv.block(b), which is not in the data; the data has health.service(web|passing), kv.block(a)",
+			"waits for kv.block(b), which is not in the data; available data: health.service(web|passing), kv.block(a)",
 		],
 		["no error", "- { name: n, error: boom }", 'without the expected error "boom"'],
 		[
@@ -82,7 +82,11 @@ describe("tests of templates", () => {
 			'- { name: n, data: { kv.block(a): "\\ufeff80" }, template: { contents: "{{ key `a` | parseInt }}" } }',
 			'"\\ufeff80"',
 		],
-		["another error", '- { name: n, template: { contents: "{{ if }}" }, error: boom }', 'not with "boom"'],
+		[
+			"another error",
+			'- { name: n, template: { contents: "{{ if }}" }, error: boom }',
+			'expected the error "boom", got',
+		],
 		[
 			"a refused text",
 			'- { name: n, template: { contents: "abc", check: "echo no; false {{.Src}}" }, check: true }',
@@ -93,7 +97,7 @@ describe("tests of templates", () => {
 			'- { name: n, template: { contents: "x", destination: "/x/{{ .Port }}", for_each: "service `web`" } }',
 			"+++ /x/80",
 		],
-		["no expected file", "- { name: n, expect: none.txt }", "none.txt does not exist; -update writes it"],
+		["no expected file", "- { name: n, expect: none.txt }", "none.txt does not exist; run with -update to create it"],
 	])("fails on %s", async (_what, cases, reason) => {
 		const { code, printed } = await run(head + cases);
 		expect(code).toBe(1);
@@ -107,13 +111,13 @@ describe("tests of templates", () => {
 		["cases: [{ nmae: x }]", 'unknown key "nmae"'],
 		["cases: [{ name: x, template: { sorce: y } }]", 'unknown key "sorce"'],
 		["cases: [{ name: x, template: t, data: none.json }]", "none.json"],
-		["cases: [{ name: x, template: t, time: soon }]", 'time "soon" is not RFC 3339'],
-		["cases: [{ name: x, template: t, time: 2024-05-06T07:08:09 }]", "is not RFC 3339 with a zone"],
-		["cases: [{ name: x, template: t, time: 06.05.2024 }]", 'time "06.05.2024" is not RFC 3339'],
-		["cases: [{ name: x, template: t, time: 2024-02-30 }]", "is not RFC 3339"],
-		["cases: [{ name: x, template: t, text: }]", "text: is empty, not a text"],
-		["cases: [{ name: x, template: t, text: { a: b } }]", "text: is a list or a map, not a text"],
-		["cases: [{ name: x, template: t, check: maybe }]", "check: is not true or false"],
+		["cases: [{ name: x, template: t, time: soon }]", 'time "soon" is not an RFC 3339 time'],
+		["cases: [{ name: x, template: t, time: 2024-05-06T07:08:09 }]", "is not an RFC 3339 time with a time zone"],
+		["cases: [{ name: x, template: t, time: 06.05.2024 }]", 'time "06.05.2024" is not an RFC 3339 time'],
+		["cases: [{ name: x, template: t, time: 2024-02-30 }]", "is not an RFC 3339 time"],
+		["cases: [{ name: x, template: t, text: }]", "text: expected a string, got an empty value"],
+		["cases: [{ name: x, template: t, text: { a: b } }]", "text: expected a string, got a list or a map"],
+		["cases: [{ name: x, template: t, check: maybe }]", "check: expected true or false"],
 		["cases:\n- a: [", "spec.yaml, line 2: "],
 		["a: 1\na: 2", 'line 2: mapping key "a" already defined'],
 	])("%j is refused", async (spec, reason) => {

@@ -21,8 +21,9 @@ ${flagsHelp(flags)}
 `;
 
 /**
- * Implements `disco-template test [-junit FILE] [-update] SPEC...`: tests templates with recorded data, without a server.
- * Resolves with 0 if all cases have passed, otherwise with 1. `-update` writes the expected files instead of comparing them.
+ * Implements `disco-template test [-junit FILE] [-update] SPEC...`, which tests templates with recorded data, without a
+ * server. Resolves with 0 if all cases passed, and with 1 otherwise. `-update` writes the expected files instead of
+ * comparing them.
  */
 export async function testCommand(args: readonly string[], print: (text: string) => void): Promise<number> {
 	const { values, rest: files, help: wantsHelp } = parseFlags(args, flags);
@@ -30,22 +31,27 @@ export async function testCommand(args: readonly string[], print: (text: string)
 		print(help);
 		return 0;
 	}
+
 	if (files.length === 0)
-		throw new DiscoError("FLAG_VALUE_MISSING", "test: name a file with test cases, such as haproxy.test.yaml");
+		throw new DiscoError("FLAG_VALUE_MISSING", "test: specify a file with test cases, such as haproxy.test.yaml");
+
 	const outcomes: Outcome[] = [];
 	for (const file of files) {
 		for (const spec of await readSpec(file)) {
 			const { failure, text } = await runCase(spec);
+
 			const target = spec.expected.file;
 			const updated = values.update === true && target !== undefined && text !== undefined && failure !== undefined;
 			if (updated) writeFileSync(target, bytesOfText(text));
 			outcomes.push({ file, name: spec.name, failure: updated ? undefined : failure });
+
 			print(failure === undefined || updated ? `ok    ${file}: ${spec.name}\n` : `FAIL  ${file}: ${spec.name}\n`);
 			if (failure !== undefined && !updated) {
 				print(`${showInvisible(failure).replace(/^/gm, "      ").trimEnd()}\n`);
 			}
 		}
 	}
+
 	const failed = outcomes.filter(({ failure }) => failure !== undefined).length;
 	print(`${outcomes.length - failed} passed, ${failed} failed\n`);
 	if (values.junit !== undefined) writeFileSync(values.junit, junitReport(outcomes));

@@ -11,11 +11,12 @@ function named(reason: string, names: readonly string[]): Readonly<Record<string
 
 const plain = (name: string) => name.replaceAll("_", "").toLowerCase();
 
-/** Extends the error about an unknown function with the reason, or with the function that was probably meant. */
+/** Extends an error about an unknown function with the reason why it is unsupported, or with a suggested correction. */
 export async function withFunctionAdvice(message: string): Promise<string> {
 	const [, name] = /function "([^"]+)" not defined$/.exec(message) ?? [];
 	if (name === undefined) return message;
 	if (Object.hasOwn(notSupported, name)) return `${message}: ${notSupported[name]}`;
+
 	const known = await functionNames();
 	const meant = known.find((one) => plain(one) === plain(name) || one === `sprig_${name}`) ?? nearest(name, known);
 	return meant === undefined ? message : `${message}; did you mean ${meant}?`;

@@ -14,8 +14,8 @@ import { withFunctionAdvice } from "./function-advice.ts";
 import { withoutValueMarks } from "./value-marks.ts";
 
 /**
- * Reads and parses a template in its language. Errors: `TEMPLATE_SOURCE` (no source, two sources, or an unreadable one) and
- * `TEMPLATE_PARSE`; each message begins with the source.
+ * Reads and parses a template in its language. Errors: `TEMPLATE_SOURCE` (no source, two sources, or an unreadable
+ * source) and `TEMPLATE_PARSE`. Each message begins with the source.
  */
 export async function loadTemplate(config: TemplateConfig, deps: RenderingDependencies): Promise<Template> {
 	try {
@@ -29,6 +29,7 @@ export async function loadTemplate(config: TemplateConfig, deps: RenderingDepend
 					redactError(rendering.result.failed, rendering, lookup);
 					showInvisibleIn(rendering.result.failed);
 				}
+
 				return deps.compat ? rendering : withoutValueMarks(rendering, lookup);
 			},
 		};
@@ -42,8 +43,8 @@ export async function loadTemplate(config: TemplateConfig, deps: RenderingDepend
 }
 
 /**
- * Shows invisible characters in an error. Errors quote values, and often a byte-order mark or a carriage return in them is the
- * cause.
+ * Makes invisible characters in an error message visible. Errors quote values, and the cause is often a byte-order mark
+ * or a carriage return in such a value.
  */
 function showInvisibleIn(error: Error): void {
 	error.message = showInvisible(error.message);
@@ -53,6 +54,7 @@ async function parsedTemplate(config: TemplateConfig, deps: RenderingDependencie
 	if (config.forEach !== undefined) await preloadFunctions(`${config.forEach} ${config.destination}`);
 	const renderer = await loadRenderer(config, deps);
 	if (config.forEach !== undefined) return forEachTemplate(renderer, config, config.forEach, deps.log);
+
 	const { name, text, recorder, render } = renderer;
 	return { name, text, execute: (lookup, pacer) => recorder.render(lookup, () => render(null, pacer)) };
 }
@@ -75,6 +77,7 @@ function readSource(config: TemplateConfig, compat: boolean): { readonly name: s
 	if (source !== undefined && source !== "" && contents !== undefined) {
 		throw new DiscoError("TEMPLATE_SOURCE", `${source}: set source or contents, not both`);
 	}
+
 	if (contents !== undefined) return { name: "(dynamic)", text: contents };
 	const path = source ?? "";
 	try {

@@ -8,15 +8,15 @@ import type { Member, Unit } from "./unit.ts";
 
 /** The loaded templates of a configuration. */
 export interface LoadedUnits {
-	/** The separate templates in their order (deduplication depends on it), and then the groups. */
+	/** The standalone templates in their configured order (deduplication depends on it), followed by the groups. */
 	readonly units: readonly Unit[];
-	/** The templates that are loaded again when their source changes. */
+	/** The templates that are reloaded when their source changes. */
 	readonly replaceable: readonly Replaceable[];
 }
 
 /**
- * Loads all templates. One that cannot be loaded is reported when it is rendered, and does not stop the others; with `strict` it
- * is an error instead. Errors: those of `loadTemplate`.
+ * Loads all templates. A template that cannot be loaded is reported when it is rendered, and does not stop the others.
+ * With `strict`, it is an error instead. Errors: those of `loadTemplate`.
  */
 export async function loadUnits(
 	config: RuntimeConfig,
@@ -33,6 +33,7 @@ export async function loadUnits(
 			if (strict && !isTolerated) throw error;
 			return brokenTemplate(template, error);
 		});
+
 		if (!reloads || template.source === undefined) return { template: loaded, config: template };
 		const one = replaceableTemplate(loaded, template);
 		replaceable.push(one);
@@ -43,15 +44,17 @@ export async function loadUnits(
 		const wait = template.wait ?? config.wait;
 		units.push({ group: undefined, members: [await member(template)], actions: template, wait });
 	}
+
 	for (const { name, templates, actions, wait = config.wait } of config.groups) {
 		const members: Member[] = [];
 		for (const template of templates) members.push(await member(template));
 		units.push({ group: name, members, actions, wait });
 	}
+
 	return { units, replaceable };
 }
 
-/** Returns a placeholder for a template that could not be loaded; each execution fails with the reason. */
+/** Returns a placeholder for a template that could not be loaded. Each execution fails with the load error. */
 function brokenTemplate(config: TemplateConfig, error: unknown): Template {
 	const failed = error instanceof Error ? error : new Error(String(error));
 	return {

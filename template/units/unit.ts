@@ -21,7 +21,7 @@ import { createOwnership, type Ownership } from "../render/pruning.ts";
 import { logRendered, shownCommand } from "../report/progress-log.ts";
 import type { Lookup, Pacer, Rendering, RunnerTemplate, Template } from "../runner/index.ts";
 
-/** Maximum number of lines of a refused change in the log. */
+/** The maximum number of diff lines to log for a rejected change. */
 const excerptLines = 12;
 
 /** A template with its configuration. */
@@ -32,49 +32,51 @@ export interface Member {
 
 /** Files that are written, checked and activated together: those of one template, or of all templates in a group. */
 export interface Unit {
-	/** Name of the group; undefined for a separate template. */
+	/** The name of the group, or undefined for a standalone template. */
 	readonly group: string | undefined;
 	readonly members: readonly Member[];
 	readonly actions: ActionsConfig;
 	readonly wait: WaitConfig | undefined;
 }
 
-/** The environment of units. */
+/** The dependencies and options that all units share. */
 export interface UnitDependencies {
 	readonly log: Logger;
-	/** Returns the variables of a command, which include the agent's address and credentials. */
+	/** Returns the environment variables for a command, which include the agent's address and credentials. */
 	readonly variablesFor: (filter: EnvironmentFilter) => Readonly<Record<string, string>>;
-	/** Write and run nothing: print the texts, or with `diff` the changes. */
+	/** If set, nothing is written or run. The texts are printed instead, or their changes with `diff`. */
 	readonly dry: boolean;
 	readonly diff: boolean;
-	/** Diffs also show files that use secrets. */
+	/** Whether diffs also show files that use secrets. */
 	readonly showsSecrets: boolean;
-	/** Warn if all users can read a file with secrets and its permissions are not configured. */
+	/** Whether to warn if a file with secrets is world-readable and its permissions are not configured. */
 	readonly warnsOfOpenSecrets: boolean;
-	/** Record on disk that a command is due, so that it is retried after a restart. */
+	/** Whether to record on disk that a command is due, so that it is retried after a restart. */
 	readonly marksPending: boolean;
-	/** Write files, but run neither commands nor `verify`. */
+	/** If set, files are written, but neither commands nor `verify` are run. */
 	readonly noCommands: boolean;
 	readonly print: (text: string) => void;
 	readonly leftovers: Leftovers;
-	/** See `RunnerTemplate.snapshot`; only groups use it. */
+	/** See `RunnerTemplate.snapshot`. Only groups use it. */
 	readonly snapshot: NonNullable<RunnerTemplate["snapshot"]>;
-	/** Knows whether HAProxy must read a file again, and is notified when it has done so. */
+	/** Decides whether HAProxy must reload a file, and is notified when it has done so. */
 	readonly haproxy?: Pick<Haproxy, "files" | "reloaded"> | undefined;
 }
 
-/** Returns the unit in the form that the runner needs. */
+/** Adapts a unit to the runner, by implementing how its files are written, activated, verified and rolled back. */
 export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTemplate {
 	const secretFiles = new SecretFiles(given.members.map(({ template }) => template));
 	const unit = {
 		...given,
 		members: given.members.map((member, at) => ({ ...member, template: secretFiles.observed(at) })),
 	};
+
 	const { actions, wait } = unit;
 	const { command, verify } = actions;
 	const several = unit.group !== undefined || unit.members.some(({ config }) => config.forEach !== undefined);
 	const template = several ? bundle(unit) : (unit.members[0] as Member).template;
 	const place = unit.group === undefined ? (unit.members[0]?.config.destination ?? "") : `group "${unit.group}"`;
+
 	const owners = unit.members.map(({ config }) => (config.prune ? createOwnership(config.destination) : undefined));
 	const variables = () => deps.variablesFor(actions.commandEnvironment);
 	const fileCache: FileCache = new Map();
@@ -106,12 +108,14 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 
 	async function run(what: string, action: Command | undefined, timeoutMs: number): Promise<void> {
 		if (action === undefined) return;
+
 		const capture = what === "verify: ";
 		await runCommand(action, { environment: variables(), timeoutMs, capture }).catch((error: unknown) => {
 			throw new DiscoError(errorCode(error) ?? "COMMAND_FAILED", `${place}: ${what}${errorMessage(error)}`, {
 				cause: error,
 			});
 		});
+
 		if (!capture) deps.log.info(`ran command: ${shownCommand(action)}`);
 	}
 
@@ -120,7 +124,7 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 	const needsMark = command !== undefined && runsCommands && deps.marksPending;
 	const mark = needsMark ? new PendingMark(markedPath(unit), (message) => deps.log.warn(message)) : undefined;
 
-	/** Returns for each destination how its new text compares with the file that HAProxy has loaded. */
+	/** Compares the new text of each destination with the file that HAProxy has loaded. */
 	async function compare(files: readonly BundledFile[]): Promise<ReadonlyMap<string, "foreign" | "same" | "other">> {
 		const marks = command !== undefined && runsCommands;
 		const found = new Map<string, "foreign" | "same" | "other">();
@@ -129,6 +133,7 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 		}
 		return found;
 	}
+
 	return {
 		template,
 		errorFatal: actions.errorFatal ?? false,
@@ -139,20 +144,24 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 		async write(text) {
 			const files = filesOf(text);
 			const destinations = destinationsByMember(files, unit.members.length);
+
 			try {
 				if (!deps.dry) for (const { destination } of files) await deps.leftovers.remove(destination);
 				if (deps.dry) return { changed: await show(files.map(published), destinations, owners, secretFiles, deps) };
+
 				const isPending = latest === undefined && mark?.exists() === true;
 				await claim(owners, destinations);
 				const loaded = await compare(files);
+
 				const publication = await publishFiles(files.map(published), check, fileCache, async (changing) => {
-					// A stream gets its text and its command at every start anyway.
+					// A stream needs no mark, because it is written and its command is run at every start anyway.
 					if (changing.some((file) => !file.isStream && loaded.get(file.destination) !== "same")) await mark?.set();
 				});
 				logRendered(
 					deps.log,
 					publication.changed.map(({ destination }) => destination),
 				);
+
 				const secret = new Map(
 					files.filter(({ member }) => secretFiles.has(member)).map((file) => [file.destination, file.member]),
 				);
@@ -161,12 +170,14 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 					const isOpen = member !== undefined && worldReadable && unit.members[member]?.config.mode === undefined;
 					if (isOpen && deps.warnsOfOpenSecrets) secretFiles.warnOnce(member, destination, deps.log);
 				}
+
 				const pruned = await prune(owners, destinations);
 				if (pruned.length > 0) await mark?.set();
 				for (const path of pruned) deps.log.info(`removed ${path}`);
 				latest = { publication, files: files.map(({ destination }) => destination) };
+
 				const others = publication.changed.filter(({ destination }) => loaded.get(destination) !== "same");
-				// The file may have been written by a program that was killed before it ran the command.
+				// A file may have been written by a process that was killed before it ran the command.
 				const unloaded = [...loaded.values()].includes("other");
 				return {
 					changed: publication.changed.length > 0 || pruned.length > 0 || unloaded,
@@ -202,12 +213,13 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 						if (latest === undefined) return;
 						const { publication, files } = latest;
 						const { changed } = publication;
+
 						await publication.rollBack();
 						latest = undefined;
 						deps.log.warn(`${place}: restored the old ${changed.length === 1 ? "file" : "files"}`);
 						if (!reloads) return;
 
-						// Without a previous file, the command does not have to run again.
+						// If no previous file existed, there is no need to run the command again.
 						if (changed.some(({ previous }) => previous !== undefined)) {
 							await run("after restoring the old file: ", command, actions.commandTimeoutMs);
 						}
@@ -218,15 +230,18 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 	};
 }
 
-/** Returns the record of a change. A corrected command or time limit gets new attempts. */
+/** Returns the record of a change's attempts. Changing the command or its timeout resets the attempts. */
 function attemptRecord(mark: PendingMark, { command, commandTimeoutMs }: ActionsConfig, text: string): AttemptRecord {
 	const record = mark.recordFor([JSON.stringify([command, commandTimeoutMs]), text]);
 
-	// Streams have no mark, because they get their text and their command at every start anyway.
+	// Streams have no mark, because they are written and their command is run at every start anyway.
 	return { read: record.read, write: async (used) => (mark.exists() ? record.write(used) : undefined) };
 }
 
-/** Returns the path after which a unit's pending mark is named: its first destination, with the variable part of `for_each` as one name. */
+/**
+ * Returns the path that a unit's pending mark is named after. This is its first destination, with the variable part of
+ * a `for_each` destination flattened into one file name.
+ */
 function markedPath({ members }: Unit): string {
 	const { destination, forEach, leftDelimiter } = (members[0] as Member).config;
 	const variableAt = destination.indexOf(leftDelimiter);
@@ -235,7 +250,10 @@ function markedPath({ members }: Unit): string {
 	return destination.slice(0, variableAt) + destination.slice(variableAt).replace(/[^\w.-]+/g, "_");
 }
 
-/** Combines the templates of a unit into one, which is complete when all are, and fails if one fails. */
+/**
+ * Combines the templates of a unit into one template, which is complete when all of them are, and fails if any of them
+ * fails.
+ */
 function bundle({ group, members }: Unit): Template {
 	const only = members.length === 1 ? members[0] : undefined;
 	return {
@@ -246,18 +264,21 @@ function bundle({ group, members }: Unit): Template {
 			for (const [member, { template, config }] of members.entries()) {
 				const rendering = await template.execute(lookup, pacer);
 				const { forEach, destination } = config;
-				parts.push({ template, rendering, fan: forEach !== undefined, destination, member });
+				parts.push({ template, rendering, isBundle: forEach !== undefined, destination, member });
 				if (pacer.due()) await pacer.rest();
 			}
+
 			const failed = parts.find(({ rendering }) => "failed" in rendering.result)?.rendering.result;
 			const distinct = (list: "used" | "missing") => [
 				...new Map(parts.flatMap(({ rendering }) => rendering[list]).map((one) => [one.id, one])).values(),
 			];
-			const files = parts.flatMap(({ rendering, fan, destination, member }): readonly BundledFile[] => {
+
+			const files = parts.flatMap(({ rendering, isBundle, destination, member }): readonly BundledFile[] => {
 				if (!("text" in rendering.result)) return [];
 				const { text } = rendering.result;
-				return fan ? filesOfBundle(text).map((file) => ({ ...file, member })) : [{ member, destination, text }];
+				return isBundle ? filesOfBundle(text).map((file) => ({ ...file, member })) : [{ member, destination, text }];
 			});
+
 			return {
 				used: distinct("used"),
 				missing: distinct("missing"),
@@ -275,8 +296,8 @@ function bundle({ group, members }: Unit): Template {
 interface Part {
 	readonly template: Template;
 	readonly rendering: Rendering;
-	/** The text is itself a bundle (`for_each`). */
-	readonly fan: boolean;
+	/** Whether the text is itself a bundle (`for_each`). */
+	readonly isBundle: boolean;
 	readonly destination: string;
 	readonly member: number;
 }
@@ -303,7 +324,7 @@ async function prune(
 	return pruned;
 }
 
-/** Prints what would be written (`-dry`); returns whether anything would change. */
+/** Prints what would be written (`-dry`), and returns whether anything would change. */
 async function show(
 	files: readonly PublishedFile[],
 	destinations: Destinations,
@@ -315,9 +336,10 @@ async function show(
 	const diff = async (path: string, text: string | undefined, isSecret: boolean) => {
 		const name = path || "(no destination)";
 		if (!isSecret || deps.showsSecrets) return unifiedDiff(name, await currentText(path), text);
-		// The old file has secrets that this process does not know, so no line can be shown.
+		// The old file contains secrets that this process does not know and cannot redact, so no line can be shown.
 		return `--- ${name}\n+++ ${text === undefined ? "/dev/null" : name}\n[redacted] The file uses secrets; -show-secrets prints its changes.\n`;
 	};
+
 	for (const { settings, text, isSecret = false } of files) {
 		if (!(await differs(settings, bytesOfText(text)))) continue;
 		changed = true;
@@ -325,12 +347,14 @@ async function show(
 		if (deps.diff) deps.print(await diff(destination, text, isSecret));
 		else deps.print(`> ${destination}\n${text}`);
 	}
+
 	for (const [member, owner] of owners.entries()) {
 		for (const path of (await owner?.surplus(destinations[member] ?? [])) ?? []) {
 			changed = true;
-			deps.print(deps.diff ? await diff(path, undefined, secretFiles.has(member)) : `> ${path} is removed\n`);
+			deps.print(deps.diff ? await diff(path, undefined, secretFiles.has(member)) : `> ${path} would be removed\n`);
 		}
 	}
+
 	return changed;
 }
 
@@ -339,10 +363,13 @@ async function currentText(path: string): Promise<string | undefined> {
 	return readFile(path).then(textOfBytes, () => undefined);
 }
 
-/** Logs a refused change, but only if everyone can read the file, because other people can read the log. */
+/**
+ * Logs the diff of a rejected change. It does so only if the file is world-readable, because other people can read the
+ * log.
+ */
 function reportRefused({ destination, previous, worldReadable }: PreparedFile, text: string, log: Logger): void {
 	if (!worldReadable) return;
 	const before = previous === undefined ? undefined : textOfBytes(previous);
-	log.warn(`${destination}: the refused change:`);
+	log.warn(`${destination}: this change was rejected:`);
 	for (const line of changeExcerpt(destination, before, text, excerptLines).split("\n")) log.warn(`  ${line}`);
 }

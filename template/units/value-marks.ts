@@ -1,23 +1,28 @@
 import type { Lookup, Rendering } from "../runner/index.ts";
 
 const mark = "\ufeff";
-/** The byte-order mark itself, and how `toYAML` and `quoteFor` write it. */
+/** The byte-order mark itself, and the escapes that `toYAML` and `quoteFor` write for it. */
 const written = [mark, "\\ufeff", "\\uFEFF"] as const;
-/** Matches the first characters of a value, which are the same in JSON, YAML and quotes. */
+/**
+ * Matches a byte-order mark and the first characters after it, as long as they look the same in JSON, YAML and quoted
+ * strings.
+ */
 const beginning = /^\ufeff([^\s"'\\<>&\p{Cc}]{0,8})/u;
 
 /**
- * Removes the byte-order marks of keys whose value came from a file with such a mark. Functions still see the mark, so that
- * errors can show it. All other characters are kept.
+ * Removes byte-order marks from the output if they came from a key's value, which happens when the value was loaded
+ * from a file. Functions still see the mark, so that errors can show it. All other characters are kept.
  */
 export function withoutValueMarks(rendering: Rendering, lookup: Lookup): Rendering {
 	const { result, used } = rendering;
 	if (!("text" in result) || !written.some((form) => result.text.includes(form))) return rendering;
+
 	const beginnings = new Set(
 		used
 			.flatMap((dependency) => textsOf(lookup(dependency)?.value))
 			.flatMap((value) => beginning.exec(value)?.[1] ?? []),
 	);
+
 	let { text } = result;
 	for (const one of beginnings) for (const form of written) text = text.replaceAll(form + one, () => one);
 	return { ...rendering, result: { text } };

@@ -135,9 +135,9 @@ describe("keys of etcd", () => {
 	});
 
 	test.each([
-		['{{ range service "web" }}x{{ end }}', "etcd has keys, but not services; use key, ls, tree"],
-		["{{ range services }}x{{ end }}", "etcd has keys, but not services and nodes"],
-		['{{ key "a@dc2" }}', 'etcd has keys, but not datacenter "dc2"'],
+		['{{ range service "web" }}x{{ end }}', "the etcd source supports only keys, not services; use key, ls, tree"],
+		["{{ range services }}x{{ end }}", "the etcd source supports only keys, not services and nodes"],
+		['{{ key "a@dc2" }}', 'the etcd source supports only keys, not datacenter "dc2"'],
 	])("%s ends with 14 and says why", async (text, reason) => {
 		const { exitCode, stderr } = await once(text);
 		expect(exitCode).toBe(14);
@@ -165,7 +165,7 @@ describe("keys of etcd", () => {
 			await eventually("etcd", async () => (await fetch(`${urls(2379)}/health`)).ok);
 			const { exitCode, stderr } = await run(...args, `${path("t.ctmpl")}:${path("out")}`);
 			expect(exitCode).toBe(14);
-			expect(stderr).toContain("needs enable-grpc-gateway: true in its configuration file");
+			expect(stderr).toContain("requires enable-grpc-gateway: true in its configuration file");
 			expect(stderr.trim().split("\n")).toHaveLength(1);
 		} finally {
 			await configured.stop("SIGKILL");

@@ -61,7 +61,7 @@ describe("several files as one", () => {
 		await eventually("waiting", async () => (await state()).includes("does not exist"));
 		expect(content("cert")).toBeUndefined();
 		await agent.client.kv.put("group/late", "bad");
-		await eventually("refused", () => started.output().includes("the old file stays"));
+		await eventually("refused", () => started.output().includes("keeping the old file"));
 		expect([content("cert"), content("late")]).toEqual([undefined, undefined]);
 		await agent.client.kv.put("group/late", "good");
 		await shows("log", "x\n");

@@ -30,9 +30,9 @@ describe("working on templates", () => {
 		file("t", '2 good {{ key "reload/b" }}');
 		await shows("out", "2 good B");
 		for (const [text, reason] of [
-			["{{ if", "using its last text"],
-			["", "is empty; using its last text"],
-			['bad {{ key "reload/a" }}', "the old file stays"],
+			["{{ if", "keeping the previous template"],
+			["", "is empty; keeping the previous template"],
+			['bad {{ key "reload/a" }}', "keeping the old file"],
 		] as const) {
 			const before = started.output().length;
 			file("t", text);
@@ -81,7 +81,9 @@ describe("working on templates", () => {
 			started.output().includes(`${path("parts/head.tpl")}:2:23 waits for kv.block(reload/late): does not exist`),
 		);
 		file("parts/head.tpl", '{{ define "head" }}{{ end');
-		await eventually("refused", () => started.output().includes("head.tpl:1: unclosed action; using its last text"));
+		await eventually("refused", () =>
+			started.output().includes("head.tpl:1: unclosed action; keeping the previous template"),
+		);
 		file("parts/head.tpl", '{{ define "head" }}new {{ . }}{{ end }}{{ define "late" }}now{{ end }}');
 		file("parts/foot.hbs", "new {{x}}");
 		await shows("t.out", "new A");

@@ -46,7 +46,7 @@ describe("what disco-template is waiting for", () => {
 		expect(missing).toContain("kv.block(status/none): does not exist");
 		expect(datacenter).toContain("unknown datacenter");
 		expect(dead).toContain(`cannot reach the agent at http://${network}.12:1`);
-		expect(denied).toContain(`${path("t.hbs")}:1:3 waits for kv.block(status/denied): the token has no permission`);
+		expect(denied).toContain(`${path("t.hbs")}:1:3 waits for kv.block(status/denied): the token lacks permission`);
 		expect(content("out")).toBeUndefined();
 	});
 
@@ -147,7 +147,7 @@ describe("what disco-template is waiting for", () => {
 		file("t", "static");
 		const { stderr, exitCode } = await run("-template", `${path("t")}:${path("out")}`, "-http", agent.address);
 		expect({ exitCode, lines: stderr.trim().split("\n").length }).toEqual({ exitCode: 14, lines: 1 });
-		expect(stderr).toContain(`cannot listen at ${network}.2:8500`);
+		expect(stderr).toContain(`cannot listen on ${network}.2:8500`);
 		expect(await run("status", "-http", `${network}.12:9`)).toMatchObject({ exitCode: 14 });
 	});
 

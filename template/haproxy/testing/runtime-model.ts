@@ -20,21 +20,23 @@ export interface Model {
 	pid: number;
 	uptimeS: number;
 	stopping: boolean;
-	/** If set, `add server` is refused with this answer. */
+	/** If set, `add server` is rejected with this reply. */
 	refusal: string | undefined;
 	/**
-	 * Backends with `balance source` or a similar algorithm: servers cannot be added, and weights can only be 0 or the initial
-	 * one.
+	 * Backends with `balance source` or a similar algorithm: servers cannot be added, and weights can only be 0 or the
+	 * initial one.
 	 */
 	readonly statics: Set<string>;
 	/** All commands that changed something. */
 	readonly log: string[];
-	/** The lowest number of servers that received requests in a backend after any command. */
+	/** The lowest number of servers that were receiving requests in any backend, measured after each command. */
 	fewest: number;
 	ask(command: string): string;
 }
 
-/** HAProxy's first 19 columns, because the fence reads them by their positions. */
+/**
+ * The first 19 columns of `show servers state`. All are needed, because images/haproxy/fence.ts reads them by position.
+ */
 const columns = [
 	"be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_uweight srv_iweight",
 	"srv_time_since_last_change srv_check_status srv_check_result srv_check_health srv_check_state srv_agent_state",
@@ -43,6 +45,7 @@ const columns = [
 const adminBits = { ready: 0, drain: 8, maint: 1 };
 const checkBits = { none: 0, off: 2, on: 6 };
 
+/** Creates an in-memory simulation of HAProxy's Runtime API. */
 export function createModel(version = "2.6.12"): Model {
 	const model: Model = {
 		backends: new Map(),
@@ -57,18 +60,22 @@ export function createModel(version = "2.6.12"): Model {
 		ask(line) {
 			const experimental = line.startsWith("experimental-mode on; ");
 			const command = line.replace("experimental-mode on; ", "");
+
 			if (command === "show info") {
 				return `Name: HAProxy\nVersion: ${model.version}\nPid: ${model.pid}\nUptime_sec: ${model.uptimeS}\nStopping: ${model.stopping ? 1 : 0}\n\n`;
 			}
 			if (command === "show backend") return `# name\n${[...model.backends.keys()].join("\n")}\n\n`;
+
 			const only = /^show servers state(?: (\S+))?$/.exec(command);
 			if (only?.[1] !== undefined && !model.backends.has(only[1])) return "Can't find backend.\n\n";
 			if (only !== null) return state(only[1]);
+
 			model.log.push(command);
 			const reply = change(command, experimental);
 			for (const servers of model.backends.values()) {
 				model.fewest = Math.min(model.fewest, servers.filter((one) => one.admin === "ready" && one.weight > 0).length);
 			}
+
 			return reply === "" ? "\n" : `${reply}\n\n`;
 		},
 	};
@@ -92,12 +99,14 @@ export function createModel(version = "2.6.12"): Model {
 		const servers = model.backends.get(backend);
 		if (servers === undefined) return "No such backend.";
 		const server = servers.find((one) => one.name === name);
+
 		if (verb === "add") {
 			if (model.version.startsWith("2.5") && !experimental)
 				return "This command is restricted to experimental mode only.";
 			if (model.refusal !== undefined) return model.refusal;
 			if (model.statics.has(backend)) return "Backend must use a dynamic load balancing to support dynamic servers.";
 			if (server !== undefined) return "Already exists a server with the same name in backend.";
+
 			const [, address = "", port, weight, options = ""] = /^(\S+):(\d+) weight (\d+)(.*)$/.exec(rest) ?? [];
 			const configured = (word: string) => (options.split(" ").includes(word) ? "off" : "none");
 			const at = address.replace(/^\[(.*)\]$/, "$1");
@@ -114,6 +123,7 @@ export function createModel(version = "2.6.12"): Model {
 			});
 			return "New server registered.";
 		}
+
 		if (server === undefined) return "No such server.";
 		if (verb === "del") {
 			if (server.admin !== "maint") return "Only servers in maintenance mode can be deleted.";
@@ -121,16 +131,19 @@ export function createModel(version = "2.6.12"): Model {
 			servers.splice(servers.indexOf(server), 1);
 			return "Server deleted.";
 		}
+
 		if (what === "health") {
 			if (server.checks === "none") return "Health checks are not configured on this server, cannot enable.";
 			server.checks = "on";
 			return "";
 		}
+
 		if (what === "agent") {
 			if (server.agent === "none") return "Agent was not configured on this server, cannot enable.";
 			server.agent = verb === "enable" ? "on" : "off";
 			return "";
 		}
+
 		const [key, value = "", , port] = rest.split(" ");
 		if (key === "state") server.admin = value as ModelServer["admin"];
 		else if (key === "weight") {
@@ -145,5 +158,6 @@ export function createModel(version = "2.6.12"): Model {
 		} else return "unknown keyword";
 		return "";
 	}
+
 	return model;
 }
