@@ -10,36 +10,38 @@ export type SelectorType =
 	| { readonly map: SelectorType }
 	| { readonly fields: Selectors };
 
-/** The types of fields by their names in the API. */
+/** Maps the API name of each field to its type. */
 export type Selectors = Readonly<Record<string, SelectorType>>;
 
-/** The forms of one type of values: in answers of the HTTP API, in messages between agents, and for subscribers (gRPC). */
+/**
+ * Describes how one type of value is encoded: in HTTP responses, in messages between agents, and for gRPC subscribers.
+ */
 export interface Form<Value> {
-	/** Returns the value as answers in JSON have it. */
+	/** Returns the value as it appears in JSON responses. */
 	json(value: Value): Encodable;
-	/** Returns `encodeJson(json(value))`, if possible in a faster way. */
+	/** Returns the same text as `encodeJson(json(value))`, but may be faster. */
 	text(value: Value): string;
 	/** Reads the value from the JSON of a request. Without a decoder, the field is accepted and ignored. */
 	readonly decode?: Decoder<Value> | undefined;
 	readonly msgpack: Codec<Value>;
-	/** The type in protobuf messages, and the conversion if the value cannot be passed as it is. */
+	/** The protobuf type, with a conversion function if the value cannot be passed as it is. */
 	readonly protobuf?: { readonly type: string; convert?(value: Value): unknown };
-	/** The type for filters. Without one, they cannot select the field. */
+	/** The type that filters see. If it is absent, filters cannot select the field. */
 	readonly selector?: SelectorType;
 }
 
 interface FieldOptions<Value> {
-	/** The number of the field in protobuf messages. Without a number, they do not have the field. */
+	/** The protobuf field number. A field without one is left out of protobuf messages. */
 	readonly protobuf?: number;
-	/** Returns whether answers in JSON omit the field. By default, they omit only absent values. */
+	/** Returns whether JSON responses omit the field. By default, they omit only absent values. */
 	omits?(value: Value): boolean;
-	/** Answers in JSON show this for an absent value, instead of omitting the field. */
+	/** JSON responses show this in place of an absent value, instead of omitting the field. */
 	readonly absentAs?: Value;
-	/** Only newer versions of Consul know the field: messages between agents omit it when it is empty. */
+	/** Whether only newer versions of Consul have the field. If so, messages between agents omit it when it is empty. */
 	readonly isNewer?: boolean;
 }
 
-/** One line in the table of a record. */
+/** One entry in the field table of a record. */
 export interface Field<Value> extends FieldOptions<Value> {
 	/** The name in the API and in all messages. */
 	readonly name: string;
@@ -47,7 +49,7 @@ export interface Field<Value> extends FieldOptions<Value> {
 	readonly kind: "required" | "optional" | "unused";
 }
 
-/** Lets the compiler know the name, for `shownAs`. */
+/** Keeps the field's name as a literal type, for `matchApiType`. */
 interface Named<Name extends string> {
 	readonly name: Name;
 }
@@ -61,7 +63,10 @@ interface OptionalField<Value> extends Field<Value | undefined> {
 	readonly kind: "optional";
 }
 
-/** A field that the record does not have: messages have its zero value. Answers show it only if it has `absentAs`. */
+/**
+ * A field that the record does not have. Messages carry its zero value, and responses show it only if `absentAs` is
+ * set.
+ */
 interface UnusedField extends Field<unknown> {
 	readonly kind: "unused";
 }
@@ -79,7 +84,7 @@ export function optional<Value, const Name extends string>(
 	form: Form<Value>,
 	options: FieldOptions<Value> = {},
 ): OptionalField<NonNullable<Value>> & Named<Name> {
-	// The codec of an optional field reads null as absent (`msgpackOf`).
+	// The codec of an optional field reads null as absent (see `recordMsgpack`).
 	return { name, form, kind: "optional", ...options } as Field<unknown> as OptionalField<NonNullable<Value>> &
 		Named<Name>;
 }
@@ -88,7 +93,7 @@ export function unused<Value>(name: string, form: Form<Value>, options: FieldOpt
 	return { name, form, kind: "unused", ...options } as Field<unknown> as UnusedField;
 }
 
-/** The fields of a record in the order of the answers. The compiler refuses a table that lacks a field of the record. */
+/** The fields of a record, in response order. The compiler rejects a table that is missing a field of the record. */
 export type FieldsOf<Item> = {
 	readonly [Name in keyof Item]-?: object extends Pick<Item, Name>
 		? OptionalField<Exclude<Item[Name], undefined>>
@@ -97,19 +102,22 @@ export type FieldsOf<Item> = {
 
 export type Fields = Readonly<Record<string, Field<unknown>>>;
 
-/** Returns the table of a record. It may have unused fields besides those of the record. */
+/** Type-checks the field table of a record and returns it. The table may also contain unused fields. */
 export function fieldsOf<Item>() {
 	return <Table extends Fields>(
 		fields: Table & FieldsOf<Item> & { readonly [Name in Exclude<keyof Table, keyof Item>]: UnusedField },
 	): Table => fields;
 }
 
-/** The names of the fields that answers show. */
+/** The names of the fields that appear in responses. */
 type ShownNames<Table extends Fields> = {
 	[Key in keyof Table]: Table[Key]["kind"] extends "unused" ? never : Table[Key]["name"];
 }[keyof Table];
 
-/** Returns the table. It does not compile if the type that clients have for this answer (`lib/api`) has other fields. */
+/**
+ * Returns the table unchanged. Fails to compile if the client's type for this response (`lib/api`) has different
+ * fields.
+ */
 export function shownAs<Response>() {
 	return <Table extends Fields>(
 		table: Table & {
@@ -131,7 +139,7 @@ export function plainForm<Value extends Encodable>(
 	return { json: (value) => value, text: encodeJson, msgpack, ...more };
 }
 
-/** Returns a form whose text is that of its JSON value. */
+/** Returns a form that produces its text by encoding the result of `json`. */
 export function shapedForm<Value>(
 	json: (value: Value) => Encodable,
 	more: Pick<Form<Value>, "decode" | "msgpack">,

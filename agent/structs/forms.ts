@@ -13,7 +13,7 @@ export const text = plainForm(string, { decode: decoders.text, protobuf: { type:
 export const integer = plainForm(i64, { decode: decoders.integer, protobuf: { type: "int32" }, selector: "int" });
 export const boolean = plainForm(bool, { decode: decoders.boolean, protobuf: { type: "bool" }, selector: "bool" });
 
-/** A list of texts. Answers show an empty list instead of null. */
+/** A list of strings. Responses show an empty list instead of null. */
 export const texts: Form<readonly string[] | null> = {
 	json: (value) => value ?? [],
 	text: (value) => encodeJson(value ?? []),
@@ -23,30 +23,34 @@ export const texts: Form<readonly string[] | null> = {
 	selector: { list: "string" },
 };
 
-/** Like `texts`, but answers show null. */
+/** Like `texts`, but responses show null. */
 export const textsOrNull: Form<readonly string[] | null> = { ...texts, json: (value) => value, text: encodeJson };
 
 export const textMap: Form<StringMap | null> = mapForm(text);
 
-/** Returns a map of texts that is encoded with sorted keys. */
+/** Converts a string map into a value that is encoded with sorted keys. */
 export function mapJson(map: StringMap | null): Encodable {
 	return textMap.json(map);
 }
 
-/** Returns the form of a map with these values. Answers have its keys in order, like all of Go's maps. */
+/** Returns the form of a map with values of the given form. Responses sort its keys, as Go does for all maps. */
 export function mapForm<Value>(element: Form<Value>): Form<Readonly<Record<string, Value>> | null> {
 	const { type = "", convert } = element.protobuf ?? {};
+
 	return {
 		json(value) {
 			if (value === null) return null;
+
 			const map = new Map<string, Encodable>();
 			for (const name of Object.keys(value)) map.set(name, element.json(value[name] as Value));
 			return map;
 		},
 		text(value) {
 			if (value === null) return "null";
+
 			const names = Object.keys(value);
 			if (names.length > 1) names.sort(compareUtf8);
+
 			let members = "";
 			for (const name of names)
 				members += `${members === "" ? "" : ","}${encodeJson(name)}:${element.text(value[name] as Value)}`;
@@ -68,20 +72,21 @@ export function mapForm<Value>(element: Form<Value>): Form<Readonly<Record<strin
 interface RecordFormOptions {
 	/** The name of the protobuf message, if the record has one. */
 	readonly message?: string;
-	/** Further names that requests may have. */
+	/** Additional field names that requests may contain. */
 	readonly accepts?: readonly string[];
 	readonly ignoreUnknown?: boolean;
 }
 
 interface RecordForm<Item> extends Form<Item> {
-	/** Fields that were not given are zero. */
+	/** Missing fields get their zero values. */
 	readonly decode: Decoder<Item>;
 }
 
-/** Returns the form of a record inside another one. */
+/** Returns the form of a record that is nested in another record. */
 export function recordForm<Item>(fields: Fields, { message = "", ...input }: RecordFormOptions = {}): RecordForm<Item> {
 	const { shape, text: textOf } = recordJson<Item>(fields);
 	const msgpack = msgpackOf<Item>(fields);
+
 	return {
 		json: shape,
 		text: textOf,
@@ -106,7 +111,7 @@ export function recordsForm<Item>(fields: Fields, options?: RecordFormOptions): 
 
 const raftIndex = plainForm(u64);
 
-/** The last fields of every record. Protobuf messages have them in a message of their own. */
+/** The last two fields of every record. In protobuf, they form a nested message. */
 export const indexFields = {
 	createIndex: field("CreateIndex", raftIndex),
 	modifyIndex: field("ModifyIndex", raftIndex),

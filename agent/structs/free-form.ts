@@ -10,10 +10,10 @@ const jsonShape: ValueShape = {
 	newMap: () => ({}),
 };
 
-/** Settings with any content. */
+/** The codec for settings with arbitrary content. */
 export const freeForm: Codec<Value> = { zero: null, write: writeValue, read: valueReader(jsonShape) };
 
-/** Like `freeForm`, but names are sorted when they are read, because Go sends maps in random order. */
+/** Like `freeForm`, but sorts keys when it reads them, because Go sends maps in random order. */
 export const sortedFreeForm: Codec<Value> = {
 	...freeForm,
 	read: valueReader({

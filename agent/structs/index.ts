@@ -1,6 +1,7 @@
 /**
- * One table per record lists each field's internal name, its name in the API, its form, and when it is omitted. The JSON of answers, the
- * messages between agents (msgpack) and those for subscribers (protobuf) are derived from it.
+ * Each record has one table that lists, for every field, its internal name, its API name, its form, and when it is
+ * omitted. JSON responses, messages between agents (msgpack) and messages for subscribers (protobuf) are all derived
+ * from that table.
  */
 export {
 	authMethodInput,

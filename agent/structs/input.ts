@@ -2,14 +2,15 @@ import { anything, type Decoder, objectOf, schemaOf, withSchema } from "../../li
 import type { Fields } from "./fields.ts";
 
 interface InputOptions {
-	/** Further names that requests may have. */
+	/** Additional field names that requests may contain. */
 	readonly accepts?: readonly string[] | undefined;
 	readonly ignoreUnknown?: boolean;
 }
 
 /**
- * Returns a decoder for records in requests, which returns only the given fields, in the order of the table. Clients may send back
- * everything that answers show, so fields without a decoder are accepted and ignored.
+ * Returns a decoder for a record in a request. The result contains only the fields that were sent, in table order.
+ * Clients may send back anything that they received in a response, so fields without a decoder are accepted and
+ * ignored.
  */
 export function inputOf<Item>(
 	fields: Fields,
@@ -20,6 +21,7 @@ export function inputOf<Item>(
 		name,
 		decode: kind === "unused" ? undefined : form.decode,
 	}));
+
 	const decoders = [
 		...all.map(({ name, decode = anything }) => [name, decode]),
 		...accepts.map((name) => [name, anything]),
@@ -27,6 +29,7 @@ export function inputOf<Item>(
 	const object = objectOf(Object.fromEntries(decoders) as Readonly<Record<string, Decoder<unknown>>>, {
 		ignoreUnknown,
 	});
+
 	return withSchema(schemaOf(object), (value, field) => {
 		const given = object(value, field);
 		const decoded: Record<string, unknown> = {};
@@ -37,7 +40,7 @@ export function inputOf<Item>(
 	});
 }
 
-/** Returns a decoder for complete records: fields that were not given are those of `zero`. */
+/** Returns a decoder that fills in missing fields from `zero`. */
 export function completed<Item>(decode: Decoder<Partial<Item>>, zero: Item): Decoder<Item> {
 	return withSchema(schemaOf(decode), (value, field) => ({ ...zero, ...decode(value, field) }));
 }

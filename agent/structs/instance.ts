@@ -49,7 +49,8 @@ class HealthEntryView {
 	}
 }
 
-// The rest is about elements of `/v1/catalog/service/NAME`, which have the fields of both the node and the service.
+// The rest of this file describes the elements of `/v1/catalog/service/NAME`, which combine the fields of the node and
+// the service.
 
 const { id, node, address, datacenter, taggedAddresses, meta } = nodeFields;
 const listedNodeFields = { id, node, address, datacenter, taggedAddresses, meta: { ...meta, name: "NodeMeta" } };
@@ -63,11 +64,15 @@ const listedServiceFields: Fields = {
 	socketPath: optional("ServiceSocketPath", text, { absentAs: "" }),
 };
 
-/** Returns the service's fields in the order of this list, with a prefix. Peers and indexes keep their names. */
+/**
+ * Returns the service's fields in the order of the catalog response, prefixed with `Service`. `PeerName` and the
+ * indexes keep their names.
+ */
 function prefixed(fields: typeof serviceFields): Fields {
 	const { kind, id, service, tags, address, taggedAddresses, weights, ...rest } = fields;
 	const { locallyRegisteredAsSidecar: _, peerName, createIndex, modifyIndex, ...others } = rest;
 	const own: Fields = { kind, id, service, tags, address, taggedAddresses, weights, ...others };
+
 	return {
 		...Object.fromEntries(Object.entries(own).map(([key, each]) => [key, { ...each, name: `Service${each.name}` }])),
 		peerName,
@@ -83,7 +88,7 @@ export const catalogServiceJson = joinedJson<InstanceRecord>(
 
 export const catalogServiceSelectors = { ...selectorsOf(listedNodeFields), ...selectorsOf(listedServiceFields) };
 
-/** The fields of the service and, with other names, those of the node. */
+/** The fields of the service, plus those of the node under different names. */
 interface ListedMessage extends ServiceMessage {
 	/** The name of the node. */
 	readonly node: string;
@@ -131,7 +136,10 @@ function instanceOf(given: ListedMessage): InstanceRecord {
 	};
 }
 
-/** Returns an instance as Consul's filter for the list of services sees it: the node has only its name (measured). */
+/**
+ * Returns an instance as Consul's filter for the service list sees it: all node fields except the name are empty
+ * (observed in Consul).
+ */
 export function listedServiceShape(instance: InstanceRecord): Struct {
 	return { ...catalogServiceJson.shape(instance), ...nodeUnseen };
 }

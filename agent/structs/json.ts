@@ -4,17 +4,23 @@ import type { Fields, Form } from "./fields.ts";
 /** A record as the API shows it, with fields in Consul's order. */
 export type Struct = Readonly<Record<string, Encodable>>;
 
-/** The ways to get the JSON of a record. All have the same content. */
+/** Three ways to produce the JSON of a record. All yield the same content. */
 export interface RecordJson<Item> {
-	/** Returns an object for `encodeJson`, and for answers that change some fields. */
+	/** Returns a plain object, for `encodeJson` and for responses that modify some fields. */
 	shape(item: Item): Struct;
-	/** Returns an object that computes a field when it is read, for filters, which read few of them. `encodeJson` does not see the fields. */
+	/**
+	 * Returns an object that computes each field on access. This suits filters, which read only a few. `encodeJson` does
+	 * not see these fields.
+	 */
 	view(item: Item): Struct;
-	/** Returns the compact text. It takes half the time of encoding the shape, because the text of the names is prepared. */
+	/**
+	 * Returns compact JSON text. This is twice as fast as encoding the shape, because the field names are already
+	 * encoded.
+	 */
 	text(item: Item): string;
 }
 
-/** A part of an answer: the fields of one record. */
+/** The fields that one record contributes to a response. */
 interface Part<Item> {
 	readonly columns: readonly Column[];
 	readonly recordOf: (item: Item) => unknown;
@@ -23,28 +29,35 @@ interface Part<Item> {
 interface Column {
 	readonly property: string;
 	readonly name: string;
-	/** The text of the name, with its colon. */
+	/** The encoded name, followed by a colon. */
 	readonly prefix: string;
-	/** The same after a comma. It is made with `join`, because V8 would keep a concatenation as a tree of its parts. */
+	/**
+	 * `prefix` with a leading comma. It is built with `join`, because V8 would store a concatenation as a tree of its
+	 * parts.
+	 */
 	readonly nextPrefix: string;
-	/** The same with the value, for an empty text, which many fields have. */
+	/** `nextPrefix` followed by the encoded empty string. It is cached because many fields are empty. */
 	nextEmpty: string | undefined;
 	readonly form: Form<unknown>;
 	readonly omits: ((value: unknown) => boolean) | undefined;
 	readonly absentAs: unknown;
 }
 
-/** Returns the JSON of records with these fields. */
+/** Returns the JSON encoders for records with these fields. */
 export function recordJson<Item>(fields: Fields): RecordJson<Item> {
 	return joinedJson([fields, (item) => item]);
 }
 
-/** Returns the JSON of answers that have the fields of several records. Each part has a table and a function that finds its record. */
+/**
+ * Returns the JSON encoders for a response that combines several records. Each argument is a field table and a function
+ * that selects its record.
+ */
 export function joinedJson<Item>(
 	...given: readonly (readonly [fields: Fields, recordOf: (item: Item) => unknown])[]
 ): RecordJson<Item> {
 	const parts: readonly Part<Item>[] = given.map(([fields, recordOf]) => ({ columns: columnsOf(fields), recordOf }));
 	const View = viewOf(parts);
+
 	return {
 		view: (item) => new View(item) as unknown as Struct,
 		shape(item) {
@@ -80,7 +93,7 @@ function nextText(column: Column, value: unknown): string {
 	return column.nextEmpty;
 }
 
-/** Returns a class whose instances have the fields of an answer as getters. */
+/** Returns a class that exposes the fields of a response as getters. */
 function viewOf<Item>(parts: readonly Part<Item>[]): new (item: Item) => object {
 	class View {
 		readonly item: Item;
@@ -89,6 +102,7 @@ function viewOf<Item>(parts: readonly Part<Item>[]): new (item: Item) => object 
 			this.item = item;
 		}
 	}
+
 	for (const { columns, recordOf } of parts) {
 		for (const column of columns) {
 			Object.defineProperty(View.prototype, column.name, {
@@ -99,10 +113,11 @@ function viewOf<Item>(parts: readonly Part<Item>[]): new (item: Item) => object 
 			});
 		}
 	}
+
 	return View;
 }
 
-/** Returns the value of a field, or undefined if the answer omits it. */
+/** Returns the value of a field, or undefined if the response omits it. */
 function shownValue(record: Readonly<Record<string, unknown>>, { property, omits, absentAs }: Column): unknown {
 	const value = record[property];
 	if (value === undefined) return absentAs;

@@ -13,7 +13,7 @@ export interface KvEntry extends Omit<KvRecord, "value"> {
 
 const noBytes = new Uint8Array();
 
-/** Bytes are base64 in answers, and null if they are empty. */
+/** Responses encode bytes as base64, or as null if there are none. */
 const value: Form<Uint8Array | null> = {
 	json: (given) => (given === null || given.byteLength === 0 ? null : base64(given)),
 	text: valueText,
@@ -31,7 +31,10 @@ const keyFields = fieldsOf<KvEntry>()({
 
 export const keyMsgpack = msgpackOf<KvEntry>(keyFields);
 
-/** `text` does the same as the table, but in straight code, because keys are encoded more often than anything else (measured: 25% faster). */
+/**
+ * `text` is a hand-written equivalent of the table, because keys are encoded more often than anything else. It measured
+ * 25% faster.
+ */
 export const keyJson: RecordJson<KvEntry> = {
 	...recordJson<KvEntry>(keyFields),
 	text({ lockIndex, key, flags, value: given, session, createIndex, modifyIndex }) {
@@ -43,7 +46,7 @@ export const keyJson: RecordJson<KvEntry> = {
 	},
 };
 
-/** Returns the record of a key that another agent has sent. */
+/** Converts a key that another agent has sent into a record. */
 export function keyRecordOf(entry: KvEntry): KvRecord {
 	return { ...entry, value: entry.value ?? noBytes };
 }

@@ -55,12 +55,12 @@ const proxyStruct = partial({
 
 const connectStruct = partial({ Native: bool, SidecarService: freeForm, PeerMeta: freeForm });
 
-/** The field `Proxy` of a service. */
+/** The `Proxy` field of a service. */
 export const proxy = meshFields(proxyStruct);
 
 const connectFields = meshFields(connectStruct);
 
-/** The field `Connect` of a service, without the registration of its sidecar, which is in `sidecarService`. */
+/** The `Connect` field of a service, without the sidecar registration, which `sidecarService` handles. */
 export const connect: Codec<MeshFields> = {
 	...connectFields,
 	write: (writer, { SidecarService: _, ...fields }) => connectFields.write(writer, fields),
@@ -70,8 +70,8 @@ export const connect: Codec<MeshFields> = {
 };
 
 /**
- * The registration of a sidecar inside that of a service, spelled as in the API. Consul has a struct for it in `Connect` but never
- * fills it. This field is our own, and Consul's members skip it.
+ * The sidecar registration nested in a service registration, with the API's field names. Consul has a struct for it in
+ * `Connect` but never fills it in. This field is specific to disco, and Consul members skip it.
  */
 export const sidecarService: Codec<Value | undefined> = {
 	...freeForm,
@@ -80,10 +80,13 @@ export const sidecarService: Codec<Value | undefined> = {
 	omits: (value) => value === undefined,
 };
 
-/** Returns a codec for only the fields that are not zero, spelled as in the API. Nearly all services have none. */
+/**
+ * Returns a codec that keeps only the non-zero fields, under their API names. Nearly all services have no such fields.
+ */
 function meshFields(whole: Codec<MeshFields>): Codec<MeshFields> {
 	const none: MeshFields = Object.freeze({});
 	const noneEncoded = encode(whole, whole.zero);
+
 	return {
 		zero: none,
 		write: (writer, value) => {
@@ -100,7 +103,10 @@ function meshFields(whole: Codec<MeshFields>): Codec<MeshFields> {
 	};
 }
 
-/** Returns the codec of a list whose elements lose their zero fields while they are read, so that a long list needs no second pass. */
+/**
+ * Returns a list codec that drops the zero fields of each element as it reads it, so that a long list needs no second
+ * pass.
+ */
 function listWithoutZeros(element: Codec<MeshFields>): Codec<readonly MeshFields[] | null> {
 	return list({ ...element, read: converting(element, (fields) => withoutZeros(fields, "unchanged")) });
 }

@@ -2,14 +2,14 @@ import { isZero } from "../../lib/json/index.ts";
 import { type Codec, converting, type StructField, structOf } from "../../lib/msgpack/index.ts";
 import type { Field, Fields } from "./fields.ts";
 
-/** Returns the codec of records with these fields. Names and order of the fields are those of Consul's structs. */
+/** Returns the codec for records with these fields. The names and order of the fields match Consul's structs. */
 export function msgpackOf<Item>(fields: Fields): Codec<Item> {
 	const all = Object.entries(fields);
 	const declared = [...all.filter(([, { isNewer }]) => isNewer !== true), ...all.filter(([, { isNewer }]) => isNewer)];
 	return structOf(declared.map(([property, each]) => structField(property, each)));
 }
 
-/** Returns the codec of one field, for messages that have it outside of its record. */
+/** Returns the codec for one field, for messages that carry it outside its record. */
 export function codecOf<Value>(field: Field<Value>): Codec<Value> {
 	return structField("", field).codec as Codec<Value>;
 }
@@ -23,7 +23,10 @@ function structField(property: string, { name, form, kind, isNewer }: Field<unkn
 	};
 }
 
-/** Returns a codec that writes an absent value as zero, and reads an empty value as absent. Some codecs do this themselves. */
+/**
+ * Returns a codec that writes an absent value as zero and reads an empty value as absent. A codec that already does so
+ * is returned as it is.
+ */
 function absentWhenZero(codec: Codec<unknown>): Codec<unknown> {
 	if (codec.zero === undefined) return codec;
 	return {

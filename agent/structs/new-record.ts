@@ -1,8 +1,8 @@
 import type { Indexed } from "../state/index.ts";
 
 /**
- * Returns a record for content that is not in the catalog yet. `modifyIndex` is the index that the record must have there for the
- * content to replace it, or 0.
+ * Returns a record for content that is not in the catalog yet. To replace an existing record, pass its `modifyIndex`;
+ * otherwise it is 0.
  */
 export function newRecord<Content>(content: Content, modifyIndex = 0): Content & Indexed {
 	return { ...content, createIndex: 0, modifyIndex };

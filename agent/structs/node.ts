@@ -12,7 +12,7 @@ const region = recordForm<Locality>(
 	fieldsOf<Locality>()({ region: field("Region", text), zone: field("Zone", text, { omits: (zone) => zone === "" }) }),
 );
 
-/** The field of nodes and services. A locality without a region counts as absent. */
+/** The `Locality` field of nodes and services. A locality without a region counts as absent. */
 export const localityField = optional(
 	"Locality",
 	{

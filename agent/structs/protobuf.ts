@@ -1,6 +1,6 @@
 import type { Fields } from "./fields.ts";
 
-/** The name of the message for both indexes of a record. */
+/** The name of the nested message that holds a record's two indexes. */
 const raftIndexMessage = "RaftIndex";
 
 /** The protobuf form of a record. */
@@ -11,22 +11,28 @@ export interface RecordProtobuf<Item> {
 	convert(item: Item): Readonly<Record<string, unknown>>;
 }
 
-/** Returns the protobuf form of records with these fields. `raftIndex` is the number of the indexes' field, if the message has it. */
+/**
+ * Returns the protobuf form of records with these fields. `raftIndex` is the field number of the indexes, if the
+ * message includes them.
+ */
 export function protobufOf<Item>(fields: Fields, raftIndex?: number): RecordProtobuf<Item> {
 	const columns = Object.entries(fields).flatMap(([property, { name, form, protobuf: number }]) =>
 		number === undefined || form.protobuf === undefined ? [] : [{ property, name, number, ...form.protobuf }],
 	);
 	const message = Object.fromEntries(columns.map(({ name, type, number }) => [name, `${type} ${number}`]));
+
 	return {
 		message: raftIndex === undefined ? message : { ...message, [raftIndexMessage]: `${raftIndexMessage} ${raftIndex}` },
 		convert(item) {
 			const given = item as Readonly<Record<string, unknown>>;
 			const converted: Record<string, unknown> = {};
+
 			for (const { property, name, convert } of columns) {
 				const value = given[property];
 				if (value === undefined || value === null) continue;
 				converted[name] = convert === undefined ? value : convert(value);
 			}
+
 			if (raftIndex !== undefined) {
 				converted[raftIndexMessage] = { CreateIndex: given["createIndex"], ModifyIndex: given["modifyIndex"] };
 			}

@@ -16,7 +16,7 @@ import { contentOf } from "./new-record.ts";
 
 type Target = NonNullable<QueryFailover["targets"]>[number];
 
-/** Clients of the Enterprise version send these. */
+/** Consul Enterprise clients send these fields. */
 const accepts = ["Namespace", "Partition"];
 
 const templateFields = fieldsOf<QueryTemplate>()({
@@ -52,7 +52,7 @@ const serviceFields = fieldsOf<QueryService>()({
 const dnsCodec = struct({ TTL: string });
 const dnsDecoder = objectOf({ TTL: textDecoder });
 
-/** The TTL of DNS answers, which is in an object of its own. */
+/** The TTL of DNS answers, which the API nests in an object. */
 const dns: Form<string> = {
 	json: (TTL) => ({ TTL }),
 	text: (TTL) => `{"TTL":${text.text(TTL)}}`,
@@ -77,5 +77,5 @@ const queryFields = fieldsOf<PreparedQueryRecord>()({
 
 export const queryJson = recordJson<PreparedQueryRecord>(queryFields);
 export const queryMsgpack: Codec<PreparedQueryRecord> = msgpackOf(queryFields);
-/** Decodes a prepared query as clients send it. It checks only the form; the servers report what is missing. */
+/** Decodes a prepared query as clients send it. This checks only the structure; the servers report missing fields. */
 export const queryInput: Decoder<PreparedQueryContent> = completed(inputOf(queryFields), contentOf(queryMsgpack.zero));

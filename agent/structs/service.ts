@@ -11,7 +11,7 @@ import { localityField } from "./node.ts";
 import { protobufOf } from "./protobuf.ts";
 import { selectorsOf } from "./selectors.ts";
 
-/** A service without the name of its node, because all messages have it elsewhere. */
+/** A service without its node name, which every message carries separately. */
 export type ServiceStruct = ServiceContent & Indexed;
 type Weights = ServiceContent["weights"];
 
@@ -19,11 +19,13 @@ const addressFields = fieldsOf<ServiceAddress>()({
 	address: field("Address", text, { protobuf: 1 }),
 	port: field("Port", integer, { protobuf: 2 }),
 });
+
 const portFields = fieldsOf<ServicePort>()({
 	name: field("Name", text),
 	port: field("Port", integer),
 	isDefault: field("Default", boolean),
 });
+
 const weightFields = fieldsOf<Weights>()({
 	passing: field("Passing", integer, { protobuf: 1 }),
 	warning: field("Warning", integer, { protobuf: 2 }),
@@ -33,7 +35,7 @@ const weight = recordForm<Weights>(weightFields, { message: "Weights" });
 const weightMax = 65_535;
 const weightsDefault: Weights = Object.freeze({ passing: 1, warning: 1 });
 
-/** Missing and invalid weights are read as 1 and 1. */
+/** Missing or invalid weights are read as `{ passing: 1, warning: 1 }`. */
 const weights: Form<Weights> = {
 	...weight,
 	msgpack: {
@@ -47,13 +49,13 @@ const weights: Form<Weights> = {
 	},
 };
 
-/** Returns the form of a part that only a service mesh uses. Records have it under the API's names. */
+/** Returns the form of a field that only a service mesh uses. Records store its content under the API's names. */
 function meshForm<Fields extends MeshFields | Value | undefined>(msgpack: Codec<Fields>): Form<Fields> {
 	const json = (value: Fields) => value as Struct;
 	return { json, text: (value) => encodeJson(json(value)), msgpack };
 }
 
-/** The metadata of a service in lists and at its agent, where it is never null. */
+/** Service metadata as the catalog lists and the agent's endpoints show it: never null. */
 export const metaOrEmpty: Form<StringMap | null> = {
 	...textMap,
 	json: (value) => textMap.json(value ?? {}),
@@ -93,16 +95,17 @@ export const serviceFields = shownAs<ApiService>()(
 export const serviceJson = recordJson<ServiceStruct>(serviceFields);
 export const serviceSelectors = selectorsOf(serviceFields);
 export const serviceProtobuf = protobufOf<ServiceStruct>(serviceFields, 14);
-/** The messages of parts of a service. */
+
+/** The protobuf messages that are nested in a service. */
 export const addressProtobuf = protobufOf<ServiceAddress>(addressFields);
 export const weightsProtobuf = protobufOf<Weights>(weightFields);
 
-/** A service in msgpack, where the registration of its sidecar is next to `Connect` instead of inside. */
+/** A service in msgpack, where the sidecar registration is next to `Connect` instead of inside it. */
 export interface ServiceMessage extends ServiceStruct {
 	readonly sidecar?: Value;
 }
 
-/** Only disco knows this field. */
+/** This field is specific to disco. */
 export const sidecarField = optional("SidecarService", meshForm(sidecarService), { isNewer: true });
 const message = msgpackOf<ServiceMessage>({ ...serviceFields, sidecar: sidecarField });
 
@@ -117,9 +120,13 @@ export function serviceMessage(service: ServiceStruct): ServiceMessage {
 	return sidecar === undefined ? service : { ...service, sidecar };
 }
 
-/** Consul's members that support several ports leave `Port` empty when they send `Ports`. */
+/**
+ * Converts a message back into a service. Consul members that support multiple ports leave `Port` empty when they send
+ * `Ports`.
+ */
 export function serviceOfMessage<Message extends ServiceMessage>(message: Message): Omit<Message, "sidecar"> {
 	if (message.ports === undefined && message.sidecar === undefined) return message;
+
 	const { sidecar, ...service } = message;
 	return {
 		...service,

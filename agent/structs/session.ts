@@ -9,7 +9,7 @@ import { msgpackOf } from "./msgpack.ts";
 
 /** A session or a request for one, as it is sent between agents. */
 export interface SessionMessage extends Omit<SessionRecord, "behavior" | "nodeChecks" | "createdMs"> {
-	/** Requests may have any text. */
+	/** In a request, this may be any string. */
 	readonly behavior: string;
 	/** Null if the message has no such list. */
 	readonly nodeChecks: readonly string[] | null;
@@ -21,7 +21,7 @@ function checksJson(ids: readonly string[]) {
 	return ids.length === 0 ? null : ids.map((id) => ({ ID: id, Namespace: "" }));
 }
 
-/** Checks of services have a namespace next to their ID. The list is null if it is empty. */
+/** Each service check is an ID with a namespace. An empty list is encoded as null. */
 const serviceChecks: Form<readonly string[]> = {
 	json: checksJson,
 	text: (ids) => encodeJson(checksJson(ids)),
@@ -48,7 +48,7 @@ const sessionFields = fieldsOf<SessionMessage>()({
 export const sessionJson = recordJson<SessionRecord>(sessionFields);
 export const sessionMsgpack: Codec<SessionMessage> = msgpackOf(sessionFields);
 
-/** Returns the record of a session that another agent has sent. */
+/** Converts a session that another agent has sent into a record. */
 export function sessionRecordOf(message: SessionMessage): SessionRecord {
 	return {
 		...message,

@@ -6,7 +6,7 @@ import { type Form, shapedForm } from "./fields.ts";
 /** Go's zero time, which stands for "never", in milliseconds since the Unix epoch. */
 export const zeroTimeMs = -62_135_596_800_000;
 
-/** Returns a time as messages between agents have it. */
+/** Encodes a time for messages between agents. */
 export function timeBytes(ms: number | undefined): Uint8Array {
 	return encodeTime(ms === undefined || ms === zeroTimeMs ? undefined : BigInt(Math.round(ms)) * 1_000_000n);
 }
@@ -17,7 +17,7 @@ export function timeMsOf(encoded: Uint8Array | null): number | undefined {
 	return nanoseconds === undefined ? undefined : Number(nanoseconds / 1_000_000n);
 }
 
-/** Returns a time in RFC 3339 without zeros at the end of the fraction, as Consul writes it. */
+/** Formats a time as RFC 3339 without trailing zeros in the fraction, as Consul does. */
 export function timeText(ms: number = zeroTimeMs): string {
 	return new Date(ms).toISOString().replace(/\.?0+Z$/, "Z");
 }
@@ -27,7 +27,8 @@ const decode: Decoder<number> = withSchema({ type: "string", description: "a tim
 	const isTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/.test(given);
 	const ms = isTime ? Date.parse(given) : Number.NaN;
 	if (!Number.isNaN(ms)) return ms;
-	const message = `parsing time ${JSON.stringify(given)} as ${field}: write it like 2027-01-31T12:00:00Z`;
+
+	const message = `parsing time ${JSON.stringify(given)} as ${field}: expected a time such as 2027-01-31T12:00:00Z`;
 	throw new DiscoError("JSON_FIELD_INVALID", message);
 });
 
@@ -42,7 +43,7 @@ export const serverTime: Form<number | undefined> = shapedForm(timeText, {
 	},
 });
 
-/** A time that clients can set. Messages have null if it is absent. */
+/** A time that clients can set. Messages carry null if it is absent. */
 export const timeOrNull: Form<number | undefined> = shapedForm<number | undefined>(timeText, {
 	decode,
 	msgpack: {

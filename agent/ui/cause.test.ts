@@ -12,7 +12,7 @@ it.each([
 	["web-1: the balancer cannot connect to [::1]:80: timed out", "", "timed out", "at [::1]:80"],
 	["503", "503", "", ""],
 	["5030 files are open", "", "5030 files are open", ""],
-	["Agent not live or unreachable", "", "The agent does not respond", ""],
+	["Agent not live or unreachable", "", "The agent is unreachable", ""],
 	["", "", "", ""],
 ])("finds the cause in %j", (reason, code, lead, rest) => {
 	expect(causeOf(reason)).toEqual({ code, lead, rest });

@@ -6,19 +6,24 @@ export interface DashboardSubject {
 }
 
 /**
- * Fills the placeholders of a template from `ui_config.dashboard_url_templates`, such as `{{Service.Name}}` and `{{Service.Meta.team}}`. Their
- * values are encoded for URLs, and missing ones are empty. Returns undefined if the result is not a link to a web page.
+ * Fills in the placeholders of a template from `ui_config.dashboard_url_templates`, such as `{{Service.Name}}` and
+ * `{{Service.Meta.team}}`. Values are URL-encoded, and missing ones are empty. Returns undefined if the result is not
+ * an HTTP or HTTPS URL.
  */
 export function dashboardUrl(template: string | undefined, subject: DashboardSubject): string | undefined {
 	if (template === undefined) return undefined;
+
 	const filled = template.replace(/\{\{\s*([^{}]+?)\s*\}\}/g, (_all, path: string) =>
 		encodeURIComponent(valueAt(subject, path)),
 	);
+
 	const url = URL.parse(filled);
 	return url !== null && ["http:", "https:"].includes(url.protocol) ? url.href : undefined;
 }
 
-/** Names in metadata may contain dots, so only the first two parts of `Service.Meta.NAME` are names of fields. */
+/**
+ * Looks up a dotted path. Metadata keys may contain dots, so everything after `Service.Meta.` is treated as one key.
+ */
 function valueAt(subject: DashboardSubject, path: string): string {
 	const [first = "", second = "", ...rest] = path.split(".");
 	let value: unknown = subject;

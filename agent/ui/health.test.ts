@@ -37,7 +37,7 @@ describe("a service", () => {
 		[states(5, 1), "warning", "1 of 6 healthy"],
 		[states(1, 0, ["maintenance"]), "critical", "0 of 2 healthy"],
 		[states(0, 8, ["maintenance"]), "maintenance", "8 of 9 healthy"],
-		[states(0, 2, ["warning"]), "warning", "1 of 3 warns"],
+		[states(0, 2, ["warning"]), "warning", "1 of 3 warning"],
 		[states(0, 8, ["none"]), "passing", "9 of 9 healthy"],
 		[states(0, 0, ["none"]), "none", "1 without checks"],
 	])("%j is %s: %s", (counts, state, text) => {

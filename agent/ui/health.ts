@@ -19,7 +19,7 @@ export function stateOfNode(checks: readonly Check[]): State {
 	return worstOf(checks.map(stateOfCheck));
 }
 
-/** Returns the state of an instance from its checks and its node's. */
+/** Returns the state of an instance, based on its own checks and those of its node. */
 export function stateOfInstance(checks: readonly Check[]): State {
 	return worstOf(
 		checks.map(stateOfCheck),
@@ -28,19 +28,20 @@ export function stateOfInstance(checks: readonly Check[]): State {
 }
 
 /**
- * Returns the state of a service. It is down only if no instance gets clients, as in `disco status`. `hasLost` means that it lost instances with
- * a server.
+ * Returns the state of a service. As in `disco status`, it is down only if no instance can receive traffic. `hasLost`
+ * means that some of its instances were lost with a server.
  */
 export function stateOfCounts({ critical, warning, passing, maintenance, none }: HealthCounts, hasLost = false): State {
 	if (critical > 0 && warning + passing + none === 0) return "critical";
 	if (critical + warning > 0 || hasLost) return "warning";
-	return maintenance > 0 ? "maintenance" : passing > 0 ? "passing" : "none";
+	if (maintenance > 0) return "maintenance";
+	return passing > 0 ? "passing" : "none";
 }
 
-/** Returns the health of a service in words: `10 of 12 healthy`, `1 of 3 warns`. */
+/** Describes the health of a service: `10 of 12 healthy`, `1 of 3 warning`. */
 export function describeCounts({ critical, warning, passing, maintenance, none }: HealthCounts): string {
 	const total = critical + warning + passing + maintenance + none;
 	if (none === total) return `${total} without checks`;
-	if (critical === 0 && warning > 0) return `${warning} of ${total} ${warning === 1 ? "warns" : "warn"}`;
+	if (critical === 0 && warning > 0) return `${warning} of ${total} warning`;
 	return `${passing + none} of ${total} healthy`;
 }

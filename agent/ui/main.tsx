@@ -14,10 +14,14 @@ import { LoginPage } from "./frame/login-page.tsx";
 import { completeAddress, followLinks, linkTo, place } from "./router.ts";
 import { sections } from "./sections.ts";
 
-/** The login replaces the pages for a visitor who may read no service. Otherwise at least the servers' own service is visible. */
+/**
+ * Chooses the screen. An anonymous visitor who cannot read any service gets the login page. All others see at least the
+ * servers' own service.
+ */
 const screen = computed(() => {
 	if (loginWish.value === "asked") return "login";
 	if (!isAnonymous() || loginWish.value === "declined") return "pages";
+
 	const { value, failure } = liveServices.value;
 	if (value === undefined && failure === undefined) return "nothing";
 	return value?.length === 0 || failure?.status === 403 ? "login" : "pages";
@@ -27,6 +31,7 @@ function App() {
 	const { datacenter, section: wanted, path } = place.value;
 	const section = wanted === "" ? sections[0] : sections.find((each) => each.path === wanted);
 	const view = `${session.value}/${datacenter}`;
+
 	return (
 		<>
 			<Situation key={view} />
@@ -51,7 +56,7 @@ function NoPage() {
 		<>
 			<Title text="Page not found" />
 			<p class="empty">
-				This address does not belong to a page. <a href={linkTo("services")}>Show the services</a>
+				There is no page at this address. <a href={linkTo("services")}>Show all services</a>
 			</p>
 		</>
 	);
@@ -60,9 +65,10 @@ function NoPage() {
 completeAddress(sections.map(({ path }) => path));
 followLinks();
 followVersion();
-followLogin(() => notify("The token is not valid any more. Log in again."));
+followLogin(() => notify("The token is no longer valid. Log in again."));
 listenToKeys();
 loadSectionsWhenIdle();
+
 const app = document.querySelector("#app");
 if (app !== null) {
 	app.replaceChildren();

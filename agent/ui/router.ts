@@ -2,7 +2,7 @@ import { computed, signal } from "@preact/signals";
 import { root, settings } from "./settings.ts";
 import { withDatacenter } from "./short-paths.ts";
 
-/** What the URL shows. The paths are those of Consul's UI: `/ui/DATACENTER/services/NAME`. */
+/** The page that the URL refers to. Paths match those of Consul's UI: `/ui/DATACENTER/services/NAME`. */
 export interface Place {
 	readonly datacenter: string;
 	/** Empty for the start page. */
@@ -43,16 +43,17 @@ export function open(url: string): void {
 	scrollTo(0, 0);
 }
 
-/** Returns a parameter after the `?`, such as the filter of a list. */
+/** Returns a query parameter, such as the filter of a list. */
 export function parameter(name: string): string {
 	return new URL(address.value).searchParams.get(name) ?? "";
 }
 
-/** Changes a parameter after the `?`. An empty value removes it. */
+/** Sets a query parameter. An empty value removes it. */
 export function setParameter(name: string, value: string): void {
 	const url = new URL(location.href);
 	if (value === "") url.searchParams.delete(name);
 	else url.searchParams.set(name, value);
+
 	history.replaceState(null, "", url);
 	address.value = url.href;
 }
@@ -69,16 +70,18 @@ export function completeAddress(sections: readonly string[]): void {
 	address.value = url.href;
 }
 
-/** Opens links between pages without loading the page again. */
+/** Handles links between pages and the browser's back button without reloading. */
 export function followLinks(): void {
 	addEventListener("popstate", () => {
 		address.value = location.href;
 		visits.value += 1;
 	});
+
 	document.addEventListener("click", (event) => {
 		const isPlain = event.button === 0 && !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey);
 		const link = event.target instanceof Element ? event.target.closest("a") : null;
 		if (!isPlain || event.defaultPrevented || link === null || !link.href.startsWith(pages.href)) return;
+
 		event.preventDefault();
 		open(link.href);
 	});

@@ -2,7 +2,7 @@ import type { FunctionComponent } from "preact";
 import type { IconName } from "./components/icon.tsx";
 import { settings } from "./settings.ts";
 
-/** A page of the navigation, with the pages of its single objects: `services` and `services/web`. */
+/** An entry in the navigation. It covers a list page and its detail pages, such as `services` and `services/web`. */
 export interface Section {
 	/** First part of the path after the datacenter, and the name of the icon. */
 	readonly path: IconName;
@@ -10,9 +10,9 @@ export interface Section {
 	readonly label: string;
 	/** The key that opens the section after `g`. */
 	readonly key: string;
-	/** Loads the page when it is first opened, from all.ts. The page reads the rest of the path from `place`. */
+	/** Loads the page from all.ts when it is first opened. The page reads the rest of the path from `currentPage`. */
 	readonly load: () => Promise<FunctionComponent>;
-	/** Whether the page stays when the rest of the path changes, instead of starting again. */
+	/** Whether the page stays mounted when the rest of the path changes. */
 	readonly isOnePage?: boolean;
 }
 

@@ -1,18 +1,18 @@
 /** The settings that the agent writes into the page. */
 interface Settings {
-	/** Path of the pages, with a slash at both ends: `/ui/`. */
+	/** The base path of the UI, with a slash at both ends: `/ui/`. */
 	readonly contentPath: string;
 	readonly datacenter: string;
-	/** The agent's node and version. Both are empty with access control. */
+	/** The agent's node name and version. Both are empty if ACLs are enabled. */
 	readonly node: string;
 	readonly version: string;
-	/** The DNS domain, without a dot at its end. */
+	/** The DNS domain, without a trailing dot. */
 	readonly domain: string;
-	/** Whether access control is on, so that a token may show more. */
+	/** Whether ACLs are enabled, in which case logging in may reveal more. */
 	readonly acls: boolean;
-	/** Why the pages must not write, or an empty text if they may. */
+	/** The reason why the UI is read-only, or an empty string if it may write. */
 	readonly readOnly: string;
-	/** Templates of links to dashboards (`ui_config.dashboard_url_templates`). */
+	/** URL templates for dashboard links (`ui_config.dashboard_url_templates`). */
 	readonly dashboards: { readonly service?: string; readonly instance?: string; readonly node?: string };
 	/** Whether `disco dev` runs this agent. */
 	readonly dev: boolean;
@@ -22,7 +22,9 @@ const written = document.querySelector<HTMLMetaElement>('meta[name="disco-settin
 
 export const settings = JSON.parse(written) as Settings;
 
-/** The URL of the agent as the browser sees it, which may include a reverse proxy's prefix: `https://host/tools/disco/`. */
+/**
+ * The URL of the agent as the browser sees it, which may include a reverse proxy's prefix: `https://host/tools/disco/`.
+ */
 export const root = document.baseURI;
 
 // The page's `<base>` is relative to the URL that was loaded. Navigation changes the URL, so make it absolute.

@@ -1,6 +1,6 @@
 /**
- * Returns the path with the datacenter if it begins with a section, as `routes` and `services/web` do. A path such as
- * `tools/services` stays as it is, because a datacenter may have the name of a section.
+ * Prepends the datacenter to a path that begins with a section, such as `routes` or `services/web`. A path such as
+ * `tools/services` is left alone, because a datacenter may have the same name as a section.
  */
 export function withDatacenter(path: string, datacenter: string, sections: readonly string[]): string {
 	const [first = "", second = ""] = path.split("/");

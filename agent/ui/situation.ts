@@ -9,17 +9,24 @@ import type {
 import { unknownCodes } from "../../lib/api/problems.ts";
 import { describeCounts, type State, stateOfCounts } from "./health.ts";
 
-// Turns the agent's answers into the states that all pages show, so that the navigation and the lists agree. The verdict comes from the agent.
+// Turns the agent's responses into the states that all pages share, so that the navigation and the lists agree. The
+// agent itself computes the overall status.
 
-/** Every server is an instance of this service, through which Consul's tools find them. The pages show the servers themselves instead. */
+/**
+ * Every server is an instance of this service, which is how Consul's tools find servers. The UI hides it and shows the
+ * servers instead.
+ */
 export const serversService = "consul";
 
-/** A server that stopped answering, before or after autopilot removed it. */
+/** A server that stopped responding, whether or not autopilot has removed it yet. */
 export interface Lost {
 	readonly name: string;
 	readonly address: string;
 	readonly sinceMs: number;
-	/** The services and the number of instances that were removed with it. Until then they are in the catalog, and fail. */
+	/**
+	 * The services and the number of instances that were removed with the server. Until the removal, they stay in the
+	 * catalog and fail their checks.
+	 */
 	readonly services: readonly string[];
 	readonly instances: number;
 }
@@ -32,6 +39,7 @@ export function lostOf(state: AutopilotState | undefined): readonly Lost[] {
 		services: Services,
 		instances: Instances,
 	}));
+
 	const failed = Object.values(state?.Servers ?? {})
 		.filter(({ NodeStatus, Name }) => NodeStatus === "failed" && !removed.some(({ name }) => name === Name))
 		.map(({ Name, Address, StableSince }) => ({
@@ -41,10 +49,14 @@ export function lostOf(state: AutopilotState | undefined): readonly Lost[] {
 			services: [],
 			instances: 0,
 		}));
+
 	return [...removed, ...failed];
 }
 
-/** The removal of a node and the record of its loss are two writes, between which the leader may change. */
+/**
+ * Removing a node and recording its loss are separate writes, and the leader may change in between. They can be this
+ * far apart.
+ */
 const removalMs = 5 * 60_000;
 
 /** Returns whether a change removed the lost server, or something on it. */
@@ -55,7 +67,7 @@ export function isRemovalOf({ name, sinceMs }: Lost, { Node, After, Time }: Time
 export interface ServiceState {
 	readonly name: string;
 	readonly state: State;
-	/** The instances in words: `5 of 8 healthy`. */
+	/** A summary of the instances: `5 of 8 healthy`. */
 	readonly health: string;
 	readonly reason: string;
 	readonly changedAt: number | undefined;
@@ -66,11 +78,13 @@ export interface ServiceState {
 /** Returns all services, including those that were lost with a server. */
 export function servicesOf(summaries: readonly BriefServiceSummary[], lost: readonly Lost[]): readonly ServiceState[] {
 	const losses = new Map(lost.flatMap((server) => server.services.map((name) => [name, server] as const)));
+
 	const present = summaries.map((summary): ServiceState => {
 		const { Name: name, Reason: reason, ChangedAt: changed } = summary;
 		const counts = countsOf(summary);
 		const server = losses.get(name);
 		losses.delete(name);
+
 		return {
 			name,
 			summary,
@@ -80,6 +94,7 @@ export function servicesOf(summaries: readonly BriefServiceSummary[], lost: read
 			changedAt: changed === undefined ? undefined : Date.parse(changed),
 		};
 	});
+
 	const gone = [...losses].map(
 		([name, server]): ServiceState => ({
 			name,
@@ -90,6 +105,7 @@ export function servicesOf(summaries: readonly BriefServiceSummary[], lost: read
 			changedAt: server.sinceMs,
 		}),
 	);
+
 	return [...present, ...gone].filter(({ name }) => name !== serversService);
 }
 
@@ -107,7 +123,7 @@ export interface RouteState {
 	readonly name: string;
 	readonly state: State;
 	readonly reason: string;
-	/** Whether the route fails only because the checks of its service do. */
+	/** Whether the route fails only because the checks of its service fail. */
 	readonly followsService: boolean;
 	readonly route: MergedRoute;
 }
@@ -119,13 +135,18 @@ export const routeStates: Readonly<Record<MergedRoute["State"], State>> = {
 	ok: "passing",
 };
 
-/** Returns the routes. A balancer knows only the name of a failing check, so the cause comes from the service. */
+/**
+ * Returns the state of each route. A balancer knows only the name of a failing check, so the reason is taken from the
+ * service.
+ */
 export function routesOf(routes: readonly MergedRoute[], services: readonly ServiceState[]): readonly RouteState[] {
 	const reasons = new Map(services.filter(({ reason }) => reason !== "").map(({ name, reason }) => [name, reason]));
+
 	return routes.map((route) => {
 		const [problem = ""] = route.Problems;
 		const ofService =
 			route.Cause === "check-failing" || route.Cause === "no-instance" ? reasons.get(route.Service) : undefined;
+
 		return {
 			route,
 			name: route.Address || "No address",

@@ -49,7 +49,7 @@ test("a bar begins when the instance was registered, and shows flapping as a war
 	expect(brief([http], [flapping, registered], range)).toEqual([
 		"undefined 0-10",
 		"passing 10-30",
-		"warning 30-50 it changed 30 times",
+		"warning 30-50 changed 30 times",
 		"critical 50-60 HTTP 503",
 	]);
 });

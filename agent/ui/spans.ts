@@ -1,12 +1,12 @@
 import { type HealthState, severity, stateOfCheck, type TimelineEntry } from "../../lib/api/index.ts";
 
-/** A time during which something had the same state. Times are in milliseconds since the Unix epoch. */
+/** A period during which the state did not change. Times are in milliseconds since the Unix epoch. */
 export interface Span {
 	readonly fromMs: number;
 	readonly toMs: number;
 	/** Undefined if nothing existed, or if the state is not known. */
 	readonly state: HealthState | undefined;
-	/** Why, such as the first line of a check's output. */
+	/** The reason for the state, such as the first line of a check's output. */
 	readonly reason: string;
 }
 
@@ -15,7 +15,7 @@ export interface Range {
 	readonly toMs: number;
 }
 
-/** A check as it is now. */
+/** The current state of a check. */
 interface Check {
 	readonly CheckID: string;
 	readonly Status: string;
@@ -24,12 +24,13 @@ interface Check {
 }
 
 /**
- * Returns the states of an instance or node over time, oldest first: at each moment the worst state of its checks, or maintenance. `entries`
- * are the changes of its checks and registration, newest first.
+ * Returns the states of an instance or node over time, oldest first. The state at each moment is maintenance, or else
+ * the worst state of its checks. `entries` are the changes to its checks and its registration, newest first.
  */
 export function spansOf(checks: readonly Check[], entries: readonly TimelineEntry[], range: Range): readonly Span[] {
 	const ids = new Set([...checks.map(({ CheckID: id }) => id), ...entries.flatMap(({ CheckID: id }) => id ?? [])]);
 	const start = Math.max(range.fromMs, startOf(entries));
+
 	const each = [...ids].map((id) => {
 		const current = checks.find(({ CheckID }) => CheckID === id);
 		return spansOfCheck(
@@ -38,21 +39,25 @@ export function spansOf(checks: readonly Check[], entries: readonly TimelineEntr
 			{ fromMs: start, toMs: range.toMs },
 		);
 	});
+
 	const times = [...new Set([range.fromMs, range.toMs, ...each.flat().flatMap(({ fromMs, toMs }) => [fromMs, toMs])])];
 	const limits = times.sort((a, b) => a - b);
+
 	const spans: Span[] = [];
 	for (const [number, fromMs] of limits.slice(0, -1).entries()) {
 		const toMs = limits[number + 1] ?? fromMs;
 		const present = each.flatMap((of) => of.find((span) => span.fromMs <= fromMs && toMs <= span.toMs) ?? []);
 		const { state, reason } = worstOf(present);
+
 		const last = spans.at(-1);
 		if (last?.state === state && last?.reason === reason) spans[spans.length - 1] = { ...last, toMs };
 		else spans.push({ fromMs, toMs, state, reason });
 	}
+
 	return spans;
 }
 
-/** Returns when the instance or node was registered; 0 if that was before the entries. */
+/** Returns when the instance or node was registered, or 0 if that was before the oldest entry. */
 function startOf(entries: readonly TimelineEntry[]): number {
 	const created = entries.find(
 		({ Kind: kind, Before: before }) => (kind === "service" || kind === "node") && before === undefined,
@@ -69,23 +74,28 @@ function spansOfCheck(
 	let until = toMs;
 	let state = current === undefined ? undefined : stateOfCheck(current.CheckID, current.Status);
 	let reason = (current?.Output || current?.Notes || "").trim().split("\n", 1)[0] ?? "";
+
 	const end = (time: number) => {
 		const from = Math.max(time, fromMs);
 		if (from < until && state !== undefined) spans.push({ fromMs: from, toMs: until, state, reason });
 		until = Math.min(until, from);
 	};
+
 	for (const entry of entries) {
 		const { CheckID: id = "", Time: time, FirstTime: first, Changes: changes, Before: before, Output: output } = entry;
 		reason ||= output ?? "";
 		end(Date.parse(time));
+
 		if (first !== undefined) {
 			state = "warning";
-			reason = `it changed ${changes} times`;
+			reason = `changed ${changes} times`;
 			end(Date.parse(first));
 		}
+
 		state = before == null ? undefined : stateOfCheck(id, before);
 		reason = "";
 	}
+
 	end(fromMs);
 	return spans;
 }
@@ -97,7 +107,10 @@ function worstOf(spans: readonly Span[]): Pick<Span, "state" | "reason"> {
 	return { state, reason: state === "passing" ? "" : reason };
 }
 
-/** Divides a range into cells, and returns the span with the worst state in each. A cell without a known state is undefined. */
+/**
+ * Divides a range into cells, and returns the span with the worst state in each. A cell without a known state is
+ * undefined.
+ */
 export function cellsOf(spans: readonly Span[], { fromMs, toMs }: Range, count: number): readonly (Span | undefined)[] {
 	const cellMs = (toMs - fromMs) / count;
 	const known = spans

@@ -1,9 +1,9 @@
-/** Returns a number with its noun: `1 service`, `1,200 services`. */
+/** Formats a number with its noun: `1 service`, `1,200 services`. */
 export function count(number: number, noun: string): string {
 	return `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;
 }
 
-/** Returns the first names, and the number of the others. */
+/** Lists up to `max` names and counts the rest: `a, b, c and 2 more`. */
 export function some(names: readonly string[], max = 3): string {
 	const rest = names.length - max;
 	return rest <= 0

@@ -3,8 +3,8 @@ import type { Clock } from "../../lib/env/index.ts";
 import { parseIpAddress } from "../../lib/net/ip-address.ts";
 
 /**
- * Maximum number of clients whose rate is remembered. Beyond it, the one that came first is forgotten and starts with a full
- * allowance.
+ * Maximum number of clients whose rate is tracked. Beyond that, the oldest client is evicted and starts again with a
+ * full allowance.
  */
 const clientsMax = 65_536;
 
@@ -17,24 +17,30 @@ export class ClientRates {
 		this.#clock = clock;
 	}
 
-	/** Counts an attempt of the client at this IP address. Returns false if it has exceeded `perSecond`. */
+	/** Counts an attempt by the client at this IP address. Returns false if the client has exceeded `perSecond`. */
 	allows(address: string, perSecond: number): boolean {
 		const key = networkOf(address);
 		const nowMs = this.#clock.monotonicMs();
+
 		let allowance = this.#allowances.peek(key);
 		if (allowance === undefined) {
 			allowance = { left: perSecond, atMs: nowMs };
 			this.#allowances.set(key, allowance);
 		}
+
 		allowance.left = Math.min(perSecond, allowance.left + ((nowMs - allowance.atMs) * perSecond) / 1000);
 		allowance.atMs = nowMs;
+
 		if (allowance.left < 1) return false;
 		allowance.left--;
 		return true;
 	}
 }
 
-/** Returns the key for a client's rate: the /64 network for IPv6, because one client can use all its addresses. */
+/**
+ * Returns the key under which a client's rate is tracked. For IPv6, this is the /64 network, because one client can use
+ * all its addresses.
+ */
 function networkOf(client: string): string {
 	const address = client.includes(":") ? parseIpAddress(client) : undefined;
 	return address?.version === 6 ? Buffer.from(address.bytes.subarray(0, 8)).toString("hex") : client;

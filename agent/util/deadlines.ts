@@ -6,16 +6,20 @@ const stepMs = 250;
 const exactMs = 10_000;
 
 export interface Waiting {
-	/** Called when the time is over, but not after `cancel`. */
+	/** Called when the time is up, unless the timer was cancelled. */
 	onDue(): void;
 }
 
-/** Ends long waits. There may be thousands, each due at another time, and a timer for each would cost more than the wait itself. */
+/**
+ * Times out long waits in batches. There may be thousands, each due at a different time, and a timer for each would
+ * cost more than the wait itself.
+ */
 export interface Deadlines {
 	/** Calls `onDue` once after `delayMs`, or slightly later for a long wait, unless the returned timer is cancelled. */
 	add(waiting: Waiting, delayMs: number): Timer;
 }
 
+/** The waits that are due in the same step, and the timer that they share. */
 class Step implements Timer {
 	readonly waiting = new Set<Waiting>();
 	timer: Timer | undefined;
@@ -31,6 +35,7 @@ export function createDeadlines(clock: Clock): Deadlines {
 	function stepAt(number: number): Step {
 		const known = steps.get(number);
 		if (known !== undefined) return known;
+
 		const step = new Step();
 		steps.set(number, step);
 		step.timer = clock.after(number * stepMs - clock.monotonicMs(), () => {
@@ -43,9 +48,11 @@ export function createDeadlines(clock: Clock): Deadlines {
 	return {
 		add(waiting, delayMs) {
 			if (delayMs < exactMs) return clock.after(delayMs, () => waiting.onDue());
+
 			const number = Math.ceil((clock.monotonicMs() + delayMs) / stepMs);
 			const step = stepAt(number);
 			step.waiting.add(waiting);
+
 			return {
 				cancel() {
 					step.waiting.delete(waiting);

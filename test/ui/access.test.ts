@@ -56,7 +56,7 @@ describe("events, queries and access in Chromium", () => {
 		expect(page.url()).toMatch(/services$/);
 		await client.acl.deleteToken(id);
 		await page.reload();
-		await page.getByText("The token is not valid any more. Log in again.").waitFor();
+		await page.getByText("The token is no longer valid. Log in again.").waitFor();
 		await page.getByRole("heading", { name: "Log in to disco" }).waitFor();
 		await ui.leave("403");
 	});
@@ -67,13 +67,13 @@ describe("events, queries and access in Chromium", () => {
 		await expectTitle(page, "Log in · disco");
 		await page.getByLabel("Token", { exact: true }).fill("f9e8d7c6-0000-4000-8000-000000000002");
 		await page.keyboard.press("Enter");
-		await page.getByRole("alert").getByText("The servers do not know this token.").waitFor();
+		await page.getByRole("alert").getByText("This token was not found.").waitFor();
 		await expectAccessible(page);
 		await page.getByRole("button", { name: "Continue without a token" }).click();
-		await page.getByRole("heading", { name: "Log in to see the whole state" }).waitFor();
+		await page.getByRole("heading", { name: "Log in to see the full status" }).waitFor();
 		await page.getByRole("main").getByRole("button", { name: "Log in" }).click();
 		await logIn(page, "f9e8d7c6-0000-4000-8000-000000000001");
-		await page.getByRole("heading", { name: "This token sees only a part of the state" }).waitFor();
+		await page.getByRole("heading", { name: "This token sees only part of the status" }).waitFor();
 		await page.getByRole("link", { name: "Cluster" }).click();
 		await page.getByRole("alert").getByText("You need a token with operator:read to see this.").waitFor();
 		await page.getByRole("button", { name: "Log in with another token" }).click();
@@ -163,7 +163,7 @@ describe("events, queries and access in Chromium", () => {
 
 	it("says what one server means, and what does not exist", async () => {
 		const page = await ui.open("dc1/cluster#token=root");
-		await page.getByText("If this server fails, the cluster is down.").waitFor();
+		await page.getByText("If this server fails, the cluster goes down.").waitFor();
 		await page.getByRole("button", { name: "Show the keys in use" }).click();
 		await page.getByText("Gossip is not encrypted.").waitFor();
 		await expectAccessibleIfLong(page);
@@ -215,7 +215,7 @@ describe("events, queries and access in Chromium", () => {
 		await page.getByRole("link", { name: "New token" }).click();
 		await page.getByLabel("Description").fill("ci");
 		await page.getByLabel("readers").check();
-		await page.getByLabel("Ends after").fill("1h");
+		await page.getByLabel("Expires after").fill("1h");
 		await page.getByRole("button", { name: "Create" }).click();
 		await page.getByRole("heading", { name: "ci" }).waitFor();
 		const { value } = await client.acl.tokens();

@@ -134,10 +134,10 @@ describe("what changed, in Chromium", () => {
 			.getByRole("button", { name: "Show values" })
 			.click();
 		await row(/8080 → 9090/)
-			.getByRole("button", { name: "Undo the change of app/port" })
+			.getByRole("button", { name: "Undo the change to app/port" })
 			.click();
 		await page.getByRole("dialog").getByRole("button", { name: "Undo" }).click();
-		await page.getByText("The change of app/port was undone.").waitFor();
+		await page.getByText("The change to app/port was undone.").waitFor();
 		const { value } = await agent.client.kv.get("app/port");
 		expect(value && kvText(value)).toBe("8080");
 		await page.getByRole("searchbox").fill("nothing like this");

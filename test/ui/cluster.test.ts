@@ -74,7 +74,7 @@ describe("the page of a cluster in Chromium", () => {
 			await expectTitle(page, "A server has failed, and there is a warning · Cluster · disco");
 			await page.getByText(`Leader: ${alive[0]?.name}`).waitFor();
 			await page.getByText("Failure tolerance: none").waitFor();
-			await page.getByText(`Start ${stopped.name} again`).waitFor();
+			await page.getByText(`Restart ${stopped.name}, or remove it`).waitFor();
 			await page.getByRole("row", { name: new RegExp(`${stopped.name}.*none .failed.`) }).waitFor();
 		},
 	);
@@ -83,7 +83,7 @@ describe("the page of a cluster in Chromium", () => {
 		const page = await ui.open("dc1/cluster");
 		await page.getByRole("button", { name: "Check reachability" }).click();
 		await page.getByRole("row", { name: new RegExp(`${stopped.name}.*Failed.*disco \\d.*No response`) }).waitFor();
-		await page.getByRole("row", { name: new RegExp(`${alive[1]?.name}.*Alive.*after .* ms`) }).waitFor();
+		await page.getByRole("row", { name: new RegExp(`${alive[1]?.name}.*Alive.*Responded in .* ms`) }).waitFor();
 		await page.getByRole("button", { name: "Show the keys in use" }).click();
 		await page.getByRole("button", { name: "Show the gossip key" }).waitFor();
 		expect(await page.getByText("ZGlzY28gdGVzdCBrZXkgMQ==").count()).toBe(0);
@@ -99,10 +99,7 @@ describe("the page of a cluster in Chromium", () => {
 		await page.getByRole("dialog").getByRole("button", { name: "Make leader" }).click();
 		await page.getByText(`Leader: ${next}`).waitFor();
 		await page.getByRole("button", { name: `Remove ${stopped.name}`, exact: true }).click();
-		await page
-			.getByRole("dialog")
-			.getByText("The cluster then has 2 servers with a vote, and 2 must be alive.")
-			.waitFor();
+		await page.getByRole("dialog").getByText("The cluster will have 2 voting servers, and 2 must be alive.").waitFor();
 		await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
 		await page.getByText(`${stopped.name} was removed from the servers.`).waitFor();
 		await page.getByText(`Server ${stopped.name} is lost.`).waitFor({ state: "detached" });

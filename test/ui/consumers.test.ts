@@ -85,7 +85,7 @@ describe("programs that depend on something, in Chromium", () => {
 
 	it.each([
 		["nobody uses a service", "dc1/services/unused", "consumers", { json: [] }, "No program is known to use it."],
-		["no tool runs", "dc1/tools", "tools", { json: [] }, "No tool is running."],
+		["no tool runs", "dc1/tools", "tools", { json: [] }, "No tools are running."],
 		[
 			"its users are secret",
 			"dc1/services/web",
@@ -177,7 +177,7 @@ describe("programs that depend on something, in Chromium", () => {
 		await page.getByText("stop the other program").waitFor();
 		await page.getByRole("navigation").getByRole("link", { name: "Routes" }).click();
 		await page.getByText("The balancer on edge-1: port 80 is in use <b>. What to do: stop").waitFor();
-		expect(await page.getByText("No route exists").count()).toBe(0);
+		expect(await page.getByText("No routes exist").count()).toBe(0);
 		await ui.leave();
 	});
 

@@ -69,7 +69,7 @@ describe("actions for keys in Chromium", () => {
 			await button(page, "Save…").click();
 			await submit(page, "Save app/web.json", "Save");
 			expect(await textOf("app/web.json")).toBe('{\r\n  "id": 12345678901234567890,\r\n  "staff": 4\r\n}');
-			await page.getByText("app/web.json is saved.").waitFor();
+			await page.getByText("app/web.json was saved.").waitFor();
 		},
 	);
 
@@ -119,7 +119,7 @@ describe("actions for keys in Chromium", () => {
 		for (const key of ["ArrowLeft", "Enter", "b", "Enter", "Backspace", "c", "Control+s"])
 			await page.keyboard.press(key);
 		await dialog(page, "Save app/worker.yaml").getByRole("button", { name: /^Save/ }).click();
-		await page.getByText("app/worker.yaml is saved.").waitFor();
+		await page.getByText("app/worker.yaml was saved.").waitFor();
 		expect(await textOf("app/worker.yaml")).toBe("queue: mail\n  a: {\n  b\nc\n  }");
 		await ui.leave();
 	});
@@ -167,8 +167,8 @@ describe("actions for keys in Chromium", () => {
 			.getByLabel("Note")
 			.fill("it was right");
 		await submit(page, title ?? "", "Restore");
-		await page.getByRole("heading", { name: /^Change of/ }).waitFor({ state: "detached" });
-		await page.getByText(/^app\/web.json has its earlier value again\.$/).waitFor();
+		await page.getByRole("heading", { name: /^Change at/ }).waitFor({ state: "detached" });
+		await page.getByText(/^app\/web.json was restored\.$/).waitFor();
 		expect([await textOf("app/web.json"), await flagsOf("app/web.json")]).toEqual([original, flags]);
 		expect((await agent.client.kv.history("app/web.json")).value.at(-1)?.Note).toBe("it was right");
 		await ui.leave();
@@ -179,14 +179,14 @@ describe("actions for keys in Chromium", () => {
 		await agent.client.kv.import(entries, { overwrite: true });
 		const page = await ui.open("dc1/kv/app/web.json");
 		await button(page, "Undo last change…").click();
-		await submit(page, "Undo the last change of app/web.json", "Undo");
-		await page.getByText("The last change of app/web.json is undone.").waitFor();
+		await submit(page, "Undo the last change to app/web.json", "Undo");
+		await page.getByText("The last change to app/web.json was undone.").waitFor();
 		expect([await textOf("app/web.json"), await textOf("app/new")]).toEqual([original, "new"]);
 		expect(await flagsOf("app/web.json")).toBe(flags);
 		await page.goto(`${ui.root}ui/dc1/kv/app/new`);
 		await button(page, "Undo last change…").click();
-		await dialog(page, "Undo the last change of app/new").getByText("Deletes the key").waitFor();
-		await submit(page, "Undo the last change of app/new", "Undo");
+		await dialog(page, "Undo the last change to app/new").getByText("Deletes the key").waitFor();
+		await submit(page, "Undo the last change to app/new", "Undo");
 		await page.getByText("This key was deleted. Its last value was:").waitFor();
 		expect([await textOf("app/web.json"), await textOf("app/new")]).toEqual([original, undefined]);
 		await ui.leave("404");
@@ -236,7 +236,7 @@ describe("actions for keys in Chromium", () => {
 		await page.getByText("Locked by").waitFor();
 		await button(page, "Save…").click();
 		await submit(page, "Save app/worker.yaml", "Save");
-		await page.getByText("app/worker.yaml is saved.").waitFor();
+		await page.getByText("app/worker.yaml was saved.").waitFor();
 		expect(await textOf("app/worker.yaml")).toBe("# queue: mail\n");
 		expect((await agent.client.kv.get("app/worker.yaml")).value?.Session).toBe(session);
 		await ui.leave();

@@ -97,7 +97,7 @@ describe("keys in Chromium", () => {
 			expect(await index("app/web.json")).toBeGreaterThan(written);
 			expect((await agent.client.kv.get("app/web.json")).value?.Flags).toBe(flags);
 			await page.getByRole("listitem").filter({ hasText: note }).getByRole("button").click();
-			await page.getByRole("heading", { name: /^Change of/ }).waitFor();
+			await page.getByRole("heading", { name: /^Change at/ }).waitFor();
 		},
 	);
 
@@ -119,7 +119,7 @@ describe("keys in Chromium", () => {
 			await expectAccessibleIfLong(page);
 			await savePicture(page, "mistake in a dialog");
 			await submit(page, "Save app/new.yaml", "Save anyway");
-			await page.getByText("app/new.yaml is saved.").waitFor();
+			await page.getByText("app/new.yaml was saved.").waitFor();
 			expect(await textOf("app/new.yaml")).toBe("port: 80\nhosts: [a, b");
 			ignoreMissing();
 		},
@@ -196,7 +196,7 @@ describe("keys in Chromium", () => {
 		await press("Control+s");
 		await dialog(page, "Save app/web.json").getByLabel("Note").focus();
 		await press("Enter");
-		await page.getByText("app/web.json is saved.").waitFor();
+		await page.getByText("app/web.json was saved.").waitFor();
 		expect(await textOf("app/web.json")).toBe(original.replace("80", "8080"));
 		await ui.leave();
 	});
@@ -236,7 +236,7 @@ describe("keys in Chromium", () => {
 		await button(page, "Edit").click();
 		await replaceWord(page, "80", "8080");
 		await agent.client.kv.put("app/web.json", original.replace("80", "90").replace("4", "5"), { flags });
-		await page.getByText(/^Somebody saved this change/).waitFor();
+		await page.getByText(/^Someone saved this change/).waitFor();
 		await savePicture(page, "conflict");
 		await button(page, "Merge both").click();
 		await page.getByText(/^Both of you changed the same text/).waitFor();

@@ -88,7 +88,7 @@ describe("actions for other nodes in Chromium", () => {
 		"dc1/services/web",
 		async (page, { name }) => {
 			await button(page, "Details of web-3@node-7").click();
-			await button(page, "Maintenance of web-3@node-7").click();
+			await button(page, "Maintenance for web-3@node-7").click();
 			const dialog = page.getByRole("dialog");
 			await dialog.getByText("2 of 3 instances of web remain").waitFor();
 			await dialog.getByLabel("Reason").fill("kernel update");
@@ -99,9 +99,9 @@ describe("actions for other nodes in Chromium", () => {
 			const { value: checks } = await agent.client.health.checks("web");
 			expect(checks.map(({ Notes: notes }) => notes)).toContain("kernel update");
 			await page.getByRole("row", { name: /^In maintenance web-3/ }).waitFor();
-			await button(page, "End maintenance of web-3@node-7").click();
+			await button(page, "End maintenance for web-3@node-7").click();
 			await eventually("web-3 to return", async () => (await passing()).includes("web-3"));
-			await button(page, "Maintenance of web-3@node-7").waitFor();
+			await button(page, "Maintenance for web-3@node-7").waitFor();
 		},
 	);
 
@@ -138,7 +138,7 @@ describe("actions for other nodes in Chromium", () => {
 		await effects.first().waitFor();
 		// The most affected services come first.
 		expect(await effects.allInnerTexts()).toEqual(
-			[/No instance of orders/, /No instance of search/, /1 of 2 instances of mail/].map((text) =>
+			[/No instances of orders/, /No instances of search/, /1 of 2 instances of mail/].map((text) =>
 				expect.stringMatching(text),
 			),
 		);
@@ -211,7 +211,7 @@ describe("actions for other nodes in Chromium", () => {
 		const { value: checks } = await agent.client.health.checks("web");
 		expect(checks.map(({ Notes: notes }) => notes)).toEqual([expect.stringMatching(/^draining until /)]);
 		await button(page, "Deregister web-2@node-7").click();
-		await page.getByRole("dialog").getByText("Removes web-2@node-7 from the agent of node-7").waitFor();
+		await page.getByRole("dialog").getByText("Removes web-2@node-7 and its checks from the agent on node-7").waitFor();
 		await button(page, "Deregister").click();
 		await page.getByText("web-2@node-7 was deregistered").waitFor();
 		const { value: instances } = await agent.client.catalog.service("web");

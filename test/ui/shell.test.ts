@@ -122,7 +122,7 @@ describe("the frame of the web UI in Chromium", () => {
 			await press(page, "Control+End", "ArrowLeft", "ArrowLeft", "Backspace", "Backspace", "8", "1", "Control+s");
 			await page.getByRole("dialog").getByRole("button", { name: "Save", exact: true }).waitFor();
 			await page.keyboard.press("Enter");
-			await page.getByText("app/web.json is saved.").waitFor();
+			await page.getByText("app/web.json was saved.").waitFor();
 			expect(String((await agent.client.kv.raw("app/web.json")).value)).toBe('{ "port": 81 }');
 			await agent.client.kv.put("app/web.json", value);
 		},

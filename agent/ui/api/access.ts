@@ -9,7 +9,7 @@ import type {
 import type { Page } from "./live.ts";
 import { ask, write } from "./request.ts";
 
-/** The objects of access control, by the names in their paths. */
+/** The kinds of ACL objects, as their API paths name them. */
 export type Kind = "token" | "policy" | "role";
 
 /** A token without its secret, a policy or a role. */
@@ -27,9 +27,9 @@ export async function readList(kind: Kind, signal: AbortSignal): Promise<Page<re
 	return { value: value.map(withoutSecret), watched: { path, index }, isPartial };
 }
 
-/** An object, and what it can refer to. */
+/** An ACL object, with the policies and roles that it can refer to. */
 export interface Editable {
-	/** Undefined for a new one. */
+	/** Undefined for a new object. */
 	readonly object: AclObject | undefined;
 	readonly policies: readonly AclLink[];
 	readonly roles: readonly AclLink[];
@@ -42,11 +42,12 @@ export async function readEditable(kind: Kind, id: string | undefined, signal: A
 		kind === "policy" ? [] : ask<readonly AclLink[]>(lists.policy, signal).then((response) => response.value),
 		kind === "token" ? ask<readonly AclLink[]>(lists.role, signal).then((response) => response.value) : [],
 	]);
+
 	const object = id === undefined ? undefined : withoutSecret(value);
 	return { value: { object, policies, roles }, watched: { path, index }, isPartial: false };
 }
 
-/** Reads the token of this page; without a login, the anonymous one. */
+/** Reads the token that the UI uses, which is the anonymous token if the user is not logged in. */
 export async function readOwnToken(signal: AbortSignal): Promise<Page<AclObject>> {
 	const path = "v1/acl/token/self";
 	const { value, index } = await ask<AclObject>(path, signal);
@@ -57,7 +58,7 @@ export async function readOwnToken(signal: AbortSignal): Promise<Page<AclObject>
 export async function readSecret(accessorId: string): Promise<string> {
 	const path = `v1/acl/token/${encodeURIComponent(accessorId)}`;
 	const { value } = await ask<AclToken>(path, AbortSignal.timeout(10_000));
-	if (value.SecretID === "<hidden>") throw new Error("it can be seen with acl:write only.");
+	if (value.SecretID === "<hidden>") throw new Error("acl:write is required.");
 	return value.SecretID;
 }
 
@@ -71,7 +72,7 @@ export async function remove(kind: Kind, id: string): Promise<void> {
 	await write("DELETE", `v1/acl/${kind}/${encodeURIComponent(id)}`);
 }
 
-/** Explains whether a token may do something. This sends POST, because the question has a body. */
+/** Explains whether a token may do something. This uses POST because the request has a body. */
 export async function explain(question: AclExplainRequest): Promise<AclExplanation> {
 	return JSON.parse(await write("POST", "v1/acl/explain", JSON.stringify(question))) as AclExplanation;
 }

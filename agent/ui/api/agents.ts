@@ -3,18 +3,18 @@ import { place } from "../router.ts";
 import { settings } from "../settings.ts";
 import { ask, messageOf, write } from "./request.ts";
 
-// Actions for any node. The server passes them on to the node's agent, or changes the catalog if no agent runs there.
+// Actions on any node. The server forwards them to the node's agent, or changes the catalog if the node has no agent.
 
 type Check = Pick<HealthCheck, "CheckID" | "Status" | "ServiceID">;
 
-/** An instance, as far as its actions need it. `Checks` includes those of its node. */
+/** The fields of an instance that actions need. `Checks` includes the checks of its node. */
 export interface Instance {
 	readonly Node: Pick<ServiceEntry["Node"], "Node">;
 	readonly Service: Pick<ServiceEntry["Service"], "ID" | "Service">;
 	readonly Checks: readonly Check[];
 }
 
-/** Returns whether the agent of a node works. `none` means that the node never had one. */
+/** Returns the status of a node's agent. `none` means that the node never had an agent. */
 export function agentOf(checks: readonly Check[]): "alive" | "failed" | "none" {
 	const health = checks.find(({ CheckID: id, ServiceID: service }) => id === "serfHealth" && service === "");
 	if (health === undefined) return "none";
@@ -27,7 +27,7 @@ export async function readInstances(service: string): Promise<readonly Instance[
 	return (await ask<readonly Instance[]>(path, AbortSignal.timeout(10_000))).value;
 }
 
-/** Starts or ends the maintenance of a service, or with an empty ID that of the node. */
+/** Enables or disables maintenance mode for a service, or for the node if `serviceId` is empty. */
 export async function maintain(node: string, serviceId: string, enable: boolean, reason = ""): Promise<void> {
 	const action = serviceId === "" ? "maintenance" : `service/maintenance/${encodeURIComponent(serviceId)}`;
 	await act(node, `${action}?enable=${enable}&reason=${encodeURIComponent(reason)}`);
@@ -53,13 +53,17 @@ export async function removeNode(name: string): Promise<void> {
 	);
 	const agent = agentOf(checks);
 	if (agent === "alive") throw new Error(`${name} is alive again, so it was not removed.`);
+
 	const { datacenter } = place.peek();
 	// An agent can only remove members of its own datacenter.
 	if (agent === "failed" && datacenter === settings.datacenter) await forceLeave(name);
 	await write("PUT", "v1/catalog/deregister", JSON.stringify({ Datacenter: datacenter, Node: name }));
 }
 
-/** Ends the attempts of the other agents to reach a failed one. The catalog can have nodes that they have already forgotten. */
+/**
+ * Stops the other agents from trying to reach a failed agent. They may have forgotten it already, even though it is
+ * still in the catalog.
+ */
 async function forceLeave(name: string): Promise<void> {
 	const filter = encodeURIComponent(`Name == ${JSON.stringify(name)}`);
 	const { value: members } = await ask<readonly unknown[]>(
@@ -69,10 +73,13 @@ async function forceLeave(name: string): Promise<void> {
 	if (members.length > 0) await write("PUT", `v1/agent/force-leave/${encodeURIComponent(name)}?prune`);
 }
 
-/** Browsers open six connections to an agent. More requests would wait, and time out, and the page itself needs some. */
+/**
+ * Browsers open at most six connections to a host, and the page itself needs some. Additional requests would queue and
+ * time out.
+ */
 const parallelMax = 4;
 
-/** Does an action for each item, for a few at a time. Fails if it failed for some of them. */
+/** Runs an action for each item, a few at a time. Throws at the end if any of them failed. */
 export async function forEach<Item>(items: readonly Item[], action: (item: Item) => Promise<void>): Promise<void> {
 	const failures: unknown[] = [];
 	const rest = items.values();
@@ -80,7 +87,8 @@ export async function forEach<Item>(items: readonly Item[], action: (item: Item)
 		for (const item of rest) await action(item).catch((error: unknown) => failures.push(error));
 	};
 	await Promise.all(Array.from({ length: parallelMax }, work));
+
 	if (failures.length === 0) return;
 	const text = messageOf(failures[0]);
-	throw new Error(items.length === 1 ? text : `This failed for ${failures.length} of ${items.length}: ${text}`);
+	throw new Error(items.length === 1 ? text : `${failures.length} of ${items.length} actions failed: ${text}`);
 }

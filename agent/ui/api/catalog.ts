@@ -5,7 +5,7 @@ import { type Live, useFollowed, useRead } from "./live.ts";
 import { useLiveList } from "./live-list.ts";
 import { ask, StatusError } from "./request.ts";
 
-/** A check in short answers: `Output` has only the first line, and only if the check fails. */
+/** A check in a `?brief` response. `Output` contains only the first line, and only if the check is failing. */
 export type BriefCheck = Omit<HealthCheck, "Output" | "Notes" | "Definition"> & Partial<Pick<HealthCheck, "Output">>;
 
 export interface BriefEntry extends Omit<ServiceEntry, "Checks"> {
@@ -24,20 +24,22 @@ export function useInstances(service: string): ReadonlySignal<Live<readonly Brie
 	return useLiveList<BriefEntry>(`v1/health/service/${encodeURIComponent(service)}?brief`, instanceKey);
 }
 
-/** Returns the key of an instance, as the agent has it in `?stream&delta`. */
+/** Returns the key that the agent uses for an instance in `?stream&delta`. */
 export function instanceKey({ Node: node, Service: service }: BriefEntry): string {
 	return `${node.Node}\t${service.ID}`;
 }
 
-/** Follows a node with its services and checks. The value is null if the node does not exist. */
+/** Watches a node with its services and checks. The value is null if the node does not exist. */
 export function useNode(name: string): ReadonlySignal<Live<BriefNode | null>> {
 	const path = `v1/internal/ui/node/${encodeURIComponent(name)}?brief`;
+
 	return useFollowed(async (show, signal) => {
 		const { value, index, isPartial } = await ask<BriefNode>(path, signal).catch((error: unknown) => {
 			if (!(error instanceof StatusError) || error.status !== 404) throw error;
 			return { value: null, index: error.index, isPartial: false };
 		});
 		show({ value, isPartial });
+
 		await readEvents({ path, index }, signal, ({ name: event, data }) => {
 			if (event !== "snapshot") return;
 			const node = JSON.parse(data) as BriefNode | Record<string, never>;
@@ -47,8 +49,8 @@ export function useNode(name: string): ReadonlySignal<Live<BriefNode | null>> {
 }
 
 /**
- * Reads the complete checks of an instance, or with an empty ID the node's own. `brief` are the same checks in short form: they are shown until
- * the others arrive, and when they change, the complete ones are read again.
+ * Reads the full checks of an instance, or the node's own checks if `serviceId` is empty. `brief` holds the same checks
+ * in short form. They are shown until the full checks arrive, and a change in them triggers another read.
  */
 export function useWholeChecks(
 	node: string,
@@ -61,6 +63,7 @@ export function useWholeChecks(
 		(signal) => ask<readonly HealthCheck[]>(`v1/health/node/${encodeURIComponent(node)}?${filter}`, signal),
 		[node, serviceId, version, brief.length],
 	);
+
 	const known = new Map(whole?.value.map((check) => [check.CheckID, check]));
 	return brief.map((check) => ({ ...known.get(check.CheckID), ...check, ...outputOf(known.get(check.CheckID)) }));
 }
@@ -70,13 +73,14 @@ function outputOf(check: HealthCheck | undefined): Partial<HealthCheck> {
 }
 
 /**
- * Returns the nodes and metadata of each service as one text in lower case. They are read when the filter first needs them, because they are
- * most of the data of a large catalog.
+ * Returns the nodes and metadata of each service as one lowercase string for the filter to search. They are read only
+ * once the filter needs them, because they make up most of a large catalog.
  */
 export function useServiceTexts(isNeeded: boolean): ReadonlyMap<string, string> | undefined {
 	return useRead(
 		async (signal) => {
 			if (!isNeeded) return undefined;
+
 			const texts = new Map<string, string>();
 			for (const { Node, Services } of (await ask<readonly NodeSummary[]>("v1/internal/ui/nodes", signal)).value) {
 				for (const { Service, Meta } of Services) {
@@ -84,6 +88,7 @@ export function useServiceTexts(isNeeded: boolean): ReadonlyMap<string, string> 
 					texts.set(Service, `${texts.get(Service) ?? ""}\n${own.join("\n").toLowerCase()}`);
 				}
 			}
+
 			return texts;
 		},
 		[isNeeded],

@@ -1,13 +1,14 @@
 import { readEvents, type Watched } from "./event-stream.ts";
 
-/** The event for a change that does not affect the answer. */
+/** The event for a change that does not affect the response. */
 const noChange = '{"Added":{},"Changed":{},"Removed":[]}';
 
-/** Opens the stream of an endpoint. `next` waits for a change, and fails when the stream ends. */
+/** Opens the stream of an endpoint. `next` waits for a change, and throws when the stream ends. */
 export function openChanges(watched: Watched, signal: AbortSignal): { next(): Promise<void> } {
 	let isChanged = false;
 	let failure: unknown;
 	let wake = () => {};
+
 	readEvents(watched, signal, ({ data }) => {
 		if (data === noChange) return;
 		isChanged = true;
@@ -16,6 +17,7 @@ export function openChanges(watched: Watched, signal: AbortSignal): { next(): Pr
 		failure = error;
 		wake();
 	});
+
 	return {
 		next: async () => {
 			while (!isChanged && failure === undefined) {
@@ -23,6 +25,7 @@ export function openChanges(watched: Watched, signal: AbortSignal): { next(): Pr
 					wake = resolve;
 				});
 			}
+
 			if (failure !== undefined) throw failure;
 			isChanged = false;
 		},

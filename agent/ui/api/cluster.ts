@@ -7,7 +7,7 @@ export type Server = AutopilotState["Servers"][string];
 export interface Cluster {
 	readonly members: readonly AgentMember[];
 	readonly datacenters: readonly string[];
-	/** The servers, or why they are unknown. */
+	/** The servers, or the reason why they could not be read. */
 	readonly servers: AutopilotState | Unknown;
 }
 
@@ -16,7 +16,7 @@ export interface Unknown {
 	readonly reason: string;
 }
 
-/** Reads the cluster. The members come from this agent, so they are known without a leader, too. */
+/** Reads the cluster's state. The members come from this agent, so they are available even without a leader. */
 export async function readCluster(signal: AbortSignal): Promise<Page<Cluster>> {
 	const [members, datacenters, servers] = await Promise.all([
 		ask<readonly AgentMember[]>("v1/agent/members", signal),
@@ -47,7 +47,7 @@ export async function forceLeave(name: string): Promise<void> {
 	await write("PUT", `v1/agent/force-leave/${encodeURIComponent(name)}`);
 }
 
-/** Returns the time in which each member answered a gossip message, or null without an answer. */
+/** Returns how long each member took to acknowledge a gossip message, or null if it did not reply. */
 export async function measureReachability(): Promise<ReadonlyMap<string, number | null>> {
 	const { value } = await ask<{
 		readonly Members: readonly { readonly Name: string; readonly AckMs: number | null }[];
@@ -55,7 +55,7 @@ export async function measureReachability(): Promise<ReadonlyMap<string, number 
 	return new Map(value.Members.map(({ Name: name, AckMs: ackMs }) => [name, ackMs]));
 }
 
-/** Reads the gossip keys of this datacenter. Undefined if gossip is not encrypted. */
+/** Reads the gossip keys of this datacenter. Returns undefined if gossip is not encrypted. */
 export async function readKeyring(): Promise<Keyring | undefined> {
 	try {
 		const { value } = await ask<readonly Keyring[]>("v1/operator/keyring?local-only=true", AbortSignal.timeout(30_000));
@@ -66,7 +66,7 @@ export async function readKeyring(): Promise<Keyring | undefined> {
 	}
 }
 
-/** Installs a key on all members (POST), lets them encrypt with it (PUT), or removes it (DELETE). */
+/** Installs a key on all members (POST), makes it the primary key (PUT), or removes it (DELETE). */
 export async function changeKeyring(method: "POST" | "PUT" | "DELETE", key: string): Promise<void> {
 	await write(method, "v1/operator/keyring", JSON.stringify({ Key: key }));
 }

@@ -4,31 +4,33 @@ import type { Consumer } from "../../../lib/api/index.ts";
 import { failureOf, isVisible, type Live, pause, unread } from "./live.ts";
 import { ask, type Reply } from "./request.ts";
 
-/** What clients may depend on. `prefix` means all keys that begin with it. */
+/** Something that clients can depend on. `prefix` selects all keys that begin with it. */
 export type Subject =
 	| { readonly service: string }
 	| { readonly node: string }
 	| { readonly key: string }
 	| { readonly prefix: string };
 
-/** Time between two reads, because these lists are not streamed: agents report them every few seconds. */
+/** The default polling interval. These lists are not streamed, because agents report them only every few seconds. */
 const pollMsDefault = 3_000;
-/** Slow answers are read less often, so that a tab does not keep a large datacenter busy. */
+/** Slow requests are polled less often, so that a tab does not keep a large datacenter busy. */
 const slowFactor = 5;
 const slowPollMsMax = 10_000;
-/** Permissions rarely change, and the agent logs each refusal. */
+/** The polling interval after a 403. Permissions rarely change, and the agent logs each denied request. */
 const refusedPollMs = 60_000;
 
 export function readConsumers(subject: Subject, signal: AbortSignal): Promise<Reply<readonly Consumer[]>> {
 	return ask(`v1/disco/consumers?${new URLSearchParams({ ...subject })}`, signal);
 }
 
-/** Reads data every few seconds while the tab is visible. Give the component a `key` if `read` depends on its properties. */
+/** Polls for data while the tab is visible. Give the component a `key` if `read` depends on its props. */
 export function usePolled<T>(read: (signal: AbortSignal) => Promise<Reply<T>>, pollMs = pollMsDefault): Live<T> {
 	const state = useSignal<Live<T>>(unread);
 	const visible = isVisible.value;
+
 	useEffect(() => {
 		if (!visible) return;
+
 		const ended = new AbortController();
 		const poll = async () => {
 			while (!ended.signal.aborted) {
@@ -41,12 +43,15 @@ export function usePolled<T>(read: (signal: AbortSignal) => Promise<Reply<T>>, p
 					const since = state.peek().failure?.since ?? new Date();
 					state.value = { ...state.peek(), failure: failureOf(error, since) };
 				}
+
 				const slowMs = Math.min(slowFactor * (performance.now() - startMs), slowPollMsMax);
 				await pause(state.peek().failure?.status === 403 ? refusedPollMs : Math.max(pollMs, slowMs));
 			}
 		};
+
 		void poll();
 		return () => ended.abort();
 	}, [visible]);
+
 	return state.value;
 }

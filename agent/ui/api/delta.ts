@@ -6,13 +6,14 @@ interface Delta<Item> {
 	readonly Removed: readonly string[];
 }
 
-/** Applies an event to the elements by their keys. Returns whether anything has changed. */
+/** Applies a stream event to a map of items. Returns whether anything changed. */
 export function applyEvent<Item>(items: Map<string, Item>, { name, data }: StreamEvent): boolean {
 	if (name === "snapshot") {
 		items.clear();
 		for (const [key, item] of Object.entries(JSON.parse(data) as Record<string, Item>)) items.set(key, item);
 		return true;
 	}
+
 	const { Added: added, Changed: changed, Removed: removed } = JSON.parse(data) as Delta<Item>;
 	const present = [...Object.entries(added), ...Object.entries(changed)];
 	for (const [key, item] of present) items.set(key, item);

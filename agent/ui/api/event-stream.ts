@@ -1,6 +1,6 @@
 import { request } from "./request.ts";
 
-/** An endpoint whose changes are followed, and the index of the data that the page has. */
+/** An endpoint to watch, and the index of the data that the page already has. */
 export interface Watched {
 	readonly path: string;
 	readonly index: number;
@@ -15,7 +15,7 @@ export interface StreamEvent {
 /** The server sends a comment every 30 seconds. A connection that is silent for longer is dead. */
 const silenceMaxMs = 45_000;
 
-/** Reads the stream of an endpoint from `index` on. Ends only with an error, or when `signal` is aborted. */
+/** Reads the stream of an endpoint, starting at `index`. Runs until an error occurs or `signal` is aborted. */
 export async function readEvents(
 	{ path, index }: Watched,
 	signal: AbortSignal,
@@ -23,24 +23,28 @@ export async function readEvents(
 ): Promise<never> {
 	const silence = new AbortController();
 	const hear = <T>(sound: Promise<T>): Promise<T> => {
-		const timer = setTimeout(() => silence.abort(new Error("the agent sends nothing any more")), silenceMaxMs);
+		const timer = setTimeout(() => silence.abort(new Error("the agent stopped sending data")), silenceMaxMs);
 		return sound.finally(() => clearTimeout(timer));
 	};
+
 	const response = await hear(
 		request(`${path}${path.includes("?") ? "&" : "?"}stream&delta`, AbortSignal.any([signal, silence.signal]), {
 			Accept: "text/event-stream",
 			"Last-Event-ID": String(index),
 		}),
 	);
+
 	const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
 	let line = "";
 	let name = "";
 	for (;;) {
 		const piece = reader && (await hear(reader.read()));
 		if (piece === undefined || piece.done) throw new Error("the agent closed the connection");
+
 		const lines = piece.value.split("\n");
 		lines[0] = line + lines[0];
 		line = lines.pop() ?? "";
+
 		for (const each of lines) {
 			if (each === "event: error") throw new Error("the agent ended the stream");
 			if (each.startsWith("event: ")) name = each.slice("event: ".length);

@@ -1,4 +1,4 @@
-/** Returns whether a key does not fit into a path, because browsers and proxies change `a//b` and `..`. */
+/** Returns whether a key cannot be put in a URL path, because browsers and proxies rewrite `a//b` and `..`. */
 export function isUnusual(key: string): boolean {
 	return /^\/|\/\//.test(key) || key.split("/").some((part) => part === "." || part === "..");
 }
@@ -8,7 +8,7 @@ export function folderOf(name: string): string {
 	return name.slice(0, name.replace(/\/$/, "").lastIndexOf("/") + 1);
 }
 
-/** Returns the last part of a name. */
+/** Returns the last segment of a key or folder name. */
 export function lastPartOf(name: string): string {
 	return name.slice(folderOf(name).length);
 }
@@ -19,7 +19,7 @@ export function foldersAbove(name: string): readonly string[] {
 	return folder === "" ? [] : [...foldersAbove(folder), folder];
 }
 
-/** Returns whether the name is a folder's. The root is the empty name. */
+/** Returns whether a name refers to a folder. The empty name is the root folder. */
 export function isFolder(name: string): boolean {
 	return name === "" || name.endsWith("/");
 }

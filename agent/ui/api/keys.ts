@@ -10,7 +10,7 @@ export interface KeyValue {
 	/** A number up to 2^64-1, which a JavaScript number cannot hold. */
 	readonly flags: string;
 	readonly index: number;
-	/** The index at which it was created. */
+	/** The index at which the key was created. */
 	readonly createdAt: number;
 	readonly session: string | undefined;
 }
@@ -18,7 +18,7 @@ export interface KeyValue {
 /** A value to write. `index` is that of the value that it replaces, or 0 if the key must not exist. */
 export type NewValue = Pick<KeyValue, "key" | "bytes" | "flags" | "index">;
 
-/** A former or current state of a key. */
+/** A previous or current state of a key. */
 export interface Revision extends Omit<KvRevision, "Flags" | "Value"> {
 	readonly flags: string;
 	readonly bytes: Uint8Array<ArrayBuffer>;
@@ -26,11 +26,14 @@ export interface Revision extends Omit<KvRevision, "Flags" | "Value"> {
 
 type Parameters = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** Maximum number of names in one answer of the agent. */
+/** Maximum number of names in one response. */
 const pageLength = 1_000;
 const exportMaxMs = 60_000;
 
-/** Returns the path of a key below an endpoint. Browsers and proxies would change `a//b` and `..` in a path, so these keys are a parameter. */
+/**
+ * Returns the URL of a key under an endpoint. Browsers and proxies rewrite `a//b` and `..` in a path, so such keys go
+ * in a query parameter.
+ */
 function keyPath(endpoint: string, key: string, parameters: Parameters = {}): string {
 	if (isUnusual(key)) return withQuery(`v1/${endpoint}/`, { key, ...parameters });
 	return withQuery(`v1/${endpoint}/${key.split("/").map(encodeURIComponent).join("/")}`, parameters);
@@ -43,14 +46,14 @@ function withQuery(path: string, parameters: Parameters): string {
 	return query.size === 0 ? path : `${path}?${query}`;
 }
 
-/** Reads one page of a folder, which follows the name `after`. */
+/** Reads one page of a folder, starting after the name `after`. */
 export async function readFolder(folder: string, after: string, signal: AbortSignal): Promise<Page<KvPage>> {
 	const path = keyPath("disco/keys", folder, { limit: pageLength, after: after || undefined });
 	const { index, ...response } = await ask<KvPage>(path, signal);
 	return { ...response, watched: { path, index } };
 }
 
-/** Finds keys below a folder whose names contain all words, or with `isInValues` also their values. */
+/** Finds keys below a folder whose names contain all the words. With `isInValues`, values are searched too. */
 export async function searchKeys(
 	folder: string,
 	words: string,
@@ -81,7 +84,7 @@ function keyValueOf({ Value: value, Flags: flags, ...pair }: KvPair): KeyValue {
 	return { key, bytes: bytesOf(value), flags: String(flags), index, createdAt, session };
 }
 
-/** Reads the former values of a key, newest first. */
+/** Reads the previous values of a key, newest first. */
 export async function readHistory(key: string, signal: AbortSignal): Promise<readonly Revision[]> {
 	const response = await request(keyPath("kv-history", key), signal, { Accept: "application/json" });
 	const revisions = parseWithFlags(await response.text()) as readonly KvRevision[];
@@ -90,7 +93,9 @@ export async function readHistory(key: string, signal: AbortSignal): Promise<rea
 		.toReversed();
 }
 
-/** Parses JSON with the field `Flags` as text. A quotation mark inside a string is escaped, so only fields match. */
+/**
+ * Parses JSON, keeping `Flags` as a string. Quotes inside strings are escaped, so the pattern matches only real fields.
+ */
 function parseWithFlags(json: string): unknown {
 	return JSON.parse(json.replaceAll(/"Flags":\s*(\d+)/g, '"Flags":"$1"'));
 }
@@ -99,18 +104,21 @@ function bytesOf(base64: string | null): Uint8Array<ArrayBuffer> {
 	return Uint8Array.from(atob(base64 ?? ""), (character) => character.charCodeAt(0));
 }
 
-/** Writes a key. Returns false if somebody else changed it after `index`. */
+/** Writes a key. Returns false if it was modified after `index`. */
 export async function writeKey({ key, bytes, flags, index }: NewValue, note: string): Promise<boolean> {
 	const path = keyPath("kv", key, { cas: index, flags, ...reasonOf(note) });
 	return (await write("PUT", path, bytes)).trim() === "true";
 }
 
-/** Deletes a key. Returns false if somebody else changed it after `index`. */
+/** Deletes a key. Returns false if it was modified after `index`. */
 export async function deleteKey({ key, index }: Pick<NewValue, "key" | "index">, note: string): Promise<boolean> {
 	return (await write("DELETE", keyPath("kv", key, { cas: index, ...reasonOf(note) }))).trim() === "true";
 }
 
-/** Writes the name that the user entered, which the server marks as unverified. It is ignored with access control. */
+/**
+ * The storage key for the author name that the user entered. The server marks that name as unverified, and ignores it
+ * if ACLs are enabled.
+ */
 const authorName = "disco-author";
 
 export function author(): string {
@@ -125,10 +133,13 @@ function reasonOf(note: string): Parameters {
 	return { note: note || undefined, author: author() || undefined };
 }
 
-/** The server writes at most this many keys in one change, so it cannot restore more. Deleting a folder counts as one write. */
+/**
+ * The server writes at most this many keys in one change, so it cannot restore more. Deleting a folder counts as one
+ * write.
+ */
 export const writtenKeysMax = 4_096;
 
-/** A change of many keys, all or none. With `dry`, the answer says what would change. */
+/** Options for an atomic change to many keys. With `dry`, the response only reports what would change. */
 export interface ManyKeys {
 	readonly dry?: boolean;
 	readonly overwrite?: boolean;
@@ -148,7 +159,7 @@ export function deleteKeys(names: readonly string[], { dry }: ManyKeys): Promise
 	return change(withQuery("v1/disco/kv-delete", { dry, ...reasonOf("") }), JSON.stringify(names));
 }
 
-/** Takes back everything that was written at an index. Fails if a key was changed since. */
+/** Reverts everything that was written at an index. Fails if one of the keys has changed since. */
 export function undoChange(index: number): Promise<KvChanges> {
 	return change(withQuery("v1/disco/kv-undo", { index, ...reasonOf("") }));
 }
@@ -163,14 +174,15 @@ export async function checkSyntax(text: string, language: string): Promise<KvChe
 }
 
 /**
- * Reads keys, and folders with everything below them, in the format that `disco kv import` and `importKeys` accept. `isComplete` is false if the
- * token may not read some of them.
+ * Reads keys, and folders with everything below them, in the format that `disco kv import` and `importKeys` accept.
+ * `isComplete` is false if the token may not read some of them.
  */
 export async function exportKeys(
 	names: readonly string[],
 ): Promise<{ readonly text: string; readonly isComplete: boolean }> {
 	const entries: string[] = [];
 	let isComplete = true;
+
 	for (const name of names) {
 		const path = keyPath("kv", name, { recurse: isFolder(name) });
 		const response = await request(path, AbortSignal.timeout(exportMaxMs), {});
@@ -180,5 +192,6 @@ export async function exportKeys(
 			entries.push(`\t{\n\t\t${text}\n\t}`);
 		}
 	}
+
 	return { text: `[\n${entries.join(",\n")}\n]\n`, isComplete };
 }

@@ -5,8 +5,8 @@ import { type Live, redrawMs, type Show, useFollowed } from "./live.ts";
 import { ask } from "./request.ts";
 
 /**
- * Reads a list and then applies the changes that the agent sends, so that nothing is read twice. `keyOf` must return the keys of
- * `?stream&delta`. The list has no particular order. Give the component a `key` if `path` depends on its properties.
+ * Reads a list once, then applies the changes that the agent streams. `keyOf` must return the keys that `?stream&delta`
+ * uses. The list has no particular order. Give the component a `key` if `path` depends on its props.
  */
 export function useLiveList<Item>(path: string, keyOf: (item: Item) => string): ReadonlySignal<Live<readonly Item[]>> {
 	return useFollowed((show, signal) => followList(path, keyOf, show, signal));
@@ -21,6 +21,7 @@ async function followList<Item>(
 	const { value, index, isPartial } = await ask<readonly Item[]>(path, signal);
 	const items = new Map(value.map((item) => [keyOf(item), item]));
 	show({ value, isPartial });
+
 	const redraw = atMostEvery(redrawMs, () => {
 		if (!signal.aborted) show({ value: [...items.values()], isPartial });
 	});
@@ -29,13 +30,18 @@ async function followList<Item>(
 	});
 }
 
-/** Returns a function that acts immediately, but then not again until the time has passed. */
+/**
+ * Returns a function that calls `act` at most once every `ms`. The first call runs immediately, and calls during the
+ * pause run once after it.
+ */
 function atMostEvery(ms: number, act: () => void): () => void {
 	let isResting = false;
 	let isDue = false;
+
 	const run = () => {
 		isDue = isResting;
 		if (isResting) return;
+
 		isResting = true;
 		act();
 		setTimeout(() => {
@@ -43,5 +49,6 @@ function atMostEvery(ms: number, act: () => void): () => void {
 			if (isDue) run();
 		}, ms);
 	};
+
 	return run;
 }

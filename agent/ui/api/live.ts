@@ -4,7 +4,7 @@ import { openChanges } from "./changes.ts";
 import type { Watched } from "./event-stream.ts";
 import { StatusError } from "./request.ts";
 
-/** Data of a page. Old data stays while an error lasts. */
+/** The data of a page. During a failure, the last value is kept. */
 export interface Live<T> {
 	readonly value: T | undefined;
 	readonly failure: Failure | undefined;
@@ -13,19 +13,19 @@ export interface Live<T> {
 	readonly readAt: Date | undefined;
 }
 
-/** The state before the first answer. */
+/** The state before the first response. */
 export const unread: Live<never> = { value: undefined, isPartial: false, failure: undefined, readAt: undefined };
 
 export interface Failure {
 	readonly message: string;
-	/** The status of the answer, or 0 without an answer. */
+	/** The HTTP status, or 0 if there was no response. */
 	readonly status: number;
 	readonly since: Date;
 }
 
 export interface Page<T> {
 	readonly value: T;
-	/** The endpoint whose changes affect the value. Data without one is read again every few seconds. */
+	/** The endpoint whose changes affect the value. Without one, the data is polled every few seconds. */
 	readonly watched?: Watched;
 	/** Whether entries are missing because the token may not read them. */
 	readonly isPartial: boolean;
@@ -38,7 +38,7 @@ type Read<T> = (signal: AbortSignal) => Promise<Page<T>>;
 export const redrawMs = 250;
 /** Time between attempts while the agent cannot be reached. */
 export const retryMs = 2_000;
-/** Time between readings of data that has no stream. */
+/** The polling interval for data that has no stream. */
 const pollMs = 3_000;
 
 /** Whether the tab is in the foreground. */
@@ -47,55 +47,63 @@ document.addEventListener("visibilitychange", () => {
 	isVisible.value = !document.hidden;
 });
 
-/** Why the pages are not live, or undefined if they are. */
+/** The failure that keeps the pages from updating, or undefined while they are live. */
 export const interruption = signal<Failure | undefined>(undefined);
 
-/** Shows data of the page. */
+/** Passes new data to the page. */
 export type Show<T> = (data: Pick<Page<T>, "value" | "isPartial">) => void;
 
-/** Shows data and its changes. Fails when that is no longer possible, and is then called again. */
+/** Shows data and keeps it current. It throws when it can no longer do so, and is then called again. */
 type Follow<T> = (show: Show<T>, signal: AbortSignal) => Promise<void>;
 
 /**
- * Reads data and keeps it current while the tab is visible: it is read again after each change. Give the component a `key` if `read` depends
- * on its properties.
+ * Reads data, and reads it again after each change while the tab is visible. Give the component a `key` if `read`
+ * depends on its props.
  */
 export function useLive<T>(read: Read<T>): ReadonlySignal<Live<T>> {
 	return useFollowed((show, signal) => readAgain(read, show, signal));
 }
 
-/** Keeps data current while the tab is visible. `follow` is another function in each call, but does the same. */
+/**
+ * Keeps data current while the tab is visible. `follow` may be a new function on each render, but must always behave
+ * the same.
+ */
 export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 	const state = useSignal<Live<T>>(unread);
 	const visible = isVisible.value;
+
 	useEffect(() => {
 		if (!visible) return;
+
 		const ended = new AbortController();
-		/** Whether the page hears of changes. */
+		/** Whether the page is receiving changes. */
 		let isCurrent = false;
 		const show: Show<T> = ({ value, isPartial }) => {
 			isCurrent = true;
 			state.value = { value, isPartial, failure: undefined, readAt: new Date() };
 		};
+
 		const fail = (error: unknown) => {
 			const failure = failureOf(error, state.peek().failure?.since ?? new Date());
 			const readAt = isCurrent ? failure.since : state.peek().readAt;
 			isCurrent = false;
 			state.value = { ...state.peek(), failure, readAt };
 		};
+
 		void keepFollowing(follow, { show, fail }, ended.signal);
 		return () => {
 			ended.abort();
-			// A hidden tab hears of no changes, so its data is as old as this moment.
+			// A hidden tab receives no changes, so its data is current only up to this moment.
 			if (isCurrent) state.value = { ...state.peek(), readAt: new Date() };
 		};
 	}, [visible]);
+
 	return useComputed(() => state.value);
 }
 
 /**
- * Reads additional data once, and again when an input changes. After a failure the old value stays, because the page around it reports that
- * the agent cannot be reached.
+ * Reads secondary data once, and again when an input changes. After a failure, the old value is kept, because the
+ * surrounding page already reports that the agent is unreachable.
  */
 export function useRead<T>(read: (signal: AbortSignal) => Promise<T>, inputs: readonly unknown[]): T | undefined {
 	const state = useSignal<T | undefined>(undefined);
@@ -107,6 +115,7 @@ export function useRead<T>(read: (signal: AbortSignal) => Promise<T>, inputs: re
 			},
 			() => {},
 		);
+
 		return () => ended.abort();
 	}, inputs);
 	return state.value;
@@ -135,6 +144,7 @@ async function keepFollowing<T>(follow: Follow<T>, { show, fail }: Display<T>, e
 async function readAgain<T>(read: Read<T>, show: Show<T>, signal: AbortSignal): Promise<void> {
 	const page = await read(signal);
 	show(page);
+
 	const changes = page.watched === undefined ? { next: () => pause(pollMs) } : openChanges(page.watched, signal);
 	while (!signal.aborted) {
 		await changes.next();

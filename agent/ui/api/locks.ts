@@ -2,7 +2,7 @@ import type { SessionLocks } from "../../../lib/api/index.ts";
 import type { Page } from "./live.ts";
 import { ask, StatusError, write } from "./request.ts";
 
-/** Reads the sessions with their locks. It is repeated, because renewals of sessions are not changes of the data. */
+/** Reads the sessions with their locks. The result is polled, because renewing a session does not count as a change. */
 export async function readLocks(signal: AbortSignal): Promise<Page<readonly SessionLocks[]>> {
 	const { value, isPartial } = await ask<readonly SessionLocks[]>("v1/disco/locks", signal);
 	return { value, isPartial };
@@ -16,31 +16,36 @@ interface KeyRecord {
 	readonly Session?: string;
 }
 
-/** How often a release is tried again if the value of the key changes at the same moment. */
+/** Maximum number of attempts if the key's value changes at the same time. */
 const attemptsMax = 5;
 
-/** Takes a lock from its session. The key keeps its value. */
+/** Releases a lock on behalf of its session. The key keeps its value. */
 export async function releaseLock(key: string, session: string): Promise<void> {
 	await changeLock("unlock", key, session);
 }
 
-/** Gives a lock back to its session. Fails if the session has ended or if another one has the lock. */
+/** Gives a lock back to its session. Fails if the session has ended or another session holds the lock. */
 export async function returnLock(key: string, session: string): Promise<void> {
 	await changeLock("lock", key, session);
 }
 
-/** Writes the same value again with another holder. Without a transaction, a value that was written in the meantime would be lost. */
+/**
+ * Rewrites the same value with a different holder. This needs a transaction, or a concurrent write to the value would
+ * be lost.
+ */
 async function changeLock(verb: "lock" | "unlock", key: string, session: string): Promise<void> {
 	for (let attempt = 1; ; attempt++) {
 		const read = JSON.stringify([{ KV: { Verb: "get", Key: key } }]);
 		const { Results: results } = JSON.parse(await write("PUT", "v1/txn", read)) as {
 			readonly Results: readonly { readonly KV: KeyRecord }[];
 		};
+
 		const record = results[0]?.KV;
-		if (record === undefined) throw new Error(`${key} does not exist any more.`);
+		if (record === undefined) throw new Error(`${key} no longer exists.`);
 		const holder = record.Session ?? "";
-		if (holder !== "" && holder !== session) throw new Error(`Another session holds ${key} now.`);
+		if (holder !== "" && holder !== session) throw new Error(`Another session now holds ${key}.`);
 		if (verb === "unlock" && holder === "") return;
+
 		const { Value, Flags, ModifyIndex } = record;
 		const operations = [
 			{ KV: { Verb: "check-index", Key: key, Index: ModifyIndex } },

@@ -3,23 +3,23 @@ import type { AclToken } from "../../../lib/api/index.ts";
 import { request, StatusError } from "./request.ts";
 import { logOut, token } from "./token.ts";
 
-/** The name of the token that is in use: its description, or the start of its ID. */
+/** The name of the current token: its description, or the start of its ID. */
 export const tokenName = signal("");
 
-/** Whether the user asked for the login page, or left it without logging in. */
+/** Whether the user opened the login page, or dismissed it without logging in. */
 export const loginWish = signal<"asked" | "declined" | undefined>(undefined);
 
 export function openLogin(): void {
 	loginWish.value = "asked";
 }
 
-/** Returns the token that belongs to a secret. Fails if it does not exist. */
+/** Returns the token for a secret. Throws if no such token exists. */
 export async function readToken(secret: string): Promise<AclToken> {
 	const response = await request("v1/acl/token/self", AbortSignal.timeout(10_000), { "X-Consul-Token": secret });
 	return (await response.json()) as AclToken;
 }
 
-/** Keeps `tokenName` current. `expired` is called if the token was deleted or has expired; the browser then forgets it. */
+/** Keeps `tokenName` current. If the token was deleted or has expired, logs out and calls `onExpired`. */
 export function followLogin(expired: () => void): void {
 	effect(() => {
 		const secret = token.value;
@@ -33,7 +33,7 @@ async function name(secret: string, expired: () => void): Promise<void> {
 		const { Description: description, AccessorID: id } = await readToken(secret);
 		if (token.peek() === secret) tokenName.value = description || `Token ${id.slice(0, 8)}`;
 	} catch (error) {
-		// While the agent cannot be reached, the token stays.
+		// Keep the token if the agent is merely unreachable.
 		if (!(error instanceof StatusError) || error.status !== 403 || token.peek() !== secret) return;
 		logOut();
 		expired();

@@ -4,7 +4,10 @@ import { settings } from "../settings.ts";
 import { useRead } from "./live.ts";
 import { ask } from "./request.ts";
 
-/** Reads the members by name, again when `version` changes. An agent knows only those of its own datacenter. */
+/**
+ * Reads the members, keyed by name, and rereads them when `version` changes. An agent knows only the members of its own
+ * datacenter.
+ */
 export function useMembers(version: unknown): ReadonlyMap<string, AgentMember> | undefined {
 	return useRead(
 		async (signal) => {
@@ -20,7 +23,10 @@ export function isServer(member: AgentMember | undefined): boolean {
 	return member?.Tags["role"] === "consul";
 }
 
-/** Returns the program of a member: `disco 0.3.0` or `Consul 1.14.4`. disco's tag begins with the version of the API that it implements. */
+/**
+ * Returns a member's software version: `disco 0.3.0` or `Consul 1.14.4`. disco's `build` tag begins with the API
+ * version that it implements.
+ */
 export function programOf(member: AgentMember | undefined): string {
 	const [api, own, name] = member?.Tags["build"]?.split(":") ?? [];
 	if (api === undefined) return "";

@@ -2,13 +2,13 @@ import { effect, signal } from "@preact/signals";
 import { linkTo } from "../router.ts";
 import { interruption, isVisible } from "./live.ts";
 
-/** Whether the agent was updated and has newer pages than this tab. */
+/** Whether the agent was upgraded and now serves a newer UI than this tab runs. */
 export const isOutdated = signal(false);
 
-/** The name of the script contains a hash of its content. */
+/** The script's file name contains a hash of its content, so it identifies the version. */
 const script = document.querySelector("script[src]")?.getAttribute("src") ?? "";
 
-/** Compares the pages after each interruption, and reloads an outdated tab once it is hidden. */
+/** Checks for a newer UI after each interruption, and reloads an outdated tab once it is hidden. */
 export function followVersion(): void {
 	let wasInterrupted = false;
 	effect(() => {
@@ -16,6 +16,7 @@ export function followVersion(): void {
 		if (wasInterrupted && !isInterrupted) void compare();
 		wasInterrupted = isInterrupted;
 	});
+
 	effect(() => {
 		if (isOutdated.value && !isVisible.value && !hasText()) location.reload();
 	});
@@ -26,11 +27,14 @@ async function compare(): Promise<void> {
 		const response = await fetch(linkTo(""), { signal: AbortSignal.timeout(10_000) });
 		if (response.ok) isOutdated.value = !(await response.text()).includes(script);
 	} catch {
-		// The next interruption ends with another comparison.
+		// The check runs again after the next interruption.
 	}
 }
 
-/** Returns whether a reload would lose text: in a dialog, a form, or an editor, which would ask before the tab is closed. */
+/**
+ * Returns whether a reload would lose input in a dialog, a form, or an editor. Editors signal this by cancelling
+ * `beforeunload`.
+ */
 function hasText(): boolean {
 	const fields = document.querySelectorAll<HTMLInputElement>("main form :is(input, textarea)");
 	return (

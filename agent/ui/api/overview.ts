@@ -9,9 +9,9 @@ interface Overview {
 	readonly changes: readonly TimelineEntry[];
 }
 
-/** Number of changes that are read. The page groups them, and shows the newest groups. */
+/** Number of changes to read. The page groups them and shows the newest groups. */
 const changesMax = 100;
-/** The nodes of a large datacenter are not read more often than this, however much changes. */
+/** The minimum time between reads, so that a large, busy datacenter is not asked for all its nodes too often. */
 const pauseMs = 2_000;
 
 let lastReadMs = 0;

@@ -19,15 +19,19 @@ export async function saveQuery(query: PreparedQuery): Promise<string> {
 		await write("PUT", `v1/query/${id}`, JSON.stringify(query));
 		return id;
 	}
+
 	// Consul's endpoint for new queries accepts only POST.
 	return (JSON.parse(await write("POST", "v1/query", JSON.stringify(query))) as { readonly ID: string }).ID;
 }
 
-/** Deletes a query and returns its definition, with which it can be created again. The page may still have an older one. */
+/**
+ * Deletes a query and returns its current definition, so that it can be recreated. The page's own copy may be outdated.
+ */
 export async function deleteQuery(id: string): Promise<PreparedQuery> {
 	const { value } = await ask<readonly PreparedQuery[]>(`v1/query/${id}`, AbortSignal.timeout(answerMaxMs));
 	const [query] = value;
-	if (query === undefined) throw new Error("The query does not exist any more.");
+	if (query === undefined) throw new Error("The query no longer exists.");
+
 	await write("DELETE", `v1/query/${id}`);
 	const { ID: _, ...definition } = query;
 	return definition;
@@ -39,14 +43,15 @@ export interface Trial {
 }
 
 /**
- * Executes a query over HTTP and over DNS, where clients use its name. `near` is a node, `_agent`, `_ip`, or empty for the query's own
- * setting.
+ * Executes a query over HTTP, and over DNS by its name. `near` is a node, `_agent`, `_ip`, or empty to use the query's
+ * own setting.
  */
 export async function tryQuery(idOrName: string, name: string, near: string): Promise<Trial> {
 	const signal = AbortSignal.timeout(answerMaxMs);
 	const { datacenter } = place.peek();
-	// This agent's DNS server finds the queries of other datacenters by longer names.
+	// Queries in other datacenters need the datacenter in their DNS name.
 	const domain = datacenter === settings.datacenter ? "query" : `query.${datacenter}`;
+
 	const [response, dns] = await Promise.all([
 		ask<PreparedQueryAnswer>(
 			`v1/query/${encodeURIComponent(idOrName)}/execute?near=${encodeURIComponent(near)}`,

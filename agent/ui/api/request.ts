@@ -2,10 +2,10 @@ import { place } from "../router.ts";
 import { root, settings } from "../settings.ts";
 import { token } from "./token.ts";
 
-/** An answer with an error status. Its message is the server's text. */
+/** A response with an error status. The message is the response body. */
 export class StatusError extends Error {
 	readonly status: number;
-	/** The index for blocking queries, which also an answer with 404 may have. */
+	/** The index for blocking queries. Even a 404 response may have one. */
 	readonly index: number;
 
 	constructor(status: number, text: string, index: number) {
@@ -15,7 +15,7 @@ export class StatusError extends Error {
 	}
 }
 
-/** Returns what the user should read about a failed request. */
+/** Returns the message to show to the user for a failed request. */
 export function messageOf(error: unknown): string {
 	if (error instanceof StatusError) return error.message;
 	// Browsers explain neither why a connection failed nor that a request took too long.
@@ -31,9 +31,9 @@ export interface Reply<T> {
 	readonly isPartial: boolean;
 }
 
-/** Maximum number of characters of the server's text that the page shows. */
+/** Maximum number of characters that the page shows of an error response. */
 const errorTextMax = 500;
-/** A request that takes longer has failed, for example because the network is gone. */
+/** A request that takes longer than this fails, for example when the network is down. */
 const answerMaxMs = 30_000;
 
 /** Reads JSON from the agent's API. `path` starts with `v1/`. */
@@ -49,8 +49,8 @@ export function isPartial({ headers }: Response): boolean {
 }
 
 /**
- * Sends a request that changes something, and returns the text of its answer. Use POST only for Consul's endpoints that have no other method,
- * because forms on other sites can send it, too.
+ * Sends a write request and returns the response body. Use POST only for Consul endpoints that accept no other method,
+ * because forms on other sites can send it too.
  */
 export async function write(method: "PUT" | "DELETE" | "POST", path: string, body?: BodyInit): Promise<string> {
 	const response = await request(
@@ -63,8 +63,8 @@ export async function write(method: "PUT" | "DELETE" | "POST", path: string, bod
 }
 
 /**
- * Sends a request with the token, to the datacenter that the page shows. `X-Disco-Client` keeps the page out of the lists of programs that use
- * a service. Fails with `StatusError`.
+ * Sends a request with the current token to the datacenter that the page shows. `X-Disco-Client` keeps the UI out of
+ * the "Used by" lists. Throws `StatusError` on an error status.
  */
 export async function request(
 	path: string,
@@ -75,10 +75,12 @@ export async function request(
 	const url = new URL(path, root);
 	const { datacenter } = place.peek();
 	if (datacenter !== settings.datacenter) url.searchParams.set("dc", datacenter);
+
 	const credentials = token.peek() === "" ? {} : { "X-Consul-Token": token.peek() };
 	const all = { "X-Disco-Client": "disco-ui", ...credentials, ...headers };
 	const response = await fetch(url, { ...options, headers: all, signal });
 	if (response.ok) return response;
+
 	const text = (await response.text()).trim().slice(0, errorTextMax);
 	const message = text || `The agent returned status ${response.status}`;
 	throw new StatusError(response.status, message, indexOf(response));

@@ -13,9 +13,9 @@ export interface Right {
 	readonly Segment?: string;
 }
 
-/** Maximum number of cached answers. */
+/** Maximum number of cached results. */
 const answersMax = 10_000;
-/** The server's limit for one request. */
+/** The maximum number of permissions that the server checks in one request. */
 const questionsMax = 64;
 
 const noWrites = signal(settings.readOnly);
@@ -26,23 +26,27 @@ let waiting: Right[] = [];
 session.subscribe(() => responses.clear());
 
 /**
- * Returns why the page may not do something, or undefined if it may. Pass the value to `Button`, as `refusal`. Until the server has
- * answered, the action is allowed, and the server would refuse it.
+ * Returns the reason why the user may not do something, or undefined if they may. Pass the value to `Button` as
+ * `refusal`. The action counts as allowed until the server responds; the server enforces the permission in any case.
  */
 export function refusalOf(right: Right): ReadonlySignal<string | undefined> {
 	if (settings.readOnly !== "" && right.Access === "write") return noWrites;
 	if (!settings.acls) return allowed;
+
 	const key = keyOf(right, place.peek().datacenter);
 	const cached = responses.get(key);
 	if (cached !== undefined) return cached;
-	const response = signal<string | undefined>(undefined);
-	responses.set(key, response);
+
+	const refusal = signal<string | undefined>(undefined);
+	responses.set(key, refusal);
 	if (waiting.length === 0) queueMicrotask(() => void askAll());
 	waiting.push(right);
-	return response;
+	return refusal;
 }
 
-/** Each datacenter may decide differently. The server omits an empty name. */
+/**
+ * Includes the datacenter, because each one may decide differently. The server omits an empty name from its response.
+ */
 function keyOf({ Resource: resource, Access: access, Segment: name = "" }: Right, datacenter: string): string {
 	return `${datacenter}:${resource}:${access}:${name}`;
 }
@@ -59,17 +63,19 @@ async function askSome(permissions: readonly Right[]): Promise<void> {
 		const options = { method: "POST", body: JSON.stringify(permissions) };
 		const response = await request("v1/internal/acl/authorize", AbortSignal.timeout(10_000), {}, options);
 		const decisions = (await response.json()) as readonly (Right & { readonly Allow: boolean })[];
+
 		for (const { Allow: isAllowed, ...right } of decisions) {
-			const response = responses.get(keyOf(right, datacenter));
-			if (response !== undefined && !isAllowed) response.value = missing(right);
+			const refusal = responses.get(keyOf(right, datacenter));
+			if (refusal !== undefined && !isAllowed) refusal.value = missing(right);
 		}
 	} catch {
-		// The page stays usable, because the server decides again. Ask again the next time.
+		// The page stays usable, because the server checks each action anyway. Drop the entries so that they are checked
+		// again.
 		for (const right of permissions) responses.delete(keyOf(right, datacenter));
 	}
 }
 
 function missing({ Resource: resource, Access: access, Segment: name = "" }: Right): string {
-	const right = `${resource}:${access}${name === "" ? "" : ` for "${name}"`}`;
-	return token.peek() === "" ? `Log in with a token that has ${right}.` : `This token needs ${right}.`;
+	const required = `${resource}:${access}${name === "" ? "" : ` for "${name}"`}`;
+	return token.peek() === "" ? `Log in with a token that has ${required}.` : `This token needs ${required}.`;
 }

@@ -9,13 +9,14 @@ import { useLiveList } from "./live-list.ts";
 import { ask, type Reply } from "./request.ts";
 import { isAnonymous } from "./token.ts";
 
-// The data that every page needs for the navigation, the alarm and the tab's title. It is read once for all pages.
+// The data that every page needs for the navigation, the alarm and the tab title. It is read once and shared by all
+// pages.
 
 export const liveServices = signal<Live<readonly BriefServiceSummary[]>>(unread);
 export const liveServers = signal<Live<AutopilotState>>(unread);
 export const liveVerdict = signal<Live<Verdict>>(unread);
 
-/** Undefined while it cannot be read, because an old verdict may be wrong. */
+/** Undefined while the status cannot be read, because an old status may be wrong. */
 export const verdict = computed(() => (liveVerdict.value.failure === undefined ? liveVerdict.value.value : undefined));
 export const problems = computed(() => verdict.value?.Problems ?? []);
 
@@ -24,7 +25,7 @@ export const services = computed(() => servicesOf(liveServices.value.value ?? []
 export const balancers = computed(() => liveVerdict.value.value?.Balancers ?? []);
 export const routes = computed(() => routesOf(liveVerdict.value.value?.Routes ?? [], services.value));
 
-/** The requests per second of the latest readings, oldest first. */
+/** Recent samples of the requests per second, oldest first. */
 export const rates = signal<readonly number[]>([]);
 const ratesMax = 48;
 
@@ -37,19 +38,20 @@ export function trafficOf(all: readonly { readonly route: { readonly Traffic: Ra
 
 const statusStates = { ok: "passing", unknown: "none", warning: "warning", failure: "critical" } as const;
 
-/** The verdict's state and heading. `none` means that the state is not known. */
+/** The state and heading of the overall status. `none` means that the state is unknown. */
 export const headline = computed((): { readonly state: State; readonly text: string } => {
-	if (verdict.value === undefined) return { state: "none", text: "The state is unknown" };
+	if (verdict.value === undefined) return { state: "none", text: "Status unknown" };
 	const { Status, Headline, Counts } = verdict.value;
 	if (Status !== "unknown" || Counts["token-limited"] === undefined)
 		return { state: statusStates[Status], text: Headline };
+
 	return {
 		state: "none",
-		text: isAnonymous() ? "Log in to see the whole state" : "This token sees only a part of the state",
+		text: isAnonymous() ? "Log in to see the full status" : "This token sees only part of the status",
 	};
 });
 
-/** The verdict is read more often than other lists, because every page shows it. */
+/** The status is polled more often than other data, because every page shows it. */
 const verdictPollMs = 1_500;
 
 async function readVerdict(ended: AbortSignal): Promise<Reply<Verdict>> {
@@ -63,7 +65,7 @@ const paths = {
 	servers: "v1/operator/autopilot/state?lost",
 } as const;
 
-/** A hidden tab keeps no connection open, but its title must not show an old verdict. */
+/** A hidden tab keeps no connection open, but still polls so that its title does not show an old status. */
 const hiddenPollMs = 60_000;
 
 async function refreshVerdict(ended: AbortSignal): Promise<void> {
@@ -75,19 +77,24 @@ async function refreshVerdict(ended: AbortSignal): Promise<void> {
 	}
 }
 
-/** Keeps the signals current. Give it a `key`, so that it starts again with another token or datacenter. */
+/**
+ * Keeps the signals in this file current. Give it a `key`, so that it restarts when the token or datacenter changes.
+ */
 export function Situation() {
 	const live = useLiveList<BriefServiceSummary>(paths.services, ({ Name }) => Name).value;
 	const judged = usePolled(readVerdict, verdictPollMs);
 	const servers = usePolled((ended) => ask<AutopilotState>(paths.servers, ended));
+
 	useShared(liveServices, live);
 	useShared(liveVerdict, judged);
 	useShared(liveServers, servers);
 	useShared(interruption, live.failure);
+
 	useLayoutEffect(() => {
 		const rate = trafficOf(routes.peek()).RequestsPerSecond;
 		rates.value = judged.value === undefined ? [] : [...rates.peek(), rate].slice(-ratesMax);
 	}, [judged.value]);
+
 	useEffect(() => {
 		if (isVisible.value) return;
 		const ended = new AbortController();
@@ -97,6 +104,7 @@ export function Situation() {
 			ended.abort();
 		};
 	}, [isVisible.value]);
+
 	return null;
 }
 

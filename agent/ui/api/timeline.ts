@@ -3,12 +3,12 @@ import { parameter, setParameter } from "../router.ts";
 import type { Page } from "./live.ts";
 import { ask } from "./request.ts";
 
-/** Parameters of `/v1/disco/timeline`. Empty ones are left out. */
+/** The query parameters of `/v1/disco/timeline`. Empty values are omitted. */
 export type TimelineQuestion = Readonly<Partial<Record<TimelineParameter, string>>>;
 
 type TimelineParameter = "service" | "node" | "key" | "session" | "kind" | "search" | "since" | "limit" | "after";
 
-/** The time ranges that people can choose, by their value in the URL. The agent keeps changes for a day. */
+/** The time ranges that the user can choose. `value` goes into the URL. The agent keeps changes for one day. */
 export const ranges = [
 	{ value: "", label: "1 hour", minutes: 60 },
 	{ value: "6h", label: "6 hours", minutes: 360 },

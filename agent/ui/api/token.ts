@@ -3,7 +3,10 @@ import { settings } from "../settings.ts";
 
 const name = "disco-token";
 
-/** `disco ui` passes the token after the `#`, which browsers send to no server. Remove it, so that nobody copies it with the URL. */
+/**
+ * `disco ui` passes the token in the URL fragment, which browsers never send. Remove it, so that it is not copied along
+ * with the URL.
+ */
 const given = new URLSearchParams(location.hash.slice(1)).get("token") ?? "";
 if (given !== "") {
 	history.replaceState(null, "", location.href.replace(/#.*/, ""));
@@ -13,7 +16,7 @@ if (given !== "") {
 /** The token that requests send. Empty without a login. */
 export const token = signal(sessionStorage.getItem(name) ?? localStorage.getItem(name) ?? "");
 
-/** Keeps the token for this tab, or with `forever` in this browser. */
+/** Stores the token for this tab only, or permanently in this browser if `forever` is set. */
 export function logIn(secret: string, forever: boolean): void {
 	logOut();
 	(forever ? localStorage : sessionStorage).setItem(name, secret);
@@ -26,13 +29,16 @@ export function logOut(): void {
 	token.value = "";
 }
 
-/** A number that is different after each login and logout, so that pages forget what another token could read. */
+/** Changes with each login and logout, so that pages discard the data that they read with the previous token. */
 export const session = signal(0);
 token.subscribe(() => {
 	session.value = session.peek() + 1;
 });
 
-/** Returns whether a login may show more. The agent does not tell requests without a token whether entries are missing. */
+/**
+ * Returns whether logging in may reveal more. The agent does not tell anonymous clients whether entries were filtered
+ * out.
+ */
 export function isAnonymous(): boolean {
 	return settings.acls && token.value === "";
 }

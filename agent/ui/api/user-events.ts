@@ -2,7 +2,7 @@ import type { UserEvent } from "../../../lib/api/index.ts";
 import type { Page } from "./live.ts";
 import { ask, write } from "./request.ts";
 
-/** Reads the events that this agent has received lately, newest first. */
+/** Reads the events that this agent has received recently, newest first. */
 export async function readUserEvents(signal: AbortSignal): Promise<Page<readonly UserEvent[]>> {
 	const path = "v1/event/list";
 	const { value, index, isPartial } = await ask<readonly UserEvent[]>(path, signal);
@@ -12,7 +12,7 @@ export async function readUserEvents(signal: AbortSignal): Promise<Page<readonly
 interface NewEvent {
 	readonly name: string;
 	readonly payload: string;
-	/** Regular expressions; empty: no restriction. */
+	/** The filters are regular expressions. An empty filter matches everything. */
 	readonly node: string;
 	readonly service: string;
 	readonly tag: string;

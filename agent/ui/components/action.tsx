@@ -5,18 +5,21 @@ import { messageOf } from "../api/request.ts";
 import { CloseButton, Dialog, showDialog } from "./dialog.tsx";
 import { notify } from "./notices.tsx";
 
-/** An action that the page explains before it is done. */
+/** An action that the user must confirm in a dialog. */
 export interface Action {
 	readonly title: string;
-	/** What will happen: "Takes web-3 out of service. 11 of 12 instances remain." It may be a component that asks for numbers. */
+	/**
+	 * Describes what will happen: "Takes web-3 out of service. 11 of 12 instances remain." It may be a component that
+	 * fetches the numbers.
+	 */
 	readonly effect: ComponentChildren;
 	/** The verb on the button, such as "Delete". */
 	readonly verb: string;
-	/** A text that must be typed first, for actions with large effects. */
+	/** A text that the user must type to confirm a high-impact action. */
 	readonly typed?: string | undefined;
-	/** Asks for a text, such as the reason of a maintenance. */
+	/** An input field to show, such as the reason for maintenance. */
 	readonly field?: { readonly label: string; readonly initial?: string } | undefined;
-	/** Does it. The dialog stays open with the message if this fails. */
+	/** Performs the action. If this fails, the dialog stays open and shows the error. */
 	readonly run: (text: string) => Promise<void>;
 }
 
@@ -25,7 +28,7 @@ const destructive = /^(?:Delete|Deregister|Destroy|Remove|Forget|Force)/;
 
 let asked = 0;
 
-/** Explains an action, and runs it when the user agrees. */
+/** Explains an action in a dialog, and runs it if the user confirms. */
 export function askFor(action: Action): void {
 	asked += 1;
 	showDialog(<Question key={asked} action={action} />);
@@ -37,22 +40,25 @@ function Question({ action: { title, effect, verb, typed, field, run } }: { read
 	const confirmation = useSignal("");
 	const failure = useSignal("");
 	const isRunning = useSignal(false);
+
 	const submit = async (event: Event) => {
 		event.preventDefault();
 		const dialog = form.current?.closest("dialog");
 		isRunning.value = true;
 		failure.value = "";
+
 		try {
 			await run(text.value);
 			dialog?.close();
 		} catch (error) {
 			failure.value = messageOf(error);
-			// The user closed the dialog without waiting for the answer.
+			// If the user closed the dialog without waiting, show the error as a notice.
 			if (!dialog?.open) notify(`${title}: ${failure.value}`);
 		} finally {
 			isRunning.value = false;
 		}
 	};
+
 	return (
 		<Dialog title={title}>
 			<form ref={form} onSubmit={(event) => void submit(event)}>
@@ -81,11 +87,11 @@ function Question({ action: { title, effect, verb, typed, field, run } }: { read
 
 interface TextFieldProps {
 	readonly label: string;
-	/** A signal, which gets what the user types. */
+	/** The signal that receives what the user types. */
 	readonly text: { value: string };
 }
 
-/** A field of a form with its label. */
+/** A labelled text input. */
 function TextField({ label, text }: TextFieldProps) {
 	return (
 		<label>

@@ -3,11 +3,11 @@ import { notify } from "./notices.tsx";
 
 interface ButtonProps {
 	readonly children: ComponentChildren;
-	/** Does the action. Omit it for the button that submits a form. */
+	/** Performs the action. Omit it for a form's submit button. */
 	readonly onClick?: () => void;
 	/**
-	 * Why the button may not be used (see `refusalOf`), or undefined. The button then stays visible and reachable, and explains the reason in
-	 * its tooltip and when it is pressed.
+	 * The reason why the button is disabled (see `refusalFor`), or undefined. A disabled button stays visible and
+	 * focusable, and shows the reason in its tooltip and when it is pressed.
 	 */
 	readonly refusal?: string | undefined;
 	/** The name for screen readers, if the text alone is not clear. */
@@ -15,9 +15,9 @@ interface ButtonProps {
 	/** The key that presses the button, such as `e`. The list of shortcuts shows it. */
 	readonly shortcut?: string;
 	readonly isPrimary?: boolean;
-	/** For actions that destroy something. */
+	/** Marks a destructive action. */
 	readonly isDanger?: boolean;
-	/** For buttons in the rows of a list. */
+	/** Makes the button fit in a list row. */
 	readonly isSmall?: boolean;
 }
 
@@ -37,6 +37,7 @@ export function Button({
 		event.preventDefault();
 		notify(refusal);
 	};
+
 	return (
 		<button
 			type={onClick === undefined ? "submit" : "button"}

@@ -3,19 +3,21 @@ import { stateOfCheck } from "../health.ts";
 
 export type Check = Pick<HealthCheck, "CheckID" | "Name" | "Status"> & Partial<HealthCheck>;
 
-/** Returns checks, worst first. An instance's own checks come before its node's. */
+/** Sorts checks, worst first. An instance's own checks come before those of its node. */
 export function worstFirst<Each extends Check>(checks: readonly Each[]): readonly Each[] {
 	return checks.toSorted(
 		(a, b) => severity[stateOfCheck(a)] - severity[stateOfCheck(b)] || Number(!a.ServiceID) - Number(!b.ServiceID),
 	);
 }
 
-/** Returns the name of a check. The API calls the check of an agent "Serf Health Status", as Consul does. */
+/**
+ * Returns the display name of a check. The agent's own check is called "Serf Health Status" in the API, as in Consul.
+ */
 export function nameOfCheck({ CheckID: id, Name: name }: Pick<Check, "CheckID" | "Name">): string {
 	return id === "serfHealth" ? "Agent" : isMaintenanceCheck(id) ? "Maintenance" : name || id;
 }
 
-/** The whole output of checks, each below its name. */
+/** Shows the full output of each check below its name. */
 export function Outputs({ checks }: { readonly checks: readonly Check[] }) {
 	if (checks.length === 0) return null;
 	return (
@@ -33,7 +35,7 @@ export function Outputs({ checks }: { readonly checks: readonly Check[] }) {
 	);
 }
 
-/** Returns why the worst check fails, or an empty text if all pass. */
+/** Returns the reason why the worst check is failing, or an empty string if all pass. */
 export function reasonOf(checks: readonly Check[]): string {
 	const [worst] = worstFirst(checks.filter(({ Status: status }) => status !== "passing"));
 	return worst === undefined ? "" : reasonOfCheck(worst.Output ?? "", worst.Notes ?? "", nameOfCheck(worst));

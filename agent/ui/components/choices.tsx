@@ -1,7 +1,7 @@
 import { parameter, setParameter } from "../router.ts";
 import { Icon } from "./icon.tsx";
 
-// Controls whose values are parameters of the URL, so that a view can be sent to others.
+// Controls that keep their values in the URL, so that a view can be shared.
 
 interface SearchFieldProps {
 	readonly label: string;
@@ -9,7 +9,7 @@ interface SearchFieldProps {
 	readonly name?: string;
 	/** Text that is not in the URL yet. */
 	readonly typed?: string | undefined;
-	/** Replaces writing the text into the URL. */
+	/** If set, it is called instead of writing the text to the URL. */
 	readonly onInput?: (text: string) => void;
 }
 
@@ -50,7 +50,7 @@ export function Choice({ name, label, options }: ChoiceProps) {
 	);
 }
 
-/** A few options next to each other. */
+/** A segmented control: a few options side by side. */
 export function Segments({ name, label, options }: ChoiceProps) {
 	return (
 		<fieldset class="segments" aria-label={label}>

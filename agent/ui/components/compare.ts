@@ -1,6 +1,6 @@
 import { diffArrays } from "diff/lib/diff/array.js";
 
-/** A part of the first list that is replaced by a part of the second one. Ends are exclusive. */
+/** A range of the first list that is replaced by a range of the second. Ends are exclusive. */
 export interface Hunk {
 	readonly from: number;
 	readonly to: number;
@@ -8,10 +8,13 @@ export interface Hunk {
 	readonly newTo: number;
 }
 
-/** Above this number of differences, everything between the first and the last one counts as changed. It limits time and memory. */
+/**
+ * With more differences than this, everything between the first and the last one counts as changed. This limits time
+ * and memory.
+ */
 const differencesMax = 1_000;
 
-/** Returns the differences of two lists. */
+/** Returns the differences between two lists. */
 export function compare(before: readonly string[], after: readonly string[]): readonly Hunk[] {
 	let start = 0;
 	let end = before.length;
@@ -22,8 +25,10 @@ export function compare(before: readonly string[], after: readonly string[]): re
 		newEnd -= 1;
 	}
 	if (start === end && start === newEnd) return [];
+
 	const changes = diffArrays(before.slice(start, end), after.slice(start, newEnd), { maxEditLength: differencesMax });
 	if (changes === undefined) return [{ from: start, to: end, newFrom: start, newTo: newEnd }];
+
 	const hunks: Hunk[] = [];
 	let to = start;
 	let newTo = start;
@@ -38,6 +43,7 @@ export function compare(before: readonly string[], after: readonly string[]): re
 		if (!added) to += count;
 		if (!removed) newTo += count;
 	}
+
 	if (open !== undefined) hunks.push({ ...open, to, newTo });
 	return hunks;
 }

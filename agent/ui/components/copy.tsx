@@ -3,7 +3,7 @@ import { notify } from "./notices.tsx";
 
 interface CopyProps {
 	readonly text: string;
-	/** What is copied, for screen readers: `Copy the address`. */
+	/** The name for screen readers: `Copy the address`. */
 	readonly label: string;
 }
 
@@ -15,7 +15,7 @@ export function CopyButton({ text, label }: CopyProps) {
 	);
 }
 
-/** A command for the terminal. */
+/** Shows a shell command with a copy button. */
 export function Command({ text }: { readonly text: string }) {
 	return (
 		<span class="command">
@@ -34,12 +34,12 @@ export function CopyJson({ value }: { readonly value: () => unknown }) {
 	);
 }
 
-/** Copies a text and says so. */
+/** Copies a text to the clipboard and shows a notice. */
 export async function copy(text: string): Promise<void> {
 	try {
 		await navigator.clipboard.writeText(text);
 	} catch {
-		// Browsers offer the clipboard's API only over HTTPS and on this machine. Everywhere else they copy a selection.
+		// The Clipboard API is available only over HTTPS and on localhost. Elsewhere, fall back to copying a selection.
 		if (!copySelected(text)) return notify("The browser does not allow copying. Select the text and press Ctrl C.");
 	}
 	notify("Copied.");
@@ -50,10 +50,12 @@ function copySelected(text: string): boolean {
 	const field = document.createElement("textarea");
 	field.value = text;
 	field.className = "hidden";
+
 	// Elements outside of an open dialog cannot have the focus.
 	(activeElement?.closest("dialog") ?? document.body).append(field);
 	field.select();
 	const isCopied = document.execCommand("copy");
+
 	field.remove();
 	if (activeElement instanceof HTMLElement) activeElement.focus();
 	return isCopied;

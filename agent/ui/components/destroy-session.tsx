@@ -13,20 +13,22 @@ export function titleOf({ Name: name, ID: id }: Pick<Session, "ID" | "Name">): s
 	return name || id;
 }
 
-/** Explains and ends a session. */
+/** A button that destroys a session after a confirmation. */
 export function DestroySession({ session }: { readonly session: Session }) {
 	const { ID: id, Node: node, Behavior: behavior, LockDelay: delay } = session;
 	const title = `Destroy session ${titleOf(session)}`;
+
 	const ask = () =>
 		askFor({
 			title,
-			effect: `Ends the session on ${node}, which ${behavior === "delete" ? "deletes" : "releases"} the keys that it has locked. They cannot be locked again for ${delay / nanosecondsPerSecond} s.`,
+			effect: `Ends the session on ${node}, which ${behavior === "delete" ? "deletes" : "releases"} its locked keys. They cannot be locked again for ${delay / nanosecondsPerSecond} s.`,
 			verb: "Destroy",
 			run: async () => {
 				await write("PUT", `v1/session/destroy/${id}`);
 				notify(`The session ${titleOf(session)} has ended.`);
 			},
 		});
+
 	return (
 		<Button
 			isSmall

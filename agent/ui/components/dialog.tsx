@@ -11,7 +11,7 @@ export function showDialog(dialog: ComponentChildren): void {
 	content.value = <Fragment key={++shown}>{dialog}</Fragment>;
 }
 
-/** The place of the open dialog. */
+/** Renders the open dialog, if there is one. */
 export function OpenDialog() {
 	return <>{content.value}</>;
 }
@@ -22,16 +22,19 @@ interface DialogProps {
 	readonly isWide?: boolean;
 }
 
-/** A dialog for `showDialog`. The browser keeps the focus inside, closes it with Escape, and returns the focus to where it was. */
+/**
+ * A dialog for `showDialog`. The browser traps the focus inside it, closes it on Escape, and then restores the focus.
+ */
 export function Dialog({ title, children, isWide = false }: DialogProps) {
 	const id = useId();
 	const dialog = useRef<HTMLDialogElement>(null);
-	// It opens before the next frame, so that it gets the keys that are typed at once.
+	// Open it before the next frame, so that it receives keys that are typed right away.
 	useLayoutEffect(() => dialog.current?.showModal(), []);
 	const forget = () => {
-		// Another dialog may have taken the place already.
+		// Another dialog may already have replaced this one.
 		if (dialog.current?.isConnected) content.value = undefined;
 	};
+
 	return (
 		<dialog ref={dialog} class={isWide ? "large" : undefined} aria-labelledby={id} onClose={forget}>
 			<h2 id={id}>{title}</h2>
@@ -40,7 +43,7 @@ export function Dialog({ title, children, isWide = false }: DialogProps) {
 	);
 }
 
-/** Closes the dialog around it. */
+/** A button that closes the surrounding dialog. */
 export function CloseButton({ children = "Cancel" }: { readonly children?: string }) {
 	return (
 		<button type="button" onClick={({ currentTarget }) => currentTarget.closest("dialog")?.close()}>

@@ -5,7 +5,8 @@ const marks: Readonly<Record<ChangedLine["kind"], string>> = { same: "  ", added
 /** Shows the changed lines of a text. */
 export function Diff({ before, after }: { readonly before: string; readonly after: string }) {
 	const lines = changedLines(before, after);
-	if (lines.length === 0) return <p class="quiet">The value stays the same.</p>;
+	if (lines.length === 0) return <p class="quiet">The value is unchanged.</p>;
+
 	return (
 		<figure aria-label="Changed lines">
 			<pre class="diff">

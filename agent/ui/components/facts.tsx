@@ -1,9 +1,10 @@
 import type { ComponentChildren } from "preact";
 
-/** Names with their values in one line. Empty ones are left out. */
+/** Shows names and their values in one line. Empty values are omitted. */
 export function Facts({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }) {
 	const entries = Object.entries(facts).filter(([, value]) => value && !(Array.isArray(value) && value.length === 0));
 	if (entries.length === 0) return null;
+
 	return (
 		<dl class="facts">
 			{entries.map(([name, value]) => (
@@ -16,7 +17,7 @@ export function Facts({ facts }: { readonly facts: Readonly<Record<string, Compo
 	);
 }
 
-/** Returns labels for tags. With `list`, each one links to that list with itself as the filter. */
+/** Renders tags as labels. If `list` is a URL, each tag links to that list, filtered by the tag. */
 export function tagsOf(tags: readonly string[], list?: string) {
 	return tags.map((tag) =>
 		list === undefined ? (
@@ -31,7 +32,7 @@ export function tagsOf(tags: readonly string[], list?: string) {
 	);
 }
 
-/** Returns metadata as `name=value`, without empty values. */
+/** Formats metadata as `name=value` pairs, omitting empty values. */
 export function pairsOf(meta: Readonly<Record<string, string>> | null | undefined): readonly string[] {
 	return Object.entries(meta ?? {}).flatMap(([name, value]) => (value === "" ? [] : `${name}=${value}`));
 }

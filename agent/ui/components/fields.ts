@@ -1,10 +1,13 @@
-/** A field of a form. The value of a `check` is `on` or empty, and that of a `set` the chosen options with commas between them. */
+/**
+ * A form field. The value of a `check` is `on` or empty. The value of a `set` is a comma-separated list of the chosen
+ * options.
+ */
 export interface Field {
 	readonly name: string;
 	readonly label: string;
 	readonly kind?: "text" | "lines" | "check" | "set";
 	readonly initial?: string | undefined;
-	/** Explains what to write. */
+	/** Explains what to enter. */
 	readonly hint?: string;
 	/** The choices of a `set`. */
 	readonly options?: readonly string[];
@@ -13,10 +16,10 @@ export interface Field {
 	readonly isRequired?: boolean;
 }
 
-/** The values of the fields by their names. */
+/** Maps field names to their values. */
 export type Values = Readonly<Record<string, string>>;
 
-/** Returns the parts of a list that the user separated with commas. */
+/** Splits a comma-separated list that the user typed. */
 export function partsOf(text = ""): readonly string[] {
 	return text
 		.split(",")

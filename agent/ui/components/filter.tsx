@@ -15,17 +15,17 @@ const states = [
 	["none", "No checks"],
 ] as const;
 
-/** Number of tags to choose from. Others can be typed into the filter. */
+/** Maximum number of tags in the menu. Others can be typed into the filter. */
 const tagsMax = 500;
 
 interface FilterBarProps {
 	readonly label: string;
 	readonly rows: readonly Pick<FilteredRow, "state" | "tags">[];
-	/** Whether the rows know when they changed. */
+	/** Whether the rows have a `changedAt` to sort by. */
 	readonly hasTimes?: boolean;
 }
 
-/** The controls of a list's filter. The rarer ones are in a menu. */
+/** The filter controls of a list. The less common ones are in a menu. */
 export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
 	const tag = parameter("tag");
 	const known = [...new Set(rows.flatMap(({ tags = [] }) => tags))]
@@ -34,6 +34,7 @@ export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
 		.slice(0, tagsMax);
 	const tags = tag === "" || known.includes(tag) ? known : [tag, ...known];
 	const problems = rows.filter(({ state }) => isProblem(state)).length;
+
 	return (
 		<>
 			<SearchField label={label} />
@@ -45,7 +46,7 @@ export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
 					["problem", `Problems ${problems}`],
 				]}
 			/>
-			<Menu text={<Icon name="queries" />} label="More filters and order" class="square">
+			<Menu text={<Icon name="queries" />} label="More filters and sorting" class="square">
 				<Choice name="status" label="State" options={states} />
 				{tags.length > 0 && (
 					<Choice name="tag" label="Tag" options={[["", "Any"], ...tags.map((each) => [each, each] as const)]} />
@@ -71,7 +72,7 @@ function isProblem(state: State): boolean {
 export interface FilteredRow {
 	readonly name: string;
 	readonly state: State;
-	/** The texts in which the filter looks, in lower case. */
+	/** The lowercase texts that the filter searches. */
 	readonly texts: readonly string[];
 	readonly tags?: readonly string[];
 	/** Time of the last change, in milliseconds since 1970. */

@@ -11,21 +11,23 @@ interface FormProps {
 	readonly verb: string;
 	/** The key that presses the button. */
 	readonly shortcut?: string;
-	/** Why the form may not be used, see `Button`. */
+	/** The reason why the form is disabled. See `Button`. */
 	readonly refusal?: string | undefined;
-	/** The form stays as it is, with the message, if this fails. */
+	/** Handles the submission. If this fails, the form keeps its values and shows the error. */
 	readonly run: (values: Values) => Promise<void>;
-	/** Further buttons. */
+	/** Additional buttons. */
 	readonly children?: ComponentChildren;
 }
 
-/** A form from a table of fields. The browser keeps what is typed until `run` succeeds. */
+/** A form built from a list of fields. The browser keeps the input until `run` succeeds. */
 export function Form({ fields, verb, shortcut, refusal, run, children }: FormProps) {
 	const failure = useSignal("");
 	const isRunning = useSignal(false);
+
 	const submit = async (event: Event) => {
 		event.preventDefault();
 		if (isRunning.value || !(event.currentTarget instanceof HTMLFormElement)) return;
+
 		const data = new FormData(event.currentTarget);
 		isRunning.value = true;
 		try {
@@ -37,6 +39,7 @@ export function Form({ fields, verb, shortcut, refusal, run, children }: FormPro
 			isRunning.value = false;
 		}
 	};
+
 	return (
 		<form class="form" onSubmit={(event) => void submit(event)}>
 			{fields.map((field) =>
@@ -65,6 +68,7 @@ function FormField({ name, label, kind = "text", initial = "", hint, suggestions
 			{hint}
 		</small>
 	);
+
 	if (kind === "check") {
 		return (
 			<label class="choice">
@@ -73,6 +77,7 @@ function FormField({ name, label, kind = "text", initial = "", hint, suggestions
 			</label>
 		);
 	}
+
 	return (
 		<div class={kind === "lines" ? "whole" : undefined}>
 			<label for={id}>{label}</label>
@@ -95,6 +100,7 @@ function FormField({ name, label, kind = "text", initial = "", hint, suggestions
 
 function SetField({ name, label, initial = "", options = [] }: Field) {
 	const chosen = initial.split(",");
+
 	return (
 		<fieldset>
 			<legend>{label}</legend>

@@ -1,31 +1,36 @@
 import { useSignal } from "@preact/signals";
 import { useRef } from "preact/hooks";
 
-/** The order is kept for this long after the pointer last moved or a key was pressed, so that an unattended page shows the worst rows first. */
+/**
+ * The order is held for this long after the last pointer move or key press. After that, an unattended page shows the
+ * worst rows first again.
+ */
 const heldMs = 60_000;
 
 interface Rows<Row> {
-	/** Rows in the order of the list. */
+	/** The rows that match the filter, in sort order. */
 	readonly matching: readonly Row[];
-	/** All rows, also those that do not match the filter (any more). */
+	/** All rows, including those that do not or no longer match the filter. */
 	readonly all: readonly Row[];
 	readonly keyOf: (row: Row) => string;
-	/** Identifies filter and sort order. If it changes, the order is made anew. */
+	/** Identifies the filter and sort order. When it changes, the held order is dropped. */
 	readonly view: string;
 }
 
 /**
- * Keeps rows in their places while the pointer or the focus is in the list, so that no row moves away from under a click. Returns the rows, and
- * the attributes for the list's element.
+ * Keeps rows in place while the pointer or the focus is in the list, so that no row moves just as it is clicked.
+ * Returns the rows, and the event handlers for the list's element.
  */
 export function useHeldOrder<Row>({ matching, all, keyOf, view }: Rows<Row>) {
 	const isPointed = useSignal(false);
 	const isFocused = useSignal(false);
 	const activeAt = useRef(0);
 	const last = useRef({ keys: [] as readonly string[], view: "" });
+
 	const isUsed = (isPointed.value || isFocused.value) && performance.now() - activeAt.current < heldMs;
 	const rows = isUsed && last.current.view === view ? inOrder(last.current.keys, { matching, all, keyOf }) : matching;
 	last.current = { keys: rows.map(keyOf), view };
+
 	const touch = () => {
 		activeAt.current = performance.now();
 	};
@@ -33,6 +38,7 @@ export function useHeldOrder<Row>({ matching, all, keyOf, view }: Rows<Row>) {
 		touch();
 		flag.value = value;
 	};
+
 	return {
 		rows,
 		whileUsed: {

@@ -1,6 +1,7 @@
 const ring = (x: number, y: number, r: number) =>
 	`M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
-/** A rectangle with round corners. */
+
+/** A rectangle with rounded corners. */
 const box = (x: number, y: number, width: number, height: number) =>
 	`M${x + 1.5} ${y}h${width - 3}q1.5 0 1.5 1.5v${height - 3}q0 1.5-1.5 1.5h${3 - width}q-1.5 0-1.5-1.5v${3 - height}q0-1.5 1.5-1.5`;
 
@@ -33,7 +34,7 @@ const paths = {
 
 export type IconName = keyof typeof paths;
 
-/** A picture next to a text or in a labelled button. Screen readers skip it. */
+/** An icon next to a text or in a labelled button. Screen readers skip it. */
 export function Icon({ name }: { readonly name: IconName }) {
 	return (
 		<svg class="icon" viewBox="0 0 16 16" aria-hidden="true">

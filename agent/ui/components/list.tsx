@@ -2,12 +2,13 @@ import { clearFilter, currentFilter, type FilteredRow, filtered, NoMatches } fro
 import { useHeldOrder } from "./held-order.ts";
 import { Table, type TableProps } from "./table.tsx";
 
-/** A table whose rows follow the filter in the URL, and stay in their places while it is used. */
+/** A table that applies the filter in the URL, and keeps its rows in place while the user interacts with it. */
 export function List<Row extends FilteredRow>({ rows: all, children, ...table }: TableProps<Row>) {
 	const filter = currentFilter();
 	const matching = filtered(all, filter);
 	const { rows, whileUsed } = useHeldOrder({ matching, all, keyOf: table.keyOf, view: JSON.stringify(filter) });
 	if (rows.length === 0) return <NoMatches />;
+
 	return (
 		<div {...whileUsed}>
 			<Table {...table} rows={rows}>

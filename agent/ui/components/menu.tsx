@@ -13,9 +13,10 @@ interface MenuProps {
 	readonly children: ComponentChildren;
 }
 
-/** A button that opens a list of actions. The browser closes it with Escape and after a click elsewhere. */
+/** A button that opens a list of actions. The browser closes the list on Escape or on a click elsewhere. */
 export function Menu({ text, label, class: classes, children }: MenuProps) {
 	const id = useId();
+
 	return (
 		<div>
 			<button type="button" class={classes} popovertarget={id} aria-label={label} title={label}>
@@ -40,13 +41,18 @@ export function Menu({ text, label, class: classes, children }: MenuProps) {
 
 const choices = "a, button, input, select";
 
-/** Puts the menu next to its button, on the side with more space. Its place is relative to the page, so that it scrolls along. */
+/**
+ * Positions the menu next to its button, on the side with more space. The position is relative to the page, so that the
+ * menu scrolls with it.
+ */
 function place({ currentTarget: menu }: TargetedToggleEvent<HTMLElement>): void {
 	const button = menu.previousElementSibling?.getBoundingClientRect();
 	if (button === undefined) return;
+
 	const { clientWidth: width, clientHeight: height } = document.documentElement;
 	const isLeft = button.left + button.right < width;
 	const isAbove = button.top + button.bottom < height;
+
 	menu.style.left = isLeft ? `${button.left}px` : "auto";
 	menu.style.right = isLeft ? "auto" : `${width - button.right}px`;
 	menu.style.top = isAbove ? `${button.bottom + scrollY + 4}px` : "auto";

@@ -10,7 +10,7 @@ import { Button } from "./button.tsx";
 import { notify } from "./notices.tsx";
 import { Remaining } from "./remaining.tsx";
 
-/** A node, as far as its actions need it. */
+/** The fields of a node that its actions need. */
 interface Node {
 	readonly Node: string;
 	readonly Services: readonly Pick<NodeSummary["Services"][number], "Service">[];
@@ -27,8 +27,9 @@ export function NodeActions({ node }: { readonly node: Node }) {
 	const refusal = mayWrite(name);
 	const agent = agentOf(checks);
 	const isInMaintenance = checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
-	// Removing a failed agent from the pool needs this permission, too.
+	// Removing a failed agent from the gossip pool also requires this permission.
 	const noForceLeave = refusalOf({ Resource: "operator", Access: "write" }).value;
+
 	return (
 		<>
 			{isInMaintenance ? (
@@ -57,12 +58,13 @@ export function NodeActions({ node }: { readonly node: Node }) {
 
 type SelectedNode = Pick<BriefNodeSummary, "Node" | "Status">;
 
-/** Actions for the selected nodes of the list. Those that are in maintenance already stay so if the user takes an action back. */
+/** Actions for the selected nodes. Nodes that were already in maintenance stay in it if the user undoes an action. */
 export function SelectedNodesActions({ nodes }: { readonly nodes: readonly SelectedNode[] }) {
 	const refusal = nodes.map(({ Node: name }) => mayWrite(name)).find((reason) => reason !== undefined);
 	const namesOf = (isInMaintenance: boolean) =>
 		nodes.filter(({ Status: state }) => (state === "maintenance") === isInMaintenance).map(({ Node: name }) => name);
 	const [working, maintained] = [namesOf(false), namesOf(true)];
+
 	return (
 		<>
 			{working.length > 0 && (
@@ -90,10 +92,10 @@ function countOf(names: readonly string[]): string {
 function askForMaintenance(names: readonly string[], services: readonly string[]): void {
 	const what = countOf(names);
 	askFor({
-		title: `Maintenance of ${what}`,
+		title: `Maintenance for ${what}`,
 		effect: (
 			<>
-				<p>Takes {what} with all services out of service. Their processes continue to run.</p>
+				<p>Takes all instances on {what} out of service. Their processes keep running.</p>
 				<Remaining services={services} isAffected={({ Node: { Node: node } }) => names.includes(node)} />
 			</>
 		),
@@ -111,7 +113,7 @@ function askForMaintenance(names: readonly string[], services: readonly string[]
 async function endMaintenance(names: readonly string[]): Promise<void> {
 	try {
 		await forEach(names, (name) => maintain(name, "", false));
-		notify(`The maintenance of ${countOf(names)} has ended.`);
+		notify(`Maintenance ended for ${countOf(names)}.`);
 	} catch (error) {
 		notify(messageOf(error));
 	}
@@ -123,6 +125,7 @@ function askToRemove(node: Node, agent: "failed" | "none"): void {
 		agent === "failed"
 			? "Its agent has failed. If the machine returns, it registers itself again."
 			: "No agent runs on it. The program that registered it may do so again.";
+
 	askFor({
 		title: `Remove ${name}`,
 		effect: (

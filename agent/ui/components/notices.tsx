@@ -4,7 +4,7 @@ import { Icon } from "./icon.tsx";
 
 interface Notice {
 	readonly text: string;
-	/** Takes the action back. The notice then has a button for it. */
+	/** Undoes the action. If it is set, the notice gets an Undo button. */
 	readonly undo?: (() => Promise<void>) | undefined;
 }
 
@@ -14,7 +14,10 @@ const shownMs = 8_000;
 const shown = signal<Notice | undefined>(undefined);
 let timer: ReturnType<typeof setTimeout> | undefined;
 
-/** Says what an action did. Screen readers read it. With `undo` it has a button for that, and stays until the next notice. */
+/**
+ * Shows a notice with the result of an action, which screen readers announce. With `undo`, it gets an Undo button and
+ * stays until the next notice.
+ */
 export function notify(text: string, undo?: () => Promise<void>): void {
 	clearTimeout(timer);
 	shown.value = { text, undo };
@@ -26,7 +29,7 @@ function close(): void {
 	shown.value = undefined;
 }
 
-/** The only polite live region of the page, apart from the state of the connection. */
+/** Renders the current notice. Apart from the connection status, this is the page's only polite live region. */
 export function Notices() {
 	const notice = shown.value;
 	const undo = async () => {
@@ -38,6 +41,7 @@ export function Notices() {
 			notify(`Undo failed: ${messageOf(error)}`);
 		}
 	};
+
 	return (
 		<div class="notices" role="status">
 			{notice !== undefined && (

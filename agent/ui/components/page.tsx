@@ -10,18 +10,19 @@ import { clock } from "./time.tsx";
 
 interface HeadingProps {
 	readonly text: string;
-	/** The tab's title. By default it is the text, after the datacenter's problems if it has some. */
+	/** The tab's title. It defaults to `text`, preceded by a summary of the datacenter's problems if there are any. */
 	readonly tab?: string;
 }
 
 /**
- * The heading of a page. It gets the focus after a navigation, so that screen readers announce the new page, but not while somebody types, as
- * in a search.
+ * The heading of a page. It takes the focus after a navigation, so that screen readers announce the new page, unless
+ * the user is typing, for example in a search field.
  */
 export function Heading({ text, tab }: HeadingProps) {
 	const heading = useRef<HTMLHeadingElement>(null);
 	const { state, text: short } = headline.value;
 	const title = tab ?? (state === "critical" || state === "warning" ? `${short} · ${text}` : text);
+
 	useEffect(() => {
 		document.title = `${title} · disco`;
 	}, [title]);
@@ -29,6 +30,7 @@ export function Heading({ text, tab }: HeadingProps) {
 		const isTyping = document.activeElement instanceof HTMLInputElement;
 		if (visits.peek() > 0 && !isTyping) heading.current?.focus({ preventScroll: true });
 	}, [tab === undefined && text]);
+
 	return (
 		<h1 ref={heading} tabIndex={-1}>
 			{text}
@@ -38,7 +40,7 @@ export function Heading({ text, tab }: HeadingProps) {
 
 interface TitleProps {
 	readonly text: string;
-	/** Links to the pages above this one. */
+	/** Links to the parent pages. */
 	readonly before?: ComponentChildren;
 	readonly badge?: ComponentChildren;
 	/** A sentence below the heading. */
@@ -87,7 +89,7 @@ interface LoadedProps<T> {
 	readonly children: (value: T) => ComponentChildren;
 }
 
-/** Shows data with what is wrong with it, grey rows before it arrives, or why it cannot be shown. */
+/** Shows data with a notice about any failure or hidden entries. Shows a skeleton until the data arrives. */
 export function Loaded<T>({ live: { value, failure, readAt, isPartial }, children }: LoadedProps<T>) {
 	return (
 		<>
@@ -114,7 +116,7 @@ export function Loaded<T>({ live: { value, failure, readAt, isPartial }, childre
 	);
 }
 
-/** Names the missing permission instead of repeating the server's whole text. */
+/** Names the missing permission instead of showing the server's full error message. */
 export function Refused({ message }: Pick<Failure, "message">) {
 	const right = /lacks permission '([^']+)'/.exec(message)?.[1];
 	return (
@@ -127,7 +129,7 @@ export function Refused({ message }: Pick<Failure, "message">) {
 	);
 }
 
-/** Grey rows for data that has not arrived. */
+/** Grey placeholder rows for data that has not arrived yet. */
 export function Skeleton() {
 	return (
 		<div class="skeleton" aria-busy="true">

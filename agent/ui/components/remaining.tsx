@@ -10,23 +10,25 @@ interface RemainingProps {
 	readonly isAffected: (instance: Instance) => boolean;
 }
 
-/** Each service needs a request, and the dialog has room for few of them. */
+/** Each service takes one request to count, and the dialog has room to list only a few. */
 const countedMax = 200;
 const shownMax = 10;
 
-/** Says how many instances of each service still work after an action, the most affected service first. */
+/** Shows how many instances of each service will still work after an action, the most affected service first. */
 export function Remaining({ services, isAffected }: RemainingProps) {
 	const counted = useRead(() => countAll({ services, isAffected }).catch(messageOf), []);
+
 	if (services.length === 0) return null;
 	if (counted === undefined) return <p class="quiet">Counting the instances…</p>;
-	if (typeof counted === "string") return <p>It is not known how many instances remain: {counted}</p>;
+	if (typeof counted === "string") return <p>Failed to count the remaining instances: {counted}</p>;
+
 	return (
 		<ul class="remaining">
 			{counted.slice(0, shownMax).map(({ service, left, all }) => (
 				<li key={service}>
 					<StateIcon state={left === 0 ? "critical" : left * 2 <= all ? "warning" : "passing"} isSilent />
 					{left === 0
-						? `No instance of ${service} remains, so its clients find none.`
+						? `No instances of ${service} remain for its clients.`
 						: `${left} of ${all} instances of ${service} ${left === 1 ? "remains" : "remain"}.`}
 				</li>
 			))}
@@ -35,7 +37,7 @@ export function Remaining({ services, isAffected }: RemainingProps) {
 	);
 }
 
-/** Instances that are down do not remain. */
+/** Counts the instances that would remain. Those that are already down do not count. */
 async function countAll({ services, isAffected }: RemainingProps) {
 	const works = ({ Checks: checks }: Instance) => checks.every(({ Status: status }) => status !== "critical");
 	const counts: { service: string; left: number; all: number }[] = [];

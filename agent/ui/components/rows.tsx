@@ -3,17 +3,19 @@ import { Fragment, type JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { partsOf, rangeOf, wholeMax } from "./visible-rows.ts";
 
-/** Rows above and below the window that are drawn in advance, in pixels. */
+/** The distance above and below the viewport within which rows are rendered in advance. */
 const marginPx = 600;
-/** The height of a row until one was measured. */
+/** The assumed row height until a row has been measured. */
 const rowPx = 44;
 
 interface RowsProps<Row> {
 	readonly rows: readonly Row[];
 	readonly keyOf: (row: Row) => string;
-	/** Whether the row is drawn although it cannot be seen, because it is open and so higher than others. */
+	/**
+	 * Returns whether a row is expanded. Such a row is rendered even off-screen, because it is taller than the others.
+	 */
 	readonly isOpen?: (row: Row) => boolean;
-	/** Draws a row: a `<tr>` with the given attributes, and others after it if it is open. */
+	/** Renders a row: a `<tr>` with the given attributes, followed by more of them if the row is expanded. */
 	readonly children: (row: Row, attributes: RowAttributes) => JSX.Element;
 }
 
@@ -24,8 +26,9 @@ export interface RowAttributes {
 }
 
 /**
- * The body of a long table. Only the rows near the window exist; gaps stand for the others, which all have the same height. The row with the
- * focus always exists, so that the keyboard continues from there. Give the table `aria-rowcount`.
+ * The body of a long table. Only the rows near the viewport are rendered. Gaps replace the others, which all have the
+ * same height. The focused row is always rendered, so that keyboard navigation continues from there. Give the table an
+ * `aria-rowcount`.
  */
 export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsProps<Row>) {
 	const body = useRef<HTMLTableSectionElement>(null);
@@ -33,8 +36,10 @@ export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsP
 	const height = useSignal(rowPx);
 	const focused = useSignal("");
 	const isLong = rows.length > wholeMax;
+
 	useEffect(() => {
 		if (!isLong) return;
+
 		let frame = 0;
 		const measure = () => {
 			frame = 0;
@@ -44,22 +49,27 @@ export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsP
 			if (now === undefined || (now.first === range.peek().first && now.end === range.peek().end)) return;
 			range.value = now;
 		};
+
 		const later = () => {
 			frame ||= requestAnimationFrame(measure);
 		};
+
 		measure();
 		addEventListener("scroll", later, { passive: true });
 		addEventListener("resize", later);
+
 		return () => {
 			cancelAnimationFrame(frame);
 			removeEventListener("scroll", later);
 			removeEventListener("resize", later);
 		};
 	}, [isLong, rows.length]);
+
 	const isKept = (at: number) => {
 		const row = rows[at];
 		return row !== undefined && ((focused.value !== "" && keyOf(row) === focused.value) || isOpen(row));
 	};
+
 	return (
 		<tbody
 			ref={body}
@@ -74,6 +84,7 @@ export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsP
 				const row = rows[at];
 				if (isGap || row === undefined)
 					return <Gap key={`gap ${at}`} data-at={at} data-count={count} height={count * height.value} />;
+
 				const key = keyOf(row);
 				return (
 					<Fragment key={key}>{children(row, { "aria-rowindex": at + 2, "data-at": at, "data-key": key })}</Fragment>
@@ -89,14 +100,17 @@ interface GapProps {
 	readonly height: number;
 }
 
-/** Has the height of rows that are not drawn. Screen readers know their number from the table's `aria-rowcount`. */
+/**
+ * Takes up the height of the rows that are not rendered. Screen readers get their number from the table's
+ * `aria-rowcount`.
+ */
 function Gap({ height, ...position }: GapProps) {
 	return <tr {...position} {...invisible} class="gap" style={{ height: `${height}px` }} />;
 }
 
 const invisible = { "aria-hidden": true } as const;
 
-/** Returns where the rows and gaps of a table are, and the height of a closed row. */
+/** Measures the positions of a table's rows and gaps, and the height of a collapsed row. */
 function blocksOf(body: HTMLTableSectionElement | null) {
 	let rowHeight = 0;
 	const blocks = [...(body?.querySelectorAll<HTMLElement>("[data-at]") ?? [])].map((element) => {

@@ -9,30 +9,33 @@ import { notify } from "./notices.tsx";
 const shownMs = 60_000;
 
 interface SecretProps {
-	/** The secret, or a function that reads it when it is to be shown. */
+	/** The secret, or a function that fetches it on demand. */
 	readonly text: string | (() => Promise<string>);
-	/** What it is: `gossip key`. */
+	/** The kind of secret, such as `gossip key`. */
 	readonly name: string;
 }
 
-/** Shows a secret only on request and for a minute, so that it is not on the screen by accident. */
+/** Shows a secret only on request, and only for a minute, so that it is not left on the screen by accident. */
 export function Secret({ text, name }: SecretProps) {
 	const shown = useSignal("");
 	const hide = () => {
 		shown.value = "";
 	};
+
 	useEffect(() => {
 		if (shown.value === "") return;
 		const timer = setTimeout(hide, shownMs);
 		return () => clearTimeout(timer);
 	}, [shown.value]);
+
 	const show = async () => {
 		try {
 			shown.value = typeof text === "string" ? text : await text();
 		} catch (error) {
-			notify(`The ${name} could not be read: ${messageOf(error)}`);
+			notify(`Failed to read the ${name}: ${messageOf(error)}`);
 		}
 	};
+
 	if (shown.value === "") {
 		return (
 			<button type="button" class="small" onClick={() => void show()}>
@@ -41,6 +44,7 @@ export function Secret({ text, name }: SecretProps) {
 			</button>
 		);
 	}
+
 	return (
 		<>
 			<code>{shown.value}</code> <CopyButton text={shown.value} label={`Copy the ${name}`} />{" "}
@@ -51,7 +55,7 @@ export function Secret({ text, name }: SecretProps) {
 	);
 }
 
-/** Stands for a value that is not in the page. */
+/** A placeholder for a hidden value. */
 export function Masked() {
 	return (
 		<span class="masked" role="img" aria-label="hidden value">
@@ -62,7 +66,7 @@ export function Masked() {
 
 interface RevealButtonProps {
 	readonly isShown: boolean;
-	/** The name for screen readers is `Show WHAT of OF`. */
+	/** Screen readers announce the button as "Show {what} of {of}". */
 	readonly what: string;
 	readonly of: string;
 	readonly onClick: () => void;

@@ -32,6 +32,7 @@ export function ServiceActions({
 }) {
 	const refusal = mayWrite(name);
 	const maintained = instances.filter(isInMaintenance);
+
 	return (
 		<>
 			{maintained.length < instances.length && (
@@ -52,6 +53,7 @@ export function ServiceActions({
 export function SelectedServicesActions({ names }: { readonly names: readonly string[] }) {
 	const refusal = names.map(mayWrite).find((reason) => reason !== undefined);
 	const end = () => endMaintenance(() => readAll(names), countOf(names));
+
 	return (
 		<>
 			<Button refusal={refusal} shortcut="m" onClick={() => askForMaintenance(names)}>
@@ -68,14 +70,15 @@ function countOf(names: readonly string[]): string {
 	return names.length === 1 ? (names[0] ?? "") : `${names.length} services`;
 }
 
-/** Explains and starts the maintenance of all instances of some services. */
+/** Asks for confirmation, then puts all instances of the services into maintenance. */
 function askForMaintenance(names: readonly string[]): void {
 	const what = countOf(names);
+
 	askFor({
-		title: `Maintenance of ${what}`,
+		title: `Maintenance for ${what}`,
 		effect: (
 			<>
-				<p>Takes all instances out of service. Their processes continue to run.</p>
+				<p>Takes all instances out of service. Their processes keep running.</p>
 				<Remaining services={names} isAffected={() => true} />
 			</>
 		),
@@ -112,13 +115,13 @@ async function endMaintenance(read: () => Promise<readonly Instance[]>, what: st
 	try {
 		const instances = (await read()).filter(isInMaintenance);
 		await forEach(instances, ({ Node: { Node: node }, Service: { ID: id } }) => maintain(node, id, false));
-		notify(`The maintenance of ${what} has ended.`);
+		notify(`Maintenance ended for ${what}.`);
 	} catch (error) {
 		notify(messageOf(error));
 	}
 }
 
-/** Actions for one instance. `children` come before the one that removes it. */
+/** Actions for one instance. `children` are placed before the Deregister button. */
 export function InstanceActions({
 	instance,
 	children,
@@ -131,13 +134,14 @@ export function InstanceActions({
 	const name = nameOf(instance);
 	const isNodeMaintained = checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
 	const agent = agentOf(checks);
+
 	return (
 		<>
 			{isInMaintenance(instance) ? (
 				<Button
 					isSmall
 					refusal={refusal}
-					label={`End maintenance of ${name}`}
+					label={`End maintenance for ${name}`}
 					onClick={() => void endMaintenance(async () => [instance], name)}
 				>
 					End maintenance
@@ -145,7 +149,7 @@ export function InstanceActions({
 			) : (
 				agent !== "failed" && (
 					<>
-						<Button isSmall refusal={refusal} label={`Maintenance of ${name}`} onClick={() => askForOne(instance)}>
+						<Button isSmall refusal={refusal} label={`Maintenance for ${name}`} onClick={() => askForOne(instance)}>
 							Maintenance…
 						</Button>
 						<Button isSmall refusal={refusal} label={`Drain ${name}`} onClick={() => askToDrain(instance)}>
@@ -170,10 +174,10 @@ function RemainingWithout({ instance }: { readonly instance: Instance }) {
 function askForOne(instance: Instance): void {
 	const name = nameOf(instance);
 	askFor({
-		title: `Maintenance of ${name}`,
+		title: `Maintenance for ${name}`,
 		effect: (
 			<>
-				<p>Takes {name} out of service. Its process continues to run.</p>
+				<p>Takes {name} out of service. Its process keeps running.</p>
 				<RemainingWithout instance={instance} />
 			</>
 		),
@@ -187,12 +191,13 @@ function askToDrain(instance: Instance): void {
 	const { ID: id } = instance.Service;
 	const { Node: node } = instance.Node;
 	const name = nameOf(instance);
+
 	askFor({
 		title: `Drain ${name}`,
 		effect: (
 			<>
 				<p>
-					Sends no new clients to {name}. Load balancers let its open connections end. Afterwards it is in maintenance.
+					Sends no new clients to {name}. Load balancers let its open connections finish. It then enters maintenance.
 				</p>
 				<RemainingWithout instance={instance} />
 			</>
@@ -211,10 +216,11 @@ function askToDeregister(instance: Instance): void {
 	const { Node: node } = instance.Node;
 	const name = nameOf(instance);
 	const effects = {
-		alive: `Removes ${name} from the agent of ${node}, with its checks. It returns when it is registered again.`,
-		failed: `Removes ${name} from the catalog, because the agent of ${node} has failed. If the agent returns, it registers the instance again.`,
+		alive: `Removes ${name} and its checks from the agent on ${node}. It returns if it is registered again.`,
+		failed: `Removes ${name} from the catalog, because the agent on ${node} has failed. If the agent returns, it registers the instance again.`,
 		none: `Removes ${name} from the catalog. The program that registered it may do so again.`,
 	};
+
 	askFor({
 		title: `Deregister ${name}`,
 		effect: (

@@ -1,7 +1,7 @@
 import { causeOf } from "../cause.ts";
 import type { State } from "../health.ts";
 
-/** The word for each state, which screen readers say for the icon. */
+/** The label for each state, which screen readers announce for the icon. */
 export const stateWords: Readonly<Record<State, string>> = {
 	critical: "Down",
 	warning: "Warning",
@@ -12,7 +12,7 @@ export const stateWords: Readonly<Record<State, string>> = {
 
 const circle = "M8 1a7 7 0 1 0 0 14A7 7 0 1 0 8 1z";
 
-/** Each state has its own shape, so that nobody needs to see the colours. */
+/** Each state has its own shape, so that states can be told apart without colour. */
 const shapes: Readonly<Record<State, readonly [outline: string, mark: string]>> = {
 	critical: ["M5 .7h6L15.3 5v6L11 15.3H5L.7 11V5z", "M5.6 5.6l4.8 4.8m0-4.8l-4.8 4.8"],
 	warning: [
@@ -24,7 +24,9 @@ const shapes: Readonly<Record<State, readonly [outline: string, mark: string]>> 
 	none: [circle, "M5.4 8h5.2"],
 };
 
-/** With `isSilent`, screen readers skip it, because the text next to it has the state. */
+/**
+ * The icon for a state. With `isSilent`, screen readers skip it, because the text next to it already gives the state.
+ */
 export function StateIcon({ state, isSilent }: { readonly state: State; readonly isSilent?: boolean }) {
 	const [outline, mark] = shapes[state];
 	return (
@@ -40,7 +42,7 @@ interface StateProps {
 	readonly text?: string;
 }
 
-/** A coloured label, with the state's word unless `text` says more. */
+/** A coloured label. The text defaults to the name of the state. */
 export function Badge({ state, text = stateWords[state] }: StateProps) {
 	return (
 		<span class={`badge ${state}`}>
@@ -50,12 +52,12 @@ export function Badge({ state, text = stateWords[state] }: StateProps) {
 	);
 }
 
-/** A state in words. Only problems have a colour. */
+/** A state as plain text. Only problems are coloured. */
 export function Ink({ state, text = stateWords[state] }: StateProps) {
 	return <span class={state === "passing" || state === "none" ? "quiet" : `ink ${state}`}>{text}</span>;
 }
 
-/** Why something fails, with the cause first. The tooltip has the original text. */
+/** Shows why something is failing, with the cause first. The tooltip shows the original text. */
 export function Reason({ state, text = "" }: StateProps) {
 	if (text === "") return null;
 	const { code, lead, rest } = causeOf(text);

@@ -7,13 +7,13 @@ import { StateIcon } from "./state.tsx";
 
 export interface Column<Row> {
 	readonly label: string;
-	/** Shown instead of the label, which screen readers still say. */
+	/** Shown instead of the label, which screen readers still announce. */
 	readonly head?: ComponentChildren;
 	/** In pixels or as a percentage. Columns without a width share the rest. */
 	readonly width?: number | string;
 	/**
-	 * Classes of the cells. On a phone, a cell is `beside` the name, `below` it, `after` that one, or else left out. `end` aligns it to the
-	 * right.
+	 * The CSS classes of the cells. On a phone, a cell is placed `beside` the name, `below` it, or `after` the cell below
+	 * it; all other cells are hidden. `end` aligns a cell to the right.
 	 */
 	readonly class?: string;
 	readonly cell: (row: Row) => ComponentChildren;
@@ -25,15 +25,15 @@ export interface TableProps<Row> {
 	readonly label: string;
 	readonly rows: readonly Row[];
 	readonly keyOf: (row: Row) => string;
-	/** The first column has the names. */
+	/** The first column holds the row names. */
 	readonly columns: readonly Column<Row>[];
-	/** `compact` has lower rows, and `headless` no visible heading. */
+	/** `compact` makes the rows shorter, and `headless` hides the header. */
 	readonly class?: string;
 	/** Returns the content below an open row. */
 	readonly details?: (row: Row) => ComponentChildren;
-	/** The keys of the open rows, if the caller chooses them. */
+	/** The keys of the open rows, if the caller controls them. */
 	readonly open?: Keys;
-	/** Names a row for the button that opens it. Without it, rows have no such button. */
+	/** Returns a row's name for the label of its expand button. Without it, rows have no such button. */
 	readonly nameOf?: (row: Row) => string;
 	/** Returns the actions for the selected rows. Without it, rows cannot be selected. */
 	readonly actions?: (rows: readonly Row[]) => ComponentChildren;
@@ -47,16 +47,18 @@ export function toggle(keys: Keys, key: string): void {
 	keys.value = next;
 }
 
-/** A list of any length whose closed rows have the same height. */
+/** A table of any length. All collapsed rows have the same height. */
 export function Table<Row>(props: TableProps<Row>) {
 	const { label, rows, keyOf, columns, details, nameOf, actions, children } = props;
 	const ownOpen = useSignal<ReadonlySet<string>>(new Set());
 	const open = props.open ?? ownOpen;
+
 	const selection = useSignal<ReadonlySet<string>>(new Set());
 	const selected = selection.value.size === 0 ? [] : rows.filter((row) => selection.value.has(keyOf(row)));
 	const select = (all: readonly Row[]) => {
 		selection.value = new Set(all.map(keyOf));
 	};
+
 	return (
 		<div class="box">
 			<table class={`rows ${props.class ?? ""}`} aria-label={label} aria-rowcount={rows.length + 1}>
@@ -91,6 +93,7 @@ export function Table<Row>(props: TableProps<Row>) {
 						const key = keyOf(row);
 						const below = open.value.has(key) ? details?.(row) : undefined;
 						const isSelected = selection.value.has(key);
+
 						return (
 							<>
 								<tr {...attributes} class={isSelected ? "selected" : below ? "open" : undefined} onClick={openRow}>
@@ -154,7 +157,7 @@ export function Table<Row>(props: TableProps<Row>) {
 	);
 }
 
-/** Makes the whole row act like its main link or button, unless the click was for another control or selected a text. */
+/** Makes the whole row act like its main link or button, unless the user clicked another control or selected text. */
 function openRow({ target, currentTarget }: TargetedMouseEvent<HTMLElement>): void {
 	if ((target as Element).closest("a, button, .pick") !== null || getSelection()?.type === "Range") return;
 	currentTarget.querySelector<HTMLElement>("[data-row]")?.click();
@@ -166,13 +169,13 @@ interface NameProps {
 	readonly icon?: IconName;
 	/** The page that the row opens. */
 	readonly href?: string;
-	/** A quiet beginning, such as a key's folder. */
+	/** A muted prefix, such as a key's folder. */
 	readonly before?: string;
-	/** A quiet addition, which phones leave out. */
+	/** A muted suffix, which is hidden on phones. */
 	readonly kind?: string;
 }
 
-/** The first cell of a row. A long name loses its beginning, because names usually differ at their end. */
+/** The first cell of a row. A long name is truncated at the start, because names usually differ at the end. */
 export function Name({ text, state, icon, href, before = "", kind }: NameProps) {
 	const name = (
 		<bdi dir="ltr">
@@ -180,6 +183,7 @@ export function Name({ text, state, icon, href, before = "", kind }: NameProps) 
 			{text}
 		</bdi>
 	);
+
 	return (
 		<span class="lead">
 			{state && <StateIcon state={state} />}

@@ -2,7 +2,7 @@ import { signal } from "@preact/signals";
 
 const minuteMs = 60_000;
 
-/** Moves every minute, so that what depends on the time stays true. */
+/** The current time, updated every minute so that relative times stay correct. */
 export const now = signal(Date.now());
 setInterval(() => {
 	now.value = Date.now();
@@ -14,7 +14,10 @@ const timeOfDay = new Intl.DateTimeFormat("en-GB", { timeStyle: "short" });
 const day = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
 const exact = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
 
-/** Returns the time of day, with the date unless it is today: `14:28`, `3 May 14:28`. Other years are named. */
+/**
+ * Formats the time of day, with the date unless it is today: `14:28`, `3 May 14:28`. The year is added unless it is the
+ * current one.
+ */
 export function clock(moment: Moment): string {
 	const [date, today] = [new Date(moment), new Date()];
 	if (Number.isNaN(date.getTime())) return "";
@@ -26,14 +29,17 @@ export function exactTime(moment: Moment): string {
 	return exact.format(new Date(moment));
 }
 
-/** Returns how long ago something was: `4 min`, `2 h`. */
+/** Formats how long ago something happened: `4 min`, `2 h`. */
 export function age(moment: Moment): string {
 	const minutes = Math.floor((Math.max(now.value, Date.now()) - new Date(moment).getTime()) / minuteMs);
 	if (minutes >= 48 * 60) return `${Math.floor(minutes / (24 * 60))} days`;
 	return minutes >= 60 ? `${Math.floor(minutes / 60)} h` : minutes >= 1 ? `${minutes} min` : "< 1 min";
 }
 
-/** A time of day, or with `isAge` how long ago it was. The tooltip has the exact time. An unknown time shows nothing. */
+/**
+ * Shows a time of day, or the time since then if `isAge` is set. The tooltip shows the exact time. Renders nothing for
+ * an unknown time.
+ */
 export function Time({ at, isAge }: { readonly at: Moment | undefined; readonly isAge?: boolean }) {
 	const date = new Date(at ?? "");
 	if (!(date.getTime() > 0)) return null;

@@ -15,24 +15,25 @@ type Checks = Parameters<typeof spansOf>[0];
 interface History {
 	readonly entries: readonly TimelineEntry[];
 	readonly readAtMs: number;
-	/** What was before is not known. */
+	/** Nothing is known about the time before this. */
 	readonly knownFromMs: number;
 }
 
 /** The changes that the bars on the page show. */
 const shown = signal<History | undefined>(undefined);
 
-/** The agent's maximum for one answer. If there are more changes, the bars begin later. */
+/** The most entries that the agent returns in one response. If there are more changes, the bars start later. */
 const changesMax = 1000;
 const minuteMs = 60_000;
 
 /**
- * Loads the changes of a service or node for the bars on its page, once for all of them. Pass the checks that the page shows: when one of them
- * has another status, the changes are read again.
+ * Loads the changes of a service or node once for all the bars on its page. Pass the checks that the page shows, so
+ * that the changes are reread when the status of one of them changes.
  */
 export function useBars(kind: "service" | "node", name: string, checks: Checks): void {
 	const { minutes } = chosenRange();
 	const statuses = checks.map(({ CheckID: id, Status: status }) => `${id} ${status}`).join("\n");
+
 	useEffect(() => {
 		const ended = new AbortController();
 		const question = { [kind]: name, kind: "check,service,node", since: `${minutes}m`, limit: String(changesMax) };
@@ -40,11 +41,12 @@ export function useBars(kind: "service" | "node", name: string, checks: Checks):
 			({ value }) => {
 				shown.value = historyOf(value, minutes);
 			},
-			// The page itself says that the agent cannot be reached. Without changes, there are no bars.
+			// The page already reports that the agent is unreachable. Without changes, no bars are drawn.
 			() => {},
 		);
 		return () => ended.abort();
 	}, [kind, name, minutes, statuses]);
+
 	useEffect(
 		() => () => {
 			shown.value = undefined;
@@ -65,7 +67,7 @@ export function shownChanges(): readonly TimelineEntry[] {
 	return shown.value?.entries ?? [];
 }
 
-/** Returns the states of some checks over time, oldest first. `isOwn` chooses their changes. */
+/** Returns the states of some checks over time, oldest first. `isOwn` selects the changes that belong to them. */
 export function spansOfChecks(checks: Checks, isOwn: (entry: TimelineEntry) => boolean): readonly Span[] {
 	const history = shown.value;
 	if (history === undefined) return [];
@@ -75,11 +77,12 @@ export function spansOfChecks(checks: Checks, isOwn: (entry: TimelineEntry) => b
 
 const cellCount = 30;
 
-/** States over time. A worse state has a taller bar, so that it can be seen without colours. */
+/** Draws states over time. Worse states have taller bars, so that they can be told apart without colour. */
 export function Bars({ spans }: { readonly spans: readonly Span[] }) {
 	const history = shown.value;
 	if (history === undefined) return null;
 	const range = rangeOf(history);
+
 	return (
 		<>
 			<span class="strip" aria-hidden="true">
@@ -104,10 +107,11 @@ interface PresentProps {
 
 const problems = { critical: "a failure", warning: "a warning", maintenance: "maintenance" } as const;
 
-/** The present state or its cause, and since when it lasts: `Healthy for 38 min, after maintenance`. */
+/** Shows the current state or its cause, and how long it has lasted: `Healthy for 38 min, after maintenance`. */
 export function Present({ state, checks, spans }: PresentProps) {
 	const before = spans.at(-1)?.state === state ? spans.findLast((span) => span.state !== state) : undefined;
 	const since = before === undefined ? "" : ` for ${age(before.toMs)}`;
+
 	if (state !== "passing" && state !== "none") {
 		return (
 			<>
@@ -116,6 +120,7 @@ export function Present({ state, checks, spans }: PresentProps) {
 			</>
 		);
 	}
+
 	const after =
 		before?.state === undefined || before.state === "passing" || before.state === "none"
 			? ""
@@ -126,7 +131,7 @@ export function Present({ state, checks, spans }: PresentProps) {
 export function Legend() {
 	return (
 		<ul class="legend">
-			<li>Each bar shows the worst state of {chosenRange().minutes / cellCount} minutes.</li>
+			<li>Each bar shows the worst state in {chosenRange().minutes / cellCount} minutes.</li>
 			{(["passing", "warning", "critical", "maintenance", "none"] as const).map((state) => (
 				<li key={state}>
 					<span class="strip">
@@ -140,8 +145,8 @@ export function Legend() {
 }
 
 /**
- * Returns the times of the bars. They end now, because the page reads the changes again when the status of a check changes. Without a
- * connection they end when it was lost.
+ * Returns the time range of the bars. It normally ends now, because the page rereads the changes whenever the status of
+ * a check changes. If the connection is lost, it ends at that moment.
  */
 function rangeOf({ readAtMs }: History): Range {
 	const toMs = Math.max(readAtMs, interruption.value?.since.getTime() ?? now.value);
@@ -153,11 +158,12 @@ function describe({ fromMs, toMs, state, reason }: Span, nowMs: number): string 
 	return `${stateWords[state ?? "none"]} from ${clock(fromMs)} until ${end}${reason === "" ? "" : `: ${reason}`}`;
 }
 
-/** The times above the bars. */
+/** The time labels above the bars. */
 export function TimeAxis() {
 	const history = shown.value;
 	if (history === undefined) return null;
 	const { fromMs, toMs } = rangeOf(history);
+
 	return (
 		<span class="axis">
 			<span>{clock(fromMs)}</span>
@@ -167,7 +173,7 @@ export function TimeAxis() {
 	);
 }
 
-/** The choice of the time range, which is in the URL. */
+/** Lets the user choose the time range, which is kept in the URL. */
 export function TimeChoice() {
 	return <Segments name="time" label="Time" options={ranges.map(({ value, label }) => [value, label])} />;
 }

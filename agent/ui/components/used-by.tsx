@@ -6,7 +6,7 @@ import { Icon } from "./icon.tsx";
 import { Skeleton } from "./page.tsx";
 import { clock, Time } from "./time.tsx";
 
-/** Number of hosts and files that a row names. */
+/** Maximum number of hosts or files that a row lists. */
 const namesMax = 10;
 
 /** Lists the programs that depend on a service, node, key or folder. Each program has one row. */
@@ -17,8 +17,9 @@ export function UsedBy({ of }: { readonly of: Subject }) {
 function List({ of }: { readonly of: Subject }) {
 	const { value, failure, readAt = 0, isPartial } = usePolled((signal) => readConsumers(of, signal));
 	if (value === undefined) {
-		return failure === undefined ? <Skeleton /> : <p class="empty">Its users are not known: {failure.message}</p>;
+		return failure === undefined ? <Skeleton /> : <p class="empty">Failed to load the list: {failure.message}</p>;
 	}
+
 	const programs = Map.groupBy(value, ({ Kind, Client, Service }) => `${Kind} ${Client} ${Service}`);
 	return (
 		<>
@@ -41,11 +42,13 @@ function Program({ uses }: { readonly uses: readonly Consumer[] }) {
 	const { Service: service, Kind: kind, Client: client } = uses[0] as Consumer;
 	const names = (all: readonly string[]) => some([...new Set(all)].sort(), namesMax);
 	const files = uses.flatMap(({ Files }) => Files);
+
 	const isDns = kind === "dns";
 	const times =
 		files.length > 0 ? files.map(({ ChangedAt }) => ChangedAt) : uses.map((use) => (isDns ? use.LastSeen : use.Since));
 	const objects =
 		files.length > 0 ? files.map(({ Destination, Name }) => Destination || Name) : uses.map(({ Request }) => Request);
+
 	return (
 		<li>
 			<span>

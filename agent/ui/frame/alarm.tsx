@@ -4,10 +4,11 @@ import { age } from "../components/time.tsx";
 import { linkTo, place } from "../router.ts";
 import { some } from "../words.ts";
 
-/** Names the lost servers above every page. The Overview has them in its verdict. */
+/** A banner above every page that names the lost servers. The Overview shows them in its status card instead. */
 export function Alarm() {
 	const [first, second] = lost.value;
 	if (first === undefined || ["", "overview"].includes(place.value.section)) return null;
+
 	const names = some(lost.value.map(({ name }) => name));
 	return (
 		<div class="alarm critical" role="status">

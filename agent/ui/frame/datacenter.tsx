@@ -5,19 +5,22 @@ import { linkTo, open, place } from "../router.ts";
 
 const known = signal<readonly string[]>([]);
 
-/** The datacenter that the pages show. With several datacenters, it is a menu. */
+/** Shows the current datacenter, or a menu if there are several. */
 export function Datacenter() {
 	const { datacenter, section } = place.value;
+
 	const read = async () => {
 		try {
 			known.value = (await ask<readonly string[]>("v1/catalog/datacenters", AbortSignal.timeout(10_000))).value;
 		} catch {
-			// The page shows the datacenter of its URL, and reads the others when the menu is used.
+			// Keep showing the datacenter from the URL. The list is read again when the menu is used.
 		}
 	};
 	useEffect(() => void read(), []);
+
 	const all = [...new Set([...known.value, datacenter])];
 	if (all.length === 1) return <span class="quiet place">{datacenter}</span>;
+
 	return (
 		<select
 			class="place"

@@ -7,12 +7,13 @@ import { Datacenter } from "./datacenter.tsx";
 import { Navigation } from "./navigation.tsx";
 import { openSearch } from "./search.tsx";
 
-/** The side bar and the alarm around every page. */
+/** The sidebar and the alarm banner that surround every page. */
 export function Frame({ children }: { readonly children: ComponentChildren }) {
 	const skip = (event: Event) => {
 		event.preventDefault();
 		document.querySelector<HTMLElement>("main")?.focus();
 	};
+
 	return (
 		<div class="app">
 			<header class="side">
@@ -42,7 +43,7 @@ export function Frame({ children }: { readonly children: ComponentChildren }) {
 				<div class="content">
 					{isOutdated.value && (
 						<p class="notice">
-							The agent was updated. This page is reloaded when you switch to another tab.
+							The agent was updated. This page will reload when you switch tabs.
 							<button type="button" class="small" onClick={() => location.reload()}>
 								Reload now
 							</button>

@@ -5,15 +5,18 @@ import { sections } from "../sections.ts";
 import { type PageAction, pageActions } from "./page-actions.ts";
 import { openSearch } from "./search.tsx";
 
-/** Time in which the second key of `g s` must follow. */
+/** The time within which the second key of a shortcut such as `g s` must be pressed. */
 const secondKeyMs = 1_500;
 
 const name = "disco-shortcuts";
 
-/** Whether shortcuts of one character work. People who control the browser by voice can turn them off (WCAG 2.1.4). */
+/**
+ * Whether single-character shortcuts are enabled. People who control the browser by voice can turn them off (WCAG
+ * 2.1.4).
+ */
 const hasLetters = signal(localStorage.getItem(name) !== "off");
 
-/** Handles the shortcuts. They have no effect while a field or a dialog is in use. */
+/** Installs the keyboard shortcuts. They have no effect while a field or a dialog has the focus. */
 export function listenToKeys(): void {
 	let isGoingUntil = 0;
 	document.addEventListener("keydown", (event) => {
@@ -21,8 +24,10 @@ export function listenToKeys(): void {
 			event.preventDefault();
 			openSearch();
 		}
+
 		if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || isTyping(event)) return;
 		if (event.key.length === 1 && !hasLetters.value) return;
+
 		const isGoing = event.timeStamp < isGoingUntil;
 		isGoingUntil = event.key === "g" ? event.timeStamp + secondKeyMs : 0;
 		if (act(event.key, isGoing)) event.preventDefault();
@@ -42,8 +47,8 @@ function act(key: string, isGoing: boolean): boolean {
 }
 
 /**
- * Clicks the control of the page that has the key as its `aria-keyshortcuts`. If several rows have such a control, it is the one that has the
- * focus, or else the next one after the focus.
+ * Clicks the control whose `aria-keyshortcuts` is `key`. If several rows have such a control, picks the focused one, or
+ * else the first one after the focus.
  */
 function clickShortcut(key: string): boolean {
 	const controls = [...document.querySelectorAll<HTMLElement>(`[aria-keyshortcuts=${CSS.escape(key)}]:not(:disabled)`)];
@@ -51,12 +56,13 @@ function clickShortcut(key: string): boolean {
 	const isNext = (control: HTMLElement) =>
 		control === current ||
 		(current !== null && (current.compareDocumentPosition(control) & Node.DOCUMENT_POSITION_FOLLOWING) !== 0);
+
 	const control = controls.find(isNext) ?? controls[0];
 	control?.click();
 	return control !== undefined;
 }
 
-/** Selects the row with the focus, or clears its selection. */
+/** Toggles the selection of the focused row. */
 function selectRow(): boolean {
 	const box = document.activeElement?.closest("tr")?.querySelector<HTMLElement>("input[type=checkbox]");
 	box?.click();
@@ -73,11 +79,14 @@ function moveFocus(step: number): boolean {
 	return next !== undefined;
 }
 
-/** Returns whether a field or a dialog has the focus. The editor for values is in a shadow root, which hides the event's real target. */
+/**
+ * Returns whether a field or a dialog has the focus. Uses the composed path, because the value editor's shadow root
+ * hides the real target.
+ */
 function isTyping(event: KeyboardEvent): boolean {
 	const [target] = event.composedPath();
 	if (!(target instanceof HTMLElement)) return false;
-	// The arrow leads from the filter to its first row.
+	// The down arrow moves from the filter to the first row.
 	if (event.key === "ArrowDown" && target.matches("main input[type=search]")) return false;
 	return (
 		target.isContentEditable || target.closest("input:not([type=checkbox]), select, textarea, dialog, pre") !== null
@@ -93,6 +102,7 @@ function ShortcutsDialog({ actions }: { readonly actions: readonly PageAction[] 
 		hasLetters.value = currentTarget.checked;
 		localStorage.setItem(name, currentTarget.checked ? "on" : "off");
 	};
+
 	const shortcuts: readonly (readonly [string, string])[] = [
 		...actions.map(({ keys, label }) => [keys, label] as const),
 		["Ctrl K", "Search, or choose an action"],
@@ -103,6 +113,7 @@ function ShortcutsDialog({ actions }: { readonly actions: readonly PageAction[] 
 		...sections.map(({ key, label }) => [`g ${key}`, label] as const),
 		["?", "Show these shortcuts"],
 	];
+
 	return (
 		<Dialog title="Keyboard shortcuts" isWide>
 			<dl class="shortcuts">
@@ -117,7 +128,7 @@ function ShortcutsDialog({ actions }: { readonly actions: readonly PageAction[] 
 			</dl>
 			<label class="choice">
 				<input type="checkbox" checked={hasLetters.value} onChange={choose} />
-				Use shortcuts that are a single character
+				Enable single-key shortcuts
 			</label>
 			<p class="actions">
 				<CloseButton>Close</CloseButton>

@@ -13,7 +13,10 @@ async function load({ path, load: read }: Section): Promise<FunctionComponent> {
 	return page;
 }
 
-/** Loads the other sections while the browser is idle, so that they can be opened while the agent is away. */
+/**
+ * Preloads the other sections while the browser is idle, so that they can be opened even if the agent becomes
+ * unavailable.
+ */
 export function loadSectionsWhenIdle(): void {
 	const start = () => {
 		// A section that cannot be loaded now is loaded again when it is opened.
@@ -23,16 +26,18 @@ export function loadSectionsWhenIdle(): void {
 	else setTimeout(start, retryMs);
 }
 
-/** Shows a section, and tries again until its files are there. */
+/** Shows a section, retrying until its code has loaded. */
 export function LazyPage({ section }: { readonly section: Section }) {
 	const page = useSignal<FunctionComponent | undefined>(loaded.get(section.path));
 	const attempt = useSignal(0);
+
 	useEffect(() => {
 		if (page.value !== undefined) return;
+
 		let retry: ReturnType<typeof setTimeout>;
 		load(section).then(
 			(found) => {
-				// A signal that holds a function must not call it.
+				// The component is itself a function, so it is stored here and not called.
 				page.value = found;
 			},
 			() => {
@@ -43,12 +48,13 @@ export function LazyPage({ section }: { readonly section: Section }) {
 		);
 		return () => clearTimeout(retry);
 	}, [attempt.value]);
+
 	const Page = page.value;
 	if (Page !== undefined) return <Page />;
 	return (
 		<>
 			<Title text={section.label} />
-			{attempt.value > 0 && <p class="notice">The agent cannot be reached. The page opens when it is back.</p>}
+			{attempt.value > 0 && <p class="notice">The agent is unreachable. The page will open when it is back.</p>}
 			<Skeleton />
 		</>
 	);

@@ -8,11 +8,12 @@ import { Icon, Logo } from "../components/icon.tsx";
 import { Heading } from "../components/page.tsx";
 import { place } from "../router.ts";
 
-/** Asks for a token, and says where to get one. */
+/** Asks for a token and explains where to get one. */
 export function LoginPage() {
 	const decline = () => {
 		loginWish.value = "declined";
 	};
+
 	return (
 		<main class="login">
 			<header>
@@ -49,6 +50,7 @@ function TokenForm() {
 	const isShown = useSignal(false);
 	const failure = useSignal("");
 	useEffect(() => secret.current?.focus(), []);
+
 	const submit = async (event: Event) => {
 		event.preventDefault();
 		const typed = secret.current?.value.trim() ?? "";
@@ -57,14 +59,16 @@ function TokenForm() {
 			logIn(typed, forever.current?.checked === true);
 			loginWish.value = undefined;
 		} catch (error) {
-			// A token that was deleted or never existed is refused like one without the permission.
+			// An unknown or deleted token gets a 403, just like a token that lacks a permission.
 			const isUnknown = error instanceof StatusError && error.status === 403;
-			failure.value = isUnknown ? "The servers do not know this token. It may have expired." : messageOf(error);
+			failure.value = isUnknown ? "This token was not found. It may have expired." : messageOf(error);
 		}
 	};
+
 	const show = () => {
 		isShown.value = !isShown.value;
 	};
+
 	return (
 		<form onSubmit={(event) => void submit(event)}>
 			<label for="token">

@@ -13,7 +13,7 @@ import { countOf } from "../situation.ts";
 import { openShortcuts } from "./keyboard.tsx";
 import { ThemeChoice } from "./theme.tsx";
 
-/** The pages in groups. In narrow windows it is a menu. */
+/** The grouped list of pages. In narrow windows, it becomes a menu. */
 export function Navigation() {
 	const current = place.value.section || "overview";
 	const links = (group: Section["group"]) => (
@@ -31,6 +31,7 @@ export function Navigation() {
 				))}
 		</ul>
 	);
+
 	return (
 		<nav class="pages" id="pages" popover="auto" aria-label="Pages">
 			{links("")}
@@ -57,11 +58,12 @@ function closeMenu({ currentTarget }: TargetedMouseEvent<HTMLElement>): void {
 	currentTarget.closest("nav")?.togglePopover(false);
 }
 
-/** The number of a page's entries that are down. */
+/** Shows how many of a page's entries are down. */
 function Count({ path }: { readonly path: string }) {
 	const rows = path === "routes" ? routes.value : path === "services" ? services.value : [];
 	const number = path === "cluster" ? lost.value.length : countOf(rows, "critical");
 	if (number === 0) return null;
+
 	return (
 		<span class="count critical">
 			<StateIcon state="critical" isSilent /> {number}
@@ -70,10 +72,11 @@ function Count({ path }: { readonly path: string }) {
 	);
 }
 
-/** The connection, who is logged in, and the settings. */
+/** Shows the connection status, the current login and the settings menu. */
 function Agent() {
 	const failure = interruption.value;
 	const live = settings.node === "" ? "Live" : `Live from ${settings.node}`;
+
 	return (
 		<div class="agent">
 			<StateIcon state={failure === undefined ? "passing" : "critical"} isSilent />

@@ -1,12 +1,12 @@
-/** A control of the page with its own shortcut. */
+/** A control on the page that has its own shortcut. */
 export interface PageAction {
-	/** As people write it: `e`, `Ctrl S`. */
+	/** The shortcut as it is displayed: `e`, `Ctrl S`. */
 	readonly keys: string;
 	readonly label: string;
 	readonly control: HTMLElement;
 }
 
-/** Returns the controls of the page that have a shortcut, which are its main actions. */
+/** Returns the page's main actions, which are the controls that have a shortcut. */
 export function pageActions(): readonly PageAction[] {
 	const controls = document.querySelectorAll<HTMLElement>("main [aria-keyshortcuts]:not(:disabled)");
 	const actions = [...controls].map((control) => ({
@@ -14,6 +14,7 @@ export function pageActions(): readonly PageAction[] {
 		label: control.getAttribute("aria-label") ?? control.textContent.trim(),
 		control,
 	}));
-	// Rows may have the same shortcut.
+
+	// Several rows may have the same shortcut, so keep only the first of each.
 	return actions.filter(({ keys }, at) => actions.findIndex((other) => other.keys === keys) === at);
 }

@@ -12,19 +12,19 @@ interface Match {
 	readonly kind: string;
 	readonly text: string;
 	readonly detail?: string;
-	/** The URL to open, or what else to do. */
+	/** The URL to open, or a function to call. */
 	readonly target: string | (() => void);
 }
 
-/** Time without typing after which the agent is asked. */
+/** The search starts once the user has stopped typing for this long. */
 const typingMs = 100;
 
 export function openSearch(): void {
-	// Text in another dialog must not be lost.
+	// Do not replace an open dialog, because its input would be lost.
 	if (document.querySelector("dialog[open]") === null) showDialog(<SearchDialog actions={pageActions()} />);
 }
 
-/** Finds objects of all kinds, pages, and the actions of the current page. It follows the ARIA pattern of a combobox. */
+/** Searches objects of all kinds, pages, and the current page's actions. Follows the ARIA combobox pattern. */
 function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) {
 	const text = useSignal("");
 	const found = useSignal<{ readonly text: string; readonly matches: readonly Match[]; readonly failure?: string }>({
@@ -32,9 +32,10 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 		matches: [],
 	});
 	const position = useSignal(0);
-	/** Enter was pressed before the answer was there. */
+	/** Whether Enter was pressed before the results arrived. */
 	const opensFirst = useRef(false);
 	const input = useRef<HTMLInputElement>(null);
+
 	const wanted = text.value.trim();
 	const isCurrent = wanted === found.value.text;
 	const matches = [...found.value.matches, ...ownMatches(wanted, actions)];
@@ -45,12 +46,15 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 		if (typeof match.target === "string") open(match.target);
 		else match.target();
 	};
-	// The previous search ends with the key press, or Enter could open its first match.
+
+	// A layout effect cancels the previous search as soon as a key is pressed. Otherwise, Enter could open that search's
+	// first match.
 	useLayoutEffect(() => {
 		if (wanted === "") {
 			found.value = { text: "", matches: [] };
 			return;
 		}
+
 		const ended = new AbortController();
 		const timer = setTimeout(async () => {
 			try {
@@ -59,9 +63,11 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 				if (ended.signal.aborted) return;
 				found.value = { text: wanted, matches: [], failure: messageOf(error) };
 			}
+
 			if (opensFirst.current) choose([...found.value.matches, ...ownMatches(wanted, actions)][0]);
 			opensFirst.current = false;
 		}, typingMs);
+
 		return () => {
 			clearTimeout(timer);
 			ended.abort();
@@ -76,6 +82,7 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 		else opensFirst.current = true;
 		event.preventDefault();
 	};
+
 	return (
 		<Dialog title="Search" isWide>
 			<input
@@ -114,6 +121,7 @@ function MatchList({ matches, position, choose }: MatchListProps) {
 	useEffect(() => {
 		list.current?.querySelector("[aria-selected=true]")?.scrollIntoView({ block: "nearest" });
 	}, [position]);
+
 	return (
 		<div ref={list} id="matches" role="listbox" aria-label="Matches" class="matches">
 			{matches.map((match, number) => (
@@ -149,6 +157,7 @@ function ownMatches(text: string, actions: readonly PageAction[]): readonly Matc
 			target: linkTo(path),
 		})),
 	];
+
 	return all.filter((match) => match.text.toLowerCase().includes(text.toLowerCase()));
 }
 
@@ -168,6 +177,7 @@ function matchesOf(results: SearchResults): readonly Match[] {
 			target: `${linkTo("locks")}?filter=${encodeURIComponent(ID)}`,
 		})),
 	];
+
 	return all.filter(({ section }) => sections.some(({ path }) => path === section));
 }
 

@@ -1,6 +1,6 @@
 /**
- * All pages. They are one file for the browser, because it loads them anyway while it is idle, and one file is compressed by a sixth better than
- * one for each page.
+ * Exports all pages, so that they are bundled into one file. The browser preloads them all anyway, and one file
+ * compresses about a sixth better than a file per page.
  */
 export { AccessSection } from "./access/access-section.tsx";
 export { ChangesSection } from "./changes/changes-section.tsx";

@@ -11,6 +11,7 @@ interface DashboardLinkProps extends Omit<DashboardSubject, "Datacenter"> {
 export function DashboardLink({ kind, ...subject }: DashboardLinkProps) {
 	const url = dashboardUrl(settings.dashboards[kind], { Datacenter: place.value.datacenter, ...subject });
 	if (url === undefined) return null;
+
 	const isInRow = kind === "instance";
 	return (
 		<a

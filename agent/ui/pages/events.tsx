@@ -14,16 +14,16 @@ import { Name, Table } from "../components/table.tsx";
 import { place } from "../router.ts";
 import { settings } from "../settings.ts";
 
-const pattern = "Regular expression. Agents without a match ignore the event.";
+const pattern = "Regular expression. Agents that do not match ignore the event.";
 const fields: readonly Field[] = [
 	{ name: "name", label: "Name", isRequired: true },
-	{ name: "payload", label: "Payload", hint: "Up to 512 bytes together with the name." },
+	{ name: "payload", label: "Payload", hint: "Up to 512 bytes, including the name." },
 	{ name: "node", label: "Nodes", hint: pattern },
 	{ name: "service", label: "Services", hint: pattern },
-	{ name: "tag", label: "Tags of these services", hint: pattern },
+	{ name: "tag", label: "Service tags", hint: pattern },
 ];
 
-/** What was fired, and did it arrive? */
+/** Lists the user events that this agent has received, and lets the user fire new ones. */
 export function EventsPage() {
 	const live = useLive(readUserEvents).value;
 	const isOpen = useSignal(false);
@@ -31,9 +31,10 @@ export function EventsPage() {
 		isOpen.value = !isOpen.value;
 	};
 	const { datacenter } = place.value;
+
 	return (
 		<>
-			<Title text="Events" about="This agent keeps the latest 256 events until it ends.">
+			<Title text="Events" about="This agent keeps the latest 256 events until it stops.">
 				<SearchField label="Filter by name or payload" />
 				<Button shortcut="n" refusal={refusalOf({ Resource: "event", Access: "write" }).value} onClick={toggle}>
 					Fire an event…
@@ -41,7 +42,7 @@ export function EventsPage() {
 			</Title>
 			{datacenter !== settings.datacenter && (
 				<p class="notice">
-					These are the events of {settings.datacenter}, because this agent does not receive those of {datacenter}. New
+					This agent receives only the events of {settings.datacenter}, so those of {datacenter} are not shown. New
 					events are fired in {datacenter}.
 				</p>
 			)}
@@ -53,8 +54,8 @@ export function EventsPage() {
 					) : (
 						<p class="empty">
 							<span>
-								No events have arrived at this agent. An event is a short message to all agents, on which{" "}
-								<code>disco watch -type=event</code> can run a command.
+								This agent has received no events. An event is a short message to all agents.{" "}
+								<code>disco watch -type=event</code> runs a command for each one.
 							</span>
 						</p>
 					)
@@ -75,7 +76,7 @@ function NewEvent({ close }: { readonly close: () => void }) {
 					const { datacenter } = place.peek();
 					notify(
 						datacenter === settings.datacenter
-							? `${name} was fired. It appears below when it has arrived at this agent.`
+							? `${name} was fired. It will appear below once this agent receives it.`
 							: `${name} was fired in ${datacenter}.`,
 					);
 					close();
@@ -92,6 +93,7 @@ function List({ events }: { readonly events: readonly UserEvent[] }) {
 		.map((event) => ({ event, payload: payloadOf(event) }))
 		.filter(({ event, payload }) => matchesFilter(event.Name, payload));
 	if (rows.length === 0) return <NoMatches />;
+
 	return (
 		<Table
 			label="Events, newest first"
@@ -102,7 +104,7 @@ function List({ events }: { readonly events: readonly UserEvent[] }) {
 				<div class="check">
 					{payload !== "" && <pre>{payload}</pre>}
 					<p class="quiet">
-						Its ID is <code>{event.ID}</code>.
+						ID: <code>{event.ID}</code>
 					</p>
 				</div>
 			)}

@@ -18,16 +18,16 @@ import { UsedBy } from "../components/used-by.tsx";
 import { linkTo, parameter } from "../router.ts";
 import { linkToKey } from "./keys/link.ts";
 
-/** A few locks show their details from the start. */
+/** If there are at most this many locks, their rows start expanded. */
 const openedMax = 3;
 const example = "disco lock locks/deploy ./deploy.sh";
 
-/** Who holds a lock, and since when? */
+/** Shows who holds each lock, and since when. */
 export function LocksPage() {
 	const live = useLive(readLocks).value;
 	return (
 		<>
-			<Title text="Locks" about="A session holds a lock until it releases it or ends.">
+			<Title text="Locks" about="A lock is held until it is released or its session ends.">
 				<SearchField label="Filter by key, session or node" />
 			</Title>
 			<Loaded live={live}>{(sessions) => <Sessions sessions={sessions} isPartial={live.isPartial} />}</Loaded>
@@ -49,8 +49,10 @@ function Sessions({
 	const idle = sessions.filter(
 		(session) => session.Keys.length === 0 && matchesFilter(session.Name, session.Node, session.ID),
 	);
+
 	const isFiltered = parameter("filter") !== "";
 	if (isFiltered && locks.length + idle.length === 0) return <NoMatches />;
+
 	return (
 		<>
 			{locks.length > 0 && <Locks locks={locks} />}
@@ -76,7 +78,7 @@ const times: readonly Column<Pick<Lock, "session">>[] = [
 	{ label: "Since", width: 80, class: "beside end", cell: ({ session }) => <Time at={session.CreatedAt} isAge /> },
 ];
 
-/** The locks. A row opens to show who waits for it. */
+/** The table of locks. Expanding a row shows who is waiting for the lock. */
 function Locks({ locks }: { readonly locks: readonly Lock[] }) {
 	const open = useSignal<ReadonlySet<string>>(new Set(locks.length <= openedMax ? locks.map(keyOf) : []));
 	return (
@@ -117,7 +119,7 @@ function Waiting({ name, session }: Lock) {
 		<div class="check">
 			<UsedBy of={{ key: name }} />
 			<div class="actions">
-				<p>Programs that wait for the lock watch its key. So does the holder, usually.</p>
+				<p>Programs waiting for the lock watch its key. The holder usually does too.</p>
 				<a class="button small" href={linkToKey(name)}>
 					Show the key
 				</a>
@@ -135,14 +137,17 @@ function Holder({ session: { Name: name, ID: id, Node: node } }: { readonly sess
 	);
 }
 
-/** Renewals move the expiry, so it is exact only if it is near. */
+/** Describes when a session expires. Renewals keep moving the expiry, so seconds are shown only when it is near. */
 function expiryOf({ ExpiresAt: expires }: SessionLocks): string {
 	if (expires === "") return "Never";
 	const seconds = Math.max(0, Math.round((Date.parse(expires) - Date.now()) / 1_000));
 	return seconds < 300 ? `In ${seconds} s` : `At ${clock(expires)}`;
 }
 
-/** These programs may wait for a lock, or they use the session only to show that they are alive. */
+/**
+ * Lists the sessions that hold no lock. Their programs may be waiting for one, or may use the session only to show that
+ * they are alive.
+ */
 function IdleSessions({ sessions }: { readonly sessions: readonly SessionLocks[] }) {
 	return (
 		<Section title="Sessions without a lock">
@@ -172,8 +177,8 @@ function askToRelease(name: string, session: SessionLocks): void {
 		title: `Release ${name}`,
 		effect: (
 			<p>
-				Takes the lock from {titleOf(session)} on {node}, and others can get it immediately. The program that holds it
-				may not notice this, and continue.
+				Takes the lock away from {titleOf(session)} on {node}. Others can acquire it immediately. The current holder may
+				keep running without noticing.
 			</p>
 		),
 		verb: "Release",

@@ -5,9 +5,11 @@ import { count } from "../words.ts";
 /** Returns the sentence below the heading of a list: `1 of 9 routes is down, and 3 are degraded.` */
 export function summaryOf(rows: readonly { readonly state: State }[], noun: string): string {
 	if (rows.length === 0) return "";
+
 	const [down, degraded] = [countOf(rows, "critical"), countOf(rows, "warning")];
 	const are = (number: number) => (number === 1 ? "is" : "are");
 	const all = count(rows.length, noun);
+
 	if (down === 0)
 		return degraded === 0 ? `${all} ${are(rows.length)} listed.` : `${degraded} of ${all} ${are(degraded)} degraded.`;
 	return `${down} of ${all} ${are(down)} down${degraded === 0 ? "" : `, and ${degraded} ${are(degraded)} degraded`}.`;

@@ -3,48 +3,51 @@ import { Fifo } from "./fifo.ts";
 import { Lane } from "./lane.ts";
 
 /**
- * Time for which requests may use the event loop. Then timers and other connections get a turn: gossip, Raft, and new connections, of which
- * Node accepts only one in each turn.
+ * How long requests may occupy the event loop before it moves on to timers and other connections: gossip, Raft, and new
+ * connections, of which Node accepts only one per turn.
  */
 const turnMsMax = 4;
-/** Number of requests that can run in a turn. */
+/** Maximum number of requests that run in one turn. */
 const runsPerTurnMax = 64;
-/** Processor time that each client gets before the next one. */
+/** The CPU time that each client gets before the next client's turn. */
 const shareMs = 1;
-/** Longer use of the processor is not held against a client. */
+/** CPU time beyond this is not charged to a client. */
 const debtMsMax = 50;
-/** Size of all waiting requests. */
+/** Maximum total size of all waiting requests. */
 const waitingBytesMax = 64 * 1024 * 1024;
-/** Minimum number of clients at which those without waiting requests are forgotten. */
+/** Clients without waiting requests are evicted only when there are at least this many clients. */
 const clientsMax = 4_096;
-/** Among the requests of a client, this many that go first can run before one of the others. */
+/** Maximum number of a client's priority requests that run in a row while its other requests wait. */
 const firstInRowMax = 3;
 
 /** A connection is busy if its last request ran within this time. */
 const busyMs = 1_000;
 
-/** A request that can wait. A connection can be used again and again, because it has only one request at a time. */
+/**
+ * A request that can be queued. A connection can serve as this object for all its requests, because it handles only one
+ * at a time.
+ */
 export interface QueuedRequest {
 	/** The address of the client. */
 	readonly client: string;
 	/** Must not change while the request waits. */
 	readonly sizeBytes: number;
-	/** Whether the request is refused only if the memory for waiting requests is full. */
+	/** Whether the request is rejected only when the memory for waiting requests is full. */
 	readonly isVital: boolean;
-	/** When a request of this connection last ran after it had waited. Set by the queue. */
+	/** When a queued request of this connection last ran. The queue sets this. */
 	ranMs: number;
 	run(): void;
-	/** Called instead of `run`, before `enter` returns. */
+	/** Rejects the request. It is called instead of `run`, before `enter` returns. */
 	refuse(): void;
 }
 
-/** The requests of one address. */
+/** The waiting requests from one address. */
 class Client {
-	/** Vital requests, and those of connections that are not busy. */
+	/** The priority lane, for vital requests and requests from connections that are not busy. */
 	readonly first = new Lane<QueuedRequest>();
 	readonly others = new Lane<QueuedRequest>();
 	#firstInRow = 0;
-	/** Processor time that this client may use before the next one has its turn. */
+	/** The CPU time that this client may use before the next client's turn. */
 	creditMs = 0;
 	readonly address: string;
 
@@ -64,9 +67,9 @@ class Client {
 }
 
 /**
- * Decides when requests run, so that a process with more requests than it can answer still does everything else in time. Requests run
- * immediately while there are few. Otherwise they wait, and the clients take turns: each gets the same processor time. Requests that would wait
- * too long are refused.
+ * Decides when requests run, so that an overloaded process still does its other work on time. Under light load,
+ * requests run immediately. Otherwise, they wait and the clients take turns, each getting the same CPU time. Requests
+ * that would wait too long are rejected.
  */
 export class FairQueue {
 	readonly #clock: Clock;
@@ -74,7 +77,7 @@ export class FairQueue {
 	readonly #refusesSlow: boolean;
 	readonly #usedMs: () => number;
 	readonly #clients = new Map<string, Client>();
-	/** Number of clients at which those without waiting requests are forgotten next. */
+	/** The number of clients at which the idle ones are next evicted. */
 	#forgetAt = clientsMax;
 	/** The clients with waiting requests, in the order of their turns. */
 	readonly #turns = new Fifo<Client>();
@@ -82,21 +85,21 @@ export class FairQueue {
 	#bytes = 0;
 	/** When the event loop last did something else. */
 	#freeMs = Number.NEGATIVE_INFINITY;
-	/** Since when requests run in this turn of the event loop; undefined if that is not measured. */
+	/** When requests began to run in this turn of the event loop, or undefined if the turn is not being measured. */
 	#busySinceMs: number | undefined;
 	/** Number of scheduled calls of `#step`. */
 	#steps = 0;
 	#isNewTurn = false;
 	#running: { readonly client: Client; readonly startMs: number } | undefined;
 
-	/** `onRefused` gets the address of each client whose request is refused. */
+	/** `onRefused` is called with the client's address for each rejected request. */
 	constructor(
 		clock: Clock,
 		options: {
 			readonly onRefused?: (client: string) => void;
-			/** Whether to refuse requests that would wait too long (default: true). */
+			/** Whether to reject requests that would wait too long (default: true). */
 			readonly refusesSlow?: boolean;
-			/** Returns the processor time that this process has used (default: the time of the clock). */
+			/** Returns the CPU time that this process has used (default: the clock's time). */
 			readonly usedMs?: () => number;
 		} = {},
 	) {
@@ -111,12 +114,14 @@ export class FairQueue {
 		return this.#count;
 	}
 
-	/** Returns whether a request may run immediately. Otherwise, call `enter`. */
+	/** Returns whether a request may run immediately. If not, call `enter`. */
 	isFree(): boolean {
 		if (this.#count > 0) return false;
+
 		const nowMs = this.#clock.monotonicMs();
 		if (this.#busySinceMs !== undefined) return nowMs - this.#busySinceMs < turnMsMax;
-		// Only long turns are measured, because this costs as much as a part of a small request.
+
+		// Only long turns are measured, because measuring adds noticeably to the cost of a small request.
 		if (nowMs - this.#freeMs >= turnMsMax) {
 			this.#busySinceMs = nowMs;
 			this.#clock.after(0, this.#onFree);
@@ -124,11 +129,12 @@ export class FairQueue {
 		return true;
 	}
 
-	/** Lets a request wait for its turn, or refuses it. */
+	/** Queues a request for its turn, or rejects it. */
 	enter(request: QueuedRequest): void {
 		const nowMs = this.#clock.monotonicMs();
 		const client = this.#clientOf(request.client);
 		const lane = request.isVital || nowMs - request.ranMs > busyMs ? client.first : client.others;
+
 		const usedMs = this.#usedMs();
 		const isFull = this.#bytes + request.sizeBytes > waitingBytesMax;
 		if (isFull || (this.#refusesSlow && !request.isVital && lane.isOverloaded(usedMs))) {
@@ -136,6 +142,7 @@ export class FairQueue {
 			request.refuse();
 			return;
 		}
+
 		if (client.isEmpty) this.#turns.push(client);
 		lane.push(request, usedMs);
 		this.#count++;
@@ -160,13 +167,17 @@ export class FairQueue {
 
 	#forgetIdle(): void {
 		for (const [address, client] of this.#clients) if (client.isEmpty) this.#clients.delete(address);
-		// If most clients have waiting requests, looking for others each time would take too long.
+		// Raise the threshold, because a scan for every new client would be too slow when most clients have waiting
+		// requests.
 		this.#forgetAt = Math.max(clientsMax, 2 * this.#clients.size);
 	}
 
-	/** Schedules the next turn. Each request runs in a call of its own, so that its promises settle before the next one. */
+	/**
+	 * Schedules the next turn. Each request runs in its own callback, so that its promises settle before the next request
+	 * runs.
+	 */
 	#schedule(): void {
-		// The last call only measures the request before it.
+		// The extra call at the end only measures the last request.
 		this.#steps = Math.min(this.#count, runsPerTurnMax) + 1;
 		this.#isNewTurn = true;
 		for (let count = 0; count < this.#steps; count++) this.#clock.after(0, this.#step);
@@ -176,15 +187,17 @@ export class FairQueue {
 		const nowMs = this.#clock.monotonicMs();
 		if (this.#isNewTurn) this.#freeMs = nowMs;
 		this.#isNewTurn = false;
+
 		this.#charge(nowMs);
 		this.#steps--;
 		if (this.#steps > 0 && nowMs - this.#freeMs < turnMsMax) this.#runNext(nowMs);
+
 		if (this.#steps > 0) return;
 		if (this.#count > 0) this.#schedule();
 		else this.#clients.clear();
 	};
 
-	/** Counts the time of the request that ran last. */
+	/** Charges the client for the time that its last request took. */
 	#charge(nowMs: number): void {
 		if (this.#running === undefined) return;
 		const { client, startMs } = this.#running;
@@ -200,11 +213,14 @@ export class FairQueue {
 			this.#turns.push(client);
 			client = this.#turns.first;
 		}
+
 		const request = client?.next(this.#usedMs());
 		if (client === undefined || request === undefined) return;
+
 		if (client.isEmpty) this.#turns.shift();
 		this.#count--;
 		this.#bytes -= request.sizeBytes;
+
 		this.#running = { client, startMs: nowMs };
 		request.ranMs = nowMs;
 		request.run();

@@ -1,7 +1,7 @@
-/** Number of removed items after which the array is shortened. */
+/** The array is compacted after this many items have been removed. */
 const removedMax = 1_024;
 
-/** A queue whose operations take the same time however long it is. */
+/** A queue whose operations take the same time regardless of its length. */
 export class Fifo<Item> {
 	#items: (Item | undefined)[] = [];
 	#at = 0;
@@ -21,7 +21,8 @@ export class Fifo<Item> {
 	shift(): Item | undefined {
 		const item = this.#items[this.#at];
 		if (this.#at >= this.#items.length) return undefined;
-		// The item may be large, and the array is shortened later.
+
+		// Release the item now, because it may be large and the array is compacted only later.
 		this.#items[this.#at++] = undefined;
 		if (this.#at === this.#items.length || this.#at >= removedMax) {
 			this.#items = this.#items.slice(this.#at);

@@ -1,18 +1,21 @@
 import { Fifo } from "./fifo.ts";
 
 /**
- * Requests may wait this long without being refused. All times here are processor time of this process, so that a client does not have to pay for
- * other programs that keep the machine busy.
+ * Requests may wait this long without being rejected. All times here are this process's CPU time, so that clients are
+ * not penalized when other programs keep the machine busy.
  */
 const waitMsMax = 500;
-/** While fewer requests wait, none is refused: a few clients that wait for their answers are no surplus, however long the answers take. */
+/**
+ * No request is rejected while fewer than this many are waiting. A few waiting clients are not an overload, however
+ * slow the responses are.
+ */
 const lengthMin = 64;
 /**
- * A lane refuses requests only if they have waited longer than `waitMsMax` for all of this time. Bursts are over before: 5,000 blocking queries
- * that wake together, or 1,000 services that register at once.
+ * A lane rejects requests only after waits have exceeded `waitMsMax` for this long. Normal bursts end sooner, such as
+ * 5,000 blocking queries that wake together, or 1,000 services that register at the same time.
  */
 const burstMsMax = 2_000;
-/** A lane that has refused a request does not accept another burst until its requests have waited less for this long. */
+/** After a lane has rejected a request, it tolerates no new burst until waits have stayed short for this long. */
 const calmMs = 2_000;
 
 interface Entry<Request> {
@@ -20,12 +23,12 @@ interface Entry<Request> {
 	readonly sinceMs: number;
 }
 
-/** Requests that run in the order of their arrival. */
+/** A queue of requests that run in arrival order. */
 export class Lane<Request> {
 	readonly #entries = new Fifo<Entry<Request>>();
 	/** How long the request that ran last had waited. */
 	#lastWaitMs = 0;
-	/** Since when requests have waited too long. */
+	/** When waits began to exceed `waitMsMax`. */
 	#slowSinceMs: number | undefined;
 	#strictUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -40,7 +43,7 @@ export class Lane<Request> {
 	shift(nowMs: number): Request | undefined {
 		const entry = this.#entries.shift();
 		if (entry === undefined) return undefined;
-		// Without waiting requests, the next ones are a new burst.
+		// Once the lane is empty, the next requests count as a new burst.
 		this.#note(this.length === 0 ? 0 : nowMs - entry.sinceMs, nowMs);
 		return entry.request;
 	}
@@ -49,11 +52,14 @@ export class Lane<Request> {
 	isOverloaded(nowMs: number): boolean {
 		const { first } = this.#entries;
 		if (first === undefined || this.length < lengthMin) return false;
+
 		const waitMs = Math.max(this.#lastWaitMs, nowMs - first.sinceMs);
 		if (waitMs <= waitMsMax) return false;
+
 		this.#slowSinceMs ??= nowMs;
 		const isBurst = nowMs - this.#slowSinceMs < burstMsMax;
 		if (isBurst && nowMs >= this.#strictUntilMs) return false;
+
 		this.#strictUntilMs = nowMs + calmMs;
 		return true;
 	}

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { type Parse, Received } from "./received.ts";
 
-/** Reads a byte stream whose chunks have no meaning: a number of bytes, or one value with a parser. */
+/** Reads a byte stream regardless of its chunk boundaries: either a number of bytes, or one value with a parser. */
 export class Incoming {
 	readonly #chunks: AsyncIterator<Uint8Array>;
 	readonly #received = new Received();
@@ -11,7 +11,7 @@ export class Incoming {
 		this.#chunks = chunks[Symbol.asyncIterator]();
 	}
 
-	/** Returns the next byte; undefined at the end of the stream. */
+	/** Returns the next byte, or undefined at the end of the stream. */
 	async byte(): Promise<number | undefined> {
 		while (this.#received.sizeBytes === 0) if (!(await this.#more())) return undefined;
 		return this.#received.take(1)[0];
@@ -25,13 +25,14 @@ export class Incoming {
 
 	/**
 	 * Returns one value. `parse` is called again with more data until the value is complete, up to `bytesMax` bytes
-	 * (`MESSAGE_TOO_LARGE`). Returns undefined if the stream ends before the value begins, and fails with `STREAM_ENDED` if it
-	 * ends within the value.
+	 * (`MESSAGE_TOO_LARGE`). Returns undefined if the stream ends before the value begins, and fails with `STREAM_ENDED`
+	 * if it ends within the value.
 	 */
 	async value<Value>(parse: Parse<Value>, bytesMax: number): Promise<Value | undefined> {
 		for (;;) {
 			const found = this.#received.value(parse, bytesMax);
 			if (found !== undefined) return found.value;
+
 			const before = this.#received.sizeBytes;
 			if (await this.#more()) continue;
 			if (before === 0) return undefined;
@@ -53,6 +54,7 @@ export class Incoming {
 	async *rest(): AsyncGenerator<Uint8Array> {
 		const { sizeBytes } = this.#received;
 		if (sizeBytes > 0) yield this.#received.take(sizeBytes).slice();
+
 		for (;;) {
 			const next = await this.#chunks.next();
 			if (next.done === true) return;
@@ -62,16 +64,18 @@ export class Incoming {
 
 	async #more(): Promise<boolean> {
 		if (this.#ended) return false;
+
 		const next = await this.#chunks.next();
 		if (next.done === true) {
 			this.#ended = true;
 			return false;
 		}
+
 		this.#received.push(next.value);
 		return true;
 	}
 }
 
 function ended(): DiscoError {
-	return new DiscoError("STREAM_ENDED", "the peer ended the stream within a message", { retryable: true });
+	return new DiscoError("STREAM_ENDED", "the peer closed the stream in the middle of a message", { retryable: true });
 }

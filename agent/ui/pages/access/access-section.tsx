@@ -8,7 +8,7 @@ import { ObjectList } from "./object-list.tsx";
 import { ObjectPage } from "./object-page.tsx";
 import { OwnToken } from "./own-token.tsx";
 
-/** The parts of the section, by the paths of Consul's UI. */
+/** The tabs of this section. The paths match those of Consul's UI. */
 const parts: readonly (readonly [path: string, label: string, kind?: Kind])[] = [
 	["", "This token"],
 	["tokens", "Tokens", "token"],
@@ -18,22 +18,23 @@ const parts: readonly (readonly [path: string, label: string, kind?: Kind])[] = 
 
 const uses: Readonly<Record<Kind, string>> = {
 	token: "A token is a secret that a program sends with its requests.",
-	policy: "A policy says what a token may read and write.",
+	policy: "A policy defines what a token may read and write.",
 	role: "A role is a set of policies that several tokens share.",
 };
 
-/** What may this token do? */
+/** Shows the current token's permissions, and the lists of tokens, policies and roles. */
 export function AccessSection() {
 	const [part = "", id] = place.value.path;
 	const kind = parts.find(([path]) => path === part)?.[2];
 	if (kind !== undefined && id) {
 		return <ObjectPage kind={kind} id={id === "new" ? undefined : id} list={part} />;
 	}
+
 	return (
 		<>
 			<Title
 				text="Access"
-				about={kind === undefined ? "A token decides what a person or program may read and write." : uses[kind]}
+				about={kind === undefined ? "A token controls what a person or program may read and write." : uses[kind]}
 			>
 				{kind !== undefined && <SearchField label="Filter by name or permissions" />}
 				{kind !== undefined && (

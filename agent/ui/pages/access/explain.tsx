@@ -12,15 +12,18 @@ import { Form } from "../../components/form.tsx";
 import { Badge } from "../../components/state.tsx";
 import { questionOf } from "./grants.ts";
 
-/** Says why a token may do something or not, as `disco acl explain` does. Without an ID, it is about the token of this page. */
+/**
+ * Explains why a token may or may not do something, like `disco acl explain`. Without an ID, it uses the current token.
+ */
 export function Explain({ accessorId }: { readonly accessorId?: string }) {
 	const explanation = useSignal<AclExplanation | undefined>(undefined);
 	const question = {
 		name: "question",
 		label: "Request or permission",
-		hint: "For example PUT /v1/kv/app/color, or key:write app/color. The request is not carried out.",
+		hint: "For example PUT /v1/kv/app/color, or key:write app/color. The request is not executed.",
 		isRequired: true,
 	};
+
 	return (
 		<section class="card" aria-labelledby="explain">
 			<h2 id="explain">Why not?</h2>
@@ -50,6 +53,7 @@ function Response({
 }: AclExplanation) {
 	const denied = needs.filter(({ Allowed: isAllowed }) => !isAllowed);
 	const isPossible = denied.every(({ Blocking: blocking }) => blocking.length === 0);
+
 	return (
 		<>
 			{needs.map((need) => (
@@ -62,7 +66,7 @@ function Response({
 				<Badge state="passing" text="Allowed: the request needs no permission" />
 			)}
 			{denied.length > 1 && isPossible && smallest !== "" && (
-				<Remedy title="Everything is allowed with" rules={smallest} />
+				<Remedy title="To allow everything, add" rules={smallest} />
 			)}
 			{error !== undefined && <p>The request would fail for another reason: {error}</p>}
 		</>
@@ -72,6 +76,7 @@ function Response({
 function Need({ need, defaultPolicy }: { readonly need: AclExplainedNeed; readonly defaultPolicy: string }) {
 	const { Allowed: isAllowed, Permission: permission, Name: name, Rule: rule, TooNarrow: narrow } = need;
 	const text = `${isAllowed ? "Allowed" : "Denied"}: ${permission}${name === "" ? "" : ` on "${name}"`}`;
+
 	return (
 		<div>
 			<h3>
@@ -83,10 +88,10 @@ function Need({ need, defaultPolicy }: { readonly need: AclExplainedNeed; readon
 			<Rules title="Overruled" rules={need.Overruled} />
 			<Rules
 				title="Does not match"
-				rules={narrow === null ? [] : [{ ...narrow, Reason: "it covers only exactly this name" }]}
+				rules={narrow === null ? [] : [{ ...narrow, Reason: "it covers only this exact name" }]}
 			/>
-			{need.Missing !== "" && <Remedy title="Allowed with" rules={need.Missing} />}
-			<Rules title="Change first, because no rule can override it" rules={need.Blocking} />
+			{need.Missing !== "" && <Remedy title="To allow it, add" rules={need.Missing} />}
+			<Rules title="Change this first; no rule can override it" rules={need.Blocking} />
 		</div>
 	);
 }
@@ -132,7 +137,7 @@ function Remedy({ title, rules }: { readonly title: string; readonly rules: stri
 function Entries({ Permission: permission, Shown: shown, Hidden: hidden, HiddenNames: names = [] }: AclExplainedList) {
 	return (
 		<p>
-			The response has entries that need {permission}: {shown} shown, {hidden} hidden
+			Entries in the response that need {permission}: {shown} shown, {hidden} hidden
 			{names.length > 0 && ` (${names.join(", ")}${names.length < hidden ? " …" : ""})`}.
 		</p>
 	);

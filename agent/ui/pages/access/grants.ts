@@ -2,11 +2,12 @@ import type { AclExplainRequest } from "../../../../lib/api/index.ts";
 import type { AclObject, Editable, Kind } from "../../api/access.ts";
 import { type Field, partsOf, type Values } from "../../components/fields.ts";
 
-/** Returns the fields of the form for a token, policy or role. */
+/** Returns the form fields for a token, policy or role. */
 export function fieldsOf(kind: Kind, { object, policies, roles }: Editable): readonly Field[] {
 	const { Name: name, Description: description, Rules: rules, Datacenters: datacenters } = object ?? {};
 	const isNew = object === undefined;
 	const about: Field = { name: "description", label: "Description", initial: description };
+
 	if (kind === "policy") {
 		return [
 			{ name: "name", label: "Name", initial: name, isRequired: true },
@@ -22,26 +23,28 @@ export function fieldsOf(kind: Kind, { object, policies, roles }: Editable): rea
 				name: "datacenters",
 				label: "Only in these datacenters",
 				initial: datacenters?.join(", "),
-				hint: "Separated by commas. Empty: in all.",
+				hint: "Comma-separated. Leave empty for all.",
 			},
 		];
 	}
+
 	const nodes = object?.NodeIdentities?.map(({ NodeName: node, Datacenter: datacenter }) => `${node}:${datacenter}`);
 	const grants: readonly Field[] = [
 		{ name: "policies", label: "Policies", kind: "set", options: namesOf(policies), initial: textOf(object?.Policies) },
 		{
 			name: "services",
-			label: "Services that it may register",
+			label: "Services it may register",
 			initial: object?.ServiceIdentities?.map(({ ServiceName: service }) => service).join(", "),
-			hint: "Names, separated by commas. They include permission to find all other services.",
+			hint: "Comma-separated names. Also grants permission to discover all services.",
 		},
 		{
 			name: "nodes",
-			label: "Nodes that it may register",
+			label: "Nodes it may register",
 			initial: nodes?.join(", "),
-			hint: "NODE:DATACENTER, separated by commas. This is what the agent of a node needs.",
+			hint: "Comma-separated NODE:DATACENTER pairs. A node's agent needs this.",
 		},
 	];
+
 	if (kind === "role") return [{ name: "name", label: "Name", initial: name, isRequired: true }, about, ...grants];
 	return [
 		about,
@@ -49,20 +52,21 @@ export function fieldsOf(kind: Kind, { object, policies, roles }: Editable): rea
 		...grants,
 		...(isNew
 			? [
-					{ name: "ttl", label: "Ends after", hint: "Such as 24h. Empty: never." },
+					{ name: "ttl", label: "Expires after", hint: "For example 24h. Default: never." },
 					{ name: "local", label: "Only valid in this datacenter", kind: "check" as const },
 				]
 			: []),
 	];
 }
 
-/** Returns the object from the form's values. Settings that are not in the form stay as they are. */
+/** Builds the ACL object from the form's values. Settings that the form does not cover are preserved. */
 export function objectOf(kind: Kind, values: Values, object: AclObject | undefined): object {
 	const { name = "", description = "", rules = "", ttl = "" } = values;
 	const common = { ...object, Description: description };
 	if (kind === "policy") {
 		return { ...common, Name: name.trim(), Rules: rules, Datacenters: partsOf(values["datacenters"]) };
 	}
+
 	const known = new Map(object?.ServiceIdentities?.map((each) => [each.ServiceName, each]));
 	const grants = {
 		Policies: linksOf(values["policies"]),
@@ -72,6 +76,7 @@ export function objectOf(kind: Kind, values: Values, object: AclObject | undefin
 			return { NodeName: node, Datacenter: datacenter };
 		}),
 	};
+
 	if (kind === "role") return { ...common, ...grants, Name: name.trim() };
 	return {
 		...common,
@@ -96,7 +101,7 @@ function linksOf(text: string | undefined) {
 	return partsOf(text).map((name) => ({ Name: name }));
 }
 
-/** Returns the rights of a token or role in words: `policies web, base; service api`. */
+/** Describes the permissions of a token or role: `policy base, web; service api`. */
 export function grantsText(object: AclObject): string {
 	const groups = {
 		role: namesOf(object.Roles),
@@ -105,17 +110,19 @@ export function grantsText(object: AclObject): string {
 		node: object.NodeIdentities?.map(({ NodeName: name }) => name) ?? [],
 		"built-in policy": object.TemplatedPolicies?.map(({ TemplateName: name }) => name) ?? [],
 	};
+
 	return Object.entries(groups)
 		.filter(([, names]) => names.length > 0)
 		.map(([kind, names]) => `${kind} ${names.join(", ")}`)
 		.join("; ");
 }
 
-/** Reads what the user typed as `disco acl explain` does: `PUT /v1/kv/a`, or `key:write a operator:read`. */
+/** Parses the user's input as `disco acl explain` does: `PUT /v1/kv/a`, or `key:write a operator:read`. */
 export function questionOf(text: string): AclExplainRequest {
 	const words = text.trim().split(/\s+/);
 	const [method = "", path = ""] = words;
 	if (/^[a-z]+$/i.test(method) && /^(?:https?:\/)?\//i.test(path)) return { Method: method.toUpperCase(), Path: path };
+
 	const permissions: { Permission: string; Name?: string }[] = [];
 	for (const word of words) {
 		const last = permissions.at(-1);
@@ -123,5 +130,6 @@ export function questionOf(text: string): AclExplainRequest {
 			permissions.push({ Permission: word });
 		} else last.Name = word;
 	}
+
 	return { Permissions: permissions };
 }

@@ -8,11 +8,11 @@ import { grantsText } from "./grants.ts";
 
 interface ObjectListProps {
 	readonly kind: Kind;
-	/** The part of the path that shows the list. */
+	/** The list's segment in the URL path. */
 	readonly path: string;
 }
 
-/** All tokens, policies or roles. */
+/** Lists all tokens, policies or roles. */
 export function ObjectList({ kind, path }: ObjectListProps) {
 	const live = useLive((signal) => readList(kind, signal)).value;
 	return (
@@ -38,6 +38,7 @@ function List({ objects, kind, path }: ObjectListProps & { readonly objects: rea
 		.filter(({ name, about, permissions }) => matchesFilter(name, about, permissions))
 		.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 	if (rows.length === 0) return <NoMatches />;
+
 	const isToken = kind === "token";
 	return (
 		<Table<(typeof rows)[number]>

@@ -24,18 +24,19 @@ import { TokenFacts } from "./token-facts.tsx";
 
 interface ObjectPageProps {
 	readonly kind: Kind;
-	/** Undefined for a new one. */
+	/** Undefined for a new object. */
 	readonly id: string | undefined;
-	/** The part of the path that shows the list. */
+	/** The list's segment in the URL path. */
 	readonly list: string;
 }
 
-/** A token, policy or role, with a form to change it. */
+/** Shows a token, policy or role, with a form to edit it. */
 export function ObjectPage({ kind, id, list }: ObjectPageProps) {
 	const live = useLive((signal) => readEditable(kind, id, signal)).value;
 	const refusal = refusalOf({ Resource: "acl", Access: "write" }).value;
 	const object = live.value?.object;
 	const name = object?.Name || object?.Description || id;
+
 	return (
 		<>
 			<Title
@@ -79,19 +80,20 @@ interface DefinitionProps extends ObjectPageProps {
 }
 
 function Definition({ kind, id, list, editable, refusal }: DefinitionProps) {
-	// The form keeps what it was opened with, so that it cannot mix two versions.
+	// The form keeps the version that it was opened with, so that it cannot mix two versions.
 	const opened = useSignal(editable);
 	const { object } = opened.value;
 	const isOld = object !== undefined && object.ModifyIndex !== editable.object?.ModifyIndex;
 	const reopen = () => {
 		opened.value = editable;
 	};
+
 	return (
 		<section class="card" aria-labelledby="definition">
 			<h2 id="definition">Definition</h2>
 			{isOld && (
 				<p class="notice">
-					This {kind} was changed in the meantime. If you save, your version replaces it.{" "}
+					This {kind} has changed since you opened it. Saving overwrites that change.{" "}
 					<button type="button" onClick={reopen}>
 						Show the new version
 					</button>
@@ -104,7 +106,7 @@ function Definition({ kind, id, list, editable, refusal }: DefinitionProps) {
 				refusal={refusal}
 				run={async (values) => {
 					const saved = await save(kind, id, objectOf(kind, values, object));
-					notify(id === undefined ? `The ${kind} was created.` : `The ${kind} was saved, and applies immediately.`);
+					notify(id === undefined ? `The ${kind} was created.` : `The ${kind} was saved and applies immediately.`);
 					if (id === undefined) open(linkTo("acls", [list, saved]));
 					else opened.value = (await readEditable(kind, id, AbortSignal.timeout(10_000))).value;
 				}}
@@ -114,7 +116,7 @@ function Definition({ kind, id, list, editable, refusal }: DefinitionProps) {
 }
 
 const effects: Readonly<Record<Kind, string>> = {
-	token: "Programs that send this token are refused from now on.",
+	token: "Requests with this token will be denied.",
 	policy: "All tokens and roles lose the permissions of this policy.",
 	role: "All tokens lose the permissions of this role.",
 };

@@ -5,7 +5,7 @@ import { token } from "../../api/token.ts";
 import { Loaded } from "../../components/page.tsx";
 import { TokenFacts } from "./token-facts.tsx";
 
-/** Who the user of this page is. */
+/** Shows the token that the user is logged in with. */
 export function OwnToken() {
 	return (
 		<section class="card" aria-labelledby="own-token">

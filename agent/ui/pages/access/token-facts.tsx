@@ -10,9 +10,10 @@ export function TokenFacts({ token }: { readonly token: AclObject }) {
 		"Accessor ID": <code>{id}</code>,
 		Permissions: grantsText(token) || "only what the default policy allows",
 		Created: created === undefined ? "" : clock(created),
-		Ends: end === undefined ? "" : clock(end),
+		Expires: end === undefined ? "" : clock(end),
 		"Created by": token.AuthMethod === undefined ? "" : `a login with ${token.AuthMethod}`,
 		"Valid in": token.Local === true ? "this datacenter only" : "",
 	};
+
 	return <Facts facts={facts} />;
 }

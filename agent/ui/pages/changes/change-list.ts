@@ -4,19 +4,20 @@ import { projectOfKey } from "../../../../lib/catalog/deployments.ts";
 /** The changes that the page has read, newest first. */
 export interface ChangeList {
 	readonly entries: readonly TimelineEntry[];
-	/** Position from which older changes can be read; undefined if there are none. */
+	/** The cursor for reading older changes, or undefined if there are none. */
 	readonly next: string | undefined;
 	readonly since: string | undefined;
 }
 
-/** Adds the newest changes. They replace the list if there were so many that some between both are missing. */
+/** Adds the newest changes to the list. If there would be a gap between them and the list, they replace the list. */
 export function withNewest(list: ChangeList | undefined, page: Timeline): ChangeList {
 	const { Entries: newest, Next: next, HistorySince: since } = page;
 	const oldest = newest.at(-1);
 	const first = list?.entries[0];
 	const isConnected = list !== undefined && (next === undefined || first === undefined || isNewer(first, oldest));
 	if (!isConnected) return { entries: newest, next, since };
-	// What the answer does not have any more has become a part of another entry.
+
+	// Recent entries that are no longer in the response were merged into other entries, so they are dropped.
 	const older = next === undefined ? [] : list.entries.filter((entry) => !isNewer(entry, oldest));
 	return { entries: [...newest, ...older], next: older.length === 0 ? next : list.next, since };
 }
@@ -25,14 +26,16 @@ export function withOlder(list: ChangeList, { Entries: older, Next: next }: Time
 	return { ...list, entries: [...list.entries, ...older], next };
 }
 
-/** Returns whether `a` is newer than `b`, or the same. */
+/** Returns whether `a` is the same entry as `b`, or newer. */
 function isNewer(a: TimelineEntry | undefined, b: TimelineEntry | undefined): boolean {
 	const [index = 0, order = 0] = (a?.ID ?? "").split(".").map(Number);
 	const [otherIndex = 0, otherOrder = 0] = (b?.ID ?? "").split(".").map(Number);
 	return index > otherIndex || (index === otherIndex && order >= otherOrder);
 }
 
-/** Returns the project if a change records the result of `disco deploy`. Its note then says what happened. */
+/**
+ * Returns the project if a change records the result of `disco deploy`. The change's note then describes the result.
+ */
 export function deployedProject({ Kind: kind, Key: key = "", Note: note }: TimelineEntry): string | undefined {
 	return kind === "key" && note ? projectOfKey(key, "result") : undefined;
 }
@@ -41,7 +44,7 @@ const minuteMs = 60_000;
 
 export type Group = readonly [TimelineEntry, ...TimelineEntry[]];
 
-/** Returns whether a change is a check that comes or goes with its instance, which the Overview leaves out. */
+/** Returns whether a change only adds or removes a check along with its instance. The Overview omits these changes. */
 export function isRoutine({ Kind: kind, CheckID: id = "", Before: before, After: after }: TimelineEntry): boolean {
 	return (
 		kind === "check" &&
@@ -50,7 +53,7 @@ export function isRoutine({ Kind: kind, CheckID: id = "", Before: before, After:
 	);
 }
 
-/** Puts changes together that happened to several instances or nodes in the same minute. */
+/** Groups similar changes that happened to several instances or nodes in the same minute. */
 export function grouped(entries: readonly TimelineEntry[]): readonly Group[] {
 	const groups = new Map<string, [TimelineEntry, ...TimelineEntry[]]>();
 	for (const entry of entries) {
@@ -72,8 +75,10 @@ function groupOf(entry: TimelineEntry): string {
 		Before: before,
 		After: after,
 	} = entry;
+
 	const isCommon = kind === "check" || kind === "service" || kind === "node";
 	if (!isCommon || entry.Changes !== undefined) return id;
+
 	const change = kind === "check" ? [before, after] : [before === undefined, after === undefined];
 	return JSON.stringify([kind, Math.floor(Date.parse(time) / minuteMs), service ?? check, ...change]);
 }

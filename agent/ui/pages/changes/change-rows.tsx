@@ -28,13 +28,15 @@ interface ChangeRowsProps {
 	readonly children: ComponentChildren;
 }
 
-/** A table of changes, newest first. The values of a key, and the button that undoes its change, appear on request. */
+/** A table of changes, newest first. A key's values and the undo button stay hidden until the user reveals them. */
 export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 	const revealed = useSignal<ReadonlySet<string>>(new Set());
 	const isShown = ({ ID: id }: TimelineEntry) => revealed.value.has(id);
+
 	const listed = entries.filter((entry) => entry.ServiceName !== serversService);
 	const rows = grouped(listed).slice(0, rowsMax);
 	if (rows.length === 0) return <>{children}</>;
+
 	return (
 		<Table
 			label="Changes"
@@ -95,12 +97,15 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 	);
 }
 
-/** Deployments and incidents are stored in keys, whose values are not meant for people. */
+/**
+ * Returns whether a change has values to show. Deployments and incidents are stored in keys too, but their values are
+ * not meant for people.
+ */
 function hasValues(entry: TimelineEntry): boolean {
 	return entry.Kind === "key" && deployedProject(entry) === undefined && incidentOf(entry) === undefined;
 }
 
-/** Returns the text that a row may have to cut off. */
+/** Returns the note or check output, which may be too long for the row. */
 function causeOf({ Note = "", Output = "", After }: TimelineEntry): string {
 	return Note || (After === undefined || After === "passing" ? "" : Output);
 }
@@ -112,7 +117,7 @@ function Details({ entry }: { readonly entry: TimelineEntry }) {
 	return incident === undefined ? <pre>{causeOf(entry)}</pre> : <IncidentDetails incident={incident} />;
 }
 
-/** The changed object, or the names of several. */
+/** Names the changed object, or several of them for a group. */
 function Subject({ group }: { readonly group: Group }) {
 	const [{ Kind: kind, Node: node = "", ServiceName: service, Key: key, After: after }] = group;
 	const incident = incidentOf(group[0]);
@@ -121,11 +126,13 @@ function Subject({ group }: { readonly group: Group }) {
 	const project = deployedProject(group[0]);
 	if (project !== undefined)
 		return <Name icon="services" text={project} kind="deployment" href={linkToKey(key ?? "")} />;
+
 	if (key !== undefined) {
 		const href = linkToKey(key.replace(/\*$/, ""));
 		return <Name icon={kind === "lock" ? "locks" : "kv"} before={folderOf(key)} text={lastPartOf(key)} href={href} />;
 	}
 	if (kind === "leader") return <Name icon="cluster" text={after ?? "No server"} href={linkTo("cluster")} />;
+
 	const nodes = [...new Set(group.map(({ Node = "" }) => Node))];
 	if (service === undefined) {
 		return (
@@ -157,12 +164,14 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 		Note: note,
 		Output: output,
 	} = entry;
+
 	const incident = incidentOf(entry);
 	if (incident !== undefined) return <IncidentSummary incident={incident} />;
 	if (deployedProject(entry) !== undefined) return <span title={note}>{note}</span>;
 
 	const state = stateOfCheck(check, after ?? "passing");
 	const origin = [kind !== "check" && author && `by ${author}`, note && `“${note}”`].filter(Boolean).join(": ");
+
 	return (
 		<span title={origin || undefined}>
 			<span class={isShown ? "wide" : undefined}>{describeChange(group)}</span>{" "}
@@ -186,19 +195,21 @@ function isShort({ Before: before, After: after }: TimelineEntry): boolean {
 
 function Values({ entry: { Before: before = "", After: after = "" } }: { readonly entry: TimelineEntry }) {
 	if (before !== null && after !== null) return <Diff before={before} after={after} />;
-	return <p class="quiet">This list has only texts of at most 1 KiB. The history of a key has its other values.</p>;
+	return <p class="quiet">Only text values up to 1 KiB are shown here. See the key's history for others.</p>;
 }
 
 function Undo({ entry: { ID: id, Key: key = "" } }: { readonly entry: TimelineEntry }) {
 	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: key.replace(/\*$/, "") }).value;
-	const title = `Undo the change of ${key}`;
+	const title = `Undo the change to ${key}`;
+
 	const run = async () => {
 		const { Index: index } = await undoChange(Number.parseInt(id, 10));
-		notify(`The change of ${key} was undone.`, async () => {
+		notify(`The change to ${key} was undone.`, async () => {
 			await undoChange(index);
 		});
 	};
-	const effect = "Reverts everything that this write changed. It fails if one of its keys was changed since.";
+
+	const effect = "Reverts everything that this write changed. Fails if any of its keys has changed since.";
 	return (
 		<Button isSmall refusal={refusal} label={title} onClick={() => askFor({ title, effect, verb: "Undo", run })}>
 			Undo…

@@ -12,7 +12,7 @@ const wordOf = (status: TimelineEntry["After"]) => statusWords[status ?? ""] ?? 
 
 const isLoss = (entry: TimelineEntry) => lost.value.some((server) => isRemovalOf(server, entry));
 
-/** Says what happened, without the values of keys: `Healthy → down`, `Maintenance started`, `Created`. */
+/** Describes what happened, without revealing key values: `Healthy → down`, `Maintenance started`, `Created`. */
 export function describeChange(group: Group): string {
 	const [entry] = group;
 	const {
@@ -24,13 +24,17 @@ export function describeChange(group: Group): string {
 		Changes: changes,
 	} = entry;
 	const [isNew, isGone] = [before === undefined, after === undefined];
+
 	if (entry.FirstTime !== undefined) {
 		const present = isGone ? ", now gone" : kind === "check" ? `, now ${wordOf(after)?.toLowerCase()}` : "";
 		return `Changed ${changes} times since ${clock(entry.FirstTime)}${present}`;
 	}
+
 	switch (kind) {
-		case "key":
-			return `${isGone ? "Deleted" : isNew ? "Created" : "Changed"}${changes === undefined ? "" : ` ${count(changes, "key")}`}`;
+		case "key": {
+			const verb = isGone ? "Deleted" : isNew ? "Created" : "Changed";
+			return changes === undefined ? verb : `${verb} ${count(changes, "key")}`;
+		}
 		case "lock":
 			return isGone ? "Released" : "Acquired";
 		case "session":
@@ -46,9 +50,9 @@ export function describeChange(group: Group): string {
 		case "service":
 		case "node":
 			if (isGone && isLoss(entry))
-				return kind === "node" ? "Stopped responding, and was removed" : `Lost with ${entry.Node}`;
+				return kind === "node" ? "Stopped responding and was removed" : `Lost with ${entry.Node}`;
 			if (isGone) return kind === "node" ? "Left the catalog" : "Deregistered";
-			if (!isNew) return group.length === 1 ? `${before} → ${after}` : "Registered again with changes";
+			if (!isNew) return group.length === 1 ? `${before} → ${after}` : "Registration updated";
 			return group.length === 1 ? `Registered at ${after}` : "Registered";
 	}
 }

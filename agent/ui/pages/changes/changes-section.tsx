@@ -20,10 +20,10 @@ const kinds = [
 	["leader", "Leader"],
 ] as const;
 
-/** Time without typing after which the filter is applied. */
+/** The filter is applied once the user has stopped typing for this long. */
 const typingMs = 300;
 
-/** What changed, when, and who did it? */
+/** Shows what changed, when, and who changed it. */
 export function ChangesSection() {
 	const question = {
 		search: parameter("filter"),
@@ -35,6 +35,7 @@ export function ChangesSection() {
 	};
 	const list = useSignal<ChangeList | undefined>(undefined);
 	const since = list.value?.since;
+
 	return (
 		<>
 			<Title text="Changes" about={since !== undefined && `The history begins at ${clock(since)}.`}>
@@ -48,8 +49,10 @@ export function ChangesSection() {
 function Filters() {
 	const timer = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
 	const typed = useSignal<string | undefined>(undefined);
-	// The parameter belongs to the URL of this page only.
+
+	// Cancel the timer on unmount, so that it does not set the filter on another page.
 	useEffect(() => () => clearTimeout(timer.current), []);
+
 	const search = (text: string) => {
 		clearTimeout(timer.current);
 		typed.value = text;
@@ -58,6 +61,7 @@ function Filters() {
 			typed.value = undefined;
 		}, typingMs);
 	};
+
 	return (
 		<>
 			<SearchField label="Filter by service, node, key or person" typed={typed.value} onInput={search} />
@@ -78,12 +82,14 @@ function Changes({ question, list }: ChangesProps) {
 		list.value = withNewest(list.peek(), page.value);
 		return page;
 	}).value;
+
 	useEffect(
 		() => () => {
 			list.value = undefined;
 		},
 		[],
 	);
+
 	return (
 		<Loaded live={live}>
 			{() => {
@@ -99,10 +105,11 @@ function Changes({ question, list }: ChangesProps) {
 	);
 }
 
-/** Loads older changes when it becomes visible. */
+/** A button that loads older changes. It also loads them when it scrolls into view. */
 function Older({ question, list, after }: ChangesProps & { readonly after: string }) {
 	const button = useRef<HTMLButtonElement>(null);
 	const failure = useSignal("");
+
 	const load = async () => {
 		try {
 			const { value } = await readTimeline({ ...question, after }, AbortSignal.timeout(30_000));
@@ -111,6 +118,7 @@ function Older({ question, list, after }: ChangesProps & { readonly after: strin
 			failure.value = messageOf(error);
 		}
 	};
+
 	useEffect(() => {
 		const observer = new IntersectionObserver((seen) => {
 			if (seen.some(({ isIntersecting }) => isIntersecting)) void load();
@@ -118,9 +126,10 @@ function Older({ question, list, after }: ChangesProps & { readonly after: strin
 		if (button.current !== null) observer.observe(button.current);
 		return () => observer.disconnect();
 	}, []);
+
 	return (
 		<p class="empty">
-			{failure.value !== "" && <>Older changes could not be read: {failure.value} </>}
+			{failure.value !== "" && <>Failed to load older changes: {failure.value} </>}
 			<button ref={button} type="button" aria-keyshortcuts="[" onClick={() => void load()}>
 				Show older changes
 			</button>
@@ -134,6 +143,7 @@ function NoChanges() {
 	const clear = () => {
 		for (const name of names) setParameter(name, "");
 	};
+
 	return (
 		<p class="empty">
 			Nothing {names.length === 0 ? "changed" : "that matches the filter changed"} in the last{" "}

@@ -15,10 +15,11 @@ import { advice, toleranceText } from "./tolerance.ts";
 
 const joinCommand = "disco agent -server -data-dir=/var/lib/disco -retry-join=ADDRESS";
 
-/** Who is the leader, and can we lose a server? */
+/** Shows the leader, the servers and members, and how many servers can fail. */
 export function ClusterSection() {
 	const live = useLive(readCluster).value;
 	const servers = live.value !== undefined && "Leader" in live.value.servers ? live.value.servers : undefined;
+
 	return (
 		<>
 			<Title text="Cluster" badge={servers && <Verdict state={servers} />} about={servers && advice(servers)} />
@@ -68,8 +69,8 @@ function NoServers({ status, reason }: Unknown) {
 	if (status === 403) return <Refused message={reason} />;
 	return (
 		<p class="notice critical" role="alert">
-			{reason}. Without a leader, nothing can be changed. More than half of the servers must be alive: start the failed
-			ones below again.
+			{reason}. Without a leader, nothing can be changed. More than half of the servers must be alive, so restart the
+			failed ones below.
 		</p>
 	);
 }

@@ -12,22 +12,23 @@ import { Table } from "../../components/table.tsx";
 
 const keyBytes = 32;
 
-/** The keys that encrypt gossip. They are read only when the user asks for them, and the page forgets them when it is left. */
+/** Shows the gossip encryption keys. They are read only on request, and are discarded when the user leaves the page. */
 export function GossipKeys() {
 	const keyring = useSignal<Keyring | "off" | undefined>(undefined);
 	const read = async () => {
 		try {
 			keyring.value = (await readKeyring()) ?? "off";
 		} catch (error) {
-			notify(`The gossip keys could not be read: ${messageOf(error)}`);
+			notify(`Failed to read the gossip keys: ${messageOf(error)}`);
 		}
 	};
+
 	const { value } = keyring;
 	return (
 		<Section title="Gossip encryption">
 			{value === undefined ? (
 				<p class="empty">
-					The members are asked for their keys only on request.
+					The keys are fetched from the members on demand.
 					<Button refusal={refusalOf({ Resource: "keyring", Access: "read" }).value} onClick={() => void read()}>
 						Show the keys in use
 					</Button>
@@ -35,7 +36,7 @@ export function GossipKeys() {
 			) : value === "off" ? (
 				<p class="empty">
 					<span>
-						Gossip is not encrypted. Set <code>encrypt</code> in the configuration of every agent to a key of{" "}
+						Gossip is not encrypted. Set <code>encrypt</code> in every agent’s configuration to a key from{" "}
 						<code>disco keygen</code>.
 					</span>
 				</p>
@@ -57,6 +58,7 @@ function Keys({ keyring, read }: { readonly keyring: Keyring; readonly read: () 
 				await read();
 			},
 		});
+
 	const { Keys: keys, PrimaryKeys: primaryKeys, NumNodes: count } = keyring;
 	return (
 		<>
@@ -113,16 +115,18 @@ const install: Texts = {
 	verb: "Create",
 	done: "All members have the new key.",
 };
+
 const use: Texts = {
 	title: "Use another gossip key",
 	effect:
-		"All members encrypt with this key from now on, and still understand the others. Agents that join later need it in their configuration.",
+		"All members encrypt with this key from now on, and still accept the others. Agents that join later need it in their configuration.",
 	verb: "Use",
 	done: "All members encrypt with the key.",
 };
+
 const remove: Texts = {
 	title: "Remove a gossip key",
-	effect: "Agents that have only this key cannot join any more.",
+	effect: "Agents that have only this key can no longer join.",
 	verb: "Remove",
 	done: "The key was removed from all members.",
 };

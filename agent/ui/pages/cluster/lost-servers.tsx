@@ -13,10 +13,11 @@ import { linkTo } from "../../router.ts";
 import type { Lost } from "../../situation.ts";
 import { count } from "../../words.ts";
 
-/** Says what was lost with a server, and what an operator can do. */
+/** Shows what was lost with a server, and what an operator can do about it. */
 export function LostServerCard({ server: { name, address, sinceMs, services, instances } }: { readonly server: Lost }) {
 	const refusal = refusalOf({ Resource: "operator", Access: "write" }).value;
 	const removed = liveServers.value.value?.LostServers?.find(({ Name }) => Name === name);
+
 	return (
 		<div class="verdict critical">
 			<div class="words">
@@ -26,7 +27,7 @@ export function LostServerCard({ server: { name, address, sinceMs, services, ins
 				</h2>
 				<p>
 					Its address was {address}. {instances > 0 && `It ran ${count(instances, "instance")}. `}
-					Start it again, or replace it.
+					Restart or replace it.
 				</p>
 				{services.length > 0 && <div class="actions">{tagsOf(services, linkTo("services"))}</div>}
 			</div>
@@ -46,20 +47,21 @@ export function ReplaceButton({ name }: { readonly name: string }) {
 	const explain = () =>
 		showDialog(
 			<Dialog title={`Replace ${name}`}>
-				<p>Run this on a server. It prints the command that makes a new machine a server:</p>
+				<p>Run this on a server. It prints the command that sets up a new server:</p>
 				<Command text="disco cluster token create server" />
 				<p>
 					If the cluster was not created with <code>disco cluster init</code>, start the new server with the others’
 					configuration instead.
 				</p>
 				<p>
-					Start the lost services elsewhere. Then remove or forget {name} on the Cluster page, which ends the alarm.
+					Start the lost services elsewhere. Then remove or forget {name} on the Cluster page, which clears the alarm.
 				</p>
 				<p class="actions">
 					<CloseButton>Close</CloseButton>
 				</p>
 			</Dialog>,
 		);
+
 	return <Button onClick={explain}>Replace the server…</Button>;
 }
 
@@ -70,7 +72,7 @@ function askToForget(id: string, name: string): void {
 		verb: "Forget",
 		run: async () => {
 			await removeServer(id);
-			notify(`${name} is forgotten.`);
+			notify(`${name} was forgotten.`);
 		},
 	});
 }

@@ -14,7 +14,7 @@ import { Name, Table } from "../../components/table.tsx";
 import type { State } from "../../health.ts";
 import { linkTo } from "../../router.ts";
 
-/** The states of members by their number in the API. */
+/** Maps the API's numeric member status to a state and a label. */
 const states: Readonly<Record<number, readonly [State, string]>> = {
 	1: ["passing", "Alive"],
 	2: ["maintenance", "Leaving"],
@@ -23,10 +23,11 @@ const states: Readonly<Record<number, readonly [State, string]>> = {
 };
 const failed = 4;
 
-/** The agents of the datacenter, failed ones first. */
+/** Lists the agents of the datacenter, failed ones first. */
 export function Members({ members }: { readonly members: readonly AgentMember[] }) {
 	const responses = useSignal<ReadonlyMap<string, number | null> | undefined>(undefined);
 	const sorted = members.toSorted((a, b) => b.Status - a.Status || (a.Name < b.Name ? -1 : 1));
+
 	const check = async () => {
 		try {
 			responses.value = await measureReachability();
@@ -35,13 +36,15 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 				missing === 0 ? "All members responded." : `${missing} of ${responses.value.size} members did not respond.`,
 			);
 		} catch (error) {
-			notify(`The members could not be asked: ${messageOf(error)}`);
+			notify(`Failed to probe the members: ${messageOf(error)}`);
 		}
 	};
+
 	const answerOf = ({ Name: name }: AgentMember) => {
 		const ms = responses.value?.get(name);
-		return responses.value && (typeof ms === "number" ? `Responded after ${ms.toFixed(1)} ms` : "No response");
+		return responses.value && (typeof ms === "number" ? `Responded in ${ms.toFixed(1)} ms` : "No response");
 	};
+
 	const refusal = refusalOf({ Resource: "operator", Access: "read" }).value;
 	return (
 		<Section
@@ -114,7 +117,7 @@ function ForceLeave({ name }: { readonly name: string }) {
 function askForLeave(name: string): void {
 	askFor({
 		title: `Force ${name} to leave`,
-		effect: `Removes ${name} with its services and checks from the catalog, and ends its sessions, which releases their locks. If it is alive again later, it joins as before.`,
+		effect: `Removes ${name} and its services and checks from the catalog, and ends its sessions, which releases their locks. If it comes back later, it rejoins.`,
 		verb: "Force to leave",
 		run: async () => {
 			await forceLeave(name);

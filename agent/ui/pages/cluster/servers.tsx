@@ -70,6 +70,7 @@ function contactOf({ NodeStatus: status, Status: role, LastContact: time }: Serv
 function ServerActions({ server, state }: { readonly server: Server; readonly state: AutopilotState }) {
 	const refusal = refusalOf({ Resource: "operator", Access: "write" }).value;
 	const { Name: name, ID: id, Healthy: isHealthy, Status: status, NodeStatus: nodeStatus } = server;
+
 	if (status === "voter" && isHealthy) {
 		return (
 			<Button isSmall refusal={refusal} label={`Make leader: ${name}`} onClick={() => askForTransfer(id, name)}>
@@ -77,6 +78,7 @@ function ServerActions({ server, state }: { readonly server: Server; readonly st
 			</Button>
 		);
 	}
+
 	if (nodeStatus === "alive" || status === "leader") return null;
 	return (
 		<Button isSmall isDanger refusal={refusal} label={`Remove ${name}`} onClick={() => askForRemoval(id, name, state)}>
@@ -102,7 +104,7 @@ function askForRemoval(id: string, name: string, { Voters: voters }: AutopilotSt
 	const left = voters.filter((each) => each !== id).length;
 	askFor({
 		title: `Remove ${name}`,
-		effect: `Do this only if ${name} will not return. The cluster then has ${left} ${left === 1 ? "server" : "servers"} with a vote, and ${Math.floor(left / 2) + 1} must be alive.`,
+		effect: `Do this only if ${name} will not return. The cluster will have ${left} voting ${left === 1 ? "server" : "servers"}, and ${Math.floor(left / 2) + 1} must be alive.`,
 		verb: "Remove",
 		run: async () => {
 			await removeServer(id);

@@ -9,9 +9,13 @@ const state = (FailureTolerance: number, healthy: readonly boolean[]) => {
 };
 
 it.each([
-	[state(0, [true]), "none", "If this server fails, the cluster is down. With two more"],
+	[state(0, [true]), "none", "If this server fails, the cluster goes down. With two more"],
 	[state(0, [true, true]), "none", "2 of 2 servers are healthy, and 2 are needed. Add another server."],
-	[state(0, [true, true, false]), "none", "2 of 3 servers are healthy, and 2 are needed. Start server-3 again"],
+	[
+		state(0, [true, true, false]),
+		"none",
+		"2 of 3 servers are healthy, and 2 are needed. Restart server-3, or remove it",
+	],
 	[state(1, [true, true, true]), "1 server", "if one server fails"],
 	[state(2, [true, true, true, true, true]), "2 servers", "if 2 servers fail"],
 ])("%# says that the failure tolerance is %s", (given, count, text) => {

@@ -23,13 +23,14 @@ interface FolderPageProps {
 	readonly isNew: boolean;
 }
 
-/** What is in this folder? */
+/** Lists the contents of a folder. */
 export function FolderPage({ name, isNew }: FolderPageProps) {
 	const live = useLive((signal) => readFolder(name, "", signal)).value;
 	const create = withActions(({ askForNewKey }) => askForNewKey(name));
 	useEffect(() => {
 		if (isNew) create();
 	}, []);
+
 	return (
 		<>
 			<KeyTitle name={name} badge={live.value && <span class="tag">{count(live.value.Total, "key")}</span>}>
@@ -39,7 +40,7 @@ export function FolderPage({ name, isNew }: FolderPageProps) {
 				{(page) =>
 					page.Entries.length === 0 ? (
 						<p class="empty">
-							This folder is empty. “New key” creates the first key, and “Import” in the menu reads keys from a file.
+							This folder is empty. Choose “New key” to create a key, or “Import” in the menu to load a file.
 						</p>
 					) : (
 						<Entries folder={name} page={page} />
@@ -68,13 +69,13 @@ function FolderActions({ name, create }: { readonly name: string; readonly creat
 	);
 }
 
-/** Names after the first page. */
+/** The entries after the first page. */
 interface Later {
 	readonly entries: readonly KvPageEntry[];
 	readonly next: string | null;
 }
 
-/** Reads at least `count` names from `next` on, if there are so many. */
+/** Reads pages, starting at `from`, until it has at least `count` entries or reaches the end. */
 async function readLater(folder: string, from: string | null, count: number, signal: AbortSignal): Promise<Later> {
 	const entries: KvPageEntry[] = [];
 	let next = from;
@@ -86,9 +87,13 @@ async function readLater(folder: string, from: string | null, count: number, sig
 	return { entries, next };
 }
 
-/** The names of a folder. The agent returns 1,000 at a time. The first ones are live, and the others are read again when the folder changes. */
+/**
+ * Lists the entries of a folder. The agent returns 1,000 at a time. The first page is live, and the others are reread
+ * when the folder changes.
+ */
 function Entries({ folder, page }: { readonly folder: string; readonly page: KvPage }) {
 	const later = useSignal<Later | undefined>(undefined);
+
 	useEffect(() => {
 		const count = later.peek()?.entries.length;
 		if (count === undefined) return;
@@ -98,39 +103,43 @@ function Entries({ folder, page }: { readonly folder: string; readonly page: KvP
 				later.value = read;
 			},
 			() => {
-				// The page reports that the agent cannot be reached, and the names are read again with the next change.
+				// The page already reports that the agent is unreachable. The entries are reread on the next change.
 			},
 		);
 		return () => ended.abort();
 	}, [page]);
+
 	const known = new Set(page.Entries.map(({ Name: name }) => name));
 	const entries = [...page.Entries, ...(later.value?.entries ?? []).filter(({ Name: name }) => !known.has(name))];
 	const next = later.value === undefined ? page.Next : later.value.next;
+
 	const showMore = async () => {
 		const before = later.peek();
 		try {
 			const read = await readLater(folder, next, 1, AbortSignal.timeout(10_000));
-			// Otherwise the folder has changed, and all names were read again.
+			// Discard the result if the folder has changed and all entries were reread in the meantime.
 			if (later.peek() === before) later.value = { ...read, entries: [...(before?.entries ?? []), ...read.entries] };
 		} catch (error) {
-			notify(`More names could not be read: ${messageOf(error)}`);
+			notify(`Failed to load more names: ${messageOf(error)}`);
 		}
 	};
+
 	const more = next !== null && <More key={next} count={entries.length} show={() => void showMore()} />;
 	return <KeyTable entries={entries} label={lastPartOf} more={more} />;
 }
 
-/** Reads the next names when it comes near the window. */
+/** Loads the next page when it is about to scroll into view. */
 function More({ count, show }: { readonly count: number; readonly show: () => void }) {
 	const end = useRef<HTMLParagraphElement>(null);
 	useEffect(() => {
-		// A busy browser reports several frames at once.
+		// A busy browser reports several frames in one call.
 		const observer = new IntersectionObserver((seen) => seen.some(({ isIntersecting }) => isIntersecting) && show(), {
 			rootMargin: "1000px",
 		});
 		if (end.current !== null) observer.observe(end.current);
 		return () => observer.disconnect();
 	}, []);
+
 	return (
 		<p ref={end} class="foot">
 			The first {count.toLocaleString()} names are shown.{" "}

@@ -11,9 +11,10 @@ import { clock } from "../../components/time.tsx";
 import { withActions } from "./actions.ts";
 import { shownText } from "./text.ts";
 
-/** Reads the revisions of a key, newest first, and again when the key has another index. */
+/** Reads the revisions of a key, newest first, and rereads them when the key's index changes. */
 export function useHistory(name: string, index: number | undefined): Signal<readonly Revision[]> {
 	const revisions = useSignal<readonly Revision[]>([]);
+
 	useEffect(() => {
 		const ended = new AbortController();
 		readHistory(name, ended.signal).then(
@@ -21,11 +22,12 @@ export function useHistory(name: string, index: number | undefined): Signal<read
 				revisions.value = read;
 			},
 			() => {
-				// The page reports that the agent cannot be reached, and the history is read again with the next change.
+				// The page already reports that the agent is unreachable. The history is reread on the next change.
 			},
 		);
 		return () => ended.abort();
 	}, [index]);
+
 	return revisions;
 }
 
@@ -35,17 +37,18 @@ interface HistoryProps {
 	readonly shown: Signal<number | undefined>;
 }
 
-/** Who changed the key, and when? */
+/** Shows who changed the key, and when. */
 export function History({ revisions, shown }: HistoryProps) {
 	const toggle = (index: number) => () => {
 		shown.value = shown.value === index ? undefined : index;
 	};
+
 	return (
 		<Section title="History">
 			{revisions.length === 0 && (
 				<p class="empty">
 					<span>
-						No changes are stored for this key. <code>kv_history</code> in the agent’s configuration keeps them.
+						No changes are stored for this key. Set <code>kv_history</code> on the agent to keep them.
 					</span>
 				</p>
 			)}
@@ -62,7 +65,7 @@ export function History({ revisions, shown }: HistoryProps) {
 							<button
 								type="button"
 								class="plain small"
-								aria-label={`Show change of ${timeOf(revision)}`}
+								aria-label={`Show change at ${timeOf(revision)}`}
 								aria-keyshortcuts={number === 0 ? "h" : undefined}
 								aria-pressed={shown.value === revision.Index}
 								onClick={toggle(revision.Index)}
@@ -84,7 +87,7 @@ function timeOf({ Time: time }: Revision): string {
 
 function summaryOf(revision: Revision, before: Revision | undefined): string {
 	if (revision.Deleted) return "Deleted";
-	if (before?.Deleted) return "Created again";
+	if (before?.Deleted) return "Recreated";
 	if (before === undefined) return "First stored value";
 	const lines = countChanges(shownText(before.bytes), shownText(revision.bytes));
 	return lines === "" ? "Same value" : `Lines ${lines}`;
@@ -96,7 +99,7 @@ interface ComparisonProps {
 	readonly current: KeyValue | null;
 }
 
-/** What did this revision change, and how does one get it back? */
+/** Shows what the selected revision changed, and offers to restore it. */
 export function Comparison({ revisions, shown, current }: ComparisonProps) {
 	const position = revisions.findIndex(({ Index: index }) => index === shown.value);
 	const revision = revisions[position];
@@ -113,15 +116,17 @@ interface ShownRevisionProps extends Omit<ComparisonProps, "revisions"> {
 function ShownRevision({ revision, before, shown, current }: ShownRevisionProps) {
 	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: revision.Key }).value;
 	const heading = useRef<HTMLHeadingElement>(null);
-	// It is above the list from which it was chosen.
+	// Move the focus here, because the comparison appears above the list that the user clicked in.
 	useEffect(() => heading.current?.focus(), []);
+
 	const close = () => {
 		shown.value = undefined;
 	};
+
 	return (
 		<section class="section" aria-labelledby="revision-title">
 			<h2 ref={heading} id="revision-title" tabIndex={-1}>
-				Change of {timeOf(revision)}
+				Change at {timeOf(revision)}
 				{revision.Author && ` by ${revision.Author}`}
 			</h2>
 			<Diff before={shownText(before?.bytes ?? new Uint8Array())} after={shownText(revision.bytes)} />

@@ -27,23 +27,26 @@ import { Value } from "./value.tsx";
 /** The editor, once it is loaded. */
 let Editor: FunctionComponent<EditKeyProps> | undefined;
 
-/** The URLs of keys that are being edited. Their pages open with the editor. */
+/** The URLs of the keys that are being edited. Their pages open with the editor showing. */
 const edited = new Set<string>();
 
-/** What is the value, and what was it before? */
+/** Shows the value of a key and its history. */
 export function KeyPage({ name }: { readonly name: string }) {
 	const live = useLive((signal) => readKey(name, signal)).value;
 	const revisions = useHistory(name, live.value?.index).value;
 	const shown = useSignal<number | undefined>(undefined);
+
 	const url = linkToKey(name);
 	const isEditing = useSignal(edited.has(url));
 	const isRevealed = useSignal(false);
 	const reveal = () => {
 		isRevealed.value = !isRevealed.value;
 	};
+
 	const last = useRef<KeyValue | null>(null);
 	const current = live.value ?? null;
 	if (current !== null) last.current = current;
+
 	const edit = async () => {
 		try {
 			Editor ??= (await import("./editor/editor.tsx")).EditKey;
@@ -51,13 +54,15 @@ export function KeyPage({ name }: { readonly name: string }) {
 			isRevealed.value = true;
 			isEditing.value = true;
 		} catch {
-			notify("The editor could not be loaded. Try again when the agent can be reached.");
+			notify("Failed to load the editor. Try again when the agent is reachable.");
 		}
 	};
+
 	const close = () => {
 		edited.delete(url);
 		isEditing.value = false;
 	};
+
 	return (
 		<>
 			<KeyTitle name={name}>
@@ -119,22 +124,24 @@ function KeyFacts({
 }
 
 interface CurrentValueProps {
-	/** The last value that the page had, which stays when the key is deleted. */
+	/** The last known value, which is kept after the key is deleted. */
 	readonly value: KeyValue | null;
 	readonly isDeleted: boolean;
 	readonly isRevealed: boolean;
 	readonly reveal: () => void;
 }
 
-/** Any value may be a secret, so it is not in the page until the user asks for it. */
+/** Shows the value only when the user asks for it, because any value may be a secret. */
 function CurrentValue({ value, isDeleted, isRevealed, reveal }: CurrentValueProps) {
 	if (value === null) return <p class="empty">This key does not exist. “Create” opens the editor.</p>;
+
 	const button = (
 		<Button isSmall shortcut="v" onClick={reveal}>
 			<Icon name="eye" />
 			{isRevealed ? "Hide value" : "Show value"}
 		</Button>
 	);
+
 	return (
 		<Section title="Value" actions={button}>
 			{isDeleted && <p class="notice">This key was deleted. Its last value was:</p>}
@@ -159,6 +166,7 @@ interface KeyActionsProps {
 function KeyActions({ name, value, canUndo, edit }: KeyActionsProps) {
 	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: name }).value;
 	const isText = value === null || textOf(value.bytes) !== undefined;
+
 	return (
 		<>
 			{isText && (

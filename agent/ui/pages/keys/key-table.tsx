@@ -22,13 +22,14 @@ interface KeyTableProps {
 	readonly more: ComponentChildren;
 }
 
-/** Keys and folders that can be selected. A value is read only when the user asks for it. */
+/** A table of selectable keys and folders. A value is read only when the user asks for it. */
 export function KeyTable({ entries, label, more }: KeyTableProps) {
 	const revealed = useSignal<ReadonlySet<string>>(new Set());
 	const keys = entries.map(({ Name: name }) => name).filter((name) => !isFolder(name));
 	const toggleAll = () => {
 		revealed.value = new Set(revealed.value.size === 0 ? keys : []);
 	};
+
 	return (
 		<Table
 			label="Keys"
@@ -52,14 +53,11 @@ export function KeyTable({ entries, label, more }: KeyTableProps) {
 				{
 					label: "Value",
 					class: "below",
-					cell: ({ Name: name, Line: line, ModifyIndex: index }) =>
-						isFolder(name) ? undefined : revealed.value.has(name) ? (
-							<ValueLine name={name} index={index} />
-						) : line === undefined ? (
-							<Masked />
-						) : (
-							<code>{line}</code>
-						),
+					cell: ({ Name: name, Line: line, ModifyIndex: index }) => {
+						if (isFolder(name)) return undefined;
+						if (revealed.value.has(name)) return <ValueLine name={name} index={index} />;
+						return line === undefined ? <Masked /> : <code>{line}</code>;
+					},
 				},
 				{
 					label: "Actions",
@@ -91,7 +89,7 @@ export function KeyTable({ entries, label, more }: KeyTableProps) {
 	);
 }
 
-/** Number of characters of a value that a row gets. */
+/** Maximum number of characters of a value that a row shows. */
 const lengthMax = 200;
 
 function ValueLine({ name, index }: { readonly name: string; readonly index: number | undefined }) {

@@ -3,7 +3,7 @@ import { foldersAbove, lastPartOf } from "../../api/key-names.ts";
 import { Title } from "../../components/page.tsx";
 import { linkToKey } from "./link.ts";
 
-/** The last part of a name as the title, after links to the folders above. */
+/** Shows the last segment of a name as the title, after links to its parent folders. */
 export function KeyTitle({
 	name,
 	badge,
@@ -14,6 +14,7 @@ export function KeyTitle({
 	readonly children?: ComponentChildren;
 }) {
 	const above = name === "" ? [] : ["", ...foldersAbove(name)];
+
 	return (
 		<Title
 			text={lastPartOf(name) || "Keys"}

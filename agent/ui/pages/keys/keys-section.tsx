@@ -6,10 +6,11 @@ import { keyPlaceOf } from "./key-place.ts";
 import { KeySearch, SearchResults } from "./search.tsx";
 import { Tree } from "./tree.tsx";
 
-/** What is configured, and what was it before? The tree and the search stay while the rest of the page changes. */
+/** The KV browser. The tree and the search field stay in place while the rest of the page changes. */
 export function KeysSection() {
 	const { name, isNew } = keyPlaceOf(place.value.path, parameter("key"));
 	const words = parameter("search").trim();
+
 	return (
 		<div class="keys">
 			<div>

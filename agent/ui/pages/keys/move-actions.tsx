@@ -5,14 +5,15 @@ import { withActions } from "./actions.ts";
 interface MoveActionsProps {
 	/** A key or a folder. */
 	readonly name: string;
-	/** Why the user may not write it, or undefined. */
+	/** The reason why the user may not write to it, or undefined. */
 	readonly refusal: string | undefined;
 }
 
-/** The actions that keys and folders have in common. They belong into a menu. */
+/** The menu items that keys and folders have in common. */
 export function MoveActions({ name, refusal }: MoveActionsProps) {
 	// Only the server knows whether a token may write the new name.
 	const copyRefusal = settings.readOnly || undefined;
+
 	return (
 		<>
 			<Button shortcut="c" refusal={copyRefusal} onClick={withActions(({ askForCopy }) => askForCopy(name, false))}>

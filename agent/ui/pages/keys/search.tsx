@@ -9,12 +9,12 @@ import { parameter, setParameter } from "../../router.ts";
 import { KeyTable } from "./key-table.tsx";
 import { writes } from "./tree.tsx";
 
-/** A search begins when nothing was typed for this long. */
+/** The search starts once the user has stopped typing for this long. */
 const typingMs = 100;
 /** Number of matches that are read at a time. */
 const matchesStep = 100;
 
-/** The field for a search in all keys. Its text is in the URL. */
+/** The field for searching all keys. Its text is kept in the URL. */
 export function KeySearch() {
 	return (
 		<search>
@@ -48,13 +48,16 @@ interface SearchResultsProps {
 export function SearchResults({ words, isInValues }: SearchResultsProps) {
 	const found = useSignal(nothing);
 	const wanted = useSignal(matchesStep);
+
 	useEffect(() => {
 		const ended = new AbortController();
 		found.value = { ...found.peek(), isSearching: true };
+
 		const search = async () => {
 			let result = nothing;
 			try {
-				// The agent looks at a limited number of keys for each answer, so an answer may be empty and still have a next one.
+				// The agent scans a limited number of keys per request, so a page may be empty and still be followed by
+				// another.
 				do {
 					const options = { isInValues, after: result.next, limit: matchesStep };
 					const page = await searchKeys("", words, options, ended.signal);
@@ -68,12 +71,14 @@ export function SearchResults({ words, isInValues }: SearchResultsProps) {
 				found.value = { ...result, isSearching: false, failure };
 			}
 		};
+
 		const timer = setTimeout(() => void search(), typingMs);
 		return () => {
 			clearTimeout(timer);
 			ended.abort();
 		};
 	}, [words, isInValues, wanted.value, writes.value]);
+
 	const { entries, next, isSearching, failure } = found.value;
 	const showMore = () => {
 		wanted.value = entries.length + matchesStep;
@@ -86,6 +91,7 @@ export function SearchResults({ words, isInValues }: SearchResultsProps) {
 			</button>
 		</p>
 	);
+
 	return (
 		<>
 			<Title text="Search results" />

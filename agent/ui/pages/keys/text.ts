@@ -1,9 +1,9 @@
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** Number of bytes that are shown of a value that is not text. */
+/** Maximum number of bytes that are shown of a binary value. */
 const hexBytesMax = 4_096;
 
-/** Returns a value as text, or undefined if it is not UTF-8. The text has all bytes of the value. */
+/** Decodes a value without losing any bytes. Returns undefined if it is not valid UTF-8. */
 export function textOf(bytes: Uint8Array): string | undefined {
 	try {
 		return utf8.decode(bytes);
@@ -17,7 +17,7 @@ export function shownText(bytes: Uint8Array): string {
 	return textOf(bytes) ?? hexOf(bytes);
 }
 
-/** Returns the first bytes as lines of offset, hex and ASCII. */
+/** Formats the first bytes as lines of offset, hex and ASCII. */
 export function hexOf(bytes: Uint8Array): string {
 	const lines: string[] = [];
 	for (let offset = 0; offset < Math.min(bytes.length, hexBytesMax); offset += 16) {
@@ -26,6 +26,7 @@ export function hexOf(bytes: Uint8Array): string {
 		const ascii = part.map((byte) => (byte > 31 && byte < 127 ? String.fromCharCode(byte) : ".")).join("");
 		lines.push(`${offset.toString(16).padStart(6, "0")}  ${hex.padEnd(47)}  ${ascii}`);
 	}
+
 	if (bytes.length > hexBytesMax) lines.push(`… and ${bytes.length - hexBytesMax} more bytes`);
 	return lines.join("\n");
 }

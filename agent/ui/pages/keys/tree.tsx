@@ -6,21 +6,23 @@ import { readFolder } from "../../api/keys.ts";
 import { Icon } from "../../components/icon.tsx";
 import { linkToKey } from "./link.ts";
 
-/** Names that the tree shows of each folder. The folder's page shows all. */
+/** Maximum number of names that the tree shows per folder. The folder's page shows them all. */
 const namesMax = 200;
 
-/** The number of writes by this page, after which lists of names are read again. */
+/** Counts the writes made from this page. Each one causes the lists of names to be reread. */
 export const writes = signal(0);
 
-/** Reads the tree and the search results again after keys were written. */
+/** Reloads the tree and the search results after a write. */
 export function refreshTree(): void {
 	writes.value += 1;
 }
 
-/** Folders that the user opened or closed. The others are open if the page shows something inside them. */
+/** The folders that the user has expanded or collapsed. Any other folder is expanded if it contains the current key. */
 const chosen = signal<Readonly<Record<string, boolean>>>({});
 
-/** The folders above the current key, and those that were opened. It reads one folder at a time. */
+/**
+ * Shows the parent folders of the current key, and those that the user has expanded. Folders are read one at a time.
+ */
 export function Tree({ current }: { readonly current: string }) {
 	return (
 		<section class="tree" aria-label="Folders">
@@ -43,14 +45,16 @@ function Branch({ folder, current }: BranchProps) {
 				page.value = value;
 			},
 			() => {
-				// The page next to the tree reports the error, and the tree is read again with the next page.
+				// The page next to the tree reports the error. The tree is reread on the next navigation.
 			},
 		);
 		return () => ended.abort();
 	}, [writes.value, current]);
+
 	if (page.value === undefined) return null;
 	const { Entries: entries } = page.value;
 	const shown = entries.filter(({ Name: name }, number) => number < namesMax || current.startsWith(name));
+
 	return (
 		<ul>
 			{shown.map(({ Name: name, Count: count }) =>
@@ -82,6 +86,7 @@ function Folder({ name, count, current }: FolderProps) {
 	const toggle = () => {
 		chosen.value = { ...chosen.value, [name]: !isOpen };
 	};
+
 	return (
 		<li>
 			<button

@@ -2,13 +2,14 @@ import type { ComponentChildren } from "preact";
 import { type Language, languageOf, tokensOf } from "./editor/tokens.ts";
 import { hexOf, textOf } from "./text.ts";
 
-/** Longer texts have neither colours nor line numbers. */
+/** Longer texts get neither syntax highlighting nor line numbers. */
 const colouredLengthMax = 100_000;
 
-/** A value to read. */
+/** Shows a value, read-only. */
 export function Value({ name, bytes }: { readonly name: string; readonly bytes: Uint8Array }) {
 	const text = textOf(bytes);
 	if (bytes.length === 0) return <p class="empty">The value is empty.</p>;
+
 	if (text === undefined) {
 		return (
 			<>
@@ -17,7 +18,9 @@ export function Value({ name, bytes }: { readonly name: string; readonly bytes: 
 			</>
 		);
 	}
+
 	if (text.length > colouredLengthMax) return <pre class="value">{text}</pre>;
+
 	const language = languageOf(name, text);
 	return (
 		<pre class="value lines">

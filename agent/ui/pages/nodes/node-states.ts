@@ -20,6 +20,7 @@ export function nodesOf(summaries: readonly BriefNodeSummary[], lost: readonly L
 		const changedAt = changed === undefined ? undefined : Date.parse(changed);
 		return { name, address, state, reason, changedAt, summary, isLost: lost.some((server) => server.name === name) };
 	});
+
 	const removed = lost
 		.filter((server) => !present.some(({ name }) => name === server.name))
 		.map(
@@ -32,5 +33,6 @@ export function nodesOf(summaries: readonly BriefNodeSummary[], lost: readonly L
 				isLost: true,
 			}),
 		);
+
 	return [...present, ...removed];
 }

@@ -30,20 +30,23 @@ import { DashboardLink } from "../dashboard-link.tsx";
 import { useRoundTrips } from "./round-trips.ts";
 import { Sessions } from "./sessions.tsx";
 
-/** What runs on the node, and can it be reached? */
+/** Shows what runs on a node, and whether it is reachable. */
 export function NodePage({ name }: { readonly name: string }) {
 	const live = useNode(name).value;
 	const { value: node } = live;
+
 	const last = useRef<{ readonly node: BriefNode; readonly removedAt?: Date } | undefined>(undefined);
 	if (node) last.current = { node };
 	else if (node === null && last.current !== undefined) last.current = { removedAt: new Date(), ...last.current };
 	const { node: shown, removedAt } = last.current ?? {};
+
 	const server = lost.value.find((each) => each.name === name);
 	const badge = server ? (
 		<Badge state="critical" text="Lost" />
 	) : (
 		node && <Badge state={stateOfNode(checksOf(node, ""))} />
 	);
+
 	return (
 		<>
 			<Title text={name} before={<a href={linkTo("nodes")}>Nodes</a>} badge={badge}>
@@ -56,14 +59,12 @@ export function NodePage({ name }: { readonly name: string }) {
 				{() => (
 					<>
 						{removedAt !== undefined && (
-							<p class="notice">
-								This node left the catalog at {clock(removedAt)}. The page shows what was here before.
-							</p>
+							<p class="notice">This node left the catalog at {clock(removedAt)}. This is its last known state.</p>
 						)}
 						{shown ? (
 							<Details node={shown} />
 						) : (
-							!server && <p class="empty">This node does not exist. It appears here when it joins.</p>
+							!server && <p class="empty">This node does not exist. It will appear here when it joins.</p>
 						)}
 					</>
 				)}
@@ -77,8 +78,9 @@ function Details({ node }: { readonly node: BriefNode }) {
 	useBars("node", name, node.Checks);
 	const checks = worstFirst(useWholeChecks(name, "", checksOf(node, "")));
 	const member = useMembers(name)?.get(name);
-	// Agents add the version of Consul's API, which is not their own.
+	// Hide `consul-version`, because agents set it to the API version and not to their own.
 	const meta = pairsOf(node.Meta).filter((pair) => !pair.startsWith("consul-version="));
+
 	return (
 		<>
 			<Facts
@@ -113,6 +115,7 @@ const history = { label: "History", head: <TimeAxis />, width: 253, class: "besi
 function Checks({ node, checks }: { readonly node: string; readonly checks: readonly Check[] }) {
 	const spans = (check: Check) =>
 		spansOfChecks([check], ({ Node, CheckID }) => Node === node && CheckID === check.CheckID);
+
 	return (
 		<Table
 			label="Checks"
@@ -149,6 +152,7 @@ function Instances({ node }: { readonly node: BriefNode }) {
 		})
 		.sort((a, b) => severity[a.state] - severity[b.state]);
 	if (rows.length === 0) return <p class="empty">No services run on this node.</p>;
+
 	return (
 		<Table
 			label={`Instances on ${name}`}
@@ -184,7 +188,10 @@ function Instances({ node }: { readonly node: BriefNode }) {
 	);
 }
 
-/** Returns the checks of the instances with these IDs. An empty ID stands for the node's own checks, which concern all its instances. */
+/**
+ * Returns the checks of the instances with these IDs. An empty ID selects the node's own checks, which affect all its
+ * instances.
+ */
 function checksOf({ Checks: checks }: BriefNode, ...serviceIds: readonly string[]) {
 	return checks.filter(({ ServiceID: id }) => serviceIds.includes(id));
 }

@@ -14,10 +14,11 @@ import { linkTo } from "../../router.ts";
 import { summaryOf } from "../summary.ts";
 import { type NodeState, nodesOf } from "./node-states.ts";
 
-/** Which machines exist, and can they be reached? */
+/** Lists the nodes and whether they are reachable. */
 export function NodesPage() {
 	const live = useNodes().value;
 	const nodes = nodesOf(live.value ?? [], lost.value);
+
 	return (
 		<>
 			<Title text="Nodes" about={live.value && summaryOf(nodes, "node")}>
@@ -38,6 +39,7 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 		const services = summary && Math.max(0, summary.ServiceCount - Number(isServer(member)));
 		return { ...node, texts, services, program: programOf(member), kind: isLost || isServer(member) ? "server" : "" };
 	});
+
 	return (
 		<List
 			label="Nodes"

@@ -7,10 +7,14 @@ interface RoundTrip {
 	readonly ms: number;
 }
 
-/** Returns the estimated round-trip times from a node to the others, in words. Agents measure them a few minutes after they have joined. */
+/**
+ * Describes the estimated round-trip times from a node to the others. Estimates appear a few minutes after an agent
+ * joins.
+ */
 export function useRoundTrips(node: string): string {
 	const read = useRead((signal) => ask<readonly NodeCoordinate[]>("v1/coordinate/nodes", signal), [node]);
 	const all = roundTripsFrom(node, read?.value ?? []);
+
 	const ends = all.length > 2 ? all.toSpliced(1, all.length - 2) : all;
 	const texts = ends.map((each) => `${written(each.ms)} to ${each.node}`);
 	const median = all[Math.floor(all.length / 2)];

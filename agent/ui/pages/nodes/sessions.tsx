@@ -7,11 +7,12 @@ import { Name, Table } from "../../components/table.tsx";
 
 type NodeSession = Omit<SessionLocks, "CreatedAt" | "ExpiresAt" | "Keys">;
 
-/** The sessions of a node, which may hold locks. */
+/** Lists the sessions of a node, which may hold locks. */
 export function Sessions({ node }: { readonly node: string }) {
 	const path = `v1/session/node/${encodeURIComponent(node)}`;
 	const { value: sessions = [] } = useLive((signal) => ask<readonly NodeSession[]>(path, signal)).value;
 	if (sessions.length === 0) return null;
+
 	return (
 		<Section title="Sessions">
 			<Table

@@ -20,14 +20,18 @@ interface Row {
 	readonly reason: string | undefined;
 }
 
-/** The problems of the agent's verdict, worst first. A problem that another one covers has no row. */
+/**
+ * Lists the problems in the agent's status, worst first. A problem that is only a detail of another one gets no row.
+ */
 export function Attention() {
 	const open = useSignal<ReadonlySet<string>>(new Set());
 	const all = problems.value;
 	const main = all.some(({ IsDetail }) => !IsDetail) ? all.filter(({ IsDetail }) => !IsDetail) : all;
 	if (main.length === 0) return null;
+
 	const counts = verdict.value?.Counts ?? {};
 	const isCut = main.some(({ Code }) => (counts[Code] ?? 0) > all.filter((each) => each.Code === Code).length);
+
 	return (
 		<Section title="Needs attention">
 			<Table
@@ -92,10 +96,12 @@ export function Attention() {
 
 function rowOf(problem: Problem, at: number, all: readonly Problem[]): Row {
 	const { Code, Subject, Instances } = problem;
-	// The list of services has the whole output of the check, in which the page can find the message.
+	// Prefer the reason from the service list. It has the check's full output, from which the page can extract the
+	// message.
 	const service =
 		Subject.Kind === "service" && Instances ? services.value.find(({ name }) => name === Subject.Name) : undefined;
 	const twins = all.slice(0, at).filter((other) => other.Code === Code && other.Subject.Name === Subject.Name);
+
 	return {
 		key: `${Code} ${Subject.Name} ${twins.length}`,
 		problem,

@@ -13,10 +13,11 @@ import { VerdictCard } from "./verdict-card.tsx";
 
 const changesMax = 6;
 
-/** Is anything wrong now? */
+/** Shows whether anything is wrong right now. */
 export function OverviewPage() {
 	const live = useLive(readOverview).value;
 	const nodes = nodesOf(live.value?.nodes ?? [], lost.value);
+
 	if (liveVerdict.value.value === undefined && liveVerdict.value.failure === undefined) {
 		return (
 			<>
@@ -25,6 +26,7 @@ export function OverviewPage() {
 			</>
 		);
 	}
+
 	return (
 		<>
 			<VerdictCard />
@@ -41,7 +43,7 @@ export function OverviewPage() {
 					}
 				>
 					<ChangeRows entries={live.value.changes.filter((entry) => !isRoutine(entry))} rowsMax={changesMax}>
-						<p class="empty">No recent change is known.</p>
+						<p class="empty">No recent changes.</p>
 					</ChangeRows>
 				</Section>
 			)}

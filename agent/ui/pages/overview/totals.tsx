@@ -8,15 +8,16 @@ import { errorShare, rate } from "../routes/traffic.ts";
 
 type States = readonly { readonly state: State }[];
 
-/** Large numbers. Routes and traffic appear only if a balancer reports them. */
+/** Shows the headline figures. Routes and traffic appear only if a balancer reports them. */
 export function Totals({ nodes }: { readonly nodes: States }) {
 	const instances = services.value.reduce((sum, { summary }) => sum + (summary?.InstanceCount ?? 0), 0);
 	const hasBalancers = balancers.value.length > 0;
+
 	return (
 		<div class="box totals">
 			<Total label="Services" rows={services.value} note={count(instances, "instance")} />
 			{hasBalancers && <Total label="Routes" rows={routes.value} note={count(balancers.value.length, "balancer")} />}
-			<Total label="Nodes" rows={nodes} note="None is down" />
+			<Total label="Nodes" rows={nodes} note="None down" />
 			{hasBalancers && <Traffic />}
 		</div>
 	);
@@ -34,6 +35,7 @@ function Total({ label, rows, note }: { readonly label: string; readonly rows: S
 		.map(([state, word]) => ({ state, word, number: countOf(rows, state) }))
 		.filter(({ number }) => number > 0);
 	const healthy = problems.reduce((rest, { number }) => rest - number, rows.length);
+
 	return (
 		<a href={linkTo(label.toLowerCase())}>
 			<b>{label}</b>
@@ -46,7 +48,7 @@ function Total({ label, rows, note }: { readonly label: string; readonly rows: S
 				)}
 			</span>
 			<span class="parts">
-				{problems.length === 0 && (rows.length > 0 ? note : "None is known")}
+				{problems.length === 0 && (rows.length > 0 ? note : "None found")}
 				{problems.map(({ state, word, number }) => (
 					<span key={state}>
 						<StateIcon state={state} isSilent />
@@ -58,12 +60,13 @@ function Total({ label, rows, note }: { readonly label: string; readonly rows: S
 	);
 }
 
-/** The curve has the readings since the tab was opened, because the balancers report only the present rate. */
+/** Plots the samples taken since the tab was opened, because the balancers report only the current rate. */
 function Traffic() {
 	const traffic = trafficOf(routes.value);
 	const samples = rates.value.length < 2 ? [traffic.RequestsPerSecond, traffic.RequestsPerSecond] : rates.value;
 	const top = Math.max(1, ...samples);
 	const points = samples.map((each, at) => `${(100 * at) / (samples.length - 1)} ${19 - (15 * each) / top}`).join("L");
+
 	return (
 		<a href={linkTo("routes")}>
 			<b>Traffic</b>

@@ -10,18 +10,19 @@ import { count, some } from "../../words.ts";
 import { ReplaceButton } from "../cluster/lost-servers.tsx";
 import { roleOf } from "../cluster/servers.tsx";
 
-/** The heading of the Overview, what it means, and the servers. */
+/** The top of the Overview: the overall status, an explanation, and the servers. */
 export function VerdictCard() {
 	const [first] = lost.value;
 	const { state, text } = headline.value;
 	const hasNoLeader = verdict.value?.Counts["no-leader"] !== undefined;
+
 	return (
 		<div class={`verdict ${state}`}>
 			<div class="words">
 				<StateIcon state={state} isSilent />
 				<Heading text={text} tab={`${text} · Overview`} />
 				{hasNoLeader ? (
-					<p>Nothing can be changed until the cluster has a leader. The list below has the cause and the next steps.</p>
+					<p>Nothing can be changed until the cluster has a leader. See below for the cause and the next steps.</p>
 				) : first !== undefined && verdict.value !== undefined ? (
 					<Loss first={first} />
 				) : (
@@ -34,24 +35,26 @@ export function VerdictCard() {
 }
 
 function explanationOf(state: State): string {
-	if (verdict.value === undefined) return `The agent did not return its status: ${liveVerdict.value.failure?.message}`;
-	if (state === "none") return "No problem was found in what the agent could read, but the rest may have some.";
-	const tolerance = liveServers.value.value?.FailureTolerance;
-	const servers =
-		tolerance === undefined
-			? ""
-			: tolerance === 0
-				? "The cluster stops if a server fails."
-				: `${count(tolerance, "server")} may fail without harm.`;
-	if (state !== "passing") return `The list below names the causes, worst first. ${servers}`;
-	if (services.value.length === 0) return `No service is registered yet. ${servers}`;
+	if (verdict.value === undefined) return `Failed to read the status: ${liveVerdict.value.failure?.message}`;
+	if (state === "none") return "No problems were found, but the agent could not read everything.";
+
+	const servers = describeTolerance(liveServers.value.value?.FailureTolerance);
+	if (state !== "passing") return `The causes are listed below, worst first. ${servers}`;
+	if (services.value.length === 0) return `No services are registered yet. ${servers}`;
+
 	const routeCount = routes.value.length === 0 ? "" : ` and ${count(routes.value.length, "route")}`;
-	return `Nothing fails among ${count(services.value.length, "service")}${routeCount}. ${servers}`;
+	return `No failures in ${count(services.value.length, "service")}${routeCount}. ${servers}`;
+}
+
+function describeTolerance(tolerance: number | undefined): string {
+	if (tolerance === undefined) return "";
+	return tolerance === 0 ? "The cluster stops if a server fails." : `${count(tolerance, "server")} can fail safely.`;
 }
 
 function Loss({ first: { name, sinceMs } }: { readonly first: Lost }) {
 	const instances = lost.value.reduce((sum, server) => sum + server.instances, 0);
 	const them = lost.value.length === 1 ? "it" : "them";
+
 	return (
 		<>
 			<p>
@@ -62,7 +65,7 @@ function Loss({ first: { name, sinceMs } }: { readonly first: Lost }) {
 						, but <b>it stops if another server fails</b>
 					</>
 				)}
-				. Start {them} again, or replace {them}.
+				. Restart or replace {them}.
 			</p>
 			<div class="actions">
 				<a class="button primary" href={linkTo("nodes", name)}>
@@ -83,6 +86,7 @@ function ServerTiles() {
 	const missing = lost.value.map(
 		({ name, sinceMs }) => ({ name, text: `Lost at ${clock(sinceMs)}`, state: "critical" }) as const,
 	);
+
 	return (
 		<ul class="servers" aria-label="Servers">
 			{[...present, ...missing]

@@ -3,9 +3,10 @@ import { type Field, partsOf, type Values } from "../../components/fields.ts";
 
 const templateType = "name_prefix_match";
 
-/** Returns the fields of the form for a query. */
+/** Returns the form fields for a query. */
 export function fieldsOf(query: PreparedQuery | undefined): readonly Field[] {
 	const { Name: name, Service: service, DNS: dns, Template: template } = query ?? { Service: { Service: "" } };
+
 	return [
 		{ name: "name", label: "Name", initial: name, hint: "Clients look up NAME.query.consul, or this query's ID." },
 		{ name: "service", label: "Service", initial: service.Service, isRequired: true },
@@ -26,7 +27,7 @@ export function fieldsOf(query: PreparedQuery | undefined): readonly Field[] {
 			name: "nearest",
 			label: "Nearest datacenters to try",
 			initial: String(service.Failover?.NearestN || ""),
-			hint: "Number of other datacenters to ask if this one has no healthy instance.",
+			hint: "Number of other datacenters to try if this one has no healthy instance.",
 		},
 		{ name: "datacenters", label: "Then these datacenters", initial: service.Failover?.Datacenters?.join(", ") },
 		{
@@ -50,13 +51,15 @@ export function fieldsOf(query: PreparedQuery | undefined): readonly Field[] {
 	];
 }
 
-/** Returns the query from the form's values. Settings that are not in the form stay as they are. */
+/** Builds the query from the form's values. Settings that the form does not cover are preserved. */
 export function queryOf(values: Values, present: PreparedQuery | undefined): PreparedQuery {
 	const { name = "", service = "", near = "", ttl = "", regexp = "" } = values;
 	const nearest = values["nearest"]?.trim() ?? "";
 	if (!/^\d{0,4}$/.test(nearest)) throw new Error("The number of nearest datacenters must be a whole number.");
+
 	const datacenters = partsOf(values["datacenters"]);
 	const { Datacenters: _, ...failover } = present?.Service.Failover ?? {};
+
 	return {
 		...present,
 		Name: name.trim(),

@@ -9,23 +9,25 @@ import { Name, Table } from "../../components/table.tsx";
 import { linkTo, place } from "../../router.ts";
 import { QueryPage } from "./query-page.tsx";
 
-/** The path of the form for a new query. Other queries are at their ID. */
+/** The path of the form for a new query. An existing query has its ID as its path. */
 const newPath = "new";
 
 /** The list of prepared queries, or one query. */
 export function QueriesSection() {
 	const live = useLive(readQueries).value;
 	const { name } = place.value;
+
 	if (name === newPath) return <QueryPage query={undefined} />;
 	if (name !== "") {
 		const query = live.value?.find(({ ID: id }) => id === name);
 		if (query !== undefined) return <QueryPage key={name} query={query} />;
 	}
+
 	return (
 		<>
 			<Title
 				text={name === "" ? "Prepared queries" : "Prepared query"}
-				about="A prepared query is a name in DNS that finds a service by rules."
+				about="A prepared query is a DNS name that selects instances by rules."
 			>
 				{name === "" && <SearchField label="Filter by name or service" />}
 				<a class="button" aria-keyshortcuts="n" href={linkTo("queries", newPath)}>
@@ -33,20 +35,24 @@ export function QueriesSection() {
 				</a>
 			</Title>
 			<Loaded live={live}>
-				{(queries) =>
-					name !== "" ? (
+				{(queries) => {
+					if (name !== "") {
+						return (
+							<p class="empty">
+								This query does not exist. <a href={linkTo("queries")}>Show all queries</a>
+							</p>
+						);
+					}
+					if (queries.length > 0) return <List queries={queries} />;
+					if (live.isPartial || isAnonymous()) return undefined;
+
+					return (
 						<p class="empty">
-							This query does not exist. <a href={linkTo("queries")}>Show all queries</a>
+							No queries exist yet. A query can find the nearest instances, filter them by tag, or fail over to another
+							datacenter.
 						</p>
-					) : queries.length > 0 ? (
-						<List queries={queries} />
-					) : live.isPartial || isAnonymous() ? undefined : (
-						<p class="empty">
-							No query exists yet. One can find the nearest instances, only those with a tag, or those of another
-							datacenter if this one has none.
-						</p>
-					)
-				}
+					);
+				}}
 			</Loaded>
 		</>
 	);
@@ -55,6 +61,7 @@ export function QueriesSection() {
 function List({ queries }: { readonly queries: readonly PreparedQuery[] }) {
 	const rows = queries.filter(({ Name: name = "", Service: { Service: service } }) => matchesFilter(name, service));
 	if (rows.length === 0) return <NoMatches />;
+
 	return (
 		<Table
 			label="Prepared queries"
@@ -80,7 +87,7 @@ function List({ queries }: { readonly queries: readonly PreparedQuery[] }) {
 	);
 }
 
-/** Returns which instances a query finds: `web with tag v1, nearest to _agent first`. */
+/** Describes which instances a query finds: `web with tag v1, nearest to _agent first`. */
 function ruleOf({ Service: { Service: service, Tags: tags, Near: near } }: PreparedQuery): string {
 	const tagged = tags?.length ? ` with tag ${tags.join(", ")}` : "";
 	return `${service}${tagged}${near ? `, nearest to ${near} first` : ""}`;
@@ -90,5 +97,5 @@ function failoverOf({ Service: { Failover: failover } }: PreparedQuery): string 
 	const { NearestN: count, Datacenters: named, Targets: targets } = failover ?? {};
 	const nearest = count ? [`the nearest ${count === 1 ? "datacenter" : `${count} datacenters`}`] : [];
 	const others = [...nearest, ...(named ?? []), ...(targets ?? []).map(({ Datacenter: each }) => each)];
-	return others.length === 0 ? "" : `asks ${others.join(", ")}`;
+	return others.length === 0 ? "" : `tries ${others.join(", ")}`;
 }

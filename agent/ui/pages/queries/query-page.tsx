@@ -10,14 +10,15 @@ import { linkTo, open } from "../../router.ts";
 import { fieldsOf, queryOf } from "./definition.ts";
 import { Trial } from "./trial.tsx";
 
-/** What would this query return? */
+/** Shows a query's definition, and lets the user try it out. */
 export function QueryPage({ query }: { readonly query: PreparedQuery | undefined }) {
 	const name = query?.Name ?? "";
 	const refusal = refusalOf({ Resource: "query", Access: "write", Segment: name }).value;
+
 	return (
 		<>
 			<Title
-				text={query === undefined ? "New query" : name || "Query without a name"}
+				text={query === undefined ? "New query" : name || "Unnamed query"}
 				before={<a href={linkTo("queries")}>Queries</a>}
 			>
 				{query !== undefined && (
@@ -48,7 +49,7 @@ function askToDelete(query: PreparedQuery): void {
 	const { ID: id = "", Name: name = "" } = query;
 	askFor({
 		title: `Delete ${name || "this query"}`,
-		effect: "Clients that use it get no addresses any more.",
+		effect: "Its clients will no longer get any addresses.",
 		verb: "Delete",
 		run: async () => {
 			const definition = await deleteQuery(id);

@@ -14,10 +14,11 @@ export function Trial({ query }: { readonly query: PreparedQuery }) {
 		{
 			name: "near",
 			label: "Near",
-			hint: "A node, _agent, or _ip for this browser. Empty: as in the definition.",
+			hint: "A node, _agent, or _ip for this browser. Default: the query's setting.",
 			suggestions: ["_agent", "_ip"],
 		},
 	];
+
 	return (
 		<section class="card" aria-labelledby="trial">
 			<h2 id="trial">Try it</h2>
@@ -47,6 +48,7 @@ function Instances({
 }: PreparedQueryAnswer) {
 	const where = failovers > 0 ? ` in ${datacenter}, after ${failovers} other datacenters had none` : "";
 	if (nodes.length === 0) return <p>No healthy instance of {service} was found.</p>;
+
 	return (
 		<>
 			<h3>
@@ -74,12 +76,13 @@ const shownMax = 20;
 
 function Dns({ Name: name, Code: code, Answers: responses, Additional: additional, UDPAnswerLimit: limit }: DnsAnswer) {
 	const lines = [...responses, ...additional].map((each) => `${each.Name}. ${each.TTL} IN ${each.Type} ${each.Data}`);
+
 	return (
 		<>
 			<h3>DNS: {name} SRV</h3>
 			<pre>{lines.length === 0 ? code : [...new Set(lines)].slice(0, 2 * shownMax).join("\n")}</pre>
 			{responses.length > limit && (
-				<p class="quiet">Clients that ask over UDP without EDNS get {limit} of these answers, chosen at random.</p>
+				<p class="quiet">Clients that use UDP without EDNS get {limit} of these answers, chosen at random.</p>
 			)}
 		</>
 	);

@@ -19,7 +19,7 @@ const marksShownMax = 8;
 const timeOf = (timeMs: number) => new Date(timeMs).toLocaleTimeString("en-GB");
 const figure = (value = 0) => value.toLocaleString("en", { maximumSignificantDigits: 2 });
 
-/** The last hour of a route, with a line for each instance. */
+/** Charts the last hour of a route, with a line for each instance. */
 export function Charts({ route }: { readonly route: MergedRoute }) {
 	const query = new URLSearchParams({ route: route.Address, view: "history" });
 	const { value, failure } = usePolled((signal) => ask<TrafficReport>(`v1/disco/traffic?${query}`, signal));
@@ -56,7 +56,7 @@ export function Charts({ route }: { readonly route: MergedRoute }) {
 	);
 }
 
-/** Instances that were ejected are red, and the others take turns with the remaining colours. */
+/** Returns the lines of a chart. Ejected instances are red, and the others cycle through the remaining colours. */
 function linesOf({ total, instances, marks }: Chart) {
 	const colors = ["accent", "passing-bar", "maintenance-bar", "warning-bar", "text"];
 	const ofInstances = instances.map((instance, at) => {
@@ -70,7 +70,7 @@ interface PanelProps {
 	readonly chart: Chart;
 	readonly column: keyof Point;
 	readonly title: string;
-	/** The step under the pointer, in all panels. */
+	/** The step under the pointer, shared by all panels. */
 	readonly cursor: Signal<number | undefined>;
 }
 

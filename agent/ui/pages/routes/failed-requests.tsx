@@ -7,16 +7,18 @@ import { capitalized } from "../../words.ts";
 
 const shownMax = 20;
 
-/** Lists the last failed and refused requests of a route at all balancers, newest first. */
+/** Lists a route's most recent failed and refused requests across all balancers, newest first. */
 export function FailedRequests({ route, service }: { readonly route: string; readonly service: string }) {
 	const query = new URLSearchParams({ route, limit: String(shownMax) });
 	const { value, failure } = usePolled((signal) => ask<RequestLog>(`v1/disco/requests?${query}`, signal));
+
 	// Services of different projects may have the same address.
 	const requests =
 		value?.Requests.filter(({ Service }) => Service === service)
 			.slice(-shownMax)
 			.reverse() ?? [];
 	const notices = failure ? [`Failed to read the log: ${failure.message}`] : value ? logNotices(value) : ["Loading"];
+
 	return (
 		<div class="failed-requests">
 			<h2>Failed and refused requests</h2>
@@ -32,7 +34,7 @@ export function FailedRequests({ route, service }: { readonly route: string; rea
 					{notice}
 				</p>
 			))}
-			{requests.length + notices.length === 0 && <p class="quiet">The balancers have logged none.</p>}
+			{requests.length + notices.length === 0 && <p class="quiet">None have been logged.</p>}
 			{requests.length === shownMax && (
 				<p class="quiet">
 					<code>disco routes log</code> also shows older ones.

@@ -4,12 +4,15 @@ import type { MergedRoute } from "../../../../lib/routes/merge.ts";
 /** One step of a chart. Requests and errors are per second. */
 export type Point = Record<keyof TrafficSeries, number>;
 
-/** The history of a route at all balancers together. */
+/** The history of a route, summed over all balancers. */
 export type Chart = NonNullable<ReturnType<typeof chartOf>>;
 
 const hourMs = 3_600_000;
 
-/** Sums the balancers, in the longest step that one of them has. Returns undefined if the route has had no traffic. */
+/**
+ * Sums the histories of all balancers, using the longest step among them. Returns undefined if the route has had no
+ * traffic.
+ */
 export function chartOf(report: TrafficReport | undefined, route: Pick<MergedRoute, "Address" | "Project">) {
 	const histories = (report?.Balancers ?? [])
 		.flatMap(({ Routes }) => Routes)
@@ -67,7 +70,7 @@ function addStep(
 	point.Open += open;
 }
 
-/** Returns the points of an SVG line in a box of 100 by 100. Each step is a level part. */
+/** Returns the points of an SVG line in a 100 by 100 box. Each step is a horizontal segment. */
 export function lineOf(points: readonly Point[], column: keyof Point, top: number): string {
 	const width = 100 / points.length;
 	return points

@@ -11,34 +11,45 @@ import { capitalized, count } from "../../words.ts";
 import { errorShare, rate } from "./traffic.ts";
 
 const instancesMax = 12;
-/** The height of an instance and the gap below it, as in the style sheet, so that the lines need no measuring. */
+/**
+ * The height of an instance and the gap below it. They match the style sheet, so that the lines can be drawn without
+ * measuring.
+ */
 const [targetPx, gapPx] = [32, 4];
 
 const sources = { file: "File", local: "Local CA", acme: "ACME", "": "" } as const;
 
 const serves = ({ State, Reachable }: RouteInstanceReport) => State === "ready" && Reachable !== false;
 
-/** The way of a request: from the domain through the balancers to the instances. `reason` is why a check of the service fails. */
+/**
+ * Draws the path of a request from the domain through the balancers to the instances. `reason` says why a check of the
+ * service is failing.
+ */
 export function Path({ route, reason }: { readonly route: MergedRoute; readonly reason: string }) {
 	const { Address, Service, Certificate, Options, Balancers, Instances, Problems, Traffic } = route;
+
 	const hidden = Instances.toSorted((a, b) => Number(serves(b)) - Number(serves(a)) || (a.ID < b.ID ? -1 : 1));
-	// Failing instances are last, and are always shown.
+	// Failing instances sort last, so they are always shown.
 	const shown = hidden.splice(-instancesMax);
 	const height = Math.max(0, shown.length * (targetPx + gapPx) - gapPx);
-	// With several failing instances, it is not known to which one the reason belongs.
+
+	// If several instances are failing, it is unknown which one the reason belongs to.
 	const { code, lead } = causeOf(Instances.filter(({ State }) => State === "critical").length === 1 ? reason : "");
 	const failure = `${code} ${lead.replace(/[:,]$/, "")}`.trim() || "Check fails";
 	const validity = certificateText(route, Date.now());
-	// The rows and the drawing have room only for the beginning of a cause.
+
+	// The rows and the diagram have room only for the start of a cause, so the full texts are listed below them.
 	const others = [
 		...Problems,
 		...(reason === "" ? [] : [reason]),
 		...(route.Warnings ?? []).map((warning) => `Warning: ${warning}`),
 	];
+
 	const ways = shown.flatMap((each) =>
 		waysOf({ ...each, Ways: each.Ways?.filter(({ Way }) => Way !== "local") ?? [] }).map((way) => [each.Node, way]),
 	);
 	const crossings = [...new Map(ways.map((pair) => [pair.join(), pair])).values()];
+
 	return (
 		<div class="path">
 			<Stop title="Domain" icon="routes" name={Address || "No address"}>
@@ -138,7 +149,7 @@ function Line({ name, children }: { readonly name: ComponentChildren; readonly c
 interface TargetProps {
 	readonly instance: RouteInstanceReport;
 	readonly service: string;
-	/** Shown if its check fails. */
+	/** The text to show if the instance's check is failing. */
 	readonly failure: string;
 }
 
@@ -147,6 +158,7 @@ function Target({ instance, service, failure }: TargetProps) {
 	const state = serves(instance) ? "passing" : State === "draining" && !Ejected ? "maintenance" : "critical";
 	// An instance can pass its checks and still fail its requests.
 	const failsMost = state === "passing" && 2 * Traffic.ErrorsPerSecond > Traffic.RequestsPerSecond;
+
 	return (
 		<li class={state === "passing" ? "" : `out ${state}`} title={`${Address} ${Problem}`}>
 			<StateIcon state={failsMost ? "warning" : state} />

@@ -20,7 +20,7 @@ import { rate } from "./traffic.ts";
 
 const example = "docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE";
 
-/** Which addresses do the balancers serve, and what is wrong with them? */
+/** Lists the addresses that the balancers serve, and what is wrong with them. */
 export function RoutesPage() {
 	const notices = problems.value.filter(({ Code }) => balancerCodes.includes(Code));
 	return (
@@ -45,19 +45,20 @@ export function RoutesPage() {
 					),
 			)}
 			<Loaded live={liveVerdict.value}>
-				{() =>
-					routes.value.length > 0 ? (
-						<Routes />
-					) : notices.length > 0 || liveVerdict.value.isPartial ? undefined : balancers.value.length === 0 ? (
+				{() => {
+					if (routes.value.length > 0) return <Routes />;
+					if (notices.length > 0 || liveVerdict.value.isPartial) return undefined;
+
+					return balancers.value.length === 0 ? (
 						<p class="empty">
 							No balancer has reported. This command starts one: <Command text="disco-template balancer" />
 						</p>
 					) : (
 						<p class="empty">
-							No route exists yet. This command adds one: <Command text={example} />
+							No routes exist yet. This command adds one: <Command text={example} />
 						</p>
-					)
-				}
+					);
+				}}
 			</Loaded>
 		</>
 	);
@@ -66,7 +67,7 @@ export function RoutesPage() {
 function explain(): void {
 	showDialog(
 		<Dialog title="How to add a route" isWide>
-			<p>Give a container its port and its domain. The registrator registers it, and every balancer then serves it.</p>
+			<p>Set a port and a domain on a container. The registrator registers it, and every balancer then serves it.</p>
 			<Command text={example} />
 			<p class="actions">
 				<CloseButton>Close</CloseButton>

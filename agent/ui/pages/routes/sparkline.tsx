@@ -6,20 +6,20 @@ import { usePolled } from "../../api/consumers.ts";
 import { ask } from "../../api/request.ts";
 import { axisTop, chartOf, lineOf } from "./history.ts";
 
-/** The routes whose rows are drawn. A long list draws only those near the window. */
+/** The routes whose rows are rendered. A long list renders only the rows near the viewport. */
 const drawn = new Set<MergedRoute>();
 
-/** Reads the summaries of all drawn rows with one request. */
+/** Reads the summaries of all rendered rows in one request. */
 export function useSummaries(): TrafficReport | undefined {
 	return usePolled((signal) => {
-		// The agent refuses a question without a route.
+		// The agent rejects a request without a route.
 		const addresses = drawn.size === 0 ? [""] : [...drawn].slice(-trafficSubjectsMax).map(({ Address }) => Address);
 		const query = new URLSearchParams(addresses.map((address) => ["route", address]));
 		return ask<TrafficReport>(`v1/disco/traffic?view=summary&${query}`, signal);
 	}).value;
 }
 
-/** The requests of a route in the last hour, with its errors in red. */
+/** Charts the requests to a route in the last hour, with errors in red. */
 export function Sparkline({
 	route,
 	report,

@@ -27,11 +27,15 @@ export function rowOf(entry: BriefEntry): InstanceRow {
 	return { key: instanceKey(entry), id, name, node, address, state, texts, entry };
 }
 
-/** Returns the instances of a lost server. Only the changes have their IDs, so that one row stands for all if the loss is older. */
+/**
+ * Returns rows for the instances of a lost server. Their IDs come from `changes`. If the loss is older than those, one
+ * row stands for them all.
+ */
 export function lostRowsOf(server: Lost, changes: readonly TimelineEntry[]): readonly InstanceRow[] {
 	const { name: node } = server;
 	const removed = changes.filter((change) => change.Kind === "service" && isRemovalOf(server, change));
 	const known = new Map(removed.map(({ ServiceID: id = "", Before: before }) => [id, before?.split(" ", 1)[0] ?? ""]));
+
 	return [...(known.size > 0 ? known : [["", ""] as const])].map(([id, address]) => {
 		const name = id === "" ? "Lost instances" : shortInstanceName({ ID: id, Node: node });
 		const texts = [`${id} ${name} ${node} ${address}`.toLowerCase()];

@@ -28,38 +28,43 @@ import { count } from "../../words.ts";
 import { DashboardLink } from "../dashboard-link.tsx";
 import { addressOf, type InstanceRow, lostRowsOf, rowOf } from "./instance-rows.ts";
 
-/** Number of unhealthy instances that are open from the start. */
+/** Maximum number of unhealthy instances that start expanded. */
 const openedMax = 3;
-/** Services with more instances have a filter. */
+/** A service with more instances than this gets a filter bar. */
 const unfilteredMax = 8;
 
 interface InstancesProps {
 	readonly service: string;
 	readonly instances: readonly BriefEntry[];
-	/** Key of an instance that is open from the start, or an empty text. */
+	/** The key of an instance that starts expanded, or an empty string. */
 	readonly opened: string;
 }
 
-/** The instances of a service, worst first. Rows open to show the output of checks and the actions. */
+/** Lists the instances of a service, worst first. Expanding a row shows the check output and the actions. */
 export function Instances({ service, instances, opened }: InstancesProps) {
 	const servers = lost.value.filter(({ services }) => services.includes(service));
 	const all = [...instances.map(rowOf), ...servers.flatMap((server) => lostRowsOf(server, shownChanges()))];
 	const matching = filtered(all, currentFilter());
-	// A search leads here with a filter, which must be visible. It stays when it is cleared, because it has the focus then.
+
+	// The search links here with a filter, so the bar must show while a filter is active. It stays after the filter is
+	// cleared, because it has the focus.
 	const hasFilter = useRef(false);
 	hasFilter.current ||= instances.length > unfilteredMax || matching.length < all.length;
+
 	const open = useSignal<ReadonlySet<string>>(openedFirst(matching, opened));
 	useBars(
 		"service",
 		service,
 		instances.flatMap(({ Checks: checks }) => checks),
 	);
+
 	useEffect(() => {
 		if (opened === "") return;
 		const row = document.querySelector<HTMLElement>(`[data-key=${CSS.escape(opened)}] [data-row]`);
 		row?.scrollIntoView({ block: "center" });
 		row?.focus({ preventScroll: true });
 	}, [opened]);
+
 	return (
 		<Section
 			title="Instances"
@@ -79,7 +84,7 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 				open={open}
 				details={({ entry, node }) =>
 					entry === undefined ? (
-						<p class="check quiet">It returns when {node} starts again.</p>
+						<p class="check quiet">It will return when {node} restarts.</p>
 					) : (
 						<Details entry={entry} />
 					)
@@ -112,6 +117,7 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 function spansOfRow({ entry, node, id, server }: InstanceRow): readonly Span[] {
 	const spans = spansOfChecks(entry?.Checks ?? [], (change) => change.Node === node && (change.ServiceID ?? id) === id);
 	if (server === undefined) return spans;
+
 	const loss = {
 		fromMs: server.sinceMs,
 		toMs: spans.at(-1)?.toMs ?? 0,
@@ -143,6 +149,7 @@ function Details({ entry }: { readonly entry: BriefEntry }) {
 	const own = checks.filter(({ ServiceID: id }) => id !== "");
 	const failing = checks.filter(({ Status: status }) => status !== "passing");
 	const address = addressOf(entry);
+
 	return (
 		<div class="check">
 			<Outputs checks={failing.length > 0 ? failing : own} />

@@ -21,19 +21,21 @@ import { Instances } from "./instances.tsx";
 
 interface ServicePageProps {
 	readonly name: string;
-	/** Key of an instance that is open from the start, or an empty text. */
+	/** The key of an instance that starts expanded, or an empty string. */
 	readonly instance: string;
 }
 
-/** Why is the service unhealthy, and who uses it? */
+/** Shows a service's instances, why they are unhealthy, and who uses the service. */
 export function ServicePage({ name, instance }: ServicePageProps) {
 	const live = useInstances(name).value;
 	const { value: instances = [] } = live;
 	const hasLost = lost.value.some(({ services }) => services.includes(name));
+
 	const last = useRef<{ readonly instances: readonly BriefEntry[]; readonly removedAt?: Date }>({ instances: [] });
 	if (instances.length > 0 || hasLost) last.current = { instances };
 	else if (live.value !== undefined) last.current = { removedAt: new Date(), ...last.current };
 	const { instances: shown, removedAt } = last.current;
+
 	const counts = countStates(instances.map(({ Checks: checks }) => stateOfInstance(checks)));
 	const badge =
 		instances.length > 0 ? (
@@ -44,6 +46,7 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 		) : (
 			hasLost && live.value !== undefined && <Badge state="critical" text="No instance" />
 		);
+
 	return (
 		<>
 			<Title text={name} before={<a href={linkTo("services")}>Services</a>} badge={badge}>
@@ -56,11 +59,11 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 			<Loaded live={live}>
 				{() =>
 					shown.length === 0 && !hasLost ? (
-						<p class="empty">This service has no instances. It appears here when one is registered.</p>
+						<p class="empty">This service has no instances. They will appear here once registered.</p>
 					) : (
 						<>
 							{removedAt !== undefined && (
-								<p class="notice">The last instance left at {clock(removedAt)}. The page shows what was here before.</p>
+								<p class="notice">The last instance left at {clock(removedAt)}. This is the last known state.</p>
 							)}
 							<ServiceFacts name={name} instances={shown} />
 							<Instances service={name} instances={shown} opened={instance} />
@@ -75,18 +78,21 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 	);
 }
 
-/** Number of tags that the page shows above the instances. Each instance has all of its own. */
+/** Maximum number of tags shown above the instances. Each instance's definition lists all of its tags. */
 const tagsMax = 12;
 
 function ServiceFacts({ name, instances }: { readonly name: string; readonly instances: readonly BriefEntry[] }) {
 	const own = routes.value.filter(({ route }) => route.Service === name && route.State !== "refused");
 	const traffic = trafficOf(own);
+
 	const { datacenter } = place.value;
 	const dnsName = `${name}.service.${datacenter === settings.datacenter ? "" : `${datacenter}.`}${settings.domain}`;
+
 	const tags = [...new Set(instances.flatMap(({ Service }) => Service.Tags))].slice(0, tagsMax);
 	const common = Object.entries(instances[0]?.Service.Meta ?? {}).filter(([key, value]) =>
 		instances.every(({ Service }) => Service.Meta?.[key] === value),
 	);
+
 	return (
 		<Facts
 			facts={{
@@ -105,7 +111,7 @@ function ServiceFacts({ name, instances }: { readonly name: string; readonly ins
 	);
 }
 
-/** Copies the addresses of the instances that work, one on each line. */
+/** Copies the addresses of the working instances, one per line. */
 function CopyAddresses({ instances }: { readonly instances: readonly BriefEntry[] }) {
 	const working = instances.filter(({ Checks: checks }) => checks.every(({ Status: status }) => status !== "critical"));
 	return (

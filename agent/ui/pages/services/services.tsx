@@ -22,18 +22,21 @@ interface Row extends ServiceState {
 	readonly texts: readonly string[];
 }
 
-/** Which services exist, and are they healthy? */
+/** Lists the services and their health. */
 export function ServicesPage() {
 	const live = liveServices.value;
 	const isFiltered = parameter("filter") !== "";
 	const details = useServiceTexts(isFiltered);
+
 	const served = routes.value.filter(({ route }) => route.State !== "refused").reverse();
 	const addresses = new Map(served.map(({ route }) => [route.Service, route.Address]));
+
 	const rows = services.value.map(({ name, state, health, reason, changedAt, summary }): Row => {
 		const [tags, address] = [summary?.Tags ?? [], addresses.get(name)];
 		const texts = isFiltered ? [[name, address, ...tags].join("\n").toLowerCase(), details?.get(name) ?? ""] : [];
 		return { name, state, health, reason, changedAt, summary, tags, address, texts };
 	});
+
 	return (
 		<>
 			<Title text="Services" about={summaryOf(rows, "service")}>
@@ -61,6 +64,7 @@ function Services({ rows, hasRoutes }: { readonly rows: readonly Row[]; readonly
 		width: "19%",
 		cell: ({ address }: Row) => address && <RouteLink address={address} />,
 	};
+
 	return (
 		<List
 			label="Services"

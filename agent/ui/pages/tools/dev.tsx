@@ -25,7 +25,7 @@ interface ProxyStatus {
 const eventsShownMax = 50;
 const pollMs = 1_000;
 
-/** The data of `disco dev`: HAProxy, its rendered configuration, and what happened. */
+/** Shows the state of `disco dev`: HAProxy, its rendered configuration, and recent events. */
 export function Dev() {
 	const status = useSignal<DevStatus | undefined>(undefined);
 	useEffect(() => {
@@ -35,9 +35,11 @@ export function Dev() {
 		});
 		return () => ended.abort();
 	}, [status]);
+
 	if (status.value === undefined) return null;
 	const { Proxy: proxy, Events: events } = status.value;
 	const latest = events.slice(-eventsShownMax).toReversed();
+
 	return (
 		<>
 			{proxy !== null && <ProxySection {...proxy} />}

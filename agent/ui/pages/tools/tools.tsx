@@ -17,11 +17,11 @@ const example = "disco-template -template web.ctmpl:web.conf";
 const states: Readonly<Record<ToolFile["State"], readonly [State, string]>> = {
 	rendered: ["passing", "Up to date"],
 	waiting: ["warning", "Waiting"],
-	stale: ["warning", "Old data"],
+	stale: ["warning", "Stale"],
 	failed: ["critical", "Failed"],
 };
 
-/** Are the files that disco's tools write up to date? */
+/** Shows whether the files that disco's tools write are up to date. */
 export function ToolsPage() {
 	const live = usePolled((ended) => ask<readonly Tool[]>("v1/disco/tools", ended));
 	return (
@@ -33,8 +33,8 @@ export function ToolsPage() {
 						<Tools tools={tools} />
 					) : live.isPartial ? undefined : (
 						<p class="empty">
-							No tool is running. disco-template, disco-registrator and disco-env appear here when they use an agent of
-							this datacenter: <Command text={example} />
+							No tools are running. disco-template, disco-registrator and disco-env appear here when they use an agent
+							in this datacenter: <Command text={example} />
 						</p>
 					)
 				}
@@ -44,10 +44,10 @@ export function ToolsPage() {
 	);
 }
 
-/** Number of tools whose files are shown from the start. */
+/** Maximum number of tools that start expanded. */
 const openedMax = 5;
 
-/** The tools, those with a problem first. */
+/** Lists the tools, those with a problem first. */
 function Tools({ tools }: { readonly tools: readonly Tool[] }) {
 	const rows = tools.toSorted((a, b) => Number(isFine(a)) - Number(isFine(b)));
 	const open = useSignal<ReadonlySet<string>>(
@@ -58,6 +58,7 @@ function Tools({ tools }: { readonly tools: readonly Tool[] }) {
 				.map(idOf),
 		),
 	);
+
 	return (
 		<Table
 			label="Tools"
@@ -121,7 +122,7 @@ function Files({ tool }: { readonly tool: Tool }) {
 				</ul>
 			)}
 			<p class="quiet">
-				Process {id} on {host} uses the agent of {node}.
+				Process {id} on {host} uses the agent on {node}.
 			</p>
 		</div>
 	);
@@ -132,10 +133,11 @@ function File({ file }: { readonly file: ToolFile }) {
 	const [state, text] = states[file.State];
 	const sentences = [
 		file.Error,
-		...file.WaitsFor.map((missing) => `Waits for ${missing}`),
+		...file.WaitsFor.map((missing) => `Waiting for ${missing}`),
 		changedAt && `Changed at ${clock(changedAt)}${cause && ` because of ${cause}`}`,
-		destination && `Made from ${name}`,
+		destination && `Rendered from ${name}`,
 	];
+
 	return (
 		<li>
 			<code>{destination || name}</code>
@@ -144,7 +146,7 @@ function File({ file }: { readonly file: ToolFile }) {
 				<button
 					type="button"
 					class="plain small"
-					onClick={() => showText(`Last change of ${destination || name}`, diff)}
+					onClick={() => showText(`Last change to ${destination || name}`, diff)}
 				>
 					Show the change
 				</button>

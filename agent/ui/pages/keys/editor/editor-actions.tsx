@@ -27,17 +27,20 @@ import { linkToKey } from "../link.ts";
 import { shownText } from "../text.ts";
 import { refreshTree } from "../tree.tsx";
 
-/** If an action affects more keys, the user must type the folder's name. */
+/** If an action affects more keys than this, the user must type the folder's name to confirm. */
 const keysWithoutTypingMax = 100;
-/** Names that a dialog lists. */
+/** Maximum number of names that a dialog lists. */
 const namesShown = 5;
 const readMaxMs = 10_000;
-/** Maximum size of a file that the page reads. The agent's own limits are smaller unless its configuration changes them. */
+/** Maximum size of a file that the page reads. The agent's own default limits are lower. */
 const fileBytesMax = 16 * 1024 ** 2;
 
 const note = { label: "Note" };
 
-/** Asks for the name that is stored with the change. With access control it is the token's description. */
+/**
+ * Asks for the author name that is stored with the change. If ACLs are enabled, the token's description is used
+ * instead.
+ */
 export function Author() {
 	if (settings.acls) return null;
 	return (
@@ -52,14 +55,18 @@ export function Author() {
 	);
 }
 
-/** Reports a write of one key, and offers to undo it unless it changed nothing or somebody else has written the key since. */
+/**
+ * Reports a write to one key. Offers to undo it, unless it changed nothing or someone else has written the key since.
+ */
 export async function reportWrite(text: string, { key, bytes, index }: NewValue): Promise<void> {
 	refreshTree();
+
 	// The write succeeded, even if the key cannot be read now.
 	const value = await readKey(key, AbortSignal.timeout(readMaxMs)).then(
 		(read) => read.value,
 		() => null,
 	);
+
 	const isOurs = value !== null && value.index !== index && shownText(value.bytes) === shownText(bytes);
 	notify(text, isOurs ? () => undo(value.index) : undefined);
 }
@@ -71,27 +78,29 @@ async function undo(index: number): Promise<void> {
 
 function reportChanges({ Index: index, New: created, Changed: changed, Deleted: deleted }: KvChanges): void {
 	refreshTree();
+
 	const done = [
 		["created", created],
 		["overwritten", changed],
 		["deleted", deleted],
 	] as const;
 	const texts = done.filter(([, names]) => names.length > 0).map(([verb, names]) => `${countOf(names)} ${verb}`);
+
 	const canUndo = index !== 0 && deleted.length <= writtenKeysMax;
-	notify(`${texts.join(", ") || "Nothing had to be changed"}.`, canUndo ? () => undo(index) : undefined);
+	notify(`${texts.join(", ") || "Nothing changed"}.`, canUndo ? () => undo(index) : undefined);
 }
 
 function countOf({ length: count }: readonly string[]): string {
 	return count === 1 ? "1 key" : `${count.toLocaleString()} keys`;
 }
 
-/** Writes a value if the key is still the one that the page shows. */
+/** Writes a value, unless the key has changed since the page read it. */
 async function replace(value: NewValue, reason: string): Promise<void> {
 	if (!(await writeKey(value, reason))) throw changedMeanwhile();
 }
 
 function changedMeanwhile(): Error {
-	return new Error("Nothing was written, because somebody else changed the key. Close this dialog to see their value.");
+	return new Error("Nothing was written, because someone else changed the key. Close this dialog to see their value.");
 }
 
 export function askForNewKey(folder: string): void {
@@ -104,7 +113,7 @@ export function askForNewKey(folder: string): void {
 			if (name === "" || name === folder) throw new Error(`Type a name${folder && ` after ${folder}`}.`);
 			if (isFolder(name)) {
 				const value = { key: name, bytes: new Uint8Array(), flags: "0", index: 0 };
-				if (!(await writeKey(value, ""))) throw new Error("This folder exists already.");
+				if (!(await writeKey(value, ""))) throw new Error("This folder already exists.");
 				refreshTree();
 			}
 			open(linkToKey(name));
@@ -118,8 +127,8 @@ export function askForCopy(from: string, isMove: boolean): void {
 		title: `${verb} ${from}`,
 		effect: (
 			<p>
-				{!isFolder(from) && "To put the key into another folder, type the folder with a slash at its end. "}
-				You see which keys would change before anything is written.
+				{!isFolder(from) && "To put the key in another folder, end the name with a slash. "}
+				You can review the changes before anything is written.
 			</p>
 		),
 		field: { label: "New name", initial: from },
@@ -127,6 +136,7 @@ export function askForCopy(from: string, isMove: boolean): void {
 		run: async (typed) => {
 			const to = newNameOf(from, typed);
 			if (to === from || typed === "") throw new Error("Type another name.");
+
 			const copy = (dry: boolean, overwrite: boolean) => copyKeys(from, to, { move: isMove, dry, overwrite });
 			confirm({ title: `${verb} ${from} to ${to}`, verb, effect: "" }, await copy(true, true), async (overwrite) => {
 				const changes = await copy(false, overwrite);
@@ -137,13 +147,13 @@ export function askForCopy(from: string, isMove: boolean): void {
 	});
 }
 
-/** Returns the whole new name of a key or folder. A key that goes into another folder keeps the last part of its name. */
+/** Returns the full new name of a key or folder. A key that moves into another folder keeps its last segment. */
 function newNameOf(from: string, typed: string): string {
 	if (isFolder(from) === isFolder(typed)) return typed;
 	return isFolder(from) ? `${typed}/` : typed + lastPartOf(from);
 }
 
-/** Shows what would change, then does it. */
+/** Shows a preview of the changes, and applies them once the user confirms. */
 function confirm(
 	{ title, verb, typed, effect }: Omit<Action, "run">,
 	preview: KvChanges,
@@ -191,6 +201,7 @@ export async function askToDelete(names: readonly string[]): Promise<void> {
 	const [first = ""] = names;
 	const title = names.length === 1 ? `Delete ${first}` : `Delete ${names.length} entries`;
 	const typed = preview.Deleted.length > keysWithoutTypingMax ? first : undefined;
+
 	const effect = (
 		<>
 			{preview.Deleted.length > writtenKeysMax && (
@@ -207,12 +218,14 @@ export async function askToDelete(names: readonly string[]): Promise<void> {
 			))}
 		</>
 	);
+
 	confirm({ title, verb: "Delete", typed, effect }, preview, () => deleteKeys(names, {}));
 }
 
 export function askToRestore(revision: Revision, current: KeyValue | null, restored: () => void): void {
 	const { Key: key, bytes, flags } = revision;
 	const value = { key, bytes, flags, index: current?.index ?? 0 };
+
 	askFor({
 		title: `Restore an earlier value of ${key}`,
 		effect: (
@@ -226,20 +239,21 @@ export function askToRestore(revision: Revision, current: KeyValue | null, resto
 		run: async (reason) => {
 			await replace(value, reason);
 			restored();
-			await reportWrite(`${key} has its earlier value again.`, value);
+			await reportWrite(`${key} was restored.`, value);
 		},
 	});
 }
 
-/** Takes back the last change of a key, but not of other keys that were written at the same time. */
+/** Reverts the last change to a key. Other keys that were written in the same change are not affected. */
 export async function askToUndo({ key, index, createdAt, bytes }: KeyValue): Promise<void> {
 	const [last, before] = await readHistory(key, AbortSignal.timeout(readMaxMs));
 	if (last === undefined || (before === undefined && createdAt !== last.Index))
-		throw new Error("The value before the last change is not stored.");
+		throw new Error("The previous value is not stored.");
+
 	const wasMissing = before === undefined || before.Deleted;
 	const reason = "Undo of the last change";
 	askFor({
-		title: `Undo the last change of ${key}`,
+		title: `Undo the last change to ${key}`,
 		effect: wasMissing ? (
 			<p>Deletes the key, because it did not exist before.</p>
 		) : (
@@ -250,7 +264,7 @@ export async function askToUndo({ key, index, createdAt, bytes }: KeyValue): Pro
 			if (!wasMissing) await replace({ key, bytes: before.bytes, flags: before.flags, index }, reason);
 			else if (!(await deleteKey({ key, index }, reason))) throw changedMeanwhile();
 			refreshTree();
-			notify(`The last change of ${key} is undone.`);
+			notify(`The last change to ${key} was undone.`);
 		},
 	});
 }
@@ -264,6 +278,7 @@ export async function askForFile(key: string, current: KeyValue | null): Promise
 		flags: current?.flags ?? "0",
 		index: current?.index ?? 0,
 	};
+
 	askFor({
 		title: `Upload ${file.name}`,
 		effect: (
@@ -279,7 +294,7 @@ export async function askForFile(key: string, current: KeyValue | null): Promise
 		field: note,
 		run: async (reason) => {
 			await replace(value, reason);
-			await reportWrite(`${key} is saved.`, value);
+			await reportWrite(`${key} was saved.`, value);
 		},
 	});
 }
@@ -288,10 +303,11 @@ export async function askForFile(key: string, current: KeyValue | null): Promise
 export async function askForImport(folder: string): Promise<void> {
 	const file = await pickFile();
 	const exported = await file.text();
+
 	askFor({
 		title: `Import ${file.name}`,
-		effect: <p>You see which keys would change before anything is written.</p>,
-		field: { label: "Text before each name", initial: hasFolder(exported, folder) ? "" : folder },
+		effect: <p>You can review the changes before anything is written.</p>,
+		field: { label: "Key prefix", initial: hasFolder(exported, folder) ? "" : folder },
 		verb: "Continue",
 		run: async (prefix) => {
 			const preview = await importKeys(prefix, exported, { dry: true, overwrite: true });
@@ -302,7 +318,7 @@ export async function askForImport(folder: string): Promise<void> {
 	});
 }
 
-/** Returns whether the names in a file contain the folder already. */
+/** Returns whether all names in a file already start with the folder. */
 function hasFolder(exported: string, folder: string): boolean {
 	const names = [...exported.matchAll(/"[Kk]ey":\s*("(?:[^"\\]|\\.)*")/g)].map(
 		([, name = '""']) => JSON.parse(name) as string,
@@ -321,6 +337,7 @@ function pickFile(): Promise<File> {
 			if (file.size <= fileBytesMax) resolve(file);
 			else reject(new Error(`${file.name} is larger than ${fileBytesMax / 1024 ** 2} MiB.`));
 		};
+
 		input.click();
 	});
 }
@@ -335,7 +352,7 @@ export async function downloadKeys(names: readonly string[]): Promise<void> {
 	const name = names.length === 1 ? first : folderOf(first);
 	const { text, isComplete } = await exportKeys(names);
 	download(`${name.replace(/\/$/, "").replaceAll("/", "-") || "keys"}.json`, text);
-	if (!isComplete) notify("The file is not complete, because this token may not read some of the keys.");
+	if (!isComplete) notify("The file is incomplete, because this token cannot read some of the keys.");
 }
 
 function download(name: string, content: BlobPart): void {

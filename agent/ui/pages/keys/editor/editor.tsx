@@ -15,27 +15,30 @@ import { type Language, languageOf, languages } from "./tokens.ts";
 
 export interface EditKeyProps {
 	readonly name: string;
-	/** The value that the servers have now; null if the key does not exist. */
+	/** The value that is currently stored, or null if the key does not exist. */
 	readonly current: KeyValue | null;
-	/** Shows the value again instead of the editor. */
+	/** Closes the editor and shows the value again. */
 	readonly close: () => void;
 }
 
-/** A text that is not saved, and the value that it was made from. */
+/** An unsaved text, and the value that it is based on. */
 interface Draft {
 	readonly base: KeyValue | null;
 	readonly text: string;
-	/** They stay if somebody deletes the key. */
+	/** The flags are kept even if someone deletes the key. */
 	readonly flags: string;
 }
 
-/** Drafts by the URL of their key, because other datacenters may have the same key. They stay while other pages are open. */
+/**
+ * Drafts, keyed by the key's URL because other datacenters may have the same key. They survive navigation to other
+ * pages.
+ */
 const drafts = new Map<string, Draft>();
 addEventListener("beforeunload", (event) => {
 	if (drafts.size > 0) event.preventDefault();
 });
 
-/** Changes a value. If somebody else saves meanwhile, it shows their change and merges both. */
+/** Edits a value. If someone else saves in the meantime, shows their change and offers to merge it. */
 export function EditKey({ name, current, close }: EditKeyProps) {
 	const url = linkToKey(name);
 	const draft = useSignal<Draft>(
@@ -44,9 +47,10 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 	const language = useSignal<Language>(languageOf(name, draft.peek().text));
 	const holder = useRef<HTMLDivElement>(null);
 	const editor = useRef<TextEditor>(undefined);
-	/** What to do after a merge, or what went wrong. */
+	/** Advice after a merge, or an error message. */
 	const hint = useSignal("");
 	const finder = useRef<HTMLInputElement>(null);
+
 	const { base, text } = draft.value;
 	const isNewer = !isSame(base, current);
 
@@ -55,21 +59,26 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 		if (draft.value.text === decoded(draft.value.base)) drafts.delete(url);
 		else drafts.set(url, draft.value);
 	};
+
 	const end = () => {
 		drafts.delete(url);
 		close();
 	};
+
 	const save = () => {
 		askToSave({ name, latest: () => draft.peek(), language: language.peek(), saved: end }).catch((error: unknown) => {
 			notify(`Nothing was saved: ${messageOf(error)}`);
 		});
 	};
+
 	useEffect(() => {
-		// Locks change the index of a key, which a write must know, but not its value.
+		// Locking changes a key's index but not its value. The write needs the new index.
 		if (!isNewer && base?.index !== current?.index) change({ base: current });
 	}, [current]);
+
 	useEffect(() => {
 		if (holder.current === null) return;
+
 		const opened = openTextEditor(holder.current, {
 			text,
 			label: `Value of ${name}`,
@@ -78,34 +87,40 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 			search: () => finder.current?.focus(),
 			changed: (next) => change({ text: next }),
 		});
+
 		editor.current = opened;
 		opened.focus();
 		return () => opened.close();
 	}, []);
+
 	const rebase = (next: string, advice: string, original?: string) => {
 		change({ base: current, flags: current?.flags ?? draft.peek().flags });
 		hint.value = advice;
 		editor.current?.replace(next, original);
 		editor.current?.focus();
 	};
+
 	const format = () => {
 		try {
 			JSON.parse(text);
 			hint.value = "";
 			editor.current?.replace(formatJson(text, editor.current.lineBreak));
 		} catch (error) {
-			hint.value = `The text was not formatted, because it is not valid JSON: ${messageOf(error)}`;
+			hint.value = `Cannot format invalid JSON: ${messageOf(error)}`;
 		}
 	};
+
 	const find = (event: Event) => {
 		event.preventDefault();
 		const words = finder.current?.value ?? "";
 		const isFound = words === "" || editor.current?.findNext(words);
 		hint.value = isFound ? "" : `The value does not contain “${words}”.`;
 	};
+
 	const leaveSearch = ({ key }: KeyboardEvent) => {
 		if (key === "Escape") editor.current?.focus();
 	};
+
 	return (
 		<>
 			{isNewer && <Newer base={base} current={current} mine={text} rebase={rebase} />}
@@ -160,7 +175,7 @@ function decoded(value: KeyValue | null): string {
 	return new TextDecoder("utf-8", { ignoreBOM: true }).decode(value?.bytes);
 }
 
-/** Locks change the index of a key, but not its value. */
+/** Compares contents as well as indexes, because locking changes a key's index but not its value. */
 function isSame(a: KeyValue | null, b: KeyValue | null): boolean {
 	return a?.index === b?.index || (a !== null && b !== null && a.flags === b.flags && decoded(a) === decoded(b));
 }
@@ -169,28 +184,33 @@ interface NewerProps {
 	readonly base: KeyValue | null;
 	readonly current: KeyValue | null;
 	readonly mine: string;
-	/** Puts a text into the editor that is made from the current value. With `original`, shows what differs from it. */
+	/**
+	 * Rebases the draft on the current value and puts `text` in the editor. With `original`, highlights the differences
+	 * from it.
+	 */
 	readonly rebase: (text: string, advice: string, original?: string) => void;
 }
 
-/** Somebody else saved the key while it was being edited. */
+/** Shown when someone else saved the key while it was being edited. */
 function Newer({ base, current, mine, rebase }: NewerProps) {
 	const theirs = current === null ? "" : shownText(current.bytes);
 	const isText = current !== null && textOf(current.bytes) !== undefined;
+
 	const mergeBoth = () => {
 		const merged = merge(decoded(base), mine, theirs);
 		const advice =
 			merged === undefined
-				? "Both of you changed the same text. Choose for each difference from the saved value, then save."
-				: "The editor has both changes. Check the differences from the saved value, then save.";
+				? "Both of you changed the same text. Pick a version for each difference, then save."
+				: "Both changes were merged. Review the differences from the saved value, then save.";
 		rebase(merged ?? mine, advice, theirs);
 	};
+
 	return (
 		<div class="notice" role="alert">
 			<p>
 				{current === null
-					? "Somebody deleted this key while you were editing."
-					: "Somebody saved this change while you were editing:"}
+					? "Someone deleted this key while you were editing."
+					: "Someone saved this change while you were editing:"}
 			</p>
 			{current !== null && <Diff before={decoded(base)} after={theirs} />}
 			<p class="actions">
@@ -214,32 +234,34 @@ function Newer({ base, current, mine, rebase }: NewerProps) {
 
 interface Saving {
 	readonly name: string;
-	/** Returns the draft with everything that was typed until now. */
+	/** Returns the draft, including everything that has been typed so far. */
 	readonly latest: () => Draft;
 	readonly language: Language;
 	readonly saved: () => void;
 }
 
-/** Shows the changed lines and the mistakes in the text before it is written. */
+/** Shows the changed lines and any syntax errors, and writes the text once the user confirms. */
 async function askToSave({ name, latest, language, saved }: Saving): Promise<void> {
 	let text: string;
 	let mistakes: Awaited<ReturnType<typeof mistakesIn>>;
-	// The user can type while the text is checked.
+	// Check again if the user kept typing during the check.
 	do {
 		text = latest().text;
 		mistakes = await mistakesIn(text, language);
 	} while (text !== latest().text);
+
 	const { errors, failure } = mistakes;
 	const save = async (note: string) => {
 		const { base, flags } = latest();
 		const value = { key: name, bytes: new TextEncoder().encode(text), flags, index: base?.index ?? 0 };
 		if (await writeKey(value, note)) {
 			saved();
-			await reportWrite(`${name} is saved.`, value);
+			await reportWrite(`${name} was saved.`, value);
 		} else {
-			notify("Nothing was saved, because somebody else changed the key first. Their change appears above the editor.");
+			notify("Nothing was saved, because someone else changed the key first. Their change appears above the editor.");
 		}
 	};
+
 	askFor({
 		title: `Save ${name}`,
 		effect: (

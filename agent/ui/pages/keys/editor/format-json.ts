@@ -3,8 +3,8 @@ const indent = "  ";
 const token = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}:,]|[^\s"[\]{}:,]+/g;
 
 /**
- * Puts each member of a JSON text on a line of its own. Everything else stays as it is written, because parsing and printing would change long
- * numbers. The text must be valid.
+ * Puts each member of a JSON text on its own line. Tokens are copied verbatim, because parsing and printing would
+ * change long numbers. The text must be valid JSON.
  */
 export function formatJson(text: string, lineBreak = "\n"): string {
 	const tokens = text.match(token) ?? [];
@@ -13,6 +13,7 @@ export function formatJson(text: string, lineBreak = "\n"): string {
 	const newLine = () => {
 		result += lineBreak + indent.repeat(level);
 	};
+
 	for (const [at, each] of tokens.entries()) {
 		const next = tokens[at + 1];
 		if (each === "{" || each === "[") {
@@ -32,5 +33,6 @@ export function formatJson(text: string, lineBreak = "\n"): string {
 			newLine();
 		} else result += each === ":" ? ": " : each;
 	}
+
 	return result + (/\r?\n$/.exec(text)?.[0] ?? "");
 }

@@ -1,22 +1,24 @@
 import { compare, type Hunk } from "../../../components/compare.ts";
 
-/** Splits a text into words, numbers and single other characters, so that changes in one line can be merged. */
+/** Splits a text into words, numbers and individual other characters, so that changes within one line can be merged. */
 function piecesOf(text: string): readonly string[] {
 	return text.match(/[\p{L}\p{N}_]+|./gsu) ?? [];
 }
 
 /**
- * Applies the changes that two people made to a text. Returns undefined if both changed the same part, or parts without anything
- * between them.
+ * Merges the changes that two people made to a text. Returns undefined if they changed the same part, or adjacent
+ * parts.
  */
 export function merge(base: string, mine: string, theirs: string): string | undefined {
 	const pieces = piecesOf(base);
 	const myPieces = piecesOf(mine);
 	const theirPieces = piecesOf(theirs);
+
 	const changes = [
 		...compare(pieces, myPieces).map((hunk) => ({ ...hunk, text: textOf(myPieces, hunk) })),
 		...compare(pieces, theirPieces).map((hunk) => ({ ...hunk, text: textOf(theirPieces, hunk) })),
 	].toSorted((a, b) => a.from - b.from || a.to - b.to);
+
 	const merged: string[] = [];
 	let position = 0;
 	let last: (typeof changes)[number] | undefined;
@@ -25,10 +27,12 @@ export function merge(base: string, mine: string, theirs: string): string | unde
 		const isSame = last !== undefined && last.from === from && last.to === to && last.text === text;
 		if (isSame) continue;
 		if (last !== undefined && from <= last.to) return undefined;
+
 		merged.push(...pieces.slice(position, from), text);
 		position = to;
 		last = change;
 	}
+
 	return [...merged, ...pieces.slice(position)].join("");
 }
 

@@ -19,36 +19,43 @@ interface TextEditorOptions {
 	/** The name of the field for screen readers. */
 	readonly label: string;
 	readonly language: Language;
-	/** Called with each new text. */
+	/** Called with the new text after each edit. */
 	readonly changed: (text: string) => void;
 	readonly save: () => void;
 	/** Called when the user wants to search. */
 	readonly search: () => void;
 }
 
-/** A field for a text whose line breaks stay as they are. */
+/** A text editor that preserves line breaks. */
 export interface TextEditor {
-	/** Replaces the text, which can be undone. With `original`, shows what differs from it, and offers to take each part back. */
+	/**
+	 * Replaces the text as an undoable edit. With `original`, highlights the differences from it and offers to revert
+	 * each one.
+	 */
 	replace(text: string, original?: string): void;
 	setLanguage(language: Language): void;
-	/** Selects the next place with the words, in upper or lower case. Returns false if the text does not contain them. */
+	/** Selects the next occurrence of the words, ignoring case. Returns false if the text does not contain them. */
 	findNext(words: string): boolean;
-	/** The line break that the text has, or a new one gets. */
+	/** The line break that the text uses, or the default for a new text. */
 	readonly lineBreak: string;
 	focus(): void;
 	close(): void;
 }
 
-/** Longer texts have no colours. */
+/** Longer texts get no syntax highlighting. */
 const colouredLengthMax = 100_000;
 
-/** Opens an editor inside `parent`. A shadow root is needed because the policy for contents forbids its style elements elsewhere. */
+/**
+ * Opens an editor inside `parent`. It needs a shadow root, because the Content Security Policy forbids its style
+ * elements elsewhere.
+ */
 export function openTextEditor(parent: HTMLElement, options: TextEditorOptions): TextEditor {
 	const { text, label, language, changed, save, search } = options;
 	const root = parent.shadowRoot ?? parent.attachShadow({ mode: "open" });
 	const colours = new Compartment();
 	const comparison = new Compartment();
 	const lineBreak = lineBreakOf(text);
+
 	const view = new EditorView({
 		root,
 		parent: root,
@@ -57,7 +64,7 @@ export function openTextEditor(parent: HTMLElement, options: TextEditorOptions):
 			extensions: [
 				EditorState.lineSeparator.of(lineBreak),
 				EditorView.clipboardInputFilter.of((pasted) => pasted.replaceAll(/\r\n?|\n/g, lineBreak)),
-				// Browsers can focus it anyway, but tools that check accessibility know that only from the attribute.
+				// Browsers can focus it anyway, but accessibility checkers rely on the attribute.
 				EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
 				EditorView.updateListener.of(({ docChanged: isChanged, state }) => {
 					if (isChanged) changed(state.sliceDoc());
@@ -73,6 +80,7 @@ export function openTextEditor(parent: HTMLElement, options: TextEditorOptions):
 			],
 		}),
 	});
+
 	return {
 		lineBreak,
 		replace(next, original) {
@@ -86,15 +94,18 @@ export function openTextEditor(parent: HTMLElement, options: TextEditorOptions):
 			});
 		},
 		findNext(words) {
-			// Positions count every line break as one character, so this text must have line breaks of one character, too.
+			// Editor positions count each line break as one character, so search a text with single-character line breaks.
 			const text = view.state.doc.toString();
 			const lower = text.toLowerCase();
-			// A few letters become longer in lower case, which would move all places after them.
+			// A few letters get longer in lowercase, which would shift all later positions. In that case, the search is
+			// case-sensitive.
 			const [all, wanted] = lower.length === text.length ? [lower, words.toLowerCase()] : [text, words];
+
 			const found = all.indexOf(wanted, view.state.selection.main.to);
-			// After the last place, the search continues at the top.
+			// After the last occurrence, wrap around to the top.
 			const from = found < 0 ? all.indexOf(wanted) : found;
 			if (wanted === "" || from < 0) return false;
+
 			view.dispatch({ selection: { anchor: from, head: from + wanted.length }, scrollIntoView: true });
 			return true;
 		},
@@ -104,7 +115,10 @@ export function openTextEditor(parent: HTMLElement, options: TextEditorOptions):
 	};
 }
 
-/** Marks the selection while the focus is elsewhere, as in the search field. Browsers show it only while the editor has the focus. */
+/**
+ * Marks the selection while the focus is elsewhere, such as in the search field. Browsers show it only while the editor
+ * has the focus.
+ */
 function markSelection(view: EditorView): DecorationSet {
 	const { from, to } = view.state.selection.main;
 	if (view.hasFocus || from === to) return Decoration.none;
@@ -122,7 +136,7 @@ function command(key: string, act: () => void): KeyBinding {
 	};
 }
 
-/** Returns a button next to a difference, which keeps the text of the editor or takes the original. */
+/** Returns a button for one difference, which either keeps the editor's text or restores the original. */
 function mergeControls(kind: "accept" | "reject", run: (event: MouseEvent) => void): HTMLElement {
 	const button = document.createElement("button");
 	button.textContent = kind === "accept" ? "Keep mine" : "Use theirs";
@@ -130,14 +144,17 @@ function mergeControls(kind: "accept" | "reject", run: (event: MouseEvent) => vo
 	return button;
 }
 
-/** Returns the line break of a text. If it has several kinds, the others stay as characters inside the lines. */
+/**
+ * Returns the line break that a text uses. If it mixes several kinds, the others remain as characters within the lines.
+ */
 function lineBreakOf(text: string): string {
 	return /\r\n/.test(text) && !/(?<!\r)\n|\r(?!\n)/.test(text) ? "\r\n" : "\n";
 }
 
-/** Colours the visible lines. */
+/** Returns an extension that highlights the visible lines. */
 function coloursOf(language: Language): Extension {
 	if (language === "text") return [];
+
 	const decorate = (view: EditorView) => decorationsOf(view, language);
 	return ViewPlugin.define(
 		(view) => ({
@@ -153,6 +170,7 @@ function coloursOf(language: Language): Extension {
 function decorationsOf({ state, visibleRanges }: EditorView, language: Language): DecorationSet {
 	const builder = new RangeSetBuilder<Decoration>();
 	if (state.doc.length > colouredLengthMax) return Decoration.none;
+
 	for (const { from, to } of visibleRanges) {
 		for (const { start, text } of linesBetween(state.doc, from, to)) {
 			for (const token of tokensOf(text, language)) {
@@ -174,7 +192,7 @@ function* linesBetween(
 	}
 }
 
-/** The page's variables apply inside the shadow root, but its classes do not. */
+/** The page's CSS variables apply inside the shadow root, but its classes do not. */
 const theme = EditorView.theme({
 	"&": {
 		color: "var(--text)",

@@ -16,7 +16,10 @@ function pattern(...parts: readonly RegExp[]): RegExp {
 	return new RegExp(parts.map(({ source }) => source).join("|"), "g");
 }
 
-/** One pattern for each language, applied to one line at a time. Strings and comments over several lines are coloured by line. */
+/**
+ * One pattern per language, applied to one line at a time. Multi-line strings and comments are therefore highlighted
+ * line by line.
+ */
 const patterns: Readonly<Record<Language, RegExp | undefined>> = {
 	json: pattern(/(?<key>"(?:[^"\\]|\\.)*"(?=\s*:))/, text, word),
 	yaml: pattern(/(?<comment>(?<=^|\s)#.*)/, /(?<key>(?:[\w./-]+|"[^"]*"|'[^']*')(?=\s*:(?:\s|$)))/, text, word),
@@ -26,7 +29,7 @@ const patterns: Readonly<Record<Language, RegExp | undefined>> = {
 	text: undefined,
 };
 
-/** Returns the coloured parts of a line. */
+/** Returns the parts of a line that are highlighted. */
 export function tokensOf(line: string, language: Language): readonly Token[] {
 	const tokens: Token[] = [];
 	for (const { index, 0: found, groups = {} } of line.matchAll(patterns[language] ?? /$^/g)) {
@@ -51,7 +54,7 @@ const extensions: Readonly<Record<string, Language>> = {
 	txt: "text",
 };
 
-/** Returns the language of a value: by the extension of its key, otherwise by its content. */
+/** Guesses the language of a value from the extension of its key, or else from its content. */
 export function languageOf(key: string, value: string): Language {
 	const byName = extensions[/\.(\w+)$/.exec(key)?.[1]?.toLowerCase() ?? ""];
 	if (byName !== undefined) return byName;
