@@ -26,7 +26,7 @@ describe("command line", () => {
 		[["frob"], 127, "", /unknown command "frob"/],
 		[["membres"], 127, "", /unknown command "membres"; did you mean "disco members"\?/],
 		[["kv", "gte", "a"], 1, "", /did you mean "disco kv get"\?/],
-		// Another word for a command must not suggest a command with similar letters.
+		// A synonym must suggest the command with the same meaning, not one with a similar spelling.
 		[["kv", "set", "a", "b"], 1, "", /did you mean "disco kv put"\?/],
 		[["KV", "get"], 127, "", /did you mean "disco kv"\?/],
 		[["intention", "list"], 127, "", /no service mesh/],
@@ -146,7 +146,7 @@ describe("command line", () => {
 		[["complete", "--", "frob", ""], ""],
 		[["complete", "--", "help", "kv", "g"], "get\n"],
 		[["complete", "--", "routes", "-form"], "-format\n"],
-		// No agent answers.
+		// The agent is unreachable.
 		[["complete", "-names", "--", "kv", "get", ""], ""],
 		[["complete", "-names", "--", "services", "re"], "register\n"],
 		[["complete", "--", "agent", "-data"], "-data-dir\n-datacenter\n"],

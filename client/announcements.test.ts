@@ -14,7 +14,10 @@ afterEach(() => {
 	for (const close of opened.splice(0)) close();
 });
 
-/** Starts an agent that answers announcements with `status`, and returns a client with its requests and their bodies. */
+/**
+ * Starts a fake agent that responds to announcements with `status`. Returns a client, and the requests and bodies that
+ * it sends.
+ */
 async function start(
 	headers: Readonly<Record<string, string>>,
 	status: number,
@@ -60,7 +63,7 @@ it("sends nothing to Consul", async () => {
 	expect(seen).toEqual([asked, asked, asked]);
 });
 
-it.each([403, 429])("does not repeat an announcement with each answer after status %i", async (status) => {
+it.each([403, 429])("does not retry an announcement on every response after status %i", async (status) => {
 	const { client, seen } = await start({ "X-Disco-Announce": "true" }, status);
 	await client.status.leader();
 	await eventually("a refusal", () => seen.includes(announced));

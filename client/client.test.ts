@@ -12,7 +12,7 @@ afterEach(() => {
 	for (const one of open.splice(0)) one.close();
 });
 
-/** Starts a server with this listener and creates a client for it; `seen` are the requests with their bodies. */
+/** Starts a server with this listener and creates a client for it. `seen` collects the requests and their bodies. */
 async function serve(listener: RequestListener, options: ClientOptions = {}) {
 	const seen: { method: string; url: string; headers: IncomingMessage["headers"]; body: string }[] = [];
 	const server = createServer((request, response) => {
@@ -39,7 +39,7 @@ function listening(server: Server, where: string | number = 0): Promise<void> {
 	});
 }
 
-/** Returns the one request that a call sends. */
+/** Returns the single request that a call sends. */
 async function requestOf(
 	call: (client: Client) => Promise<unknown>,
 	reply: unknown = null,
@@ -163,7 +163,7 @@ test("sends token and basic authentication as headers, never in the URL", async 
 	expect(seen[0]?.url).toBe("/v1/catalog/nodes");
 });
 
-test("returns the information in the headers of an answer", async () => {
+test("returns the information from the response headers", async () => {
 	const { client } = await serve((_, response) => {
 		response.setHeader("X-Consul-Index", "42");
 		response.setHeader("X-Consul-KnownLeader", "true");
@@ -228,12 +228,12 @@ test.each([
 	expect(String(error)).not.toContain("secret");
 });
 
-test("fails if the answer is not JSON", async () => {
+test("fails if the response is not JSON", async () => {
 	const { client } = await serve((_, response) => response.end("<html>"));
 	await expect(client.catalog.nodes()).rejects.toMatchObject({ code: "ANSWER_INVALID" });
 });
 
-test("fails if the answer is larger than the limit", async () => {
+test("fails if the response is larger than the limit", async () => {
 	const { client } = await serve((_, response) => response.end("x".repeat(2000)), { answerBytesMax: 1000 });
 	await expect(client.request({ path: "/v1/x" })).rejects.toMatchObject({ code: "ANSWER_TOO_LARGE" });
 	expect((await client.request({ path: "/v1/x", answerBytesMax: 2000 })).body).toHaveLength(2000);
@@ -254,7 +254,7 @@ test("fails if the server does not use HTTP", async () => {
 	await expect(client.status.leader()).rejects.toMatchObject({ code: "ANSWER_INVALID" });
 });
 
-test("fails if the connection breaks during an answer", async () => {
+test("fails if the connection breaks during a response", async () => {
 	const { client } = await serve((request, response) => {
 		response.writeHead(200, { "content-length": "100" });
 		response.write("[", () => request.socket.destroy());
@@ -262,7 +262,7 @@ test("fails if the connection breaks during an answer", async () => {
 	await expect(client.catalog.nodes()).rejects.toMatchObject({ code: "AGENT_UNREACHABLE", retryable: true });
 });
 
-test("applies time-outs to the head and to the body", async () => {
+test("applies timeouts to the headers and to the body", async () => {
 	const { client } = await serve((request, response) => {
 		if (request.url?.includes("nodes")) response.write("[");
 	});
@@ -284,7 +284,7 @@ test("repeats a read if the kept connection was closed in the meantime, but not 
 	let requests = 0;
 	const { client } = await serve((request, response) => {
 		requests++;
-		// The second request on each connection finds it closed.
+		// Close each connection on its second request.
 		if (request.socket.bytesWritten > 0) request.socket.destroy();
 		else response.end("[]");
 	});

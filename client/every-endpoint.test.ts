@@ -7,7 +7,7 @@ import type { Announcement } from "../lib/api/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { type Client, createClient } from "./index.ts";
 
-/** The request that a call must send, and the agent's answer to it. */
+/** The request that a call must send, and the agent's response to it. */
 type Case = readonly [request: string, call: (client: Client) => Promise<unknown>, answer?: unknown, status?: number];
 
 const first = async (lines: AsyncGenerator<string>) => {
@@ -194,7 +194,7 @@ const cases: readonly Case[] = [
 	["DELETE /v1/acl/binding-rule/i", (c) => c.acl.deleteBindingRule("i")],
 ];
 
-/** Methods that are missing above, because `client.test.ts` checks their requests. */
+/** Methods that are not listed above, because `client.test.ts` checks their requests. */
 const others: readonly Case[] = [
 	["GET /v1/agent/self", (c) => c.agent.self()],
 	["GET /v1/agent/members", (c) => c.agent.members()],
@@ -289,9 +289,9 @@ const untyped = new Set([
 	"GET /v1/openapi.json",
 	// The same as GET /v1/connect/ca/roots.
 	"GET /v1/agent/connect/ca/roots",
-	// Only disco has it, for scripts with many services; a client calls registerService for each.
+	// This disco-only endpoint is for scripts with many services. A client calls registerService for each service.
 	"PUT /v1/agent/services/register",
-	// The service mesh is outside of the project; the agent answers with empty lists.
+	// The service mesh is out of scope, so the agent returns empty lists.
 	"GET /v1/catalog/connect/",
 	"GET /v1/catalog/gateway-services/",
 	"GET /v1/health/connect/",
@@ -299,7 +299,7 @@ const untyped = new Set([
 	"GET /v1/internal/ui/service-topology/",
 	"GET /v1/internal/ui/gateway-services-nodes/",
 	"GET /v1/internal/ui/gateway-intentions/",
-	// It forwards queries of the web UI to the metrics server, which a client can ask itself.
+	// This forwards the web UI's queries to the metrics server, which a client can query directly.
 	"GET /v1/internal/ui/metrics-proxy/",
 ]);
 

@@ -4,13 +4,13 @@ import type { Client } from "./client.ts";
 import { HttpStatusError } from "./errors.ts";
 import { refuseHiddenReads } from "./hidden-reads.ts";
 
-// These tests cover races and failures that a running agent does not show on demand.
+// These tests cover races and failures that are hard to trigger in a real agent.
 
 const full = { value: [{ Key: "app/a" }], deniesByDefault: true };
 const empty = { value: [], deniesByDefault: true };
 const hidden = { ...empty, filteredByAcls: true };
 
-/** Returns a read that gets these answers, one after the other, from an agent whose verdict the test sets. */
+/** Returns a read that receives these responses in order, from a fake agent whose verdict the test controls. */
 function scripted(hasToken: boolean, ...responses: object[]) {
 	const world = { verdict: true as boolean | Error, nowMs: 0 };
 	const authorize = async (questions: readonly AclAuthorizationRequest[]) => {
@@ -25,7 +25,7 @@ function scripted(hasToken: boolean, ...responses: object[]) {
 	return { world, read: async () => (await kv.list("app/")).value };
 }
 
-it("does not believe the rights that a client agent has cached while entries have just become hidden", async () => {
+it("does not trust a client agent's cached permissions just after entries have become hidden", async () => {
 	const { world, read } = scripted(true, full, hidden, hidden, hidden, hidden);
 	await read();
 	await expect(read()).rejects.toThrow("may have lost the permission 'key:read'");

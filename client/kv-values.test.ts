@@ -3,7 +3,9 @@ import { addressOf, type CatalogServiceEntry, type KvPair, type KvPutOptions, ty
 import type { KvClient } from "./kv.ts";
 import { withValues } from "./kv-values.ts";
 
-/** Creates a store with one key. Another program writes `others` before each of our first writes. */
+/**
+ * Creates a store with one key. Before each of our first writes, another program writes the next value from `others`.
+ */
 function store(text: string | undefined, others: string[] = []) {
 	let index = text === undefined ? 0 : 7;
 	let value = text;

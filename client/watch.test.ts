@@ -8,7 +8,7 @@ type Step =
 	| { readonly index: number; readonly value?: string; readonly tookMs?: number }
 	| { readonly error: DiscoError; readonly tookMs?: number };
 
-/** Creates a clock that jumps to the next timer as soon as one is set; `pauses` are the requested delays. */
+/** Creates a clock that jumps to each timer as soon as it is set. `pauses` collects the requested delays. */
 function jumpingClock() {
 	let nowMs = 0;
 	const pauses: number[] = [];
@@ -39,7 +39,7 @@ function jumpingClock() {
 	};
 }
 
-/** Follows scripted answers until the script ends. */
+/** Watches scripted responses until the script ends. */
 async function follow(script: readonly Step[], options: Partial<WatchOptions> = {}) {
 	const { clock, pauses, pass } = jumpingClock();
 	const controller = new AbortController();
@@ -75,13 +75,13 @@ async function follow(script: readonly Step[], options: Partial<WatchOptions> = 
 const down = new DiscoError("AGENT_UNREACHABLE", "down", { retryable: true });
 const denied = new DiscoError("HTTP_STATUS", "denied");
 
-test("yields the first answer, and then each one with a new index", async () => {
+test("yields the first response, and then each one with a new index", async () => {
 	const { asked, given } = await follow([{ index: 5 }, { index: 5 }, { index: 7 }, { index: 7 }]);
 	expect(asked).toEqual([0, 5, 5, 7, 7]);
 	expect(given).toEqual([5, 7]);
 });
 
-test("starts again from 0 if the index goes backwards, and does not yield the older answer", async () => {
+test("starts again from 0 if the index goes backwards, and does not yield the older response", async () => {
 	const { asked, given } = await follow([
 		{ index: 9, value: "new" },
 		{ index: 4, value: "older" },
@@ -92,7 +92,7 @@ test("starts again from 0 if the index goes backwards, and does not yield the ol
 	expect(given).toEqual(["new", "again", "next"]);
 });
 
-test("polls if an answer has no index", async () => {
+test("polls if a response has no index", async () => {
 	const { asked, given, pauses } = await follow([
 		{ index: 0, value: "a" },
 		{ index: 0, value: "b" },

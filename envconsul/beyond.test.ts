@@ -64,7 +64,7 @@ test("reads mappings, services, on-change and probes", () => {
 	expect(parseReadyProbe("https://h/x")).toMatchObject({ kind: "http", port: 443 });
 });
 
-test("ready means an answer of 2xx or an open port, before the time-out and the end of the child", async () => {
+test("ready means a 2xx response or an open port, before the timeout and before the child exits", async () => {
 	let status = 500;
 	let asked = 0;
 	const server = createServer((_, response) => {

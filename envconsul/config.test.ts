@@ -84,7 +84,7 @@ pid_file = "/run/x.pid"`,
 	});
 });
 
-test("later files override keys of earlier ones, lists of sources grow, and folders are read in order", () => {
+test("later files override keys of earlier ones, source lists are appended, and directories are read in order", () => {
 	file("d/20.hcl", 'prefix { path = "b" }\nexec { kill_timeout = "1s" }');
 	file("d/10.json", '{"prefix": [{"path": "a"}], "exec": {"command": "env", "kill_timeout": "9s"}, "upcase": true}');
 	file("d/sub/x", "upcase = false");

@@ -6,7 +6,8 @@ import { parseEnv } from "node:util";
 import { expect, test } from "vitest";
 import { dotenvLine } from "./dotenv-line.ts";
 
-// Each line was read back with sh, Node 20, dotenv 17, python-dotenv 1.2 and docker, if the comment above it names them.
+// The lines were read back with sh, Node 20, dotenv 17, python-dotenv 1.2 and docker. The comment above each group says
+// which of them can read it.
 test.each([
 	// All of them
 	["", "A="],

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Value } from "./environment.ts";
 import { execution } from "./exec-arguments.ts";
 
-/** Returns the environment that a started program really has. */
+/** Starts a program and returns the environment that it actually receives. */
 function environmentOf(variables: ReadonlyMap<string, Value>, args: readonly string[] = []) {
 	const script = 'process.stdout.write(require("fs").readFileSync("/proc/self/environ"))';
 	const {

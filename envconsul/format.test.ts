@@ -13,7 +13,7 @@ import { formatVariables, type VariableFormat, variableFormats } from "./format.
 const dir = mkdtempSync(join(tmpdir(), "disco-env-format-"));
 afterAll(() => rmSync(dir, { recursive: true }));
 
-/** Values that are known to cause problems in some program. */
+/** Values that are known to break at least one program. */
 const nasty = [
 	"",
 	" blanks around ",
@@ -95,7 +95,7 @@ test("docker's --env-file reads back every value that is not refused", async () 
 	expect(values.filter((value) => !value.includes("\n")).length).toBe(variables.size);
 	const file = join(dir, "docker.env");
 	writeFileSync(file, formatVariables(variables, "docker"));
-	// The real command line of docker reads the file. This server records what it would send to an engine.
+	// The real Docker CLI reads the file. This server records what it would send to an engine.
 	let sent: { Env: readonly string[] } | undefined;
 	const engine = createServer((request, response) => {
 		const chunks: Buffer[] = [];
@@ -122,19 +122,19 @@ test("docker's --env-file reads back every value that is not refused", async () 
 });
 
 /**
- * This program reads environment.d with the parser of EnvironmentFile=, but then also replaces variables. So values with `$` are
- * left out here.
+ * This program reads environment.d with the same parser as EnvironmentFile=, but then also expands variables, so values
+ * with `$` are skipped here.
  */
 const generator = "/usr/lib/systemd/user-environment-generators/30-systemd-environment-d-generator";
 describe("systemd", () => {
 	test("its parser reads every value back", () => {
 		const values = [...nasty, ...fc.sample(text, { numRuns: 200, seed: 7 })];
-		// The code that replaces variables also treats an empty value as an error.
+		// Variable expansion also treats an empty value as an error.
 		const variables = named(values.filter((value) => !value.includes("$") && value !== ""));
 		mkdirSync(join(dir, "environment.d"));
 		writeFileSync(join(dir, "environment.d/x.conf"), formatVariables(variables, "systemd"));
 		const out = execFileSync(generator, { env: { XDG_CONFIG_HOME: dir, HOME: dir } }).toString("utf8");
-		// The program prints NAME=VALUE, or NAME="..." with escapes as in C.
+		// The program prints NAME=VALUE, or NAME="..." with C-style escapes.
 		const read = [...out.matchAll(/^(V\d+)=(?:"((?:[^"\\]|\\.)*)"|(.*))$/gm)].map(
 			([, name = "", quoted, bare = ""]) => [name, quoted === undefined ? bare : unescaped(quoted)] as const,
 		);

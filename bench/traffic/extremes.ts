@@ -1,5 +1,6 @@
 /**
- * Measures probes at their extremes: a replica that fails at a high rate of requests, and a thousand failing routes. Linux only.
+ * Measures probes in two extreme cases: a replica that fails at a high request rate, and a thousand failing routes.
+ * Linux only.
  *
  *   node --import tsx bench/traffic/extremes.ts
  */

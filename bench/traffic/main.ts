@@ -1,6 +1,6 @@
 /**
- * Measures how many requests suffer from one bad replica. Needs Traefik and Caddy. The scenarios run side by side as sites of
- * one balancer, and the balancers one after the other, for about a minute each.
+ * Measures how many requests suffer from one bad replica. Needs Traefik and Caddy. The scenarios run side by side as
+ * sites of one balancer, and the balancers one after the other, for about a minute each.
  *
  *   npm run bench -- traffic [-- disco traefik traefik-tuned caddy caddy-tuned]
  */
@@ -43,7 +43,7 @@ async function measureAll(sites: readonly Site[], { client }: Running): Promise<
 
 async function measure(site: Site, client: Client | undefined): Promise<string> {
 	const { title, fault, affectsAll, replicas } = site;
-	// The random part keeps the fault from beginning in step with a balancer's timers.
+	// The random delay keeps the fault from starting in sync with a balancer's timers.
 	await sendLoad(site, port, warmUpMs + 3_000 * Math.random());
 
 	for (const replica of affectsAll ? replicas : replicas.slice(0, 1)) replica.behaviour = fault ?? replica.behaviour;

@@ -11,10 +11,10 @@ const patienceMs = 10_000;
 
 interface Scenario {
 	readonly title: string;
-	/** Replaces the behaviour of the first replica, or of all. */
+	/** Replaces the behaviour of the first replica, or of all replicas. */
 	readonly fault?: Behaviour;
 	readonly affectsAll?: true;
-	/** A fifth of the requests go to this path, and do not count. */
+	/** A fifth of the requests go to this path and are not counted. */
 	readonly sidePath?: string;
 	readonly weights?: readonly number[];
 	readonly perSecond?: number;
@@ -60,11 +60,11 @@ export async function startSite(scenario: Scenario, number: number): Promise<Sit
 
 const agent = new Agent({ keepAlive: true });
 
-/** Returns whether the request has succeeded in time. */
+/** Sends a request and returns whether it succeeded in time. */
 export function visit({ name }: Site, port: number, path = "/"): Promise<boolean> {
 	const startMs = performance.now();
 	return new Promise((resolve) => {
-		// Some balancers send a GET a second time, which would hide failures.
+		// Some balancers retry a GET, which would hide failures.
 		const sent = request({
 			host,
 			port,
@@ -96,7 +96,7 @@ export interface Visit {
 	readonly isGood: boolean;
 }
 
-/** Sends requests at random times, whether or not earlier ones have been answered. */
+/** Sends requests at random times, without waiting for earlier ones to complete. */
 export async function sendLoad(site: Site, port: number, lengthMs = durationMs): Promise<readonly Visit[]> {
 	const { perSecond = 60, sidePath } = site;
 	const endMs = Date.now() + lengthMs;

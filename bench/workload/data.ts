@@ -25,7 +25,7 @@ node_prefix "" { policy = "read" }
 node_prefix "node-" { policy = "write" }
 `;
 
-/** An agent whose datacenter has the data, and the token of the measured requests. */
+/** An agent whose datacenter holds the data, and the token for the measured requests. */
 export interface Target {
 	readonly host: string;
 	readonly token: string;
@@ -86,7 +86,10 @@ function registration({ nodeCount }: Size, service: number, instance: number, po
 	return registrationTemplate.replaceAll(/\$(\w+)/g, (_, name: string) => String(values[name]));
 }
 
-/** Changes the node of each service's first instance, and changes it back. The data is then the same, but all cached responses are outdated. */
+/**
+ * Changes the node of each service's first instance, and changes it back. The data is then the same, but all cached
+ * responses are outdated.
+ */
 export async function touchAllServices({ host, token, size }: Target): Promise<void> {
 	for (const NodeMeta of [{ touched: "true" }, undefined]) {
 		await putAll(host, size.nodeCount / instancesPerService, (service) => {
@@ -96,17 +99,20 @@ export async function touchAllServices({ host, token, size }: Target): Promise<v
 	}
 }
 
-/** Counts the changes of all measurements, so that each one sets a new port. */
+/** Counts changes across all measurements, so that each change sets a new port. */
 let changes = 0;
 
-/** Changes the port of the last instance of another service 50 times a second while `work` runs. Fails if a change fails. */
+/**
+ * Changes the port of a service's last instance 50 times a second, cycling through the services, while `work` runs.
+ * Fails if a change fails.
+ */
 export async function whileCatalogChanges<Result>(target: Target, work: () => Promise<Result>): Promise<Result> {
 	const { size } = target;
 	const startMs = performance.now();
 	const failures: unknown[] = [];
 	const sent: Promise<unknown>[] = [];
 	const timer = setInterval(() => {
-		// A timer is late on a busy machine, so the clock decides how many changes are due.
+		// Timers fire late on a busy machine, so use the clock to decide how many changes are due.
 		while (sent.length < ((performance.now() - startMs) * changesPerSecond) / 1_000) {
 			const number = changes++;
 			const body = registration(
@@ -126,7 +132,7 @@ export async function whileCatalogChanges<Result>(target: Target, work: () => Pr
 
 const connections = new Agent({ keepAlive: true, timeout: 10_000 });
 
-/** Sends a request on a kept connection, and returns the parsed answer. Fails if the status is not 200. */
+/** Sends a request on a keep-alive connection and returns the parsed response. Fails unless the status is 200. */
 export function call<Response>(
 	{ host, token }: Target,
 	method: string,

@@ -8,12 +8,13 @@ import type { SetUp } from "./set-ups.ts";
 
 const connections = 16;
 
-/** Number of requests of a measurement whose data is checked afterwards. */
+/** How many of a measurement's requests are verified afterwards. */
 const checkedCount = 20;
 
 /**
- * Returns a function that sends the requests with wrk for some seconds while the catalog changes. Each call continues with the next number.
- * It fails if a request fails, if the answers are too short to contain the data, or if a sample of the requests has the wrong result.
+ * Returns a function that runs wrk for a few seconds while the catalog changes. Each call continues with the next
+ * request number. It fails if a request fails, if the responses are too short to contain the data, or if a sampled
+ * request has the wrong result.
  */
 export function measurer(
 	requests: Requests,
@@ -32,7 +33,7 @@ export function measurer(
 		);
 		const processorMs = usedMs() - beforeMs;
 		const { answers, bytes, failures, durationUs, p99Us } = JSON.parse(/^\{.*/m.exec(output)?.[0] ?? output) as Summary;
-		// wrk makes one request that it does not send, and each connection ends with one that is not answered.
+		// wrk builds one request that it never sends, and the last request on each connection gets no response.
 		next += answers + connections + 1;
 		const failure = (problem: string) => new Error(`${requests.label} at ${target.host}: ${problem}`);
 		if (failures > 0 || answers <= connections) throw failure(`${answers} answers and ${failures} failures`);
@@ -53,7 +54,7 @@ interface Summary {
 	readonly p99Us: number;
 }
 
-/** The script joins each request itself, because `wrk.format` would take processor time from the agents. */
+/** The script concatenates each request itself, because `wrk.format` would take CPU time from the agents. */
 function script({ lua, countMax }: Requests, { host, token, size }: Target, first: number): string {
 	return String.raw`
 local function make(n)

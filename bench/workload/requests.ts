@@ -14,7 +14,7 @@ export interface Requests {
 	readonly label: string;
 	/** Returns the body of a Lua function that returns the method, the path and the body of request `n`. */
 	readonly lua: (size: Size) => string;
-	/** An answer with the data has more bytes than this, with its headers, and an empty answer has fewer. */
+	/** A response that contains the data is larger than this, including headers. An empty response is smaller. */
 	readonly answerBytesMin: number;
 	/** Runs before each round, and is not measured. */
 	readonly prepare?: (target: Target) => Promise<void>;
@@ -55,7 +55,7 @@ const firstHealth: Requests = {
 	countMax: ({ serviceCount }) => serviceCount,
 };
 
-/** Removes one of the five instances. No instance has the port, which makes each expression a new one. */
+/** Filters out one of the five instances. The port matches no instance; it only makes each expression unique. */
 const filterQuery = (zone: string, port: string) =>
 	`&filter=Service.Meta.zone+!%3D+%22zone-${zone}%22+and+Service.Port+!%3D+${port}`;
 
@@ -93,7 +93,10 @@ const transaction: Requests = {
 	isReal: async (target, n) => Number((await storedValue(target, n * 64 + 1)).slice(0, valueDigits)) >= n,
 };
 
-/** The registrations leave the last instance of each service to `whileCatalogChanges`. Each pass over the others sets the next port. */
+/**
+ * Registrations skip the last instance of each service, which `whileCatalogChanges` uses. Each pass over the other
+ * instances sets the next port.
+ */
 const registered = (serviceCount: number) => serviceCount * (instancesPerService - 1);
 const firstPort = 2_000;
 

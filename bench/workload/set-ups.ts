@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { type Agent, exchange, startAgent } from "../agents.ts";
 import { until } from "../cluster-processes.ts";
 
-/** Running agents of one program, with access control that denies by default. */
+/** The running agents of one program, with ACLs set to deny by default. */
 export interface SetUp {
 	/** The address of the agent that receives the measured requests. */
 	readonly host: string;
@@ -71,7 +71,7 @@ interface Machines {
 	start(node: "server" | "client", ...words: readonly string[]): void;
 }
 
-/** Returns the management token. */
+/** Starts the disco cluster and returns its management token. */
 async function startDisco(machines: Machines): Promise<string> {
 	const { dir } = machines;
 	machines.start("server", "cluster", "init");
@@ -85,7 +85,7 @@ async function startDisco(machines: Machines): Promise<string> {
 	return token;
 }
 
-/** Configures the protection that `disco cluster init` sets up, and returns the management token. */
+/** Starts Consul with the same security settings as `disco cluster init`, and returns the management token. */
 async function startConsul(machines: Machines): Promise<string> {
 	const token = randomUUID();
 	const encrypt = randomBytes(32).toString("base64");

@@ -9,7 +9,7 @@ afterEach(() => {
 	for (const one of open.splice(0)) one.close();
 });
 
-/** Starts a server; `connections` counts the connections that it gets. */
+/** Starts a server. `connections` counts the connections that it accepts. */
 async function serve(listener: RequestListener, options: ClientOptions = {}) {
 	const server = createServer(listener);
 	const seen = { connections: 0 };
@@ -56,13 +56,13 @@ it.each([
 	for (const cutAt of [0, 12, response.length]) expect(read(response, cutAt).progress).toBe("unusual");
 });
 
-it("stops at the largest size, and does not keep a connection with more than one answer", () => {
+it("stops at the size limit, and does not reuse a connection that sends more than one response", () => {
 	const response = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello";
 	expect(read(response, 0, 4).progress).toBe("too large");
 	expect(read(`${response}HTTP/1.1`, 0).reader.keepsAlive).toBe(false);
 });
 
-it("returns the same answers as node:http, on one connection", async () => {
+it("returns the same responses as node:http, on one connection", async () => {
 	const { client, address, seen } = await serve(({ url }, response) => {
 		response.writeHead(url === "/v1/none" ? 404 : 200, { "X-Consul-Index": "7" });
 		for (let count = 0; count < 50; count++) response.write("x".repeat(5_000));
@@ -96,7 +96,7 @@ it("sends a request again if its kept connection was closed, and cancels one on 
 	await expect(client.request({ path: "/v1/never", timeoutMs: 20 })).rejects.toMatchObject({ code: "REQUEST_TIMEOUT" });
 });
 
-it("uses node:http from the first unusual answer on", async () => {
+it("switches to node:http at the first unusual response", async () => {
 	let requests = 0;
 	const { client } = await serve((_, response) => {
 		requests++;

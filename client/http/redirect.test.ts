@@ -14,7 +14,7 @@ interface Seen {
 	readonly body: string;
 }
 
-/** Starts a server that answers with a status and headers, and records the requests. */
+/** Starts a server that responds with a status and headers, and records the requests. */
 async function serve(host: string, reply: (url: string) => readonly [number, Readonly<Record<string, string>>?]) {
 	const seen: Seen[] = [];
 	const server = createServer((request, response) => {

@@ -8,13 +8,13 @@ afterEach(() => {
 	for (const one of open.splice(0)) one.close();
 });
 
-/** Starts a server that answers with these statuses in order, and then repeats the last one. Returns a client for it. */
+/** Starts a server that returns these statuses in order and then repeats the last one. Returns a client for it. */
 async function serve(statuses: readonly number[], retry?: ClientOptions["retry"]) {
 	const asked: string[] = [];
 	const server = createServer((request, response) => {
 		const status = statuses[Math.min(asked.length, statuses.length - 1)] ?? 200;
 		asked.push(request.method ?? "");
-		// 0 means that the connection breaks.
+		// Status 0 means that the connection is dropped.
 		if (status === 0) request.socket.destroy();
 		else response.writeHead(status).end(status === 200 ? "[]" : "no leader");
 	});
@@ -34,13 +34,13 @@ test("reads are repeated after 5xx, 429 and lost connections, until one succeeds
 	expect(asked).toHaveLength(4);
 });
 
-test("does not repeat a read for which 404 is an expected answer", async () => {
+test("does not retry a read for which 404 is an expected response", async () => {
 	const { client, asked } = await serve([503, 404], soon);
 	expect((await client.kv.get("a")).value).toBeUndefined();
 	expect(asked).toHaveLength(2);
 });
 
-test("a call fails with the last error, and the untyped request returns the last answer", async () => {
+test("a call fails with the last error, and the untyped request returns the last response", async () => {
 	const { client, asked } = await serve([500], { ...soon, attemptsMax: 3 });
 	const error = await client.catalog.nodes().catch((thrown: unknown) => thrown);
 	expect(isHttpStatus(error, 500)).toBe(true);

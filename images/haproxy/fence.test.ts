@@ -63,7 +63,7 @@ test.each([true, false])(
 		fence.balancerExited();
 		if (!isCluster) fence.containersChanged([blog]);
 		await clock.advanceAsync(299_000);
-		// A balancer that crashes at each start does not extend the time.
+		// A balancer that crashes on every start does not extend the deadline.
 		fence.confirmed();
 		fence.balancerExited();
 		expect(stopServing).not.toHaveBeenCalled();

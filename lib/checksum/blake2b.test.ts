@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { blake2b256 } from "./blake2b.ts";
 
-// The expected values are those of Python's hashlib.
+// The expected values come from Python's hashlib.
 it.each([
 	[0, "0e5751c026e543b2e8ab2eb06099daa1d1e5df47778f7787faab45cdf12fe3a8"],
 	[3, "3d8c3d594928271f44aad7a04b177154806867bcf918e1549c0bc16f9da2b09b"],

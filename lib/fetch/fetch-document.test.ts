@@ -18,7 +18,7 @@ async function listen(server: Server): Promise<number> {
 	return (server.address() as AddressInfo).port;
 }
 
-/** Redirects to the address in `?to=`, and otherwise answers with the host and the path. */
+/** Redirects to the address in `?to=`. Without one, responds with the host and the path. */
 const response: RequestListener = ({ url = "", headers }, response) => {
 	const to = url === "/circle" ? url : url.split("?to=")[1];
 	if (to === undefined) response.end(`${headers.host} ${url}`);

@@ -11,7 +11,7 @@ const worker = "11 worker 0 0d00h00m00s\n";
 const loaded = (reloads: number, pid?: number) =>
 	`${processes(reloads, 0, pid)}${worker}\n[NOTICE] : Loading success.\n\n`;
 
-/** Returns the outcome of `use`, after two simulated minutes at a master that replies like this. */
+/** Returns the outcome of `use` after two simulated minutes, against a master that replies with `reply`. */
 async function withMaster<Result>(reply: (request: string) => string, use: (master: HaproxyMaster) => Promise<Result>) {
 	const clock = new FakeClock();
 	const client = new HaproxyClient(clock, (_address, request, { onEnd }) => {
@@ -69,7 +69,7 @@ it.each([
 	[`${processes(1)}${worker}# old workers\n${worker}\n[NOTICE] : Initializing new worker\n`, 1, "running"],
 	[loaded(1), 1, "succeeded"],
 	[`${processes(1, 1)}# old workers\n${worker}\n[WARNING] : Failed to load worker (12)\n`, 1, "failed"],
-	// HAProxy 3.2 does not count a file whose global section is wrong.
+	// HAProxy 3.2 does not count a file whose global section is invalid.
 	[`${processes(2, 0)}# old workers\n${worker}\n`, 2, "failed"],
 ])("reads the status in %j", (reply, reloads, load) => {
 	expect(parseMasterStatus(reply)).toMatchObject({ reloads, load });

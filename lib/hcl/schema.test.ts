@@ -82,7 +82,7 @@ test("names of Object.prototype are unknown keys too", () => {
 	expect(() => decode("__proto__ = 1", { a: field.text })).toThrow('unknown key "__proto__"');
 });
 
-test("one error names every fault", () => {
+test("a single error lists every problem", () => {
 	const schema = { a: field.text, c: field.int, r: retry, p: field.blocks({ x: field.text }) };
 	const text = 'b = 1\nc = "z"\nr { q = 1 }\np { y = 1 }\np { z = 1 }\nd = 1';
 	const message = (run: () => unknown): string => {

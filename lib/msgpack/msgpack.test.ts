@@ -133,7 +133,7 @@ function write(body: (writer: Writer) => void): Uint8Array {
 
 it.each(vectors.encode)("writes $value", (vector) => {
 	const written = hex(encodeNamed(vector.value));
-	// Long vectors are cut off. A nil at the top level, which no message has, is written as codec 2 does.
+	// Long vectors are truncated. A top-level nil, which no real message contains, is encoded the way codec 2 encodes it.
 	const wanted = vector.value.includes("nil") ? (vector.v2 ?? vector["v0.5"]) : vector["v0.5"];
 	if (wanted.endsWith("...")) expect(written.startsWith(wanted.slice(0, -3))).toBe(true);
 	else expect(written).toBe(wanted);

@@ -26,7 +26,7 @@ function encoded(value: Value): Uint8Array {
 	return writer.finish();
 }
 
-/** Returns the value, and the largest number of bytes that one step has read. */
+/** Returns the value, and the largest number of bytes read in one step. */
 function inSteps(codec: Pick<Codec<unknown>, "read">, bytes: Uint8Array) {
 	const reader = new Reader(bytes);
 	const steps = readInSteps(codec, reader);

@@ -9,7 +9,7 @@ const vectors = JSON.parse(
 const truncated = expect.objectContaining({ code: "MSGPACK_TRUNCATED" });
 const invalid = expect.objectContaining({ code: "MSGPACK_INVALID" });
 
-/** Returns where `Reader.skip` ends, or the code of its error. */
+/** Returns the offset at which `Reader.skip` stops, or its error code. */
 function skipped(bytes: Uint8Array): number | string {
 	const reader = new Reader(bytes);
 	try {
@@ -59,8 +59,8 @@ describe("the end of a value", () => {
 		fc.assert(
 			fc.property(fc.uint8Array({ maxLength: 30 }), (bytes) => {
 				const there = skipped(bytes);
-				// `Reader` compares counts with the remaining bytes immediately, `ValueEnd` only when it reaches the elements. So
-				// their errors can differ, but both must fail.
+				// `Reader` checks counts against the remaining bytes immediately, but `ValueEnd` only does so when it reaches
+				// the elements. Their errors can therefore differ, but both must fail.
 				if (typeof there === "number") expect(found(bytes)).toBe(there);
 				else expect(typeof found(bytes)).toBe("string");
 			}),

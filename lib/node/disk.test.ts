@@ -81,7 +81,7 @@ describe.each(implementations)("$name disk", ({ make }) => {
 		expect(text(await disk.read(`${dir}/log`))).toBe("one two four five");
 	});
 
-	it("takes many pieces at once", async () => {
+	it("accepts many chunks in one call", async () => {
 		const file = await disk.openAppend(`${dir}/log`);
 		await file.append(Array.from({ length: 3000 }, (_, at) => bytes(`${at},`)));
 		await file.close();
@@ -97,7 +97,7 @@ describe.each(implementations)("$name disk", ({ make }) => {
 		await expect(disk.rename(`${dir}/none`, `${dir}/x`)).rejects.toMatchObject({ code: "ENOENT" });
 	});
 
-	it("gives bytes that nobody else writes to", async () => {
+	it("returns bytes that no other code modifies", async () => {
 		const content = bytes("mine");
 		await disk.writeAtomic(`${dir}/f`, content);
 		content.fill(0);
@@ -108,7 +108,7 @@ describe.each(implementations)("$name disk", ({ make }) => {
 });
 
 describe("the Node disk", () => {
-	it("keeps files and folders to their owner", async () => {
+	it("restricts files and directories to their owner", async () => {
 		const root = await mkdtemp(join(tmpdir(), "disco-disk-"));
 		made.push(root);
 		await nodeDisk.makeDir(`${root}/d`);
@@ -132,7 +132,7 @@ it("the Node disk reserves space while small pieces are appended, and releases i
 	for (let number = 0; number < 30; number++) await file.appendSynced([bytes(`${number} `.padStart(10_000))]);
 	const { size } = await stat(path);
 	expect(size).toBeGreaterThan(file.sizeBytes);
-	// Larger than what is left of the space.
+	// This write is larger than the remaining space.
 	await file.appendSynced([new Uint8Array(size - file.sizeBytes + 1).fill(65)]);
 	await file.append([bytes("end")]);
 	await file.close();
@@ -155,7 +155,7 @@ describe("a crash of the fake disk", () => {
 		}
 	});
 
-	it("decides by chance of what is in flight, and nobody hears of it", async () => {
+	it("randomly keeps or loses a write in flight, and never acknowledges it", async () => {
 		const outcomes = new Set<string | undefined>();
 		for (let seed = 0; seed < 20; seed++) {
 			let slow = false;

@@ -24,7 +24,7 @@ describe("makeDirs", () => {
 		expect(() => makeDirs(join(root, "file/a/b"))).toThrow(/ENOTDIR/);
 	});
 
-	it.runIf(process.platform === "linux")("ends where no folder can be made below one that exists", () => {
+	it.runIf(process.platform === "linux")("fails if no directory can be created inside an existing one", () => {
 		expect(() => makeDirs("/proc/nope/x")).toThrow(/ENOENT/);
 	});
 });

@@ -6,7 +6,7 @@ import { nodeClock, nodeNetwork } from "./index.ts";
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (content: Uint8Array) => new TextDecoder().decode(content);
 
-/** Two hosts in the same network. `soon` lets time pass until the condition holds. */
+/** Two hosts in the same network. `soon` advances time until a condition holds. */
 interface Pair {
 	readonly a: Network;
 	readonly b: Network;
@@ -74,7 +74,7 @@ async function readAll(connection: Connection): Promise<string> {
 }
 
 describe.each(implementations)("$name network", ({ make }) => {
-	it("carries datagrams, and answers to where they came from", async () => {
+	it("delivers datagrams, and routes replies back to the sender", async () => {
 		const { a, b, hostA, hostB, soon } = make();
 		const inbox = mailbox<{ packet: string; from: Address }>();
 		const replies = mailbox<string>();

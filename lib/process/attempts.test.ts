@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../env/testing/index.ts";
 import { CommandAttempts } from "./attempts.ts";
 
-/** Returns a function that starts the tool again, with the record that it has left. */
+/** Returns a function that restarts the tool with the record left by its previous run. */
 function tool(retries = true) {
 	let used = 0;
 	const write = async (count: number) => {

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { groupRuns } from "./group.ts";
 
 it.skipIf(process.platform !== "linux")("does not count ended processes that no parent has collected", async () => {
-	// The shell starts a process and then becomes `sleep`, which never collects its ended child.
+	// The shell starts a process and then execs `sleep`, which never reaps the exited child.
 	const child = spawn("sh", ["-c", "sh -c 'echo $$; exec sleep 0' & exec sleep 60"], {
 		detached: true,
 		stdio: ["ignore", "pipe", "ignore"],

@@ -19,7 +19,7 @@ describe("commands", () => {
 		await expect(runCommand(command, { environment, timeoutMs: 5_000 })).rejects.toThrow(message);
 	});
 
-	it("the time-out ends all processes that a command has started", async () => {
+	it("the timeout kills all processes that a command has started", async () => {
 		const run = runCommand({ text: "sleep 60; true" }, { environment, timeoutMs: 100 });
 		await expect(run).rejects.toThrow("did not finish within its time limit of 100ms");
 	});

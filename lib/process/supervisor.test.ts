@@ -14,7 +14,7 @@ async function start(script: string, spec: Partial<ProgramSpec> = {}, clock: Clo
 	const path = (name: string) => join(directory, name);
 	const read = (name: string) => (existsSync(path(name)) ? readFileSync(path(name), "utf8") : "");
 
-	// The timeout is longer than that of a test, so SIGKILL cannot hide a signal that does not arrive.
+	// The kill timeout is longer than the test timeout, so SIGKILL cannot mask a signal that never arrived.
 	const defaults = { file: "sh", shell: false, scope: "tree", killSignal: "SIGINT", killTimeoutMs: 3_600_000 } as const;
 	const args = ["-c", `cd ${directory}; exec >/dev/null 2>&1; ${script}`];
 	const program = await SupervisedProgram.start(

@@ -16,7 +16,7 @@ it("lets only a few start at a time, in order, and the next one when one has end
 	releases.get(1)?.();
 	await all[2];
 	expect(order).toEqual([0, 1, 2]);
-	// No process ends any more, but one that keeps running gives up its place after a while.
+	// No more processes exit, but a long-running process gives up its slot after a while.
 	await all[3];
 	expect(order).toEqual([0, 1, 2, 3]);
 });

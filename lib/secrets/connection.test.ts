@@ -53,7 +53,7 @@ it("follows a standby to the active server, but not from HTTPS to HTTP", async (
 	expect((await send(`https://127.0.0.1:${secure}`)).status).toBe(307);
 });
 
-it("gives up a server that does not answer", async () => {
+it("gives up on a server that does not respond", async () => {
 	await expect(send(`http://127.0.0.1:${await listening(createServer())}`, {}, 10)).rejects.toThrow(
 		"timed out waiting for a response",
 	);

@@ -52,7 +52,8 @@ it.each([
 	["another file", () => Buffer.from("damaged"), undefined],
 	["nothing", () => Buffer.alloc(0), undefined],
 ])("runs a part next to %s", (name, change, isRejected) => {
-	// V8 remembers scripts that it has compiled in this process, so the first run needs another text of the same length.
+	// V8 caches the scripts that it has compiled in this process, so the first run needs different source text of the
+	// same length.
 	const writeWith = (letter: string) =>
 		write("c.js", `function f() { return "${letter} ${name}"; } require("seen").push(f());`);
 	writeWith("a");
@@ -60,6 +61,7 @@ it.each([
 	writeFileSync(join(dir, compiledName("c.js")), change(stored));
 	writeWith("b");
 	expect(run("c.js").get("c.js")?.cachedDataRejected).toBe(isRejected);
-	// V8 compares only the length of the text. Therefore, the build removes the stored functions of a part that it writes.
+	// V8 compares only the length of the source. That is why the build deletes a part's cached code when it writes the
+	// part.
 	expect(seen).toEqual([`a ${name}`, `${isRejected === false ? "a" : "b"} ${name}`]);
 });

@@ -21,7 +21,7 @@ const status =
 const protobuf = (code: number, hex: string) =>
 	status(code, { "content-type": "application/x-protobuf" }, Buffer.from(hex, "hex"));
 
-/** Starts a receiver that gives these answers, and then accepts everything. */
+/** Starts a receiver that returns these responses, and then accepts everything. */
 async function receiver(...responses: readonly Response[]) {
 	const bodies: string[] = [];
 	const server = createServer((request, response) => {
@@ -37,7 +37,7 @@ async function receiver(...responses: readonly Response[]) {
 	return { bodies, lines, clock, logger, destinations, signal, sender };
 }
 
-/** Advances the clock until the work has ended. */
+/** Advances the clock until the work is done. */
 async function finish(work: Promise<void>, clock: FakeClock): Promise<void> {
 	const turn = () => new Promise<boolean>((resolve) => setImmediate(resolve, false));
 	while (!(await Promise.race([work.then(() => true), turn()]))) clock.advance(100);
@@ -61,7 +61,7 @@ it("reaches a receiver with TLS through HTTPS_PROXY", async () => {
 	expect(tunnels).toEqual(["collector.invalid:4318"]);
 });
 
-describe("a receiver's answer", () => {
+describe("a receiver's response", () => {
 	it.each([
 		["JSON", status(200, {}, '{"partialSuccess":{"rejectedDataPoints":"3","errorMessage":"old"}}')],
 		["protobuf", protobuf(200, "0a07080312036f6c64")],

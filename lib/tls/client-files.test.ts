@@ -49,7 +49,7 @@ test("names a key file without a key", () => {
 	expect(() => tlsOptions({ keyFile: path })).toThrow(`client key ${path} has no private key`);
 });
 
-test("a folder may contain other files, but must contain a certificate", () => {
+test("a directory may contain other files, but must contain a certificate", () => {
 	const cas = join(dir, "cas");
 	mkdirSync(join(cas, "..data"), { recursive: true });
 	writeFileSync(join(cas, "README"), "text");

@@ -34,7 +34,7 @@ async function handshake(server: TestPair & { readonly ca?: string[] }, client: 
 	return result;
 }
 
-describe("an intermediate authority", () => {
+describe("an intermediate CA", () => {
 	const root = testCa("root");
 	const issuing = testCa("issuing", root);
 	const ca = [issuing.cert];
@@ -63,7 +63,7 @@ describe("an intermediate authority", () => {
 	});
 });
 
-describe("the system's authorities", () => {
+describe("the system's CAs", () => {
 	const names = ["bundle", "folder", "file", "dir", "extra"];
 	const pems = new Map(names.map((name) => [name, testCa(name).cert]));
 	const file = (name: string, path = `${name}/${name}.pem`) => write(path, `# ${name}\r\n${pems.get(name)}`);

@@ -38,9 +38,9 @@ it("a key that is not there is another's error", () => {
 	expect(openKeyWarnings([of(join(dir, "none.pem"))])).toEqual([]);
 });
 
-it("refuses authorities without a certificate, instead of trusting the public ones", () => {
+it("rejects a CA source without certificates, instead of trusting the public CAs", () => {
 	const caFolder = join(dir, "authorities");
-	// Kubernetes leaves such a folder in an empty volume.
+	// Kubernetes leaves a directory like this in an empty volume.
 	mkdirSync(join(caFolder, "..data"), { recursive: true });
 	expect(() => readTlsFiles({ ...of(""), caFolder })).toThrow(`ca_path ${caFolder} has no certificate`);
 	expect(() => readTlsFiles({ ...of(""), caFile: keyFile })).toThrow(`${keyFile} has no certificate`);
@@ -49,7 +49,7 @@ it("refuses authorities without a certificate, instead of trusting the public on
 	expect(readTlsFiles({ ...of(""), caFile, caFolder }).ca).toHaveLength(1);
 });
 
-it("reads the authorities in subfolders once, and skips other files and broken links", () => {
+it("reads the CAs in subdirectories once, and skips other files and broken links", () => {
 	const caFolder = join(dir, "nested");
 	const { cert } = testCa("deep");
 	mkdirSync(join(caFolder, "company/2026"), { recursive: true });

@@ -43,7 +43,7 @@ it("finds several bad instances among many", () => {
 	expect(states([bad, good, good, bad])).toEqual(["bad", "good", "good", "bad"]);
 });
 
-it("does not take long polls for slow or unanswered requests", () => {
+it("does not mistake long polls for slow or hanging requests", () => {
 	expect(states([served(20, { ResponseMs: 60_000, SlowestMs: 30_000 }), served(20)])).toEqual(["good", "good"]);
 	expect(states([served(20, { Responses: 0, Waiting: 20 }), served(20, { Waiting: 300 })])).not.toContain("bad");
 });

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 import { createCa, createKeyPair, signCertificate } from "./index.ts";
 
-test("an authority signs certificates that its own verifies", () => {
+test("a CA signs certificates that verify against its own certificate", () => {
 	const nowMs = Date.now();
 	const ca = createCa({ commonName: "CA", uris: ["spiffe://x"] }, { days: 10, nowMs });
 	const root = new X509Certificate(ca.certificate);

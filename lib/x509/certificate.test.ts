@@ -23,7 +23,7 @@ function authority() {
 	return { ...keys, certificate: new X509Certificate(pem) };
 }
 
-it("an authority signs itself, and what it signs names it", () => {
+it("a CA is self-signed, and is the issuer of the certificates that it signs", () => {
 	const ca = authority();
 	expect(ca.certificate.ca).toBe(true);
 	expect(ca.certificate.subject).toBe("O=disco\nCN=Test CA");

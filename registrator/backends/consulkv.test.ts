@@ -16,7 +16,10 @@ afterEach(async () => {
 	}
 });
 
-/** Starts a KV store whose `/v1/kv` refuses some keys, as some versions of Consul do, while transactions accept all keys. */
+/**
+ * Starts a KV store whose `/v1/kv` rejects some keys, as some versions of Consul do, while transactions accept all
+ * keys.
+ */
 async function keyValueStore(allowed: RegExp) {
 	const keys = new Map<string, string>();
 	const requests: string[] = [];

@@ -22,7 +22,7 @@ test.each([
 });
 
 const meta = (id: string) => `/home/x/.docker/contexts/meta/${id}/meta.json`;
-/** The SHA-256 hash of the name, which Docker uses as the name of the folder. */
+/** The SHA-256 hash of the name, which Docker uses as the directory name. */
 const colima = "f24fd3749c1368328e2b149bec149cb6795619f244c5b584e844961215dadd16";
 const contexts = {
 	"/home/x/.docker/config.json": '{"auths": {}, "currentContext": "colima"}',

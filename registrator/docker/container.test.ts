@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { inspectResponse } from "../testing/containers.ts";
 import { parseContainer, signalNumber, timestampMs } from "./container.ts";
 
-test("reads an engine's answer", () => {
+test("reads an engine's response", () => {
 	const draft = {
 		published: { "80/tcp": ["0.0.0.0:8001"] },
 		exposed: ["80/tcp", "443/tcp"],

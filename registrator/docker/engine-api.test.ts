@@ -14,7 +14,7 @@ import { parseContainer } from "./container.ts";
 import type { DockerEvent } from "./docker.ts";
 import { connectDocker } from "./events.ts";
 
-// API 1.52 returns addresses only in `Networks`, and leaves out fields that are not set.
+// API 1.52 returns addresses only in `Networks`, and omits unset fields.
 
 let engine: Awaited<ReturnType<typeof recordedEngine>>;
 beforeEach(async () => {
@@ -104,7 +104,7 @@ test("a damaged event does not end the stream", async () => {
 	expect(events).toMatchObject([{ kind: "start", containerName: "api" }]);
 });
 
-describe("an engine that accepts connections and never answers", () => {
+describe("an engine that accepts connections and never responds", () => {
 	test("calls fail with a hint", async () => {
 		engine.hanging = true;
 		const docker = await connect(100);
@@ -137,7 +137,7 @@ describe("an engine that accepts connections and never answers", () => {
 		const ready = async () => (await fetch(`${server.url}/ready`)).status;
 		await expect.poll(ready, { timeout: 20_000 }).toBe(200);
 		engine.hanging = true;
-		// The first request must already fail, before any call of the registrator itself has timed out.
+		// Even the first request must fail, before any of the registrator's own calls has timed out.
 		expect(await ready()).toBe(503);
 		engine.hanging = false;
 		await expect.poll(ready, { timeout: 20_000 }).toBe(200);

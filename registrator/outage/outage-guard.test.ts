@@ -7,7 +7,7 @@ import { fakeDocker } from "../testing/fake-docker.ts";
 import { type HostNetwork, parseForwardingTable } from "./host-network.ts";
 import { OutageGuard } from "./outage-guard.ts";
 
-/** A machine whose containers have their names as addresses and, as with old engines, as MAC addresses. */
+/** A fake machine whose containers use their names as IP addresses and, as with old engines, as MAC addresses. */
 function machine() {
 	const [clock, daemon, stop] = [new FakeClock(), fakeDocker(), new AbortController()];
 	onTestFinished(() => stop.abort());

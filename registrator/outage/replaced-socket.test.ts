@@ -9,7 +9,7 @@ import { type DaemonListeners, daemonListeners } from "./socket-mount.ts";
 
 const path = "/run/docker.sock";
 
-/** A container that follows Docker through a mounted socket. */
+/** A container that watches Docker through a mounted socket. */
 function container(policy: object, { hasController = true } = {}) {
 	const clock = new FakeClock();
 	const daemon = fakeDocker();

@@ -5,14 +5,14 @@ import { entryOf, reconcilerOfHost, registration } from "./testing/registrations
 import type { Inspection, ListedContainer, Operation, RegistryEntry } from "./types.ts";
 
 /**
- * Simulates a Docker and a registry with every possible fault: events are lost, duplicated, delayed and reordered, answers are
- * outdated when they arrive, writes fail with and without an effect, the daemon restarts with new ports, and the registry loses
- * all data.
+ * Simulates Docker and a registry under every possible fault: events are lost, duplicated, delayed and reordered,
+ * responses are stale when they arrive, writes fail with or without taking effect, the daemon restarts with new ports,
+ * and the registry loses all data.
  *
- * After a time without faults, the registry must be equal to Docker, and entries of other programs must be unchanged. No removal
- * may ever be planned for an entry whose container is running, once any information about that run has arrived (its start event,
- * or an inspection during it). Each entry must have its container's health, and only services whose container received a stop
- * signal in its current run may drain.
+ * After a period without faults, the registry must match Docker, and other programs' entries must be unchanged. No
+ * removal may ever be planned for an entry whose container is running, once any information about that run has arrived
+ * (its start event, or an inspection during it). Each entry must reflect its container's health, and only services
+ * whose container received a stop signal in its current run may drain.
  */
 const eventsPerSeed = 10_000;
 const seeds = Array.from({ length: process.env["DISCO_EXPLORE"] === undefined ? 1 : 10 }, (_, index) => index + 1);
@@ -97,8 +97,8 @@ function simulate(seed: number) {
 		});
 	};
 
-	// Works like container-watch.ts: each container is inspected only once at a time, and then for the newest request that
-	// arrived in the meantime.
+	// As in container-watch.ts, each container has at most one inspection in flight. The next one serves the newest
+	// request that arrived in the meantime.
 	const waiting = new Map<string, Inspection | undefined>();
 	const ask = (inspection: Inspection) => {
 		const { containerId } = inspection;
@@ -163,7 +163,7 @@ function simulate(seed: number) {
 		if (kind !== "deregister") return;
 		removals++;
 		for (const { name, running, startedAt, knownRun } of docker.values()) {
-			// Do not call `expect` for each container, because that took most of the simulation's time.
+			// Avoid calling `expect` for each container, because that would take most of the simulation's time.
 			const known = running && knownRun === startedAt && entry.id === `host:${name}:80`;
 			if (known) throw new Error(`seed ${seed}, time ${now}: removal of ${entry.id}, which is known to run`);
 		}
@@ -204,7 +204,7 @@ function simulate(seed: number) {
 		const dice = random();
 		if (container === undefined || (dice < 0.1 && all.length < 30)) {
 			const id = `c${++made}`;
-			// New containers can have the names of earlier ones, as with `docker compose up`.
+			// New containers can reuse the names of earlier ones, as with `docker compose up`.
 			const taken = new Set(all.map(({ name }) => name));
 			const name = Array.from({ length: 31 }, (_, index) => `n${index}`).find((free) => !taken.has(free)) ?? id;
 			const created = {
@@ -236,7 +236,7 @@ function simulate(seed: number) {
 			for (const entry of others) registry.set(entry.key, entry);
 			at(late(), listRegistry);
 		} else {
-			// The daemon restarts. There are no events about it, but then the stream is opened again.
+			// The daemon restarts. It sends no events about this, but the stream is then reopened.
 			for (const each of all.filter(({ running }) => running)) {
 				each.startedAt = now;
 				each.toldToStop = false;

@@ -47,7 +47,7 @@ describe.each([true, false])("repair %s", (repair) => {
 		expect(settle(reconciler)).toEqual(["+host:a:80@8001"]);
 	});
 
-	test("ignores the answer to an inspection after a newer event", () => {
+	test("ignores the result of an inspection after a newer event", () => {
 		const reconciler = reconcilerOfHost(repair);
 		const inspection = reconciler.started("a", "a", 1);
 		reconciler.died("a", 2, false);

@@ -32,7 +32,7 @@ async function setUp() {
 	return { status, reconciler, source, get, server };
 }
 
-test("/health answers before everything else has started", async () => {
+test("/health responds before everything else has started", async () => {
 	const { get } = await setUp();
 	expect(await get("/health")).toEqual({ status: 200, text: "ok\n" });
 });

@@ -12,7 +12,8 @@ import { fakeBackend } from "../testing/fake-backend.ts";
 import { plainMapping } from "../testing/mapping.ts";
 import { parseSource, polledSource, readerOf } from "./index.ts";
 
-// A source that fails or returns invalid data never causes a deregistration, and a damaged part affects only its own service.
+// A source that fails or returns invalid data never causes a deregistration, and a damaged part affects only its own
+// service.
 
 let dir: string;
 beforeEach(async () => {
@@ -48,7 +49,7 @@ function optionsFor(text: string, reconcileMs = 10_000) {
 	return { options, backend, lines, ids: () => [...backend.entries.keys()].sort() };
 }
 
-/** Returns the number of things that a run could not correct, or the error that ended it. */
+/** Returns the number of problems that a run could not correct, or the error that stopped it. */
 const once = (options: SyncOptions) => runOnce(options, new AbortController().signal).catch((error: unknown) => error);
 
 const compose = (services: object) => JSON.stringify({ name: "shop", services });
@@ -94,7 +95,7 @@ describe.each(Object.entries(wholes))("%s", (kind, [file, prepare, expected]) =>
 	});
 });
 
-describe("a folder", () => {
+describe("a directory", () => {
 	test.each([
 		["is empty", ""],
 		["is full of zero bytes", Buffer.alloc(100)],
@@ -127,7 +128,7 @@ describe("a folder", () => {
 		expect([...backend.entries.keys()]).toEqual(["host:x:1"]);
 	});
 
-	test("an empty folder means that nothing runs, but a missing one is an error", async () => {
+	test("an empty directory means that nothing runs, but a missing one is an error", async () => {
 		await put("a.json", JSON.stringify(service(1)));
 		const { options, ids } = optionsFor(`dir=${dir}`);
 		await once(options);

@@ -11,8 +11,8 @@ import { plainMapping } from "../testing/mapping.ts";
 import { type Declaration, parseSource, polledSource, readerOf, type SourceOption } from "./index.ts";
 import { declarationsOfUnits } from "./systemd.ts";
 
-// Runs the same tests for every source: with Docker's answer about a container, and with the same container declared in each of
-// the other formats.
+// Runs the same tests for every source: with Docker's response for a container, and with the same container declared in
+// each of the other formats.
 
 let dir: string;
 beforeAll(async () => {
@@ -49,7 +49,7 @@ function read(source: SourceOption, environment: Readonly<Record<string, string>
 	return readerOf(source, environment)();
 }
 
-/** Returns the error of each service that has one, by its container's name. */
+/** Returns the errors of the services that have one, keyed by container name. */
 const problems = (declarations: readonly Declaration[]) =>
 	Object.fromEntries(declarations.flatMap((each) => ("problem" in each ? [[each.name, each.problem.message]] : [])));
 
@@ -61,7 +61,7 @@ function services(declarations: readonly Declaration[], internal: boolean) {
 	});
 }
 
-/** Returns a container in the form of Docker's own answer. */
+/** Returns a container in the format of Docker's own response. */
 const fromDocker = (draft: ContainerDraft): Declaration[] => [
 	{ id: "web", name: "web", inspect: inspectResponse(draft) as Readonly<Record<string, unknown>> },
 ];
@@ -118,7 +118,10 @@ const cases: readonly [string, ContainerDraft, Declared, boolean][] = [
 	["a port without a port of the host", { exposed: ["80/tcp"] }, { ports: [80] }, false],
 ];
 
-/** Prints the output of `systemctl show` of systemd 252 for one unit, because systemd does not run where the tests run. */
+/**
+ * Fakes the output of `systemctl show` (systemd 252) for one unit, because systemd is not running in the test
+ * environment.
+ */
 async function systemd(declared: Declared): Promise<SourceOption> {
 	const variables = Object.entries(declared["environment"] as Readonly<Record<string, string>>);
 	const quoted = variables.map(([name, value]) => {

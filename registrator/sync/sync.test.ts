@@ -15,7 +15,7 @@ import { runSync, type SyncOptions } from "./sync.ts";
 
 const noTags = { render: async () => "" };
 const waitForEver = { attempts: -1, intervalMs: 2000 };
-/** The settings of `-compat`, which correct nothing. */
+/** The `-compat` settings, which disable reconciliation and retries. */
 const followOnly = { reconcileMs: 0, retry: { attempts: 0, intervalMs: 2000 } };
 
 function setUp(options: Partial<SyncOptions> = {}) {
@@ -46,7 +46,7 @@ function setUp(options: Partial<SyncOptions> = {}) {
 			},
 			end.signal,
 		);
-	/** The code of the error that ended it, `running` while it is running, or `ended` after an abort. */
+	/** The code of the error that stopped the sync, `running` while it runs, or `ended` after an abort. */
 	const state = { is: "running" };
 	const start = async () => {
 		run().then(
@@ -276,7 +276,7 @@ describe("draining and health", () => {
 	});
 
 	test("a container that ignores its stop signal is used again", async () => {
-		// The clock must match Docker's time, from which the draining is measured.
+		// The clock must match Docker's time, because the drain period is measured from it.
 		const clock = new FakeClock(Date.UTC(2026, 10, 21, 15));
 		const { docker, backend, start } = setUp({ clock });
 		docker.start("a");

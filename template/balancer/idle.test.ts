@@ -14,7 +14,7 @@ import { Balancer } from "./main.ts";
 
 it("the inputs and side jobs wake an idle balancer at most 45 times a minute", async () => {
 	const directory = mkdtempSync(join(tmpdir(), "disco-idle-"));
-	// Like an agent whose data does not change, it leaves all queries open.
+	// Like an agent whose data never changes, this server leaves all queries open.
 	const agent = createServer((socket) => socket.on("error", () => socket.destroy()).resume());
 	await once(agent.listen(join(directory, "agent.sock")), "listening");
 	const client = createClient({ address: `unix://${directory}/agent.sock` });
@@ -44,7 +44,7 @@ it("the inputs and side jobs wake an idle balancer at most 45 times a minute", a
 		rmSync(directory, { recursive: true });
 	});
 
-	// The loops open real files and sockets first. Then each of them has a timer.
+	// The loops first open real files and sockets, and only then set their timers.
 	await expect.poll(() => simulated.pendingCount, { timeout: 20_000 }).toBeGreaterThanOrEqual(18);
 	await simulated.advanceAsync(120_000);
 	firedMs.length = 0;

@@ -13,7 +13,7 @@ test("a job fails alone, is restarted, and is a problem until it has run for a w
 	const attempts: AbortSignal[] = [];
 	const job = (failures: number) => async (signal: AbortSignal) => {
 		attempts.push(signal);
-		// Simulations that ran before in this process have turned stacks off.
+		// Simulations that ran earlier in this process have disabled stack traces.
 		if (failures-- > 0) throw Object.assign(new Error("broken"), { stack: "at side-jobs.test.ts" });
 		await once(signal, "abort");
 	};

@@ -30,7 +30,7 @@ function instance(name: string, Meta: Record<string, string>, more: Partial<Rout
 
 const users = new Map([["staff", parseUsers(`ada:$6$salt$${"a".repeat(86)}`)]]);
 
-/** Builds the table after `previous`, whose owners are recorded. */
+/** Builds the table that follows `previous`, with the owners recorded in `previous`. */
 function tableOf(
 	instances: readonly RouteInstance[],
 	previous?: RouteTable,
@@ -63,7 +63,7 @@ describe("owners", () => {
 		expect(summary(tableOf([green, blue], undefined, 0, { owners }))).toEqual(["http://a.test/ green 1"]);
 	});
 
-	test("a route without instances holds requests, then answers 503, and is gone after ten minutes", () => {
+	test("a route without instances holds requests, then returns 503, and is gone after ten minutes", () => {
 		const vacant = tableOf([], tableOf([blue]), 1_000);
 		expect([summary(vacant), vacant.expiresAtMs]).toEqual([["https://a.test/ blue 0"], 16_000]);
 		const failing = tableOf([], vacant, 16_000);
@@ -242,7 +242,7 @@ describe("backends", () => {
 	const open = instance("web", { route: "a.test" });
 	const closed = instance("web", { route: "a.test", route_auth: "staff" });
 
-	test("the newest healthy instance decides, and former rules get only the instances that ask for them", () => {
+	test("the newest healthy instance decides, and previous rules get only the instances that ask for them", () => {
 		expect(only(tableOf([open, { ...closed, Status: "critical" }])).options).toEqual({});
 		const route = only(tableOf([open, closed]));
 		expect(backendOf(route, context).name).toMatch(/^route_1_a[0-9a-f]{16}$/);

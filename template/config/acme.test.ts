@@ -3,7 +3,7 @@ import { acmeOf } from "./acme.ts";
 
 const base = { "acme-email": "me@example.com", "dns-provider": "Cloudflare" };
 
-test("reads the staging authority, and domains as people write them", () => {
+test("reads the staging CA, and domains as people write them", () => {
 	const domains = ["*.Example.com", "example.com.", "bücher.de"];
 	expect(acmeOf({ ...base, "acme-directory": "staging", "acme-wildcards": domains }, 80)).toMatchObject({
 		directory: "https://acme-staging-v02.api.letsencrypt.org/directory",

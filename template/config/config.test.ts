@@ -146,7 +146,7 @@ describe("configuration", () => {
 		expect(config.wait).toEqual({ minMs: 1_000, maxMs: 2_000 });
 	});
 
-	it("reads a folder in the order of names, whatever the extensions are", () => {
+	it("reads a directory in name order, regardless of file extensions", () => {
 		mkdirSync(join(dir, "conf/sub"), { recursive: true });
 		file('template { contents = "2" }', "conf/20.txt");
 		file('template { contents = "1" }', "conf/10");
@@ -155,7 +155,7 @@ describe("configuration", () => {
 		expect(config.templates.map(({ contents }) => contents)).toEqual(["1", "2", "3"]);
 	});
 
-	it("skips files that editors and Kubernetes create in a folder", () => {
+	it("skips files that editors and Kubernetes create in a directory", () => {
 		const config = join(dir, "map");
 		mkdirSync(join(config, "..2026_01_01"), { recursive: true });
 		writeFileSync(join(config, "..2026_01_01", "a.hcl"), 'template { contents = "a" }');

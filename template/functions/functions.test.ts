@@ -5,7 +5,7 @@ import { recordTypes } from "./record-types.ts";
 
 const nowMs = Date.UTC(2026, 1, 3, 16, 5, 6, 70);
 
-/** Renders a template with data by dependency id; data that is not given counts as missing. */
+/** Renders a template with data keyed by dependency ID. Any other data counts as missing. */
 async function render(text: string, data: Readonly<Record<string, unknown>> = {}, denylist: readonly string[] = []) {
 	await preloadFunctions(text);
 	const scratch = new Map<string, GoValue>();
@@ -200,7 +200,7 @@ describe("API functions", () => {
 		expect(await each("{{ range instances .Name }}{{ .ID }} {{ end }}")).toBe("api blank dotted ");
 		const any = '{{ if eq .Name "shop.api" }}{{ range service (printf "%s|any" .Name) }}{{ .ID }}{{ end }}{{ end }}';
 		expect(await each(any)).toBe("any");
-		// A text that the author wrote in the template means a tag and a name.
+		// A string literal in the template is parsed as a tag and a name.
 		expect((await render('{{ range service "shop.api" }}{{ .ID }}{{ end }}', lists)).text).toBe("tagged");
 	});
 

@@ -4,7 +4,7 @@ import { type GoValue, parse } from "../gotmpl/index.ts";
 import type { FunctionContext } from "./context.ts";
 import { createFunctions, preloadFunctions } from "./index.ts";
 
-/** Random calls of every function whose result is always the same, with the results of consul-template 0.42.1. */
+/** Random calls to every deterministic function, with the results from consul-template 0.42.1. */
 const cases = JSON.parse(readFileSync(new URL("recorded.json", import.meta.url), "utf8")) as [string, string][];
 
 const keys: Readonly<Record<string, string>> = {

@@ -1,5 +1,5 @@
 /**
- * Measures how long a rendering takes: 1,000 services with 10 instances each, as a HAProxy template visits them.
+ * Measures the time to render 1,000 services with 10 instances each, as an HAProxy template iterates over them.
  *
  *     node --import tsx template/gotmpl/gotmpl.bench.ts
  */

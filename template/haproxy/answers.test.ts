@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { isDone, parseBackends, parseInfo, parseServers } from "./answers.ts";
 import { featuresOf } from "./features.ts";
 
-/** Answers of HAProxy 2.4.0, 2.5.0, 2.6.12, 3.0.0 and 3.2.0, recorded for this test; other lines of `show info` are left out. */
+/** Replies recorded from HAProxy 2.4.0, 2.5.0, 2.6.12, 3.0.0 and 3.2.0. Unused lines of `show info` are omitted. */
 const header =
 	"be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_uweight srv_iweight srv_time_since_last_change srv_check_status srv_check_result srv_check_health srv_check_state srv_agent_state bk_f_forced_id srv_f_forced_id srv_fqdn srv_port srvrecord srv_use_ssl srv_check_port srv_check_addr srv_agent_addr srv_agent_port";
 const states = `1
@@ -14,7 +14,7 @@ const states = `1
 
 `;
 
-describe("answers of the Runtime API", () => {
+describe("Runtime API replies", () => {
 	it("reads the state of servers by the names of the columns", () => {
 		const servers = parseServers(states);
 		expect(servers.get("api")).toEqual([
@@ -49,7 +49,7 @@ describe("answers of the Runtime API", () => {
 				initialWeight: 0,
 			},
 		]);
-		// The bit 4 only means that the file had disabled the server.
+		// The flag 4 only means that the configuration file had disabled the server.
 		expect(servers.get("empty")).toMatchObject([{ state: "ready", checks: "off" }]);
 		const turned = states
 			.split("\n")
@@ -67,7 +67,7 @@ describe("answers of the Runtime API", () => {
 		expect(() => parseServers(text)).toThrow(message);
 	});
 
-	it("reads which process answers", () => {
+	it("reads which process is replying", () => {
 		expect(
 			parseInfo("Name: HAProxy\nVersion: 3.2.0-e134140d2\nPid: 8\nUptime_sec: 3\nStopping: 0\nnode: vm\n\n"),
 		).toEqual({

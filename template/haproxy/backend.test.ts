@@ -96,7 +96,7 @@ describe("the servers of a backend", () => {
 		expect(second.shown()).toEqual(["api1 free", "s free", "s_n2 10.0.0.2"]);
 	});
 
-	it("are read from the file while HAProxy does not answer", () => {
+	it("are read from the file while HAProxy does not reply", () => {
 		const first = backend({ mode: "slots" });
 		first.adopt(undefined, undefined);
 		first.update([instance(1), instance(2)]);
@@ -129,7 +129,7 @@ describe("the servers of a backend", () => {
 		expect(shown()).toEqual(["s_n1 10.0.0.1", "s_n2_2 10.0.0.2"]);
 	});
 
-	it("drain, and are unknown until the catalog has answered", () => {
+	it("drain, and are unknown until the catalog has responded", () => {
 		const { adopt, update, servers, text } = backend();
 		adopt([running("s", "10.0.0.1")], undefined, true);
 		expect([servers(), text()]).toEqual([undefined, undefined]);

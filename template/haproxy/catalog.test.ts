@@ -25,7 +25,7 @@ afterEach(async () => {
 	for (const close of open.splice(0).reverse()) await close();
 });
 
-/** Follows an agent that gives these answers one after the other, and then does not answer any more; "error" is a 500. */
+/** Follows a fake agent that returns these responses in order and then stops responding. "error" stands for a 500. */
 async function followed(
 	replies: readonly ("error" | { readonly index: number; readonly count: number })[],
 	hadServers = false,
@@ -71,7 +71,7 @@ async function followed(
 			await following;
 		},
 	);
-	// The last query is never answered.
+	// The last query never gets a response.
 	while (asked <= replies.length) {
 		await new Promise((resolve) => setTimeout(resolve, 1));
 		clock.advance(100);
@@ -80,7 +80,7 @@ async function followed(
 }
 
 describe("a service that is followed", () => {
-	it("returns each answer, also an empty one", async () => {
+	it("returns each response, even an empty one", async () => {
 		const { told } = await followed([
 			{ index: 5, count: 2 },
 			{ index: 7, count: 0 },
@@ -88,12 +88,12 @@ describe("a service that is followed", () => {
 		expect(told).toEqual(["2 instances", "0 instances"]);
 	});
 
-	it("keeps the last answer during errors", async () => {
+	it("keeps the last response during errors", async () => {
 		const { told } = await followed([{ index: 5, count: 2 }, "error", "error", { index: 6, count: 1 }]);
 		expect(told).toEqual(["2 instances", "error", "error", "1 instances"]);
 	});
 
-	it("accepts an empty answer of an agent that has lost its data only after a while", async () => {
+	it("waits before accepting an empty response from an agent that has lost its data", async () => {
 		const { told, clock } = await followed([
 			{ index: 50, count: 2 },
 			{ index: 3, count: 0 },
@@ -104,7 +104,7 @@ describe("a service that is followed", () => {
 		expect(told).toEqual(["2 instances", "held", "0 instances"]);
 	});
 
-	it("does not accept an empty first answer if HAProxy has servers", async () => {
+	it("does not accept an empty first response if HAProxy has servers", async () => {
 		const replies = [{ index: 9, count: 0 }];
 		expect((await followed(replies)).told).toEqual(["0 instances"]);
 		expect((await followed(replies, true)).told).toEqual(["held"]);

@@ -30,7 +30,7 @@ describe("HAProxy's files", () => {
 		await files.loaded([path]);
 		expect(await compare(text("http", 1, 2))).toBe("same");
 		expect(await compare(text("tcp", 1, 2))).toBe("other");
-		// The command failed, so it is tried again when the servers change.
+		// The command failed, so it is retried when the servers change.
 		expect(await compare(text("tcp", 2))).toBe("other");
 		await files.loaded([path]);
 		expect(await compare(text("tcp"))).toBe("same");

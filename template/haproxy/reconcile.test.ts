@@ -26,7 +26,9 @@ const runningServers = fc.uniqueArray(
 	unique,
 );
 
-/** Carries out the steps of `plan` and returns the lowest number of servers that received requests on the way. */
+/**
+ * Executes the steps from `plan`, and returns the lowest number of servers that were receiving requests at any point.
+ */
 function carriedOut(before: readonly ModelServer[], wanted: readonly Server[], canAdd: boolean) {
 	const model = createModel();
 	model.backends.set(

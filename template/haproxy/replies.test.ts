@@ -13,9 +13,9 @@ import { createTarget } from "./target.ts";
 import type { BackendGoal } from "./target-backend.ts";
 
 /**
- * Versions of HAProxy that cannot be installed here are simulated with the answers in `replies/VERSION.json`. To record one, run
- * this file with DISCO_HAPROXY_RECORD=/path/to/haproxy: it has the same conversation with the real program and writes its
- * answers.
+ * HAProxy versions that cannot be installed here are simulated with the replies in `replies/VERSION.json`. To record a
+ * version, run this file with DISCO_HAPROXY_RECORD=/path/to/haproxy. It sends the same commands to the real program and
+ * saves the replies.
  */
 interface Exchange {
 	readonly command: string;
@@ -50,7 +50,10 @@ const server = (name: string, port: number, more: Partial<Server> = {}): Server 
 const options = parseServerOptions("check inter 1h agent-check agent-port 9 agent-inter 1h agent-send 'a b'");
 const plain = parseServerOptions("");
 
-/** Sends the commands that the driver sends to a HAProxy in its first minutes, and returns what the driver makes of the answers. */
+/**
+ * Sends the commands that the driver sends to HAProxy in its first minutes, and returns how the driver interprets the
+ * replies.
+ */
 async function conversation(send: (command: string) => Promise<string>) {
 	const clock = new FakeClock();
 	const exchanges: Exchange[] = [];
@@ -103,7 +106,7 @@ async function conversation(send: (command: string) => Promise<string>) {
 	return { exchanges, told, error };
 }
 
-// Recording is a tool that runs only on request.
+// Recording runs only on request.
 if (recorded !== undefined) {
 	it("records the conversation with a real HAProxy", async () => {
 		const place = mkdtempSync(join(tmpdir(), "haproxy-record-"));

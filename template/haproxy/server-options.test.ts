@@ -25,7 +25,7 @@ describe("server_line", () => {
 		const { socketText, fileText, notOnSocket } = parseServerOptions(text);
 		expect(socketText("s1")).toBe(sent);
 		expect(notOnSocket === undefined).toBe(sent !== undefined);
-		// The file gets the text unchanged, because the text has the file's syntax.
+		// The text is already in the file's syntax, so it is written unchanged.
 		expect(fileText("s1")).toBe(text.replaceAll("{name}", "s1"));
 	});
 

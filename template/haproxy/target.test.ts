@@ -11,7 +11,7 @@ import { createModel, type Model } from "./testing/runtime-model.ts";
 const a: Server = { name: "a", address: "10.0.0.1", port: 80, weight: 1, state: "ready" };
 const b: Server = { ...a, name: "b", port: 81 };
 
-/** Starts a target for a HAProxy that has an empty backend `api`. */
+/** Starts a target for an HAProxy that has an empty backend `api`. */
 function started(model: Model = createModel(), slowsDown = false) {
 	const clock = new FakeClock();
 	const goals = new Map<string, BackendGoal>();
@@ -97,7 +97,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		model.pid = 101;
 		await pass(1_000);
 		expect(servers()).toEqual(["a ready"]);
-		// In a container the pid is the same each time.
+		// In a container, the PID is the same after every restart.
 		model.backends.set("api", []);
 		model.uptimeS = 0;
 		await pass(1_000);
@@ -131,7 +131,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		await target.close();
 	});
 
-	it("continues when HAProxy answers again", async () => {
+	it("continues when HAProxy replies again", async () => {
 		const { want, servers, reach, pass, target } = started();
 		reach(false);
 		await want([a]);
@@ -144,7 +144,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		await target.close();
 	});
 
-	it("reports that a server cannot be added, with the command and the answer", async () => {
+	it("reports that a server cannot be added, with the command and the reply", async () => {
 		const { want, told, model, target, lines } = started();
 		model.refusal = "Backend must use a dynamic load balancing to support dynamic servers.";
 		await want([a]);

@@ -31,7 +31,7 @@ const mode = (name: string) => statSync(join(dir, name)).mode & 0o7777;
 const read = (name: string) => readFileSync(join(dir, name), "utf8");
 
 describe("writing a rendered file", () => {
-	it("makes folders and a file of mode 0644", async () => {
+	it("creates directories and a file with mode 0644", async () => {
 		expect(await write("a/b/out", "x")).toEqual({ changed: true });
 		expect(read("a/b/out")).toBe("x");
 		expect([mode("a/b/out"), mode("a/b")]).toEqual([0o644, 0o755]);

@@ -209,8 +209,8 @@ describe("passes", () => {
 	});
 
 	it("never writes data of different moments: changes during an execution wait for the next pass", async () => {
-		// One transaction has changed both keys. `a` has arrived; `b` arrives while the template is being executed with the old
-		// `b`.
+		// One transaction has changed both keys. `a` has arrived; `b` arrives while the template is being executed with the
+		// old `b`.
 		const now = new Map<string, unknown>();
 		const writes: string[] = [];
 		let goOn: (() => void) | undefined;
@@ -532,7 +532,10 @@ describe("retries of commands", () => {
 		},
 	);
 
-	/** Returns the seconds at which a command runs that always ends with this error, and the status after an hour. */
+	/**
+	 * Runs a command that always fails with this error. Returns the times of its attempts in seconds, and the status
+	 * after an hour.
+	 */
 	async function attemptsWith(kind: string, code: string, options: Partial<RunnerSettings> = {}) {
 		const seconds: number[] = [];
 		const attempt = () => {

@@ -3,7 +3,7 @@ import { FakeClock, settle } from "../../lib/env/testing/index.ts";
 import type { Dependency, Fetched, FetchOptions } from "../dependencies/index.ts";
 import { createWatches, type WatchSettings } from "./watches.ts";
 
-/** Creates watches whose reads the test answers. */
+/** Creates watches whose reads the test completes. */
 function world(more: Partial<WatchSettings> = {}) {
 	const clock = new FakeClock();
 	const log: string[] = [];
@@ -51,7 +51,7 @@ describe("a watch", () => {
 		await end();
 	});
 
-	it("without an answer or an error is restarted, and others are not", async () => {
+	it("is restarted if it gets neither a response nor an error, and not otherwise", async () => {
 		const { clock, log, reads, dependency, watches, end } = world();
 		watches.ensure(dependency);
 		await settle();
@@ -59,7 +59,7 @@ describe("a watch", () => {
 		await settle();
 		await clock.advanceAsync(200);
 		expect(reads.map(({ options }) => options.index)).toEqual([0, 7]);
-		// The longest time that a blocking read can take: its wait, a sixteenth of it, and the client's 15 s.
+		// The longest that a blocking read can take: its wait time, plus a sixteenth of that, plus the client's 15 s.
 		await clock.advanceAsync(78_000);
 		expect(log).toEqual(["answer", "value 1"]);
 		await clock.advanceAsync(30_000);
@@ -71,7 +71,7 @@ describe("a watch", () => {
 		]);
 		reads[2]?.answer({ value: 2, index: 9, lastContactMs: 0 });
 		await settle();
-		// The answer to the read that hung is ignored if it comes after all.
+		// A late response to the hung read is ignored.
 		reads[1]?.answer({ value: "old", index: 8, lastContactMs: 0 });
 		await settle();
 		expect(log.slice(3)).toEqual(["answer", "value 2"]);
@@ -79,7 +79,7 @@ describe("a watch", () => {
 		await end();
 	});
 
-	it("whose answers stay unchanged for hours continues, and each answer is reported", async () => {
+	it("continues if its responses stay unchanged for hours, and reports each response", async () => {
 		const { clock, log, reads, dependency, watches, end } = world();
 		watches.ensure(dependency);
 		await settle();
@@ -95,7 +95,7 @@ describe("a watch", () => {
 		await end();
 	});
 
-	it("asks the leader if an answer is older than max_stale", async () => {
+	it("asks the leader if a response is older than max_stale", async () => {
 		const { log, reads, dependency, watches, end } = world({ maxStaleMs: 2_000 });
 		watches.ensure(dependency);
 		await settle();

@@ -6,7 +6,7 @@ import { joinKeyReads } from "./joined-key-reads.ts";
 type Get = Client["kv"]["get"];
 type Txn = Client["txn"]["get"];
 
-/** An agent with the keys 0 to 199, but without those in `missing`. */
+/** A fake agent with the keys 0 to 199, except those in `missing`. */
 function world({ missing = [] as readonly string[], txn = undefined as Txn | undefined }) {
 	const requests: string[] = [];
 	const clock = new FakeClock();

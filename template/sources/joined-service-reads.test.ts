@@ -7,7 +7,7 @@ import { joinServiceReads } from "./joined-service-reads.ts";
 type Service = Client["health"]["service"];
 type Services = Client["health"]["services"];
 
-/** An agent of disco, or one that does not have the common request. */
+/** A fake disco agent, or a Consul agent, which does not support the combined request. */
 function world(isConsul = false) {
 	const requests: string[] = [];
 	const clock = new FakeClock();
@@ -38,7 +38,7 @@ function world(isConsul = false) {
 	return { requests, readAll };
 }
 
-it("returns the same answers with few requests", async () => {
+it("returns the same results with few requests", async () => {
 	const [disco, consul] = [world(), world(true)];
 	const responses = await disco.readAll(40, { passing: true });
 	expect(disco.requests).toEqual(["32 true undefined", "8 true undefined"]);

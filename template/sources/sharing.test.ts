@@ -16,7 +16,7 @@ it("uses one session to lead all templates", async () => {
 		},
 		kv: {
 			get: async (key: string, { signal, index }: { signal: AbortSignal; index: number }) => {
-				// A locked key has no news until the end.
+				// A locked key never changes, so the blocking query waits until it is aborted.
 				if (index > 0) await new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
 				const holder = locks.get(key);
 				return { index: 1, value: holder === undefined ? undefined : { Session: holder, Value: null } };

@@ -12,7 +12,7 @@ it("accepts several connections in each turn of the event loop, until the server
 	const { port } = server.address() as AddressInfo;
 	const close = acceptFaster(server, count);
 
-	/** Returns the number of turns until all connections are accepted. */
+	/** Returns the number of event loop turns until all connections are accepted. */
 	async function turnsForAll(): Promise<number> {
 		const clients = Array.from({ length: count }, () => connect(port, "127.0.0.1"));
 
@@ -22,7 +22,7 @@ it("accepts several connections in each turn of the event loop, until the server
 		return turns;
 	}
 
-	// The further descriptors arrive after some turns.
+	// The additional file descriptors arrive after a few turns.
 	let turns = count;
 	for (let tries = 0; tries < 20 && turns > count / 4; tries++) turns = await turnsForAll();
 	expect(turns).toBeLessThan(count / 4);
@@ -44,7 +44,7 @@ it("does no harm if the server closes immediately", async () => {
 		close();
 		await once(server, "close");
 	}
-	// An error would arrive in one of the next turns, and end the process.
+	// An error would arrive in one of the next turns and crash the process.
 	for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
 });
 

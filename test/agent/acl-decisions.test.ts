@@ -16,8 +16,8 @@ import * as random from "../../agent/security/policy/testing/random-policies.ts"
 import { newHost } from "../support/addresses.ts";
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
 
-// The real Consul evaluates random policies and must decide like agent/security/policy. It must also allow everything with the smallest
-// policy.
+// The real Consul evaluates random policies, and its decisions must match those of agent/security/policy. It must also
+// allow everything with the smallest policy.
 
 const consul = consulProgram();
 
@@ -25,7 +25,7 @@ const numRuns = process.env["DISCO_EXPLORE"] === undefined ? 60 : 500;
 const seed = Number(process.env["PROPERTY_SEED"] ?? 1);
 const management = "8f1c2b1e-5a0e-4b5c-9d6f-2f0d5a3b7c11";
 
-/** Maximum number of questions in one request to Consul. */
+/** Maximum number of permission checks in one request to Consul. */
 const questionsMax = 64;
 
 interface Question {
@@ -34,9 +34,9 @@ interface Question {
 	readonly Segment: string;
 }
 
-/** A Consul with ACLs, which says what is correct. */
+/** A Consul agent with ACLs, which serves as the reference. */
 interface Judge {
-	/** Returns the policy's ID; undefined if Consul refuses the rules. */
+	/** Returns the policy's ID, or undefined if Consul rejects the rules. */
 	addPolicy(rules: string): Promise<string | undefined>;
 	/** Returns the secret of a new token. */
 	addToken(permissions: object): Promise<string>;
@@ -65,7 +65,8 @@ async function startJudge(host: string, defaultPolicy: "allow" | "deny"): Promis
 		if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
 		return (await response.json()) as Record<string, string>;
 	};
-	// Consul changes its parsed copy of a policy when it merges rules for services, and finds copies by name and text.
+	// Each policy needs a unique name, because Consul caches parsed policies by name and text, and mutates them when it
+	// merges service rules.
 	let number = 0;
 	return {
 		async addPolicy(rules) {
@@ -140,7 +141,7 @@ describe("decisions of the real Consul", () => {
 			try {
 				policy = parsePolicy(text, "");
 			} catch {
-				// Consul refused it, as the next line expects.
+				// Consul rejected it, as the next line expects.
 			}
 			expect(policy !== undefined, text).toBe(id !== undefined);
 			if (policy === undefined) continue;

@@ -5,8 +5,8 @@ import { Dice } from "./differential/dice.ts";
 import { compareSequence, forget } from "./differential/sequence.ts";
 import { nodes, services } from "./differential/words.ts";
 
-// The real Consul and disco have tokens with the same random policies and get the same random requests with them. Status, headers, body
-// and the texts of refusals must be equal, and so must the state after each write.
+// The real Consul and disco get tokens with the same random policies, and then the same random requests with those
+// tokens. The status, headers, body and denial messages must match, and so must the state after each write.
 
 const isExploring = process.env["DISCO_EXPLORE"] !== undefined;
 const sequences = isExploring ? 100 : 1;
@@ -46,7 +46,7 @@ function randomRules(dice: Dice): string {
 
 let created = 0;
 
-/** Creates tokens with random policies at both agents, and returns their secrets. */
+/** Creates tokens with random policies on both agents, and returns their secrets. */
 async function createTokens(pair: Pair, seed: number): Promise<readonly string[]> {
 	const dice = new Dice(seed);
 	const secrets: string[] = [];
@@ -76,7 +76,7 @@ const families = {
 	"queries, coordinates and events": ["catalogWrite", "query", "coordinate", "event"],
 } as const;
 
-describe("answers to tokens as the real Consul gives them", () => {
+describe("responses to requests with tokens match the real Consul's", () => {
 	let pair: Pair;
 	beforeAll(async () => {
 		pair = await startPair(newNetwork(), { managementToken: management });

@@ -7,7 +7,8 @@ import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { type Background, background, eventually, outcome, whileRunning } from "../support/programs.ts";
 
-// Runs the tools with an agent that denies by default, each with the rights that its page documents and no others.
+// Runs the tools against an agent that denies by default. Each tool has only the permissions that its documentation
+// lists.
 
 const host = newHost();
 const management = "6e0f2c1a-2f35-4b43-9d3c-6a1f0d1c9b7e";
@@ -46,7 +47,7 @@ async function createToken(...templates: readonly string[]): Promise<AclToken> {
 
 const policies = (templates: readonly string[]) => templates.map((TemplateName) => ({ TemplateName }));
 
-/** Gives a token the rights of these templates, and no others. */
+/** Gives a token exactly the permissions of these templates. */
 const grant = ({ AccessorID }: AclToken, ...templates: readonly string[]) =>
 	admin.acl.updateToken(AccessorID, { TemplatedPolicies: policies(templates) });
 
@@ -58,7 +59,7 @@ function start(program: string, ...args: readonly string[]): Background {
 	return running;
 }
 
-/** Runs a program to its end with a new token that has only these rights. */
+/** Runs a program to completion with a new token that has only these permissions. */
 async function runWith(templates: readonly string[], program: string, ...args: readonly string[]) {
 	writeFileSync(tokenFile, (await createToken(...templates)).SecretID);
 	return outcome(process.execPath, [`dist/${program}.js`, ...args], { env: environment });
@@ -147,7 +148,7 @@ test("disco connect and disco watch need service:read and node:read, and disco e
 	expect(await runWith(["disco/metrics"], "disco", "info")).toMatchObject({ exitCode: 0 });
 });
 
-test("disco acl removes an agent's token with an empty one, and the rights of a role with -no-merge", async () => {
+test("disco acl removes an agent's token with an empty one, and a role's permissions with -no-merge", async () => {
 	const env = { CONSUL_HTTP_ADDR: `${host}:8500`, CONSUL_HTTP_TOKEN: management };
 	const acl = (...args: readonly string[]) => outcome(process.execPath, ["dist/disco.js", "acl", ...args], { env });
 	const read = async () => (await fetch(`http://${agent.address}/v1/kv/app/color`)).status;

@@ -16,7 +16,7 @@ it("refuses members from outside of serf_lan_allowed_cidrs", async () => {
 		outcome(process.execPath, [program, "join", `-http-addr=${httpAddress}`, `${network}.64:${port}`]);
 	const names = async () => (await agent.client.agent.members()).map(({ Name }) => Name).sort();
 	try {
-		// As with Consul, an agent that is refused has already received the answer and believes that it has joined.
+		// As with Consul, a rejected agent has already received the reply and believes that it has joined.
 		await join(far.httpAddress);
 		expect(await join(near.httpAddress)).toMatchObject({ exitCode: 0 });
 		await eventually("the member that may come", async () => (await names()).join() === "n1,near");

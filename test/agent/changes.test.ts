@@ -6,7 +6,10 @@ import { createGate } from "../support/gate.ts";
 import { eventually } from "../support/programs.ts";
 import { startAgent } from "./support.ts";
 
-/** Tests how the typed client follows data and holds locks, over streams of disco's agent and over blocking queries of the real Consul. */
+/**
+ * Tests how the typed client watches data and holds locks, using streams with disco's agent and blocking queries with
+ * the real Consul.
+ */
 const consul = consulProgram();
 
 describe.each(["disco", "consul"])("%s", (name) => {

@@ -37,7 +37,7 @@ afterAll(async () => {
 	rmSync(dir, { recursive: true });
 });
 
-/** Starts a program whose debugger would have an address of its own. */
+/** Starts a program whose debugger, if enabled, would listen on its own address. */
 function run(args: readonly string[]) {
 	const debuggerHost = newHost();
 	const started = background(process.execPath, [`--inspect-port=${debuggerHost}:9229`, ...args], {

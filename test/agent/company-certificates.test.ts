@@ -23,10 +23,10 @@ function start(file: string, args: readonly string[], env: Readonly<Record<strin
 	return started;
 }
 
-describe("an intermediate authority in SSL_CERT_FILE", () => {
+describe("an intermediate CA in SSL_CERT_FILE", () => {
 	const company = testCa("company", testCa("root"));
 	const env = { SSL_CERT_FILE: join(dir, "company.pem"), NODE_EXTRA_CA_CERTS: "" };
-	/** The requests that have arrived, which proves that their client has accepted the certificate. */
+	/** The requests received so far. Each one proves that its client accepted the certificate. */
 	const seen: string[] = [];
 	const server = createSecureServer({ ...company.issue(["localhost"]), allowHTTP1: true }, (request, response) => {
 		seen.push(request.url);
@@ -131,7 +131,7 @@ describe("disco tls cert create", () => {
 		const [serverHost, clientHost] = [newHost(), newHost()];
 		const agent = (host: string, ...more: string[]) =>
 			start("disco", ["agent", `-node=${host}`, `-bind=${host}`, `-client=${host}`, "-hcl", hcl, ...more]);
-		// The start of the client must not wait for the catalog after each of its services.
+		// At startup, the client agent must not wait for the catalog after registering each service.
 		const services = Array.from({ length: 100 }, (_, at) => ({ name: `app-${at}` }));
 		writeFileSync(join(cwd, "services.json"), JSON.stringify({ services }));
 		const agents = [

@@ -15,11 +15,14 @@ beforeAll(async () => {
 });
 afterAll(() => agent.kill("SIGKILL"));
 
-/** Completion gives up on the agent after half a second, which a busy machine may need for an answer. */
+/** Completion gives up on the agent after half a second, but a busy machine may take that long to respond. */
 const slowTimers = `const { setTimeout: real } = globalThis;
 globalThis.setTimeout = (callback, ms = 0, ...rest) => real(callback, ms * 60, ...rest);`;
 
-/** Creates a folder with `disco` for the PATH and the completion of one shell, under the name by which this shell finds it. */
+/**
+ * Creates a directory with `disco` for the PATH and one shell's completion script, under the name that the shell looks
+ * for.
+ */
 async function prepared(shell: string, name: string) {
 	const dir = temporaryDir();
 	writeFileSync(join(dir, "slow.cjs"), slowTimers);
@@ -50,7 +53,7 @@ describe("completion", () => {
 		]);
 	});
 
-	// Runs the shell in a terminal, presses the TAB key for a subcommand, a folder and a key, and runs the line.
+	// Runs the shell in a terminal, presses TAB for a subcommand, a directory and a key, and runs the line.
 	it.each([
 		["bash", "disco.bash", "--norc", "source ./disco.bash"],
 		["zsh", "_disco", "-f", "fpath=($PWD $fpath); autoload -Uz compinit; compinit -u -D"],

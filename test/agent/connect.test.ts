@@ -29,7 +29,10 @@ afterEach(async () => {
 	for (const id of registered.splice(0)) await agent.client.agent.deregisterService(id);
 });
 
-/** Starts a server that sends its name to each client and then returns all data. It closes a connection after the client did. */
+/**
+ * Starts a server that sends its name to each client and then echoes all data. It closes a connection after the client
+ * does.
+ */
 async function echo(name: string): Promise<{ readonly port: number; readonly server: Server; cut(): void }> {
 	const sockets = new Set<Socket>();
 	const server = createServer({ allowHalfOpen: true }, (socket) => {
@@ -79,7 +82,7 @@ function open(port: number): Connection {
 	return { socket, text: () => text };
 }
 
-/** Opens a connection and returns the name of the server that it reaches; an empty text if it is refused. */
+/** Opens a connection and returns the name of the server that it reaches, or an empty string if it is refused. */
 async function whoAnswers(port: number): Promise<string> {
 	const { socket, text } = open(port);
 	socket.on("data", () => socket.end());
@@ -104,7 +107,7 @@ test("balances connections, follows changes, keeps open connections, and sends n
 	const first = open(port);
 	await said(first, "a\n");
 	await register("redis", "b", b.port);
-	// A new connection goes to the instance with the fewest ones.
+	// A new connection goes to the instance with the fewest connections.
 	await eventually("the new instance", async () => (await whoAnswers(port)) === "b");
 	await agent.client.call({ method: "PUT", path: "/v1/agent/service/drain/a", query: { for: "1h" } });
 	await eventually("nobody new at a", async () => {
@@ -140,7 +143,7 @@ test("forwards several ports, passes on data after one side has ended, and repla
 	for (let count = 0; count < 10; count++) expect(await whoAnswers(ports[1])).toBe("db");
 	const { socket, text } = open(ports[0]);
 	const sent = Buffer.alloc(8 * 1024 * 1024, "0123456789abcdef\n");
-	// The other side has received everything only after this side has ended.
+	// The other side finishes receiving only after this side has closed.
 	socket.end(sent);
 	await once(socket, "end");
 	expect(Buffer.from(text(), "latin1").subarray(4).equals(sent)).toBe(true);
@@ -172,7 +175,7 @@ test("limits the number of connections, and stops the sender if the receiver doe
 	const [one, two] = [open(port), open(port)];
 	const chunk = Buffer.alloc(1024 * 1024);
 	let stuck = false;
-	// The system's buffers have some megabytes per socket. Without a limit, the proxy would store all this data in its memory.
+	// The kernel buffers a few megabytes per socket. Without a limit, the proxy would hold all of this data in memory.
 	for (let megabytes = 0; megabytes < 256 && !stuck; megabytes++) {
 		const taken = new Promise<boolean>((resolve) => void one.socket.write(chunk, () => resolve(true)));
 		const patience = new Promise<boolean>((resolve) => void setTimeout(() => resolve(false), 2_000));

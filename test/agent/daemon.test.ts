@@ -74,7 +74,7 @@ longIt(
 
 it("writes its log to syslog, with priorities", async () => {
 	const dir = temporaryDir();
-	// Replaces the system's `logger`, and keeps its input.
+	// Replaces the system's `logger` and saves its input.
 	const got = join(dir, "got");
 	writeFileSync(join(dir, "logger"), `#!/bin/sh\nexec cat > ${got}\n`);
 	chmodSync(join(dir, "logger"), 0o755);

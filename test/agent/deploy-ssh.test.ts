@@ -7,7 +7,7 @@ import { type Background, background, eventually, succeed, whileRunning } from "
 import { programPath } from "../support/tools.ts";
 import { freePort } from "./support.ts";
 
-// Counts the logins of Docker's real client and Compose at a real sshd. The engine behind it has no containers.
+// Counts how often the real Docker CLI and Compose log in to a real sshd. The engine behind it has no containers.
 
 // A longer path would leave no room for the sockets below it.
 const directory = mkdtempSync("/tmp/ssh-test-");
@@ -72,7 +72,7 @@ afterAll(async () => {
 const count = (pattern: RegExp) => sshd.output().match(pattern)?.length ?? 0;
 const logins = () => count(/Accepted publickey/g);
 
-/** Runs statements in a process of their own, which has connected as `disco deploy` does. */
+/** Runs statements in a separate process that has connected the way `disco deploy` does. */
 function connectAndRun(statements: string, variables: Record<string, string>): Background {
 	const adapters = join(process.cwd(), "cli/commands/deploy/adapters");
 	const script = `

@@ -40,7 +40,7 @@ async function status(): Promise<DevStatus> {
 	return (await response.json()) as DevStatus;
 }
 
-/** Returns HAProxy's answer for a host name, or the text of an error. */
+/** Returns HAProxy's response for a host name, or the error message. */
 function ask(hostName: string): Promise<string> {
 	return new Promise((resolve) => {
 		const request = get({ host, port: 8080, headers: { Host: hostName }, agent: false }, (response) => {
@@ -64,7 +64,10 @@ async function addresses(name: string): Promise<readonly number[]> {
 	return records.map(({ port }) => port);
 }
 
-/** Returns the IDs of all processes that `disco dev` started: their command line or environment contains the folder or the address. */
+/**
+ * Returns the IDs of all processes that `disco dev` started, which have the directory or the address in their command
+ * line or environment.
+ */
 function processesOf(dir: string): readonly string[] {
 	return readdirSync("/proc")
 		.filter((pid) => /^\d+$/.test(pid) && Number(pid) !== process.pid)
@@ -129,7 +132,7 @@ describe("disco dev", () => {
 		await register("web", Instances[1]?.Port);
 		await eventually("a new service is served", async () => (await ask("web.localhost")) === "Hello from api-2");
 		await eventually("the reload has ended", () => program.output().includes("HAProxy reloaded"));
-		// During a reload, the master executes itself again, with other arguments before -W.
+		// During a reload, the master re-executes itself with different arguments before -W.
 		const isMaster = (pid: string) =>
 			readOr(`/proc/${pid}/cmdline`).startsWith("haproxy\0-W") &&
 			childrenOf(program.child.pid).flatMap(childrenOf).includes(Number(pid));
@@ -153,7 +156,7 @@ describe("disco dev", () => {
 		await expectNothingLeft(dir);
 	});
 
-	it("runs the template of -template, and keeps the former file while HAProxy refuses the new one", async () => {
+	it("runs the template of -template, and keeps the previous file while HAProxy rejects the new one", async () => {
 		const dir = temporaryDir();
 		const text = readFileSync("examples/haproxy/haproxy.ctmpl", "utf8");
 		writeFileSync(join(dir, "own.ctmpl"), `${text}{{ keyOrDefault "extra" "# my own" }}\n`);
@@ -182,7 +185,7 @@ describe("disco dev", () => {
 		await eventually("the folders are removed, too", () => readdirSync(dir).length === 0);
 	});
 
-	it("finds HAProxy outside of the PATH, and its URL answers when it is printed", async () => {
+	it("finds HAProxy outside of the PATH, and its URL responds as soon as it is printed", async () => {
 		const program = start(["dev", `-bind=${host}`], { cwd: temporaryDir(), inside: ["env", "PATH=/nonexistent"] });
 		running.add(program);
 		const url = await eventually("the URL", () => /HAProxy +(http:\S+)/.exec(program.output())?.[1]);

@@ -7,8 +7,8 @@ import type { Step } from "./differential/dice.ts";
 import { compareResponses, comparerOf, compareState, forget } from "./differential/sequence.ts";
 import type { WireReply } from "./differential/sides.ts";
 
-// Tests what ends a session, what happens to its locks, and how long they stay locked: the real Consul and disco get the same
-// requests, and the whole state is compared after each write.
+// Tests what ends a session, what happens to its locks, and how long they stay locked: the real Consul and disco get
+// the same requests, and the whole state is compared after each write.
 
 /** Longer than any pause between two requests on a busy machine. */
 const lockDelay = "8s";
@@ -25,7 +25,7 @@ describe("sessions and locks behave like those of the real Consul", () => {
 		comparer = comparerOf(pair.sides);
 	});
 
-	/** Sends a request to both. Fails if the answers differ, or the data that can be read afterwards. */
+	/** Sends a request to both agents. Fails if the responses differ, or if the resulting state does. */
 	async function same(method: string, path: string, body?: unknown, gives?: string): Promise<WireReply> {
 		const step: Step = {
 			method,

@@ -3,9 +3,8 @@ import { newNetwork } from "../support/addresses.ts";
 import { type Pair, startPair } from "./differential/agents.ts";
 import { compareSequence, forget } from "./differential/sequence.ts";
 
-// The real Consul and disco get the same random requests, and status, headers and body of their answers must be equal. After
-// each write the whole state is compared, as far as the API shows it. Each index of the one must correspond to exactly one index
-// of the other.
+// The real Consul and disco get the same random requests, and the status, headers and body of their responses must
+// match. After each write, all state that the API exposes is compared. Their indexes must map one to one.
 
 const isExploring = process.env["DISCO_EXPLORE"] !== undefined;
 const sequences = isExploring ? 200 : 2;
@@ -20,7 +19,7 @@ const families = {
 	"what does not exist, and what is malformed": ["odd", "coordinate", "event"],
 } as const;
 
-describe("HTTP answers are those of the real Consul", () => {
+describe("HTTP responses match the real Consul's", () => {
 	let pair: Pair;
 	beforeAll(async () => {
 		pair = await startPair(newNetwork());

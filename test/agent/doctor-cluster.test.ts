@@ -23,7 +23,7 @@ async function run(command: string, host: string, args: readonly string[] = []) 
 	return { exitCode, json: JSON.parse(stdout) as unknown };
 }
 
-/** Repeats `disco doctor` until it finds exactly these faults, and returns them. */
+/** Reruns `disco doctor` until it finds exactly these problems, and returns them. */
 async function finds(host: string, codes: readonly string[]): Promise<readonly Found[]> {
 	let last: readonly string[] = [];
 	const seen = eventually(codes.join() || "nothing", async () => {
@@ -51,7 +51,7 @@ describe("disco doctor in a cluster that loses its servers", () => {
 	}, 60_000);
 	afterAll(() => cluster.close());
 
-	it("finds no faults in a healthy cluster, at servers and at clients", async () => {
+	it("finds no problems in a healthy cluster, on servers or clients", async () => {
 		await finds(`${prefix}.1`, []);
 		await finds(`${prefix}.4`, []);
 		const { exitCode, json } = await run("status", `${prefix}.4`);
@@ -158,7 +158,7 @@ describe("disco doctor finds", () => {
 		await finds(`${network}.31`, []);
 		const install = ["keyring", "-install", randomBytes(32).toString("base64"), `-http-addr=${network}.31:8500`];
 		expect((await outcome(process.execPath, [program, ...install])).exitCode).toBe(0);
-		// A new member would get a key that was installed moments before.
+		// Restart the server, because a new member would otherwise be given the key that was just installed.
 		await server.end("SIGKILL");
 		server.start();
 		await finds(`${network}.31`, []);
@@ -186,7 +186,7 @@ describe("disco doctor finds", () => {
 	it("a server whose clock is wrong", async () => {
 		startOne("s1", `${network}.51`, ["-server", "-bootstrap"]);
 		startOne("s2", `${network}.52`, ["-server", `-retry-join=${network}.51`, `-client=${network}.53`]);
-		// Passes on the second server's answers with the time of a machine whose clock is a minute late.
+		// Proxies the second server's responses, with the timestamp of a machine whose clock is a minute behind.
 		const late = createServer((request, response) => {
 			fetch(`http://${network}.53:8500${request.url}`).then(async (reply) => {
 				const date = new Date(Date.now() - 60_000).toUTCString();
@@ -231,7 +231,7 @@ describe("the verdict", () => {
 		await expect.poll(present, { timeout: 40_000, interval: 200 }).toEqual(codes);
 	}
 
-	it("follows a balancer from another agent, and still answers without a leader", async () => {
+	it("follows a balancer from another agent, and still responds without a leader", async () => {
 		const cluster = await startCluster(newNetwork(), {
 			args: ["-hcl", 'autopilot { server_stabilization_time = "0s" }'],
 			multiplier: 2,
@@ -310,7 +310,7 @@ describe("the verdict", () => {
 			const first = await agent.client.status.verdict({ routes: true });
 			expect(first.Status).toBeOneOf(first.Balancers?.length === 0 ? ["unknown"] : ["unknown", "ok"]);
 			await expectCodes(agent.client, []);
-			// A tool is missed only after it has reported for five seconds.
+			// A tool counts as missing only if it had been reporting for five seconds.
 			await eventually("ten seconds of the agent", async () =>
 				(await agent.client.agent.metrics()).Gauges.some(
 					({ Name, Value }) => Name.endsWith("uptime_seconds") && Value > 10,

@@ -29,7 +29,7 @@ async function doctor(address: string, args: readonly string[] = []) {
 	return { exitCode, codes };
 }
 
-/** Starts an HTTP server that replaces the agent. */
+/** Starts an HTTP server that stands in for the agent. */
 async function instead(listener: RequestListener): Promise<string> {
 	const server = createServer(listener).listen(0, host);
 	await once(server, "listening");
@@ -42,7 +42,7 @@ async function emptyResolver(): Promise<string> {
 	const socket = createSocket("udp4");
 	socket.on("message", (message, { port, address }) => {
 		const { id, questions } = decode(message);
-		// The flags 3 mean NXDOMAIN.
+		// A flags value of 3 means NXDOMAIN.
 		socket.send(encode({ type: "response", id: id ?? 0, flags: 3, questions: questions ?? [] }), port, address);
 	});
 	socket.bind(0, host);
@@ -77,12 +77,12 @@ describe("disco doctor finds", () => {
 	});
 	afterAll(() => agent.kill("SIGKILL"));
 
-	/** Causes a fault, requires that its code is found, and removes the fault again. */
+	/** Injects a fault, asserts that its code is reported, and removes the fault again. */
 	async function found(code: string, fault: () => Promise<() => Promise<unknown>>) {
 		const repair = await fault();
 		const seen = await eventually(code, async () => {
 			const each = await doctor(agent.httpAddress);
-			// A check without a result has another code.
+			// A check that has no result yet is reported with a different code.
 			return each.codes.includes(code) ? each : undefined;
 		});
 		await repair();
@@ -218,7 +218,7 @@ describe("disco doctor finds", () => {
 		}));
 
 	it("CHECK_TIMEOUT", async () => {
-		// A server that accepts connections and never answers.
+		// A server that accepts connections but never responds.
 		const silent = createTcpServer().listen(0, host);
 		await once(silent, "listening");
 		const { port } = silent.address() as AddressInfo;
@@ -290,7 +290,7 @@ describe("disco doctor finds", () => {
 		const inside = ["unshare", "--net", "sh", "-c", network, "sh"];
 		const open = start(["agent", "-dev", "-bind=192.0.2.7", "-client=0.0.0.0", "-node=n1"], { inside });
 		try {
-			// While no agent answers, disco doctor tries to open the agent's ports, and reports those that are in use.
+			// While no agent responds, disco doctor tries to open the agent's ports and reports those that are in use.
 			await whileRunning([open], "an agent in its own network", () => /\[INFO\].* ready/.test(open.output()));
 			const inNetwork = ["--net", "-t", String(open.child.pid), process.execPath, program];
 			const { stdout } = await outcome("nsenter", [...inNetwork, "doctor", "-format=json"]);
@@ -321,7 +321,7 @@ describe("disco doctor finds", () => {
 		});
 		try {
 			chmodSync(dir, 0o777);
-			// A socket for all addresses uses the machine's first address for its answers.
+			// A socket bound to all addresses sends its replies from the machine's first address.
 			const address = open.httpAddress.replace(open.host, "127.0.0.1");
 			// Whether API_OPEN is found depends on the addresses of this machine.
 			const codes = (await doctor(address)).codes.filter((code) => code !== "API_OPEN");

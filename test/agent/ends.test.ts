@@ -7,10 +7,10 @@ import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { freePort, program, start, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
-/** Each agent has its own address, so that all can use the usual ports. */
+/** Each agent has its own address, so that all can use the default ports. */
 const prefix = newNetwork();
 
-/** Starts a client agent and resolves when its HTTP API answers. */
+/** Starts a client agent and resolves when its HTTP API responds. */
 async function startClientAgent(host: string, args: readonly string[]): Promise<TestAgent> {
 	const started = start(["agent", `-data-dir=${temporaryDir()}`, `-bind=${host}`, `-client=${host}`, ...args]);
 	const httpAddress = `${host}:8500`;

@@ -4,8 +4,8 @@ import { newHost } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { startAgent, type TestAgent } from "./support.ts";
 
-// Tests all methods of the npm package `consul`, a client that was written for Consul. The answers must be those of the real
-// Consul 1.14. The service mesh is outside of the project.
+// Tests all methods of the npm package `consul`, a client that was written for Consul. The results must match those of
+// the real Consul 1.14. The service mesh is out of scope.
 
 const host = newHost();
 
@@ -35,7 +35,7 @@ describe("the npm package consul", () => {
 		expect(await consul.kv.get("app/none")).toBeFalsy();
 		expect(await consul.kv.keys("app/")).toEqual(["app/a", "app/b"]);
 		expect(await consul.kv.get({ key: "app/", recurse: true })).toHaveLength(2);
-		// The package returns undefined instead of false, also with the real Consul.
+		// The package returns undefined instead of false, even with the real Consul.
 		expect(await consul.kv.set({ key: "app/a", value: "2", cas: 1 })).toBeFalsy();
 		expect(await consul.kv.set({ key: "app/a", value: "2", cas: found?.ModifyIndex ?? 0 })).toBe(true);
 		expect(await consul.kv.del({ key: "app/", recurse: true })).toBe(true);

@@ -29,7 +29,7 @@ async function connected(port: number, options: ConnectionOptions = {}): Promise
 
 const get = (path: string, more = "") => `GET ${path} HTTP/1.1\r\nHost: x\r\n${more}\r\n`;
 
-/** Sends a request and reads until the text arrives. Rejects if the connection ends before. */
+/** Sends a request and reads until `until` arrives. Rejects if the connection closes first. */
 function response(socket: TLSSocket, request: string, until: string): Promise<string> {
 	return new Promise((resolve, reject) => {
 		let text = "";
@@ -52,13 +52,13 @@ describe("HTTPS", () => {
 	const secureAgent = (own: HttpTls, more: Partial<HttpConfig> = {}) =>
 		agent({ listen: [secureAddress], ...more }, { tls: own });
 
-	it("answers quick and general requests on one connection", async () => {
+	it("handles quick and general requests on one connection", async () => {
 		const { port } = await secureAgent(tls(server));
 		const socket = await connected(port);
 		expect(socket.alpnProtocol).toBe(false);
 		const put = "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc";
 		expect(await response(socket, put, "true")).toContain("200 OK");
-		// These are two quick requests at once, one that moves the connection to node:http, and one after that.
+		// Send two pipelined quick requests, then one that moves the connection to node:http, and then one more.
 		expect(await response(socket, get("/v1/kv/a?raw") + get("/v1/kv/a?raw"), "abc")).toContain("200 OK");
 		expect(await response(socket, get("/v1/kv/a?raw", "Keep-Alive: timeout=5\r\n"), "abc")).toContain("200 OK");
 		expect(await response(socket, get("/v1/status/leader"), leader)).toContain("200 OK");
@@ -72,7 +72,7 @@ describe("HTTPS", () => {
 		socket.destroy();
 	});
 
-	it("takes only clients with a certificate of the authority when incoming connections are verified", async () => {
+	it("accepts only clients with a certificate from the CA when incoming connections are verified", async () => {
 		const { port } = await secureAgent(tls(server, true));
 		const refused = async (options: ConnectionOptions) => {
 			const socket = await connected(port, options);
@@ -106,7 +106,7 @@ describe("HTTPS", () => {
 		for (const socket of [before, after, again]) socket.destroy();
 	});
 
-	it("answers large writes and unusual requests", async () => {
+	it("handles large writes and unusual requests", async () => {
 		const { port, store } = await secureAgent(tls(server));
 		const socket = await connected(port);
 		const value = "x".repeat(400_000);

@@ -13,7 +13,9 @@ interface Acknowledged {
 	readonly services: Set<string>;
 }
 
-/** Writes as fast as possible until the agent is killed. A write without an answer may have been stored or not. */
+/**
+ * Writes as fast as possible until the agent is killed. A write that got no response may or may not have been stored.
+ */
 async function writeUntilGone(agent: TestAgent, round: number, worker: number, known: Acknowledged): Promise<void> {
 	for (let each = 0; ; each++) {
 		const key = `w${worker}`;
@@ -23,7 +25,7 @@ async function writeUntilGone(agent: TestAgent, round: number, worker: number, k
 				const id = `s-${round}-${each}`;
 				await agent.client.agent.registerService({ ID: id, Name: "s", Port: 1000 + (each % 1000), Tags: [id] });
 				known.services.add(id);
-				// Remove some services again, which must be remembered, too.
+				// Deregister some services, which must also survive the kill.
 				if (each % 3 === 2) {
 					const gone = `s-${round}-${each - 1}`;
 					known.services.delete(gone);
@@ -49,7 +51,7 @@ it(`loses no acknowledged write when it is killed ${kills} times at random momen
 		const agent = await startAgent(host, { dir, httpPort });
 		for (const [key, value] of known.values) {
 			const kept = (await agent.client.kv.raw(key)).value?.toString() ?? "nothing";
-			// The write after the last acknowledged one may have been stored although it was not answered.
+			// The write after the last acknowledged one may have been stored even though it got no response.
 			expect(later(kept, value), `${key} is ${kept}, acknowledged was ${value}`).toBe(true);
 		}
 		const here = await agent.client.agent.services();
@@ -59,7 +61,7 @@ it(`loses no acknowledged write when it is killed ${kills} times at random momen
 			expect(inCatalog.has(id), `service ${id} in the catalog`).toBe(true);
 		}
 		const writers = [0, 1, 2, 3].map((worker) => writeUntilGone(agent, round, worker, known));
-		// On a busy machine, the first answer may take longer than the random pause.
+		// On a busy machine, the first response may take longer than the random pause.
 		await eventually("the first registration", async () => known.services.has(`s-${round}-0`));
 		await new Promise((resolve) => setTimeout(resolve, Math.random() * 250));
 		await agent.kill("SIGKILL");

@@ -12,14 +12,14 @@ const id = "b1a5c3d2-0000-4000-8000-000000000001";
 const dir = temporaryDir();
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-/** A state machine of tomorrow: its snapshots have records of type 99. */
+/** The state machine of a future version, whose snapshots contain records of type 99. */
 const machine: StateMachine<undefined> = {
 	apply: () => undefined,
 	snapshot: () => [Uint8Array.of(2, 99, 0)],
 	restore: async () => {},
 };
 
-/** Writes the data folder of a single server that a newer version has used. */
+/** Writes the data directory of a single server, as a newer version would leave it. */
 async function writeData(dataDir: string, snapshotAfterEntries: number): Promise<void> {
 	mkdirSync(dataDir, { recursive: true });
 	writeFileSync(join(dataDir, "node-id"), id);

@@ -3,7 +3,10 @@ import { newHost } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { startAgent, type TestAgent } from "./support.ts";
 
-/** Registers all kinds of mistakes that people and scripts make. None of them may stop the agent or delay its answers. */
+/**
+ * Registers checks with all kinds of mistakes that people and scripts make. None of them may crash the agent or delay
+ * its responses.
+ */
 const host = newHost();
 let agent: TestAgent;
 
@@ -80,7 +83,7 @@ const checks: readonly Readonly<Record<string, unknown>>[] = [
 	{ HTTP: "http://127.0.0.1:1/", SuccessBeforePassing: -1 },
 ];
 
-it("continues to answer, whatever checks are registered", async () => {
+it("keeps responding, whatever checks are registered", async () => {
 	let registered = 0;
 	const register = async (check: (typeof checks)[number], at: number) => {
 		const id = `odd-${at}`;
@@ -92,7 +95,7 @@ it("continues to answer, whatever checks are registered", async () => {
 		if (response.status === 200) registered++;
 	};
 	await Promise.all(checks.map(register));
-	// Most are accepted, as by Consul, so that their probes really run.
+	// As in Consul, most are accepted, so their probes really run.
 	expect(registered).toBeGreaterThan(checks.length / 2);
 	await eventually("every check that is probed has a result", async () => {
 		expect(agent.child.exitCode).toBeNull();

@@ -5,7 +5,9 @@ import { startAgent, type TestAgent } from "./support.ts";
 
 const network = newNetwork();
 
-/** A busy client and a modest one have addresses of their own, because the agent gives each address the same processor time. */
+/**
+ * The busy client and the modest one use separate addresses, because the agent gives each address the same CPU time.
+ */
 const [busy, modest] = [`${network}.21`, `${network}.22`];
 const serviceCount = 1_000;
 
@@ -48,7 +50,7 @@ function statuses(outcomes: readonly Outcome[]): readonly unknown[] {
 	return [...new Set(outcomes.map(({ status }) => status))];
 }
 
-it("refuses no request of a normal burst: many services that register at once, and many clients that wake together", async () => {
+it("rejects no request in a normal burst: many services that register at the same time, and many clients that wake together", async () => {
 	const names = Array.from({ length: serviceCount }, (_, at) => `service-${at}`);
 	const registered = await Promise.all(
 		names.map((Name) => ask("PUT", "/v1/agent/service/register", { body: JSON.stringify({ Name }) })),
@@ -67,7 +69,7 @@ it("refuses a part of a busy client's requests, but none of another client's, an
 	let count = 0;
 	const load = Array.from({ length: 600 }, async () => {
 		while (!isOver) {
-			// Each filter is another one, so that the agent has to apply it to all services.
+			// Each filter is different, so that the agent has to apply it to all services.
 			const filter = encodeURIComponent(`Service == "service-${count++}"`);
 			const outcome = await ask("GET", `/v1/agent/services?filter=${filter}`, { from: busy });
 			if (outcome.status !== 200) refused.push(outcome);

@@ -9,7 +9,7 @@ const host = newHost();
 const key = Buffer.alloc(32, 7).toString("base64");
 const args = [`-encrypt=${key}`];
 
-/** Returns every file in the folder except the log, because other tests damage its end. */
+/** Returns every file in the directory except the log, because other tests cover damage to the end of the log. */
 function smallFiles(dir: string): readonly string[] {
 	return readdirSync(dir, { recursive: true, encoding: "utf8" })
 		.map((name) => join(dir, name))

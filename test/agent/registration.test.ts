@@ -16,7 +16,7 @@ describe("an agent in memory", () => {
 	let resolver: Resolver;
 	beforeAll(async () => {
 		agent = await startAgent(host);
-		// After three quick answers, the resolver shortens its time-out to 250 ms. Each further try doubles it.
+		// After three quick answers, the resolver shortens its timeout to 250 ms. Each retry doubles it.
 		resolver = new Resolver({ timeout: 5_000, tries: 8 });
 		resolver.setServers([`${host}:${agent.dnsPort}`]);
 	});
@@ -36,7 +36,7 @@ describe("an agent in memory", () => {
 		await expect(resolver.resolve4("now.service.consul")).rejects.toThrow("ENOTFOUND");
 	});
 
-	it("accepts the published example, and returns it in answers when its check passes", async () => {
+	it("accepts the published example, and returns it in query results when its check passes", async () => {
 		const service = createServer((_, response) => response.end("fine")).listen(0, host);
 		await once(service, "listening");
 		const { port } = service.address() as AddressInfo;
@@ -77,7 +77,7 @@ describe("an agent in memory", () => {
 		expect(stderr.trim().split("\n")).toHaveLength(1);
 	});
 
-	it("refuses a data folder that another agent uses, and one without write permission", async () => {
+	it("rejects a data directory that another agent uses, and one without write permission", async () => {
 		const dir = temporaryDir();
 		const holder = await startAgent(`${network}.13`, { dir });
 		const second = start([

@@ -9,7 +9,7 @@ import { eventually } from "../support/programs.ts";
 
 afterEach(closeAgents);
 
-/** Makes node:http answer, where each client has a stream of its own. */
+/** This header makes node:http handle the request, which gives each client its own stream. */
 const unusual = { "Keep-Alive": "timeout=5" };
 
 async function listen(url: string, headers = {}) {

@@ -8,11 +8,12 @@ import { newHost } from "../support/addresses.ts";
 import { consulProgram, type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { succeed } from "../support/programs.ts";
 
-// The archives were saved by Consul 1.14.4, and the JSON files next to them have requests to that Consul with their answers.
+// The archives were saved by Consul 1.14.4. The JSON files next to them contain requests to that Consul and its
+// responses.
 const recorded = "agent/snapshot/consul/testing";
 const consulPath = consulProgram();
 const management = "7fd1b2a0-55c5-4b7e-9d3f-0a1b2c3d4e5f";
-/** Only Consul has them. */
+/** Only Consul has these fields. */
 const meshFields = ["Proxy", "Connect", "PeerName"];
 const withAcls = [
 	"-hcl",
@@ -57,9 +58,9 @@ describe("a snapshot that disco saves for Consul", () => {
 		expect(response.status).toBe(200);
 	};
 
-	it.each(["catalog", "keys"])("makes the real Consul answer as before (%s)", async (name) => {
+	it.each(["catalog", "keys"])("makes the real Consul respond as before (%s)", async (name) => {
 		const file = join(dir, `${name}.snap`);
-		// The command saves the present state next to the file that it restores.
+		// The command saves the current state next to the file that it restores.
 		const copy = join(dir, `recorded-${name}.snap`);
 		copyFileSync(`${recorded}/${name}.snap`, copy);
 		await run("restore", copy);

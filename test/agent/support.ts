@@ -17,7 +17,7 @@ export function temporaryDir(): string {
 
 let portCount = 0;
 
-/** Returns a port that no other running test has, and that is free for TCP. */
+/** Returns a free TCP port that no other running test uses. */
 export async function freePort(host: string): Promise<number> {
 	for (let tried = 0; tried < workerPorts.count; tried++) {
 		const port = workerPorts.first + (portCount++ % workerPorts.count);
@@ -43,8 +43,8 @@ export interface TestProgram {
 }
 
 /**
- * Starts the program. `inside` is a command before it that runs it elsewhere and replaces itself (`nsenter`). `build` selects
- * another build than that of this checkout.
+ * Starts the program. `inside` is a command prefix, such as `nsenter`, that execs it elsewhere. `build` selects a build
+ * other than this checkout's.
  */
 export function start(
 	args: readonly string[],
@@ -72,7 +72,10 @@ export interface TestAgent extends TestProgram {
 	kill(signal: NodeJS.Signals): Promise<void>;
 }
 
-/** Starts an agent and waits for its API: with `dir` a server that stores its data there, otherwise one that stores it in memory. */
+/**
+ * Starts an agent and waits for its API. The agent is a server that stores its data in `dir`, or in memory if `dir` is
+ * omitted.
+ */
 export async function startAgent(
 	host: string,
 	options: {

@@ -12,7 +12,7 @@ const network = newNetwork();
 
 const disco = (dir: string, ...args: string[]) => succeed(process.execPath, [program, ...args], { cwd: dir });
 
-/** Creates an authority, and certificates for the agent and the command line, with `disco tls`. */
+/** Uses `disco tls` to create a CA, and certificates for the agent and the command line. */
 async function certificates(dir: string): Promise<void> {
 	await disco(dir, "tls", "ca", "create");
 	await disco(dir, "tls", "cert", "create", "-server");

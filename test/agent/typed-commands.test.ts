@@ -5,7 +5,10 @@ import { newHost } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { program, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
-/** Runs command lines with typing errors. If a line cannot be meant like this, it is refused with an error that says what to do. */
+/**
+ * Runs command lines with typos. A line that cannot be what the user meant is rejected with an error that says what to
+ * do.
+ */
 describe("disco with mistyped words", () => {
 	const host = newHost();
 	let agent: TestAgent;

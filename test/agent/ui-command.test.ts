@@ -13,7 +13,7 @@ describe("disco ui", () => {
 	const opened = join(dir, "opened");
 	const browser = join(dir, "browser");
 	beforeAll(async () => {
-		// It writes the URL that it was given and the one to which that redirects.
+		// This script records the URL that it was given, and the URL's redirect target.
 		const code = `fetch(process.argv[1], { redirect: "manual" }).then(({ headers }) =>
 			require("fs").writeFileSync("${opened}", process.argv[1] + " " + headers.get("location")))`;
 		writeFileSync(browser, `#!/bin/sh\nexec ${process.execPath} -e '${code}' "$1"\n`);

@@ -19,7 +19,7 @@ afterAll(() => pair.stop());
 const send = (side: Side, method: string, path: string, body?: unknown) =>
 	side.send({ method, path: `/v1/${path}`, ...(body === undefined ? {} : { body: JSON.stringify(body) }) });
 
-/** Requires that both agents give the expected result. */
+/** Asserts that both agents return the expected result. */
 async function both<Result>(act: (side: Side) => Promise<Result>, expected: Result): Promise<void> {
 	for (const side of pair.sides) expect(await act(side), side.name).toEqual(expected);
 }

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome } from "../support/programs.ts";
 
-// Tests requests as the route of DISCO_UI sends them, at an agent that allows local programs everything.
+// Tests requests as the DISCO_UI route forwards them, against an agent that gives local programs full access.
 
 const host = `${newNetwork()}.1`;
 const token = "5b0c7f0e-3d0e-4c53-9d52-0d8c1c1f6a01";

@@ -14,7 +14,8 @@ import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually } from "../support/programs.ts";
 import { awsStandIn, region, secretPrefix } from "./aws-stand-in.ts";
 
-// aws.test.ts runs this program in a network namespace, so that a fault cannot make it reach AWS or a real metadata service.
+// aws.test.ts runs this program in a network namespace, so that a bug cannot make it reach AWS or a real metadata
+// service.
 if (Object.keys(networkInterfaces()).join() !== "lo")
 	throw new Error("this program needs a network that has only loopback");
 
@@ -80,7 +81,7 @@ await finds([`${server} region=${region}`], /no AWS credentials found .*IAM role
 await finds([`${server} ${keys}wrong`], /status 401 and "AuthFailure"$/);
 await finds([`${server} ${keys}wrong`, "provider=gce", "10.0.0.7"], "10.0.0.7 by undefined");
 
-// The proxy leads to the stand-in, which has a certificate for the usual name of the endpoint.
+// The proxy leads to the stand-in, which has a certificate for the endpoint's standard host name.
 const usualName = `ec2.${region}.amazonaws.com`;
 const ca = testCa("AWS");
 process.env["SSL_CERT_FILE"] = join(dir, "ca.pem");
@@ -98,7 +99,8 @@ const proxy = createServer().on("connect", (request, socket) => {
 await once(proxy.listen(9002, "127.0.0.1").unref(), "listening");
 await finds(["provider=aws tag_key=role tag_value=server"], "127.0.0.1 by instance", {
 	HTTPS_PROXY: "http://127.0.0.1:9002",
-	// Metadata never goes through a proxy, and none listens here. 0.0.0.0 reaches the stand-in without being exempt as loopback.
+	// Metadata requests must never use a proxy, so nothing listens at this address. 0.0.0.0 reaches the stand-in without
+	// being exempt as loopback.
 	HTTP_PROXY: "http://127.0.0.1:9003",
 	AWS_EC2_METADATA_SERVICE_ENDPOINT: "http://0.0.0.0:9000",
 });

@@ -2,7 +2,7 @@ import { createHash, createHmac } from "node:crypto";
 import type { IncomingMessage, RequestListener } from "node:http";
 import { text } from "node:stream/consumers";
 
-// Plays the parts of AWS that `provider=aws` uses: the metadata of an instance and of a task, EC2 and ECS.
+// Simulates the parts of AWS that `provider=aws` uses: instance metadata, task metadata, EC2 and ECS.
 
 /** The secret of each access key is its ID with this prefix. */
 export const secretPrefix = "secret-of-";
@@ -15,7 +15,7 @@ const roleKeys = (id: string): Response => [
 	JSON.stringify({ AccessKeyId: id, SecretAccessKey: `${secretPrefix}${id}`, Token: "session" }),
 ];
 
-/** Returns a handler of requests. `signers` gets the ID of the key of each correctly signed request. */
+/** Returns a request handler. `signers` collects the access key ID of each correctly signed request. */
 export function awsStandIn(serverAddress: string, signers: string[]): RequestListener {
 	function reply(request: IncomingMessage, body: string): Response {
 		if (request.method !== "POST") return metadata(request);
@@ -38,7 +38,7 @@ export function awsStandIn(serverAddress: string, signers: string[]): RequestLis
 		});
 }
 
-/** Below `/v1`, the instance's metadata have no sessions. */
+/** Under `/v1`, the instance metadata service has no sessions. */
 function metadata({ url = "", method, headers }: IncomingMessage): Response {
 	if (url === "/task/task") return [200, JSON.stringify({ TaskARN: `arn:aws:ecs:${region}:1:task/a/b` })];
 	if (url === "/task/keys") return headers.authorization === "task-token" ? roleKeys("task") : [401, ""];
@@ -49,7 +49,7 @@ function metadata({ url = "", method, headers }: IncomingMessage): Response {
 	return url.endsWith("/latest/meta-data/iam/security-credentials/role") ? roleKeys("instance") : [404, ""];
 }
 
-/** Verifies a signature of version 4 without the library that made it. */
+/** Verifies a Signature Version 4 independently of the library that created it. */
 export function signerOf(
 	{ method, url = "", headers }: IncomingMessage,
 	body: string,
@@ -71,7 +71,7 @@ export function signerOf(
 		: undefined;
 }
 
-/** The tag `role=server` finds the test's server, and `role=many & more` two pages. */
+/** The tag `role=server` matches the test's server, and `role=many & more` matches two pages of results. */
 function instances(form: URLSearchParams, serverAddress: string): string {
 	const filters = ["1.Name", "1.Value.1", "2.Name", "2.Value.1"].map((name) => form.get(`Filter.${name}`)).join();
 	const page = (items: string, next = "") =>
@@ -88,7 +88,7 @@ function instances(form: URLSearchParams, serverAddress: string): string {
 	return page(instance("10.0.0.1", more), "<nextToken>a+b/c=</nextToken>");
 }
 
-/** Each of two clusters has a server and a task with another tag. */
+/** Each of the two clusters has a server and a task with a different tag. */
 function tasks(
 	action: string,
 	{

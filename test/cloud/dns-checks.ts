@@ -12,7 +12,8 @@ import { cloudflareError, cloudflareStandIn } from "./cloudflare-stand-in.ts";
 import { type Mirror, serve } from "./dns-stand-in.ts";
 import { route53Error, route53Keys, route53StandIn } from "./route53-stand-in.ts";
 
-// dns.test.ts runs this program in a network namespace, so that a fault cannot make it reach a provider or a metadata service.
+// dns.test.ts runs this program in a network namespace, so that a bug cannot make it reach a provider or a metadata
+// service.
 if (Object.keys(networkInterfaces()).join() !== "lo")
 	throw new Error("this program needs a network that has only loopback");
 

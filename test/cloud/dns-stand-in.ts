@@ -14,7 +14,10 @@ export const zoneNames = [
 	"lab.example.org",
 ];
 
-/** Serves an API. The entries of `faults` replace its next answers, and undefined lets one pass. */
+/**
+ * Serves an API. Each entry in `faults` replaces one of the next responses; an undefined entry leaves that response
+ * unchanged.
+ */
 export async function serve(api: Api) {
 	const requests: string[] = [];
 	const faults: (Answer | undefined)[] = [];

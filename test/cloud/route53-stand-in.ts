@@ -7,7 +7,7 @@ const zones = [{ id: "PRIVATE", name: "example.org" }, ...zoneNames.map((name, a
 const tag = (name: string, ...content: readonly string[]) => `<${name}>${content.join("")}</${name}>`;
 const all = (xml: string, name: string) =>
 	[...xml.matchAll(new RegExp(`<${name}>(.*?)</${name}>`, "g"))].map(([, text = ""]) => text);
-/** Sets are sorted by their labels from the right, and then by type. */
+/** Record sets are sorted by their labels from right to left, and then by type. */
 const position = (name: string, type: string) => `${name.split(".").reverse().join(".")} ${type}`;
 
 function success(action: string, ...content: readonly string[]): Answer {
@@ -25,7 +25,7 @@ export function route53Error(status: number, code: string, message: string): Ans
 	];
 }
 
-/** Implements four actions of Route 53. A change is PENDING when it is first asked for. */
+/** Implements four Route 53 actions. A change is PENDING the first time it is queried. */
 export function route53StandIn(mirror?: Mirror): Api {
 	const setsOf = new Map(zones.map(({ id, name }) => [id, firstSets(name)]));
 	let status = "INSYNC";

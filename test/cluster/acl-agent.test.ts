@@ -7,7 +7,7 @@ import { consulProgram } from "../support/dev-agents.ts";
 import { onlyLong } from "../support/long.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
-// The agents' own tokens, each with the least rights, and the secrets of all tokens: none may appear anywhere.
+// Tests the agents' own tokens, each with minimal permissions, and that no token's secret appears anywhere.
 
 const consul = consulProgram();
 
@@ -64,7 +64,7 @@ async function send(host: string, request: string, token: string, body?: object)
 	return { status: response.status, text: await response.text() };
 }
 
-/** Starts a server and a client agent, whose tokens have only the documented rights. */
+/** Starts a server and a client agent whose tokens have only the documented permissions. */
 async function startPair(server: Maker, client: Maker, prefix: string) {
 	const [serverHost, clientHost] = [`${prefix}.1`, `${prefix}.2`];
 	const role = { server: true, bootstrap: true };
@@ -100,7 +100,10 @@ async function startPair(server: Maker, client: Maker, prefix: string) {
 	return { serverHost, clientHost, serverAgent, clientAgent, manage };
 }
 
-/** Requires that a client agent explains requests. Without a server of disco, it explains only those that no server receives. */
+/**
+ * Asserts that a client agent explains requests. Without a disco server, it explains only those that never reach a
+ * server.
+ */
 async function expectExplanations(host: string, server: Maker): Promise<void> {
 	const { text } = await send(host, "GET /v1/acl/token/self", secrets.web);
 	const { AccessorID } = JSON.parse(text) as { readonly AccessorID: string };
@@ -139,7 +142,10 @@ async function expectExplanations(host: string, server: Maker): Promise<void> {
 	expect((await send(host, "GET /v1/catalog/service/web", secrets.management)).text).not.toContain("unwanted");
 }
 
-/** Requires that actions reach the client agent through the server, or that the answer names the command for them. */
+/**
+ * Asserts that actions reach the client agent through the server, or that the response names the command to run
+ * instead.
+ */
 async function expectActions(
 	{ serverHost, clientHost, manage }: Awaited<ReturnType<typeof startPair>>,
 	[server, client]: readonly [Maker, Maker],

@@ -9,8 +9,8 @@ import { ClusterAgent } from "./cluster.ts";
 
 const network = newNetwork();
 
-// Tests access control with several agents: followers, client agents, and agents and datacenters of the real Consul, which
-// exchange policies, roles and tokens with Consul's own calls.
+// Tests access control with several agents: followers, client agents, and agents and datacenters of the real Consul,
+// which exchange policies, roles and tokens with Consul's own calls.
 
 const consul = consulProgram();
 
@@ -83,12 +83,12 @@ async function create(host: string, path: string, body: object): Promise<Created
 }
 
 /**
- * Resolves when the agent answers and knows the token. A server that could not reach the primary datacenter gives the management token its
- * rights a second later.
+ * Resolves when the agent responds and knows the token. A server that could not reach the primary datacenter grants the
+ * management token its permissions a second later.
  */
 async function isReady(host: string, secret = management): Promise<void> {
 	await eventually(`${host} knows the token`, async () => {
-		// With `stale`, a follower answers from its own state.
+		// With `stale`, a follower responds from its own state.
 		const response = await send(host, "GET", "/v1/acl/token/self?stale", undefined, secret).catch(() => undefined);
 		if (response?.status !== 200 || secret !== management) return response?.status === 200;
 		return (await send(host, "GET", "/v1/agent/self")).status === 200;
@@ -106,7 +106,7 @@ async function createToken(host: string): Promise<Created> {
 	return create(host, "/v1/acl/token", { Roles: [{ Name: "r" }] });
 }
 
-/** Requires that the token may register `web` and `api` at this agent, but not `db`. */
+/** Asserts that the token may register `web` and `api` on this agent, but not `db`. */
 async function expectPermissions(host: string, { SecretID, AccessorID }: Created): Promise<void> {
 	const register = (Name: string) => send(host, "PUT", "/v1/agent/service/register", { Name }, SecretID);
 	for (const name of ["web", "api"]) expect(await register(name)).toMatchObject({ status: 200 });
@@ -116,7 +116,7 @@ async function expectPermissions(host: string, { SecretID, AccessorID }: Created
 	});
 }
 
-describe("tokens and their rights", () => {
+describe("tokens and their permissions", () => {
 	it("are the same at every server and client agent", async () => {
 		const hosts = [1, 2, 3, 4].map((number) => `${network}.${number}`);
 		const [first = "", , , last = ""] = hosts;
@@ -131,7 +131,7 @@ describe("tokens and their rights", () => {
 			await isReady(host, token.SecretID);
 			await expectPermissions(host, token);
 		}
-		// At the server that created it, a token is valid immediately, also if that server is a follower.
+		// A token is valid immediately on the server that created it, even if that server is a follower.
 		for (const host of hosts.slice(0, 3)) {
 			await expectPermissions(host, await create(host, "/v1/acl/token", { Roles: [{ Name: "r" }] }));
 		}
@@ -207,7 +207,7 @@ describe("tokens and their rights", () => {
 			await eventually("web is in the catalog", async () => (await seen(token.SecretID)).includes('"Service":"web"'));
 			expect(await seen("")).toBe("[]");
 			expect(await send(far, "GET", `/v1/acl/token/${token.AccessorID}`)).toMatchObject({ status: 200 });
-			// A changed policy counts as soon as it is copied.
+			// A policy change takes effect as soon as it is replicated.
 			const { ID } = JSON.parse((await send(near, "GET", "/v1/acl/policy/name/web")).body) as Created;
 			await create(near, `/v1/acl/policy/${ID}`, { Name: "web", Rules: 'service "db" { policy = "write" }' });
 			await eventually("the policy is copied", async () => {

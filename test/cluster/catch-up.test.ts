@@ -7,8 +7,8 @@ import { eventually } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
 import { Load } from "./load.ts";
 
-// Tests a follower that was away for so long that the leader no longer has the entries. The leader must send it the whole state,
-// while clients continue to write.
+// Tests a follower that was down for so long that the leader no longer has the entries it missed. The leader must send
+// it the whole state while clients continue to write.
 
 const isLong = process.env["DISCO_LONG"] !== undefined;
 const threshold = isLong ? 16_384 : 200;
@@ -28,7 +28,7 @@ async function lastIndex({ client }: ClusterAgent): Promise<number> {
 	return Number((await client.agent.self()).Stats?.["raft"]?.["last_log_index"]);
 }
 
-/** Returns the first entry that the server still has. */
+/** Returns the index of the first log entry that the server still has. */
 function firstKept({ name }: ClusterAgent): number {
 	const segments = readdirSync(join(dir, name, "raft")).filter((file) => file.startsWith("log-"));
 	return Math.min(...segments.map((file) => Number(file.slice("log-".length))));

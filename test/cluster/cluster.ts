@@ -16,7 +16,7 @@ export class ClusterAgent {
 	#program: TestProgram | undefined;
 	readonly client: Client;
 
-	/** `inside` is the beginning of its command, which runs it on another machine. */
+	/** `inside` is a command prefix that runs the agent on another machine. */
 	constructor(name: string, host: string, args: readonly string[], inside: readonly string[] = []) {
 		this.name = name;
 		this.host = host;
@@ -38,7 +38,7 @@ export class ClusterAgent {
 		this.#program = start(["agent", ...own, ...this.#args], { build: this.build, inside: this.#inside });
 	}
 
-	/** Sends a signal, and resolves with the exit code or the name of the signal when the agent has ended. */
+	/** Sends a signal, and resolves with the exit code or the signal name when the agent has exited. */
 	async end(signal: NodeJS.Signals): Promise<number | string | undefined> {
 		const ending = this.#program;
 		this.#program = undefined;
@@ -53,31 +53,40 @@ export interface TestCluster {
 	readonly clientAgent: ClusterAgent;
 	/** Waits for a leader and returns it; asks only the servers in `among`. */
 	leader(among?: readonly ClusterAgent[]): Promise<ClusterAgent>;
-	/** Resolves when the server answers and has caught up with the others. With access control, the token needs `operator:read`. */
+	/**
+	 * Resolves when the server responds and has caught up with the others. With access control, the token needs
+	 * `operator:read`.
+	 */
 	isBack(server: ClusterAgent, token?: string): Promise<void>;
 	close(): Promise<void>;
 }
 
 export interface ClusterOptions {
-	/** `raft_multiplier`. Tests of elections choose 1; the default, 5, keeps the leader on a busy machine. */
+	/** `raft_multiplier`. Election tests use 1. The default, 5, keeps the leader stable on a busy machine. */
 	readonly multiplier?: number;
 	readonly args?: readonly string[];
 	/** The `disco.js` of another build. */
 	readonly build?: string;
-	/** The folder for the agents' data folders, which have their names. It is removed when the cluster is closed. */
+	/**
+	 * The parent of the agents' data directories, which are named after the agents. It is removed when the cluster is
+	 * closed.
+	 */
 	readonly dir?: string;
 	/**
-	 * The address of etcd, in which the servers keep their log; they then have no data folders. Without it, `DISCO_TEST_ENGINE=etcd` runs a test
-	 * with an etcd of its own.
+	 * The address of the etcd in which the servers keep their log, instead of in data directories. If omitted,
+	 * `DISCO_TEST_ENGINE=etcd` gives the test its own etcd.
 	 */
 	readonly engine?: string;
-	/** Whether servers with such an engine have data folders, too. */
+	/** Whether servers that use such an engine also have data directories. */
 	readonly hasDisks?: boolean;
-	/** Returns the beginning of the command of the agent at `PREFIX.number`. */
+	/** Returns the command prefix for the agent at `PREFIX.number`. */
 	readonly inside?: (number: number) => readonly string[];
 }
 
-/** Starts three servers at `PREFIX.1` to `.3` and a client agent at `PREFIX.4`, all with the usual ports. Resolves when all answer. */
+/**
+ * Starts three servers at `PREFIX.1` to `.3` and a client agent at `PREFIX.4`, all on the default ports. Resolves when
+ * all respond.
+ */
 export async function startCluster(prefix: string, options: ClusterOptions = {}): Promise<TestCluster> {
 	const {
 		multiplier = 5,
@@ -127,7 +136,7 @@ export async function startCluster(prefix: string, options: ClusterOptions = {})
 			}
 			return false;
 		};
-		// With the default times, each round of an election takes up to ten seconds.
+		// With the default timeouts, each election round takes up to ten seconds.
 		await eventually("a leader", isKnown, 60_000).catch((error: unknown) => {
 			throw new Error(agents.map((each) => each.output()).join("\n"), { cause: error });
 		});

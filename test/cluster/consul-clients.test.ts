@@ -9,7 +9,7 @@ import { type Background, background, eventually, succeed } from "../support/pro
 
 const network = newNetwork();
 
-// Tests client agents of the real Consul in a cluster from disco cluster init.
+// Tests real Consul client agents in a cluster created by `disco cluster init`.
 
 const hosts = { s1: `${network}.1`, k1: `${network}.2`, k2: `${network}.3` } as const;
 const consul = consulProgram();

@@ -10,15 +10,15 @@ import { ClusterAgent } from "./cluster.ts";
 
 const network = newNetwork();
 
-// Tests an agent of ours in a datacenter of the real Consul, and an agent of Consul in ours. They use Consul's own RPC, and the
-// answers must be those that were recorded between agents of Consul.
+// Tests a disco agent in a real Consul datacenter, and a Consul agent in a disco datacenter. They use Consul's own RPC,
+// and the responses must match those recorded between Consul agents.
 
 const recorded = "test/conformance/http";
 const isLong = process.env["DISCO_LONG"] !== undefined;
 const telemetry = 'telemetry { prometheus_retention_time = "60s" }';
 /**
- * Recorded cases that are left out: blocking queries, because they were recorded without other writes, and for a commit also
- * those that take long.
+ * Recorded cases to skip: blocking queries, because they were recorded without concurrent writes, and, in the
+ * per-commit suite, slow cases.
  */
 const leftOut = isLong ? /^blocking\.json$/ : /^(?:acl|agent|agent-health|blocking|errors|session)\.json$/;
 const domains = readdirSync(`${recorded}/scenarios`).filter((file) => !leftOut.test(file));
@@ -89,7 +89,7 @@ describe("with the real Consul", () => {
 	it("a client of Consul in our datacenter", async () => {
 		const [server, client] = [`${network}.11`, `${network}.12`];
 		startOurs("ours", server, ["-server", "-bootstrap-expect=1"]);
-		// Keep its defaults, so that it uses gRPC to follow the health of services.
+		// Keep its defaults, so that it uses gRPC to watch service health.
 		startConsulAgent(client, [`-retry-join=${server}`, "-retry-interval=500ms"]);
 		await isReady(client, 2);
 		expect((await replay(client, domains)).passed).toBeGreaterThanOrEqual(isLong ? 850 : 500);

@@ -10,9 +10,9 @@ interface Hold {
 	readonly untilMs: number;
 }
 
-/** Programs that compete for one lock, one at each agent. Their sessions end when the agent fails. */
+/** Programs that compete for one lock, one per agent. Their sessions end when the agent fails. */
 export class Contenders {
-	/** Periods in which a program had the lock while its session was valid. */
+	/** Periods in which a program held the lock while its session was valid. */
 	readonly holds: Hold[] = [];
 	#over = false;
 	readonly #key: string;
@@ -32,7 +32,7 @@ export class Contenders {
 		await this.#done;
 	}
 
-	/** Returns pairs of programs that had the lock at the same time. */
+	/** Returns pairs of programs that held the lock at the same time. */
 	overlaps(): readonly string[] {
 		const ordered = [...this.holds].sort((a, b) => a.fromMs - b.fromMs);
 		return ordered.flatMap((hold, at) => {
@@ -50,7 +50,7 @@ export class Contenders {
 				if (inDoubt !== undefined) await sessions.destroy(inDoubt);
 				inDoubt = undefined;
 				session ??= await sessions.create({ Name: agent.name, LockDelay: "0s" });
-				// The lock was refused, because another program has it or because the session has ended.
+				// The lock was not acquired, because another program holds it or because the session has ended.
 				if (!(await this.#holdOnce(agent, session)) && !(await isAlive(agent, session))) session = undefined;
 			} catch (error) {
 				if (!(error instanceof DiscoError)) throw error;

@@ -47,7 +47,7 @@ describe("three servers without disks whose log is in etcd", () => {
 		const { Servers } = await leader.client.operator.raftConfiguration();
 		const id = Servers.find(({ Node }) => Node === follower.name)?.ID ?? "";
 		expect(await disco("operator", "raft", "transfer-leader", http, `-id=${id}`)).toMatchObject({ exitCode: 0 });
-		// The third server may still name the former leader.
+		// The third server may still report the previous leader.
 		expect(await cluster.leader([follower])).toBe(follower);
 		const removed = await disco("operator", "raft", "remove-peer", http, `-address=${leader.serverAddress}`);
 		expect(removed).toMatchObject({ exitCode: 1, text: expect.stringContaining("servers do not vote") });

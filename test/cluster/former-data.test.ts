@@ -7,7 +7,7 @@ import { eventually, succeed } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { answersOf, previousAnswers, previousArchive, previousPrefix } from "./former-data.ts";
 
-// Opens the data folders of servers of the former build (record-former-data.ts) with this build.
+// Uses this build to open data directories that servers of the previous build wrote (record-former-data.ts).
 
 const recorded = JSON.parse(readFileSync(previousAnswers, "utf8")) as unknown;
 
@@ -25,7 +25,7 @@ async function unpack(): Promise<void> {
 	await succeed("tar", ["-xzf", previousArchive, "-C", dir]);
 }
 
-it("servers open the data of the former build completely, and continue to use it", async () => {
+it("servers load all data written by the previous build, and continue to use it", async () => {
 	await unpack();
 	cluster = await startCluster(previousPrefix, { dir });
 	for (const { client, name } of cluster.servers)

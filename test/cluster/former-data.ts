@@ -47,7 +47,7 @@ const questions = [
 	"/v1/query?stale",
 ];
 
-/** Returns the answers that a server gives from its own state, with their indexes. */
+/** Returns a server's responses from its own state, with their indexes. */
 export async function answersOf(client: Client): Promise<Readonly<Record<string, unknown>>> {
 	const responses: Record<string, unknown> = {};
 	for (const question of questions) {

@@ -10,7 +10,7 @@ import { Load } from "./load.ts";
 
 const network = newNetwork();
 
-// Tests a single server that other servers join, until it is alone again in the end.
+// Tests a single server that other servers join and then leave, until it is alone again.
 
 const hcl =
 	'performance { raft_multiplier = 1 leave_drain_time = "1s" } autopilot { server_stabilization_time = "1s" }';
@@ -50,7 +50,7 @@ async function leads(agent: ClusterAgent): Promise<void> {
 	});
 }
 
-/** Resolves when exactly these servers have a vote according to `agent`. */
+/** Resolves when exactly these servers are voters according to `agent`. */
 async function votersAre(agent: ClusterAgent, voters: readonly ClusterAgent[]): Promise<void> {
 	const wanted = voters.map(({ name }) => name).sort();
 	await soon(agent, `the voters are ${wanted.join(" ")}`, async () => {

@@ -8,20 +8,24 @@ import type { ClusterAgent } from "./cluster.ts";
 type Reached = Pick<ClusterAgent, "name" | "host" | "client">;
 
 export interface HistoryOptions {
-	/** Reads pause for less time than writes, so that the cache can repeat answers in between. */
+	/** Reads pause for less time than writes, so that some are served from the cache in between. */
 	readonly readPauseMs?: number;
 	readonly writePauseMs?: number;
-	/** The token for reads; writes have that of the agent's client. */
+	/** The token for reads. Writes use the token of the agent's client. */
 	readonly token?: string;
 }
 
 const readTimeoutMs = 10_000;
-/** Another key is used after this many operations, or writes whose outcome is unknown, because long histories take long to check. */
+/**
+ * Switches to a new key after this many operations, or this many writes with an unknown outcome, because long histories
+ * are slow to check.
+ */
 const operationsMax = 400;
 const unknownMax = 3;
 
 /**
- * Clients that read and write in the default consistency mode. They record what they see for the checker that the simulated clusters use, too.
+ * Clients that read and write in the default consistency mode. They record what they see for the same checker that the
+ * simulated clusters use.
  */
 export class Histories {
 	readonly #prefix: string;
@@ -47,12 +51,12 @@ export class Histories {
 		return this.#histories.flat().filter(({ operation }) => operation.kind === "read").length;
 	}
 
-	/** Returns the histories that no order of the operations explains. */
+	/** Returns the histories that no ordering of the operations can explain. */
 	impossible(): readonly (readonly TimedOperation[])[] {
 		return this.#histories.filter((history) => !isLinearizable(history));
 	}
 
-	/** Returns the present key and its history. */
+	/** Returns the current key and its history. */
 	#present(): { readonly key: string; readonly history: TimedOperation[] } {
 		const last = this.#histories.at(-1) as TimedOperation[];
 		if (last.length < operationsMax && this.#unknown < unknownMax) {
@@ -112,7 +116,7 @@ async function read(
 	}
 }
 
-/** Returns whether the request was answered. */
+/** Runs `act` and returns whether it succeeded. Only a `DiscoError` counts as a failure; other errors are rethrown. */
 async function settled(act: () => Promise<unknown>): Promise<boolean> {
 	try {
 		await act();

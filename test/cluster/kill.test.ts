@@ -24,7 +24,7 @@ describe("three servers and a client agent", () => {
 			const resumedMs: number[] = [];
 			for (let kill = 0; kill < killsMax; kill++) {
 				const leader = await cluster.leader();
-				// Usually kill the leader, which has the largest effect, and sometimes another server.
+				// Usually kill the leader, because that is most disruptive, and sometimes another server.
 				const victim = kill % 4 === 1 ? cluster.servers.find((each) => each !== leader) : leader;
 				if (victim === undefined) throw new Error("there is nobody to kill");
 				const wrote = load.acknowledgedBy([...cluster.servers, cluster.clientAgent]);

@@ -1,15 +1,21 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { ClusterAgent } from "./cluster.ts";
 
-/** Time-out for tests that would otherwise never end. */
+/** Timeout for tests that would otherwise never end. */
 const patienceMs = 60_000;
 
-/** Each writer pauses after a write, so that it leaves processor time to the agents and to other tests. `npm run explore` writes without pauses. */
+/**
+ * Each writer pauses after a write, to leave CPU time for the agents and other tests. `npm run explore` writes without
+ * pauses.
+ */
 export const writePauseMs = process.env["DISCO_EXPLORE"] === undefined ? 30 : 0;
 
 type Listener = (agent: ClusterAgent, begunMs: number) => void;
 
-/** Writes through several agents and records which writes were acknowledged. A failed write may have been stored or not. */
+/**
+ * Writes through several agents and records which writes were acknowledged. A failed write may or may not have been
+ * stored.
+ */
 export class Load {
 	/** Keys whose write was acknowledged; all of them are below `PREFIX/`. */
 	readonly acknowledged = new Set<string>();
@@ -30,8 +36,8 @@ export class Load {
 	}
 
 	/**
-	 * Resolves when these agents have acknowledged `count` writes that began after this call. Returns the milliseconds until the
-	 * first one. Fails after a minute.
+	 * Resolves when these agents have acknowledged `count` writes that began after this call. Returns the milliseconds
+	 * until the first one. Fails after a minute.
 	 */
 	async acknowledgedBy(agents: readonly ClusterAgent[], count = 1): Promise<number> {
 		const calledMs = performance.now();
@@ -82,7 +88,7 @@ export class Load {
 			} catch (error) {
 				if (!(error instanceof DiscoError)) throw error;
 				this.failedCount++;
-				// An agent that is not running refuses immediately.
+				// An agent that is not running refuses the connection immediately, so pause before retrying.
 				await new Promise((resolve) => setTimeout(resolve, 20));
 			}
 		}

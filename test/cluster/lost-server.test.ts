@@ -42,7 +42,7 @@ it("reports a crashed server and its services after autopilot removed it, until 
 	await eventually("the service", async () => (await instanceCount()) === 1);
 	await cluster.isBack(victim);
 	await victim.end("SIGKILL");
-	// Consul's clients see what they see in Consul.
+	// Consul clients see the same behaviour as with Consul.
 	await eventually("the removal", async () => (await instanceCount()) === 0, 60_000);
 	expect(await client.operator.autopilotState()).not.toHaveProperty("LostServers");
 
@@ -60,7 +60,7 @@ it("reports a crashed server and its services after autopilot removed it, until 
 	const { SecretID: token } = await client.acl.createToken({ Policies: [{ ID: id }] });
 	expect(await lostFindings(other, `-token=${token}`)).toEqual([expect.stringMatching(/with 1 service instance$/)]);
 
-	// The pool forgets a member after some time, but the cluster does not.
+	// The gossip pool forgets a member after some time, but the cluster does not.
 	await client.agent.forceLeave(victim.name, { prune: true });
 	await succeed(process.execPath, words(clientAgent, "force-leave", victim.name));
 	expect(await lostFindings(clientAgent)).toEqual([]);

@@ -10,7 +10,7 @@ const network = newNetwork();
 const dir = temporaryDir();
 const running: ClusterAgent[] = [];
 
-/** Starts the server with a limit for its heap, and further settings. */
+/** Starts the server with a heap limit and additional settings. */
 function startServer(heapMebibytes: number, ...settings: readonly string[]): ClusterAgent {
 	const args = ["-server", "-bootstrap", `-data-dir=${dir}`, ...settings.flatMap((each) => ["-hcl", each])];
 	const server = new ClusterAgent("s1", `${network}.1`, args, [
@@ -30,7 +30,7 @@ afterAll(async () => {
 	await rm(dir, { recursive: true });
 });
 
-/** Writes 400 KB of names, which are in the heap. */
+/** Writes 400 KB of key names, which are stored on the heap. */
 async function writeNames({ client }: ClusterAgent, prefix: string): Promise<void> {
 	const keys = Array.from({ length: 100 }, (_, at) => ({ key: `${prefix}/${at}/${"n".repeat(4_000)}`, value: "" }));
 	await client.call({ method: "PUT", path: "/v1/disco/kv-import/", body: JSON.stringify(keys) });

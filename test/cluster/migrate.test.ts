@@ -10,26 +10,30 @@ import { type Background, background, eventually, outcome, succeed } from "../su
 
 const network = newNetwork();
 
-// Three servers of the real Consul are replaced by servers of ours, and these by others of Consul, while a client agent of Consul and its users keep running.
+// Replaces three real Consul servers with disco servers, and those with new Consul servers, while a Consul client agent
+// and its users keep running.
 
 const consul = consulProgram();
 /** Two are enough to stop writes before the state is copied back. */
 const newServers = process.env["DISCO_LONG"] === undefined ? 2 : 3;
-/** Keys that exist before the move. */
+/** The number of keys that exist before the migration. */
 const keyCount = process.env["DISCO_LONG"] === undefined ? 64 : 60_000;
 const hosts = {
 	old: [`${network}.1`, `${network}.2`, `${network}.3`],
 	client: `${network}.4`,
 	new: [`${network}.11`, `${network}.12`, `${network}.13`],
-	/** Not those of the old servers: for half a minute, the other agents send gossip to the addresses of stopped ones. */
+	/**
+	 * These differ from the old servers' addresses, because the other agents keep sending gossip to stopped servers for
+	 * half a minute.
+	 */
 	back: [`${network}.21`, `${network}.22`, `${network}.23`],
 };
 const key = Buffer.alloc(32, 7).toString("base64");
-/** Management tokens. The new servers have another one until they have the state of the old ones. */
+/** Management tokens. The new servers use a different one until they receive the old servers' state. */
 const tokens = { old: "7fd1b2a0-55c5-4b7e-9d3f-0a1b2c3d4e5f", new: "8fd1b2a0-55c5-4b7e-9d3f-0a1b2c3d4e5f" };
 /**
- * The tests of each commit share a busy machine, where servers with the shortest times lose their leader, which stops a move (docs/start/move.md). The release suite runs
- * alone, and prints how long writes wait with these times.
+ * The per-commit tests share a busy machine, where servers with the shortest timeouts lose their leader, which aborts a
+ * migration (docs/start/move.md). The release suite runs alone, and prints how long writes wait with those timeouts.
  */
 const raftMultiplier = process.env["DISCO_LONG"] === undefined ? 5 : 1;
 const settings = (token: string) =>
@@ -77,7 +81,7 @@ describe("disco migrate", () => {
 		return eventually("a leader of the new servers", leader, 60_000).finally(() => fresh.close());
 	}
 
-	/** Writes keys of usual size, 64 in each transaction. */
+	/** Writes keys of typical size, 64 per transaction. */
 	async function fill(): Promise<void> {
 		const numbers = Array.from({ length: keyCount / 64 }, (_, at) => at);
 		const write = async () => {
@@ -89,7 +93,7 @@ describe("disco migrate", () => {
 		await Promise.all(Array.from({ length: 8 }, write));
 	}
 
-	/** Moves, and begins again if another server has become the leader before anything was changed. */
+	/** Runs the migration, and starts over if the leader changes before anything was modified. */
 	async function moved(args: readonly string[], leader: () => Promise<string>): Promise<string> {
 		const { exitCode, stdout, stderr } = await eventually("a move from the leader", async () => {
 			const from = `-from=${(await leader()).split(":")[0]}:8500`;
@@ -102,7 +106,7 @@ describe("disco migrate", () => {
 		return stdout;
 	}
 
-	/** Starts programs that write without a pause, and note which writes were acknowledged. */
+	/** Starts programs that write continuously and record which writes were acknowledged. */
 	function startWriters(group: string): void {
 		let isOver = false;
 		let pauseMs = 0;

@@ -14,7 +14,7 @@ const addressOf = (number: number) => `${network}.${number}`;
 const running: ClusterAgent[] = [];
 const settings = 'performance { raft_multiplier = 2 } autopilot { server_stabilization_time = "0s" }';
 
-/** Starts a server whose data folder has its name, and which joins the servers with these numbers. */
+/** Starts a server that joins the servers with these numbers. Its data directory is named after it. */
 function start(name: string, number: number, others: readonly number[], args: readonly string[] = []): ClusterAgent {
 	const joins = others.map((other) => `-retry-join=${addressOf(other)}`);
 	const common = ["-server", `-data-dir=${dataOf(name)}`, "-retry-interval=500ms", "-hcl", settings];
@@ -29,7 +29,7 @@ async function stop(agent: ClusterAgent, signal: NodeJS.Signals): Promise<void> 
 	await agent.end(signal);
 }
 
-/** Resolves when `agent` has these voters at these numbers, and a leader. */
+/** Resolves when `agent` has a leader and these voters, at the addresses with these numbers. */
 async function votersAre(agent: ClusterAgent, wanted: Readonly<Record<string, number>>): Promise<void> {
 	const expected = Object.entries(wanted).map(([name, number]) => `${name} ${addressOf(number)}:8300`);
 	let last = "";
@@ -63,7 +63,7 @@ describe("a cluster whose operators make mistakes keeps its data", () => {
 		rmSync(dir, { recursive: true, force: true });
 	});
 
-	it("when the server that began it is started with -bootstrap and an empty data folder", async () => {
+	it("when its first server is started with -bootstrap and an empty data directory", async () => {
 		const [first, ...others] = servers as readonly [ClusterAgent, ClusterAgent, ClusterAgent];
 		await stop(first, "SIGKILL");
 		rmSync(dataOf("s1"), { recursive: true });
@@ -74,7 +74,7 @@ describe("a cluster whose operators make mistakes keeps its data", () => {
 		await votersAre(others[0], { s1: 1, s2: 2, s3: 3 });
 	}, 120_000);
 
-	it("when a copy of a server's data folder runs next to the original", async () => {
+	it("when a copy of a server's data directory runs next to the original", async () => {
 		const [first, second, third] = servers as readonly [ClusterAgent, ClusterAgent, ClusterAgent];
 		cpSync(dataOf("s3"), dataOf("copy"), { recursive: true });
 		rmSync(join(dataOf("copy"), "lock"), { force: true });

@@ -8,13 +8,13 @@ import { Load } from "./load.ts";
 import { Register } from "./register.ts";
 import { SeparateNetworks } from "./separate-networks.ts";
 
-// Runs three servers and a client agent on separate machines (network namespaces), between which packets are dropped. This
-// process can always reach all four, so that agents without a connection to the others are tested, too.
+// Runs three servers and a client agent on separate machines (network namespaces), and drops packets between them. This
+// process can always reach all four, so that isolated agents are tested too.
 
 /** `npm run explore` repeats everything several times and makes each step longer. */
 const [rounds, acknowledgedMin] = isExploring ? [5, 100] : [1, 20];
 const clientNumber = 4;
-/** The agent answered with an error; a time-out of this client would be another error. */
+/** The agent returned an error. A client-side timeout would have a different code. */
 const refusal = { code: "HTTP_STATUS", status: 500 };
 
 interface Under {
@@ -35,8 +35,8 @@ describe("servers whose network falls apart", () => {
 		networks = await SeparateNetworks.create(clientNumber);
 		cluster = await startCluster(networks.prefix, {
 			multiplier: 1,
-			// If gossip loses a server for some seconds, the others would remove it, and it would return without a vote. But the
-			// next scenario needs all three.
+			// If gossip loses a server for a few seconds, the others would remove it, and it would return as a non-voter. The
+			// next scenario needs all three voters.
 			args: ["-hcl", 'performance { rpc_hold_timeout = "1s" } autopilot { cleanup_dead_servers = false }'],
 			inside: (number) => networks.inside(number),
 		});
@@ -47,7 +47,10 @@ describe("servers whose network falls apart", () => {
 		await networks.close();
 	});
 
-	/** Runs `scenario` while all agents are written to and read from. Then restores the network and checks that all data is correct. */
+	/**
+	 * Runs `scenario` while all agents are written to and read from. Then restores the network and checks that all data
+	 * is correct.
+	 */
 	async function underLoad(scenario: (under: Under) => Promise<void>): Promise<void> {
 		const { servers, leader } = cluster as TestCluster;
 		const prefix = `scenario-${++scenarios}`;
@@ -100,7 +103,7 @@ describe("servers whose network falls apart", () => {
 		);
 	}
 
-	/** Requires that a server without a majority refuses consistent requests, because its data can be old. */
+	/** Asserts that a server without a quorum rejects consistent requests, because its data can be stale. */
 	async function isRefused({ client }: ClusterAgent): Promise<void> {
 		const read = client.kv.get("written", { consistency: "consistent" });
 		const written = client.kv.put("refused", "");
@@ -113,7 +116,7 @@ describe("servers whose network falls apart", () => {
 				await networks.split([number(leader)], followers.map(number));
 				await load.acknowledgedBy(followers, acknowledgedMin);
 				await isRefused(leader);
-				// This works with any server that the client agent has used before.
+				// This works regardless of which server the client agent was using.
 				await load.acknowledgedBy([(cluster as TestCluster).clientAgent]);
 			});
 		});
@@ -124,7 +127,7 @@ describe("servers whose network falls apart", () => {
 				await networks.split([number(cut as ClusterAgent)], [...rest.map(number), clientNumber]);
 				await load.acknowledgedBy([...rest, (cluster as TestCluster).clientAgent], acknowledgedMin);
 				await isRefused(cut as ClusterAgent);
-				// It continues to answer reads that accept old data.
+				// It continues to serve stale reads.
 				const { client } = cut as ClusterAgent;
 				expect((await client.kv.keys("", { consistency: "stale" })).value).not.toEqual([]);
 			});

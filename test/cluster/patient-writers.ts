@@ -1,10 +1,10 @@
 import type { Client } from "../../client/index.ts";
 import { writePauseMs } from "./load.ts";
 
-/** How often a failed write is repeated, as a program would do if the outcome is unknown. */
+/** How many times a failed write is retried, as a program would if the outcome is unknown. */
 const againMax = 3;
 
-/** Writers whose writes must all succeed in the end. */
+/** Writers whose writes must all eventually succeed. */
 export class PatientWriters {
 	count = 0;
 	againCount = 0;

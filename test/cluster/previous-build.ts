@@ -8,7 +8,10 @@ export const releases = { "0.1.0": "cce24ccb", "0.2.0": "cc4d7c82", "0.3.0": "a5
 /** The builds depend on the installed packages, so `npm ci` removes them. */
 const cache = resolve("node_modules/.cache/former-builds");
 
-/** Builds a commit from the git history, unless an earlier test has. Returns the folder of its source, which has the build in dist/. */
+/**
+ * Builds a commit from the git history, unless an earlier test already has. Returns its source directory, with the
+ * build in dist/.
+ */
 async function previousCheckout(commit: string): Promise<string> {
 	const dir = join(cache, commit);
 	if (existsSync(dir)) return dir;

@@ -1,5 +1,5 @@
 /**
- * Records the data folders of a cluster of the former build, and the answers of its servers:
+ * Records the data directories of a cluster that runs the previous build, and its servers' responses:
  *
  *   node --import tsx test/cluster/record-former-data.ts
  */

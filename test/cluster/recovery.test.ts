@@ -41,7 +41,7 @@ function start(name: Name, ...words: readonly string[]) {
 }
 const stop = (...names: readonly Name[]) => Promise.all(names.map((name) => running.get(name)?.stop("SIGKILL")));
 
-/** Returns a client of an agent, with the management token. */
+/** Returns a client for an agent, with the management token. */
 async function clientOf(name: Name): Promise<Client> {
 	const { token } = JSON.parse(await readFile(join(dir, ".config", "disco", "profile.json"), "utf8"));
 	const client = createClient({ address: `${hosts[name]}:8500`, token });
@@ -115,7 +115,7 @@ describe("a cluster that has lost its servers", () => {
 			const { Servers: servers } = await client.operator.autopilotHealth();
 			expect(servers.map(({ Name: name }) => name).toSorted()).toEqual(["s1", "s4"]);
 			await stop(...others);
-			// It still runs, and loses its place among the servers.
+			// The server is still running when it is removed from the cluster.
 			const removed = await outcome(process.execPath, [program, "cluster", "remove", "s4"], { env: env() });
 			expect([removed.exitCode, removed.stderr]).toEqual([0, expect.not.stringContaining("gossip")]);
 			expect((await client.operator.autopilotHealth()).Servers.map(({ Name: name }) => name)).toEqual(["s1"]);

@@ -1,9 +1,12 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { ClusterAgent } from "./cluster.ts";
 
-/** A key with an increasing number. All agents read it with `?consistent`, and no answer may be older than an earlier one. */
+/**
+ * A key with an increasing number. All agents read it with `?consistent`, and no read may return an older value than an
+ * earlier read.
+ */
 export class Register {
-	/** Answers that are older than a number that was read or acknowledged before the request. */
+	/** Reads that returned less than a number that was read or acknowledged before the request. */
 	readonly stale: string[] = [];
 	readsCount = 0;
 	/** The highest number that was acknowledged or read. */
@@ -24,7 +27,10 @@ export class Register {
 		await this.#done;
 	}
 
-	/** Increases the number with check-and-set. So a write whose outcome is unknown can only take effect before the next one. */
+	/**
+	 * Increments the number with check-and-set, so that a write with an unknown outcome can only take effect before the
+	 * next write.
+	 */
 	async #writeUntilOver(agents: readonly ClusterAgent[]): Promise<void> {
 		for (let at = 0; !this.#over; at++) {
 			const { client } = agents[at % agents.length] as ClusterAgent;
@@ -54,7 +60,10 @@ export class Register {
 	}
 }
 
-/** Ignores errors and pauses afterwards, because these requests should observe everything without using much processor time. */
+/**
+ * Runs `act`, ignores errors and then pauses, because these requests should observe everything without using much CPU
+ * time.
+ */
 async function tried(act: () => Promise<void>): Promise<void> {
 	try {
 		await act();

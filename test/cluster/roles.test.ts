@@ -5,7 +5,10 @@ import { isLong } from "../support/long.ts";
 import { outcome } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
 
-/** The short form has every third group, and only the client agent, whose requests go through a server to the leader. */
+/**
+ * The short version runs every third group, and only against the client agent, whose requests go through a server to
+ * the leader.
+ */
 const scenarios = recordings("http/scenarios").filter((_, at) => isLong || at % 3 === 0);
 const roles = isLong ? ["client", "follower", "leader"] : ["client"];
 const caseCount = isLong ? 1038 : 361;
@@ -33,7 +36,7 @@ it.each(roles)(
 	async (role) => {
 		const { host } = await agentOf(role);
 		const args = ["test/conformance/http/replay.mjs", "--base", `http://${host}:8500`, "--role", role];
-		// Run one scenario at a time, because `block-kv-missing` fails in parallel with other writes, also with the real Consul.
+		// Run one scenario at a time, because `block-kv-missing` fails with concurrent writes, even with the real Consul.
 		const options = ["--no-slow", "--target-host", newHost()];
 		const { stdout, stderr } = await outcome(process.execPath, [...args, ...options, ...scenarios], {
 			timeoutMs: 300_000,

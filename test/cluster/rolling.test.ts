@@ -3,7 +3,8 @@ import { newNetwork } from "../support/addresses.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { PatientWriters } from "./patient-writers.ts";
 
-// It runs in the release suite. access-rollout.test.ts and upgrade.test.ts also restart all servers while programs write.
+// This file runs in the release suite. access-rollout.test.ts and upgrade.test.ts also restart all servers while
+// programs write.
 
 let cluster: TestCluster;
 beforeAll(async () => {

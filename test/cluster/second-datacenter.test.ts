@@ -31,7 +31,7 @@ function start(name: Name, ...words: readonly string[]) {
 	running.set(name, background(process.execPath, line, { env: env(name) }));
 }
 
-/** Creates a join token at an agent and starts a machine with it. */
+/** Creates a join token on an agent and starts a machine with it. */
 async function add(name: Name, at: Name, ...kind: readonly string[]) {
 	const [, , , joinToken = ""] = (await disco(at, "cluster", "token", "create", ...kind)).trim().split(" ");
 	start(name, "join", joinToken);
@@ -57,7 +57,7 @@ describe("a second datacenter from disco cluster token create datacenter", () =>
 		if (dir !== undefined) await rm(dir, { recursive: true, force: true });
 	});
 
-	it("answers requests in both directions, with the same tokens", async () => {
+	it("serves requests in both directions, with the same tokens", async () => {
 		await eventually(
 			"dc1 reaches dc2",
 			async () => (await clients.s1.kv.put("a", "1", { datacenter: "dc2" })) === true,

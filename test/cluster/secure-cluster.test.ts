@@ -40,7 +40,7 @@ async function add(name: Name, kind: "server" | "client") {
 	await eventually(`${name} in the pool`, async () => (await aliveNames()).includes(name));
 }
 
-/** Writes and reads through both servers all the time. `stop` returns the errors. */
+/** Continuously writes and reads through both servers. `stop` returns the errors. */
 function startLoad() {
 	let isStopped = false;
 	const other = createClient({ ...profile, address: `${hosts.s2}:8500` });
@@ -70,14 +70,14 @@ function startLoad() {
 const identityOf = async (name: Name) =>
 	JSON.parse(await readFile(join(dir, name, "cluster", "identity.json"), "utf8"));
 
-/** Opens a connection to a server with the certificate of an identity. Fails if the server refuses it. */
+/** Connects to a server with an identity's certificate. Fails if the server rejects it. */
 async function connectWith(identity: Awaited<ReturnType<typeof identityOf>>): Promise<TLSSocket> {
 	const { certificate: cert, privateKey: key, authorities: ca } = identity;
 	const plain = connect({ host: hosts.s1, port: 8300 });
 	await once(plain, "connect");
 	plain.write(Uint8Array.of(3));
 	const socket = connectTls({ socket: plain, cert, key, ca, servername: "server.dc1.consul" });
-	// A yamux ping. After its answer, the connection has no time limit.
+	// Send a yamux ping. After the reply, the connection has no timeout.
 	socket.write(Buffer.from("04000200010000000000000007", "hex"));
 	await Promise.race([once(socket, "data"), once(socket, "close").then(() => Promise.reject(new Error("refused")))]);
 	return socket;
@@ -159,7 +159,7 @@ describe("a cluster from disco cluster init and join", () => {
 	it("shows no secret in the log or the process list", async () => {
 		const identity = await identityOf("s2");
 		const output = [...running.values()].map((each) => each.output()).join("");
-		// Commands of other tests show their join tokens until Node has started.
+		// Other tests' commands expose their join tokens until Node has started, so check only our own processes.
 		const pids = [...running.values()].map(({ child }) => child.pid).join();
 		const titles = await succeed("ps", ["-ww", "-o", "args", "--pid", pids, "--ppid", pids]);
 		const secrets = [identity.gossipKey, identity.tokens.agent, identity.authorityKey.sealKey];
@@ -201,7 +201,7 @@ describe("a cluster from disco cluster init and join", () => {
 	);
 
 	it("removes an agent that still runs, and does not let it have the new gossip key", async () => {
-		// An agent that is busy may answer too late.
+		// A busy agent may reply too late.
 		const keyrings = () => eventually("the keys of all agents", () => client.operator.keyrings());
 		const before = await keyrings();
 		await add("s3", "server");
@@ -220,7 +220,7 @@ describe("a cluster from disco cluster init and join", () => {
 		expect(kept).toEqual(Object.keys(before[0]?.Keys ?? {}));
 		await running.get("c1")?.stop("SIGKILL");
 		start("c1", "join", "disco-join-1-used");
-		// It still has the old key, so nobody answers it.
+		// It still has the old key, so no agent replies to it.
 		await eventually("c1 cannot join", () => running.get("c1")?.output().includes("join failed"));
 		expect(await aliveNames()).toEqual(expect.not.arrayContaining(["c1"]));
 	});
@@ -243,7 +243,7 @@ describe("a cluster from disco cluster init and join", () => {
 		expect(gunzipSync(await readFile(join(dir, "snapshot"))).includes(next)).toBe(false);
 	});
 
-	it("replaces the authority after a theft, and closes the connections that were opened with its certificates", async () => {
+	it("replaces the CA after a theft, and closes the connections that were opened with its certificates", async () => {
 		const previous = await identityOf("s2");
 		const open = await connectWith(previous);
 		const closed = once(open, "close");
@@ -271,7 +271,7 @@ describe("a cluster from disco cluster init and join", () => {
 		await running.get("s3")?.stop("SIGKILL");
 
 		for (const name of ["s3", "s1"]) {
-			// A new gossip key waits until the others have noticed the failure.
+			// Replacing the gossip key waits until the others have noticed the failure.
 			const quick = name === "s3" && !isLong ? ["-keep-gossip-key"] : [];
 			const words = ["cluster", "remove", ...quick, `-http-addr=${hosts.s2}:8500`, `-token=${profile.token}`, name];
 			const { exitCode, stderr } = await outcome(process.execPath, [program, ...words], { env: env() });

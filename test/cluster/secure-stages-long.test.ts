@@ -24,7 +24,7 @@ const disco = (host: string, ...words: readonly string[]) =>
 
 describe("the way of an open cluster to a secure one", () => {
 	let cluster: TestCluster;
-	/** A node whose name no identity can have. */
+	/** A node whose name is not valid in an identity. */
 	let other: ClusterAgent;
 	let writers: PatientWriters;
 	const secure = async (...words: readonly string[]) => disco((await cluster.leader()).host, "secure", ...words);

@@ -19,7 +19,7 @@ const disco = (host: string, ...words: readonly string[]) =>
 
 describe("disco cluster secure", () => {
 	beforeAll(async () => {
-		// The identity of a server is in its data folder.
+		// A server's identity is stored in its data directory.
 		cluster = await startCluster(newNetwork(), { hasDisks: true });
 	});
 	afterAll(async () => {
@@ -59,7 +59,7 @@ describe("disco cluster secure", () => {
 		expect(anonymous?.Address).toBeDefined();
 		const counted = await outcome(process.execPath, [program, "cluster", "secure", "-next"], { env: env(leader.host) });
 		expect(counted.stderr).toMatch(/^ {2}Anonymous Token from [\d.]+: key:write on "app\//m);
-		// A refusal that the policies have ended does not count any more.
+		// A denial no longer counts once the policies allow the request.
 		const Rules = await disco(leader.host, "acl", "suggest", "-accessor-id=anonymous");
 		await manager.acl.createPolicy({ Name: "suggested", Rules });
 		await manager.acl.updateToken(anonymous?.AccessorID ?? "", { Policies: [{ Name: "suggested" }] });

@@ -3,13 +3,13 @@ import { networkInterfaces } from "node:os";
 import { outcome, succeed } from "../support/programs.ts";
 import { findProgram } from "../support/tools.ts";
 
-/** Whether this is root and the tools are installed. */
+/** Whether this process runs as root and the tools are installed. */
 export const canSeparate = process.getuid?.() === 0 && ["ip", "nsenter", "iptables"].every(findProgram);
 
 const named = "disco-apart";
 let made = 0;
 
-/** Disturbances of the network. */
+/** Network impairments. */
 export interface Wire {
 	/** Percentage of packets that are lost. */
 	readonly lossPercent: number;
@@ -17,8 +17,8 @@ export interface Wire {
 }
 
 /**
- * Machines as network namespaces at `PREFIX.1`, `PREFIX.2`, ... on one bridge. This process is `PREFIX.254` and always reaches
- * all of them. The bridge has a separate namespace, so that this machine's firewall does not affect it.
+ * Machines as network namespaces at `PREFIX.1`, `PREFIX.2`, ... on one bridge. This process is `PREFIX.254` and always
+ * reaches all of them. The bridge has a separate namespace, so that this machine's firewall does not affect it.
  */
 export class SeparateNetworks {
 	readonly prefix: string;
@@ -45,7 +45,7 @@ export class SeparateNetworks {
 		return networks;
 	}
 
-	/** Returns the beginning of a command that runs on this machine. */
+	/** Returns the prefix that runs a command on this machine. */
 	inside(number: number): readonly string[] {
 		return ["nsenter", `--net=/var/run/netns/${this.#machine(number)}`];
 	}
@@ -72,7 +72,9 @@ export class SeparateNetworks {
 		);
 	}
 
-	/** Disturbs the packets between all machines. Returns false if the kernel has no netem, so that there is no delay. */
+	/**
+	 * Impairs the traffic between all machines. Returns false if the kernel lacks netem, in which case there is no delay.
+	 */
 	async disturb({ lossPercent, delayMs }: Wire): Promise<boolean> {
 		const delayed = await outcome("nsenter", [
 			...this.inside(1).slice(1),
@@ -91,11 +93,11 @@ export class SeparateNetworks {
 		await this.#onAll(() => ["iptables -w -F INPUT", "tc qdisc del dev e0 root 2>/dev/null || true"]);
 	}
 
-	/** Removes the machines. All processes in them must have ended. */
+	/** Removes the machines. All processes in them must have exited. */
 	async close(): Promise<void> {
 		for (const name of [...this.#numbers().map((number) => this.#machine(number)), this.#hub])
 			await outcome("ip", ["netns", "delete", name]);
-		// It is removed together with its peer, but a moment later.
+		// The kernel removes the device together with its peer, but only a moment later.
 		await outcome("ip", ["link", "delete", this.#device]);
 	}
 
@@ -149,7 +151,7 @@ export class SeparateNetworks {
 	}
 }
 
-/** Returns a free network in the range for benchmarks (RFC 2544). */
+/** Returns a free network in the benchmarking range (RFC 2544). */
 function freePrefix(): string {
 	const used = Object.values(networkInterfaces()).flatMap((all) => (all ?? []).map(({ address }) => address));
 	for (let at = process.pid; ; at++) {
@@ -169,7 +171,7 @@ async function removeLeftOver(): Promise<void> {
 			try {
 				process.kill(Number(line), "SIGKILL");
 			} catch {
-				// The process has ended in the meantime.
+				// The process has exited in the meantime.
 			}
 		}
 		await outcome("ip", ["netns", "delete", name]);

@@ -25,7 +25,7 @@ const joinFirst = `-retry-join=${prefix}.1`;
 const disco = (...args: readonly string[]) => succeed(process.execPath, [program, ...args], { cwd: dir });
 const verifyAll = "verify_incoming = true verify_outgoing = true";
 
-/** Returns the TLS settings for a pair of `tls cert create`, such as `dc1-server-consul-0`. */
+/** Returns the TLS settings for a key pair from `tls cert create`, such as `dc1-server-consul-0`. */
 function tlsOf(pair: string, verify = verifyAll): string {
 	const path = (name: string) => `"${join(dir, name)}"`;
 	const files = `ca_file = ${path("consul-agent-ca.pem")} cert_file = ${path(`${pair}.pem`)} key_file = ${path(`${pair}-key.pem`)}`;
@@ -68,7 +68,10 @@ function startConsul(name: string, number: number, hcl: string, role: readonly s
 	return client;
 }
 
-/** Requires that a key written through one agent can be read through the other, and that a blocking query sees a new service. */
+/**
+ * Asserts that a key written through one agent can be read through the other, and that a blocking query sees a new
+ * service.
+ */
 async function serves(one: Client, other: Client, name: string): Promise<void> {
 	await eventually(`${name} has a server`, async () => (await one.status.leader()) !== "");
 	await eventually(`${name} is written`, () => one.kv.put(`of/${name}`, name));
@@ -80,7 +83,10 @@ async function serves(one: Client, other: Client, name: string): Promise<void> {
 	expect((await one.catalog.services()).value).toHaveProperty(name);
 }
 
-/** Returns the services with this name, with blocking queries. Other changes in the catalog can end a wait, too. */
+/**
+ * Uses blocking queries to wait for the services with this name, and returns them. Other catalog changes can also end a
+ * wait.
+ */
 async function untilThere(client: Client, name: string): Promise<string[]> {
 	for (let index = 0; ; ) {
 		const response = await client.health.service(name, index === 0 ? {} : { index, waitMs: 60_000 });
@@ -113,7 +119,7 @@ describe("agents that verify everything", () => {
 		});
 	});
 
-	it("answer, save and restore", async () => {
+	it("serve requests, save and restore", async () => {
 		for (const server of servers) await serves(client.client, server.client, server.name);
 		const archive = join(dir, "saved.snap");
 		await disco("snapshot", "save", `-http-addr=${prefix}.4:8500`, archive);

@@ -7,7 +7,8 @@ import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts"
 import { PatientWriters } from "./patient-writers.ts";
 import { previousBuild, releases } from "./previous-build.ts";
 
-// The former build is created from the git history. former-data.test.ts tests its data folders without it.
+// The previous build is created from the git history. former-data.test.ts tests its data directories without building
+// it.
 
 describe.each(Object.entries(releases).slice(0, isLong ? undefined : 1))("a cluster of %s", (_version, commit) => {
 	let cluster: TestCluster | undefined;
@@ -62,7 +63,7 @@ describe.each(Object.entries(releases).slice(0, isLong ? undefined : 1))("a clus
 		process.stdout.write(`servers upgraded: ${throughPrevious}\nclient upgraded: ${throughServer}\n`);
 	});
 
-	it("lets a server go back to the former build, with its data folder", async () => {
+	it("lets a server go back to the previous build, with its data directory", async () => {
 		const { servers, clientAgent, isBack } = cluster as TestCluster;
 		const [server] = servers as [ClusterAgent];
 		for (const next of [build, program]) {
@@ -83,7 +84,7 @@ longIt("a cluster of 0.1.0 gets its first tokens only when every server can stor
 	const build = await previousBuild();
 	const secret = "6e0f2c1a-2f35-4b43-9d3c-6a1f0d1c9b7e";
 	const tokens = `tokens { initial_management = "${secret}" agent = "${secret}" }`;
-	// The former build accepts this configuration, but it has no effect there.
+	// The previous build accepts this configuration but ignores it.
 	const args = ["-hcl", `acl { enabled = true default_policy = "allow" ${tokens} }`];
 	const other = await startCluster(newNetwork(), { build, args });
 	const statusAt = async ({ host }: ClusterAgent) => {
@@ -98,7 +99,7 @@ longIt("a cluster of 0.1.0 gets its first tokens only when every server can stor
 			server.start();
 			await eventually(`${server.name} is back`, () => server.client.kv.put(`by/${server.name}`, "1"));
 		}
-		// The former build would have stopped at a command that it does not know.
+		// The previous build would have stopped at a command that it does not recognize.
 		await eventually("the former build still follows", async () => {
 			return (await last.client.kv.keys("by/", { consistency: "stale" })).value.length === others.length;
 		});

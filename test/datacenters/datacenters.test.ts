@@ -5,8 +5,8 @@ import { consulProgram } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
 import { type DatacenterAgent, gossipKey, startDatacenter, type TestDatacenter } from "./support.ts";
 
-// Tests two datacenters: ours has two servers and a client agent, and the other one a server and a client agent, which are ours
-// or the real Consul's. Each agent of each datacenter queries the other one.
+// Tests two datacenters. Ours has two servers and a client agent. The other has a server and a client agent, which run
+// either disco or the real Consul. Every agent queries the other datacenter.
 
 const { version } = packageJson;
 const consul = consulProgram();
@@ -162,7 +162,7 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 
 	it("gossip keys are listed and changed in every pool, whichever agent gets the request", async () => {
 		const second = Buffer.alloc(32, other.length).toString("base64");
-		// The request fails if a busy server does not answer within 1.6 s.
+		// The request fails if a busy server does not reply within 1.6 s.
 		const pools = async (agent: DatacenterAgent, key: string) =>
 			(await eventually("the keys of all agents", () => agent.client.operator.keyrings()))
 				.map(({ WAN, Datacenter, Keys, NumNodes }) => `${WAN ? "WAN" : Datacenter} ${Keys?.[key] ?? 0}/${NumNodes}`)
@@ -200,7 +200,7 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 					expect(found.value).toMatchObject({ Datacenter: away.name, Failovers: 1 });
 					expect(found.value?.Nodes.map(({ Node }) => Node.Node)).toEqual(["far"]);
 				}
-				// DNS accepts old data, and a follower there may not have the change yet.
+				// DNS allows stale reads, and a follower there may not have the change yet.
 				for (const name of [`${service}-near.query`, `${service}.service.${away.name}`, `far.node.${away.name}`])
 					expect(await eventually(name, () => agent.dns.resolve4(`${name}.consul`))).toEqual(["10.1.2.3"]);
 				const [srv] = await eventually("SRV", () => agent.dns.resolveSrv(`${service}.service.${away.name}.consul`));
@@ -267,7 +267,7 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 		}
 		server.start();
 		for (const agent of agents) {
-			// Consul answers other reads as soon as it leads, even before it has applied its log.
+			// Consul serves other reads as soon as it becomes leader, even before it has applied its log.
 			const read = () => agent.about("dc2").kv.raw("kept", { consistency: "consistent" });
 			const again = await eventually(`${agent.name} reads it again`, read);
 			expect(String(again.value)).toBe("1");

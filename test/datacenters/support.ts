@@ -5,7 +5,7 @@ import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryDir } from "../agent/support.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 
-/** An agent as a process, with its own address and the usual ports. */
+/** An agent process with its own address and the default ports. */
 export class DatacenterAgent {
 	readonly name: string;
 	readonly host: string;
@@ -43,7 +43,7 @@ export class DatacenterAgent {
 		return this.#process?.output() ?? "";
 	}
 
-	/** Runs our command line with this agent, and returns its standard output. */
+	/** Runs our CLI against this agent and returns its standard output. */
 	command(...words: string[]): Promise<string> {
 		return succeed(process.execPath, [program, ...words], { env: { CONSUL_HTTP_ADDR: `${this.host}:8500` } });
 	}
@@ -74,10 +74,10 @@ export interface TestDatacenter {
 
 /** The gossip key of all pools. */
 export const gossipKey = Buffer.alloc(32, 7).toString("base64");
-/** Short intervals, because the default ones are made for distant datacenters. */
+/** Short intervals, because the defaults are designed for distant datacenters. */
 const gossip = '{ gossip_interval = "100ms" probe_interval = "300ms" probe_timeout = "200ms" suspicion_mult = 8 }';
 
-/** Starts servers at `PREFIX.1`, `PREFIX.2`, ... and a client agent at `PREFIX.9`. Resolves when all answer. */
+/** Starts servers at `PREFIX.1`, `PREFIX.2`, ... and a client agent at `PREFIX.9`. Resolves when all respond. */
 export async function startDatacenter(
 	name: string,
 	prefix: string,
@@ -89,12 +89,13 @@ export async function startDatacenter(
 		readonly servers: number;
 		/** Address of a server in another datacenter, which the first server joins. */
 		readonly wan?: string;
-		/** The program of the real Consul; without it, disco is started. */
+		/** The real Consul binary. If omitted, disco is started. */
 		readonly consul?: string;
 	},
 ): Promise<TestDatacenter> {
 	const dir = temporaryDir();
-	// Our first server leads immediately, so it can have the default times, with which it stays the leader on a busy machine. Consul's waits for a time-out.
+	// Our first server becomes leader immediately, so it can use the default timeouts, which keep it the leader on a busy
+	// machine. Consul's first server waits for a timeout.
 	const raft =
 		consul === undefined ? 'autopilot { server_stabilization_time = "0s" }' : "performance { raft_multiplier = 1 }";
 	const agent = (node: string, number: number, role: readonly string[]) => {

@@ -10,7 +10,7 @@ const holdMs = 15_000;
 const probeMs = 10_000;
 /** Visitors give up after this time. */
 const patienceMs = 20_000;
-/** A change of the record reaches the balancers after this time. */
+/** A change to the record reaches the balancers after this delay. */
 const lagMs = 60;
 
 interface Routed {
@@ -20,12 +20,12 @@ interface Routed {
 	readonly key: string;
 }
 
-/** The agents and balancers. The rule for standby is the real one. */
+/** Models the agents and balancers, using the real standby rule. */
 export class ClusterModel {
 	readonly dockers: readonly DockerModel[];
 	releases = "";
 	progress: DeploymentProgress | undefined;
-	/** Each visit has its result, and the version that served it. */
+	/** The result of each visit, and the version that served it. */
 	readonly visits: { readonly isFailed: boolean; readonly version?: number }[] = [];
 	readonly #clock: Clock;
 	readonly #counts = new Map<string, TrafficCounts>();
@@ -41,7 +41,7 @@ export class ClusterModel {
 		this.#clock = clock;
 	}
 
-	/** The command's process on the host has noticed that the command is gone. */
+	/** Simulates the command's process on the host noticing that the command is gone. */
 	endSession(): void {
 		for (const [container, mode] of this.#maintenance) if (mode !== "pause") this.#maintenance.delete(container);
 		this.#publish(false);
@@ -170,7 +170,7 @@ export class ClusterModel {
 		return { Balancers: [{ Node: "m1", Routes: [{ Address: route, Service: "shop", History }] }], Silent: [] };
 	}
 
-	/** Returns the calls of `DeployAgent` at one host. */
+	/** Returns the `DeployAgent` methods for one host. */
 	agent(docker: DockerModel) {
 		const own = () => this.#routed().filter((each) => each.docker === docker);
 

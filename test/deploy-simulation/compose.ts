@@ -5,7 +5,7 @@ import { type ContainerModel, type DockerModel, type ImageModel, serviceOf } fro
 
 const startupMs = 300;
 
-/** Compose for one project on one host. docs/internals/deploy.md lists the habits that it has. */
+/** Models Compose for one project on one host. docs/internals/deploy.md lists the modelled behaviours. */
 export class ComposeModel {
 	readonly #docker: DockerModel;
 	readonly #project: Project;

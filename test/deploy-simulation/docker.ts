@@ -1,7 +1,7 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 
-/** How the program in an image behaves. `page` fails only a page that no probe sees. */
+/** How the program in an image behaves. With `page`, only one page fails, and no probe requests it. */
 export type Behaviour = "good" | "slow" | "crashes" | "hangs" | "400" | "500" | "page";
 
 export interface ImageModel {
@@ -21,7 +21,7 @@ export interface ContainerModel {
 	exitCode: number;
 	startedMs: number;
 	address: string;
-	/** The addresses that an nginx has looked up at its start. */
+	/** The addresses that nginx resolved at startup. */
 	upstreams: readonly string[];
 }
 
@@ -30,7 +30,7 @@ const callMs = 5;
 
 export const serviceOf = ({ description }: ContainerModel): string => description.Labels["com.docker.compose.service"];
 
-/** A Docker engine with containerd's image store, which drops an image with its last name. */
+/** A Docker engine with containerd's image store, which deletes an image when its last name is removed. */
 export class DockerModel {
 	readonly node: string;
 	readonly all: ContainerModel[] = [];
@@ -145,7 +145,7 @@ export class DockerModel {
 		};
 	}
 
-	/** Returns the calls of `Engine`. */
+	/** Returns the `Engine` methods. */
 	engine() {
 		const byId = (id: string) => this.all.find((each) => each.id === id);
 		const existing = (id: string) => {

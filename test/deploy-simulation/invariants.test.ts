@@ -57,7 +57,7 @@ async function play(world: World, scenario: Scenario): Promise<void> {
 const isGood = ({ behaviour, database }: Version) => ["good", "slow"].includes(behaviour) && database !== "crashes";
 const failedVisits = ({ cluster }: World) => cluster.visits.filter(({ isFailed }) => isFailed).length;
 
-/** "Deployed" is true. */
+/** Checks that a report of "Deployed" is true. */
 async function checkSuccess(world: World, { shape, version, perSecond }: Scenario): Promise<void> {
 	// Neither a probe nor a visitor sees the page on a site without traffic.
 	expect(isGood(version) || (version.behaviour === "page" && perSecond < 1)).toBe(true);
@@ -76,13 +76,13 @@ async function checkSuccess(world: World, { shape, version, perSecond }: Scenari
 	expect([world.versions(), world.works()]).toEqual([[1], true]);
 }
 
-/** A failure ends with the previous version serving, or names the command that brings it back. */
+/** Checks that a failure leaves the previous version serving, or names the command that restores it. */
 async function checkFailure(world: World, { shape, version, interruption }: Scenario, report: Report): Promise<void> {
 	const movesData = version.directory !== undefined && (shape.hasUploads || shape.hasDatabase);
 	if (movesData) expect(report.Outcome).toBe("refused");
 	if (isGood(version) && !movesData) expect(interruption).toBeDefined();
 
-	// Only a database is not rolled back.
+	// Everything except a database is rolled back.
 	if (version.database !== undefined && / is down: |version of db stays/.test(report.Text))
 		return expect(report.Text).toMatch(/: disco rollback db/);
 	expect([world.versions(), world.works(), world.works("/page")]).toEqual([[1], true, true]);
@@ -94,7 +94,10 @@ async function checkFailure(world: World, { shape, version, interruption }: Scen
 		expect(failedVisits(world)).toBe(0);
 }
 
-/** A container that was never probed stays out, and the next run or a plain Compose brings the site back. */
+/**
+ * Checks that a container that was never probed gets no traffic, and that the next run or plain Compose restores the
+ * site.
+ */
 async function checkKilled(world: World, { shape, version, interruption }: Scenario): Promise<void> {
 	expect(interruption?.kind).toBe("kill");
 	await world.wait(35_000);
@@ -105,7 +108,7 @@ async function checkKilled(world: World, { shape, version, interruption }: Scena
 	const fixed: Version = { ...version, number: 3, behaviour: "good", ...(version.database && { database: "good" }) };
 	if (version.directory !== undefined) return;
 
-	// Compose alone leaves an nginx with the old addresses, and a renamed service with its orphan.
+	// Compose alone leaves nginx with the old addresses, and leaves an orphan behind for a renamed service.
 	const isCompose = !shape.hasNginx && !version.isRenamed && Math.round(interruption?.afterMs ?? 0) % 2 === 0;
 	if (isCompose) await world.composeUp(fixed);
 	else expect((await world.deploy(fixed))?.Outcome).toBe("deployed");

@@ -15,7 +15,7 @@ export interface Shape {
 	readonly hasNginx: boolean;
 	readonly hasHealthCheck: boolean;
 	readonly startsFirst: boolean;
-	/** Whether each version takes the name of the previous one's image. */
+	/** Whether each version reuses the previous version's image name. */
 	readonly movesTag: boolean;
 }
 

@@ -14,7 +14,7 @@ import { describeProject, type Shape, type Version } from "./shapes.ts";
 
 const commandMsMax = 900_000;
 
-/** Happens this long after the command's start. */
+/** An interruption that happens a given time after the command starts. */
 export interface Interruption {
 	readonly kind: "ctrl-c" | "kill";
 	readonly afterMs: number;
@@ -66,7 +66,7 @@ export class World {
 		};
 	}
 
-	/** Sends visitors from now on. Three of four ask for a page that no probe sees. */
+	/** Starts sending visitors. Three out of four request a page that no probe checks. */
 	sendVisitors(perSecond: number): void {
 		let count = 0;
 		const next = () => {
@@ -106,7 +106,7 @@ export class World {
 		const { project, registry } = describeProject(this.#shape, version);
 		const [aborted, killed] = [new AbortController(), new AbortController()];
 
-		// A killed command makes no additional call, but Docker and Compose complete the one that they have got.
+		// A killed command makes no more calls, but Docker and Compose complete the call in progress.
 		const mortal = <Calls extends object>(calls: Calls): Calls =>
 			new Proxy(calls, {
 				get(target, name) {

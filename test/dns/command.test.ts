@@ -3,7 +3,7 @@ import { startAgent, type TestAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { outcome } from "../support/programs.ts";
 
-/** Tests how `disco dns` prints an answer, and how it explains which instances are missing there. */
+/** Tests how `disco dns` prints an answer, and how it explains which instances are missing from it. */
 describe("disco dns", () => {
 	let agent: TestAgent;
 	beforeAll(async () => {

@@ -21,7 +21,7 @@ const firstSeed = Number(process.env["PROPERTY_SEED"] ?? 1);
 const recursor = { host: `${network}.53`, port: 5353 };
 const hosts = { ours: `${network}.1`, theirs: `${network}.2` };
 
-describe("DNS answers are those of the real Consul", () => {
+describe("DNS answers match the real Consul's", () => {
 	let stub: { close(): void } | undefined;
 	beforeAll(async () => {
 		stub = await startRecursorStub(recursor);

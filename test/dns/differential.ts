@@ -3,10 +3,7 @@ import type { Random } from "../../lib/env/index.ts";
 import { type DnsAddress, overTcp, overUdp } from "./exchange.ts";
 import { describeQuestion, type FuzzQuestion, questionPacket } from "./fuzz-questions.ts";
 
-/**
- * The parts of an answer that are compared. The order of records, the serial number of the SOA record and the message's ID are
- * left out.
- */
+/** The parts of an answer that are compared. The record order, the SOA serial number and the message ID are ignored. */
 interface Seen {
 	readonly head: string;
 	readonly sections: readonly (readonly string[])[];
@@ -14,14 +11,14 @@ interface Seen {
 }
 
 /**
- * Maximum number of repetitions if the answers differ, because both programs shuffle their records, and an answer that was cut
- * contains a random selection.
+ * Maximum number of attempts if the answers differ. Retries are needed because both programs shuffle their records, and
+ * a truncated answer contains a random selection.
  */
 const attemptsMax = 200;
 
 /**
- * Sends a question to both. Returns undefined if the answers are equal, or if over many attempts each program returns all
- * records that the other one returns. Otherwise returns a text with the difference.
+ * Sends a question to both programs. Returns undefined if the answers are equal, or if over many attempts each program
+ * returns all records that the other one returns. Otherwise returns a description of the difference.
  */
 export async function difference(
 	question: FuzzQuestion,

@@ -68,10 +68,10 @@ const metas = [
 ];
 
 /**
- * Returns a random catalog and configuration with everything that can affect DNS answers. The sizes vary, so that some answers
- * must be cut.
+ * Returns a random catalog and configuration with everything that can affect DNS answers. The sizes vary, so that some
+ * answers must be truncated.
  *
- * Leaves out two cases in which the reference does not answer at all: metadata above 255 bytes, and `use_cache` with unknown
+ * Avoids two cases in which the reference does not answer at all: metadata over 255 bytes, and `use_cache` with unknown
  * datacenters.
  */
 export function randomWorld(random: Random, recursors: readonly string[]): FuzzWorld {

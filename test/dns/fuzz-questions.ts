@@ -6,7 +6,7 @@ export interface FuzzQuestion {
 	readonly type: number;
 	readonly class: number;
 	readonly opcode: number;
-	/** The bits RD, CD, AD and Z. */
+	/** The RD, CD, AD and Z bits. */
 	readonly flags: number;
 	readonly tcp: boolean;
 	/** If absent, the question has no OPT record. */

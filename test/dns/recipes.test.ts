@@ -18,10 +18,10 @@ const document = readFileSync("docs/reference/dns.md", "utf8");
 const agentHost = `${network}.5`;
 const host = `${network}.6`;
 const servers = [`${network}.7`, `${network}.8`];
-/** Time-out of a question that is not repeated. */
+/** The timeout for a query that is not retried. */
 const answerMs = 30_000;
 
-/** Returns the block of the document in this language, with the address of this test's agent. */
+/** Returns the document's code block in this language, with the address of this test's agent filled in. */
 function recipe(language: string, agentPort: number): string {
 	const block = new RegExp(`\`\`\`${language}\\n([^]*?)\`\`\``).exec(document)?.[1];
 	if (block === undefined) throw new Error(`docs/reference/dns.md has no block in ${language}`);
@@ -58,7 +58,7 @@ describe("recipes of docs/reference/dns.md", () => {
 		rmSync(dir, { recursive: true, force: true });
 	});
 
-	/** Creates a folder that a daemon can use without root's rights. */
+	/** Creates a directory that a daemon can use without root permissions. */
 	function workDir(): string {
 		dir = mkdtempSync(join(tmpdir(), "disco-recipe-"));
 		chmodSync(dir, 0o777);

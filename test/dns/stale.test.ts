@@ -18,7 +18,7 @@ afterAll(async () => {
 	await cluster.close();
 });
 
-/** Asks for addresses and TTLs of `web` with dig's default time-out. `isStale` means error 3 of RFC 8914. */
+/** Queries the addresses and TTLs of `web` with dig's default timeout. `isStale` means extended error 3 of RFC 8914. */
 async function ask(): Promise<{ readonly isStale: boolean; readonly records: readonly string[] }> {
 	const { stdout } = await run("dig", [`@${cluster.clientAgent.host}`, "-p", "8600", "web.service.consul", "+tries=1"]);
 	const records = [...stdout.matchAll(/^web\.service\.consul\.\s+(\d+)\s+IN\s+A\s+(\S+)/gm)].map(

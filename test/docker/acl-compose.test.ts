@@ -2,7 +2,8 @@ import { afterAll, expect, it } from "vitest";
 import { outcome, succeed } from "../support/programs.ts";
 import { compose, curl } from "./compose-project.ts";
 
-// Tests the demo with access control: every program works with its own token, and requests without a token are refused.
+// Tests the demo with access control: every program works with its own token, and requests without a token are
+// rejected.
 
 const files = ["-f", "compose.yaml", "-f", "examples/demo/acl.compose.yaml"];
 

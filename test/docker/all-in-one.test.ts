@@ -4,8 +4,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFailed } from "vitest"
 import { temporaryDir } from "../agent/support.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 
-// Tests the beginning of the README: one container runs everything, and every container with SERVICE_* variables can be reached
-// by name.
+// Tests the beginning of the README: one container runs everything, and every container with SERVICE_* variables can be
+// reached by name.
 
 const socket = (process.env["DOCKER_HOST"] ?? "unix:///var/run/docker.sock").replace(/^unix:\/\//, "");
 const start = () =>
@@ -15,7 +15,7 @@ const start = () =>
 	]);
 const curl = (host: string) => outcome("curl", ["-sS", "--max-time", "5", "-H", `Host: ${host}`, "http://127.0.0.1/"]);
 
-/** Returns the instance that answers for a host name; an empty text if none does. */
+/** Returns the instance that serves a host name, or an empty string if none does. */
 async function instance(host: string): Promise<string> {
 	const { stdout } = await curl(host);
 	return stdout.startsWith("{") ? (JSON.parse(stdout) as { instance: string }).instance : "";

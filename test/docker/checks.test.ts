@@ -39,8 +39,8 @@ describe("docker check", () => {
 	});
 	afterAll(() => succeed("docker", ["rm", "-f", container]));
 
-	// Recorded with the real Consul 1.14.4 and the same engine: only standard output counts, and exit codes have the same
-	// meaning as those of scripts.
+	// Recorded with the real Consul 1.14.4 and the same engine: only standard output counts, and exit codes mean the same
+	// as for scripts.
 	it.each([
 		["echo out; echo err >&2; exit 0", "passing", "out\n"],
 		["echo out; exit 1", "warning", "out\n"],

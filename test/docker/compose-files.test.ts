@@ -6,8 +6,8 @@ import { parseContainer } from "../../registrator/docker/container.ts";
 import { type Declaration, parseSource, readerOf } from "../../registrator/sources/index.ts";
 import { outcome } from "../support/programs.ts";
 
-// The registrator must find the same containers in each file of compose-files/ and in the output of `docker compose config` for
-// it, which has no variables, extensions and references to other files.
+// The registrator must find the same containers in each file in compose-files/ as in that file's
+// `docker compose config` output, which has no variables, extensions or references to other files.
 
 const dir = "test/docker/compose-files";
 const variables = { WHERE: "home", EMPTY: "", NUMBER: "07", TRICKY: "a: #b", COMPOSE_PROFILES: "active,x" };
@@ -34,7 +34,10 @@ const found = (declarations: readonly Declaration[]) =>
 		declarations.map((each) => [each.name, "problem" in each ? each.problem.message : comparable(each.inspect)]),
 	);
 
-/** Removes the order of variables, and networks without an address, because Compose adds the default network to each service. */
+/**
+ * Ignores the order of variables, and drops networks without an address, because Compose adds the default network to
+ * each service.
+ */
 function comparable(inspect: Readonly<Record<string, unknown>>) {
 	const { environment, bindings, labels, exposedPorts, addresses, image, hostName } = parseContainer(inspect);
 	return {

@@ -8,7 +8,7 @@ export const composeEnvironment: Record<string, string> = {
 	DEMO_ONCE: "1",
 };
 
-/** Runs `docker compose` with these words and returns its output. */
+/** Runs `docker compose` with these arguments and returns its output. */
 export const compose = (...words: string[]) =>
 	succeed("docker", ["compose", "--ansi", "never", ...words], { env: composeEnvironment, timeoutMs: 180_000 });
 
@@ -21,7 +21,7 @@ export const composeDown = () =>
 
 export const curl = (...args: string[]) => succeed("curl", ["-sS", "--max-time", "5", ...args]);
 
-/** An instance in an answer of `/v1/health/service/NAME`. */
+/** An instance in a response from `/v1/health/service/NAME`. */
 export interface Instance {
 	readonly Service: { readonly ID: string; readonly Address: string; readonly Port: number };
 }
@@ -40,10 +40,10 @@ export const healthyCount = (count: number) =>
 		60_000,
 	);
 
-/** The header `Host` for which the demo's HAProxy forwards requests to `api`. */
+/** The `Host` header for which the demo's HAProxy forwards requests to `api`. */
 export const apiHost = "api.haproxy.service.consul";
 
-/** Returns the instances that answer this number of requests through HAProxy. */
+/** Sends this many requests through HAProxy and returns the instances that served them. */
 export async function answering(requests: number): Promise<Set<string>> {
 	const seen = new Set<string>();
 	for (let turn = 0; turn < requests; turn++) {

@@ -12,7 +12,8 @@ import {
 } from "./compose-project.ts";
 import { receiveTelemetry, type TelemetryReceiver } from "./telemetry-receiver.ts";
 
-// Tests `docker compose up demo` from the README with a real engine and a real HAProxy, like a user would: with curl and dig.
+// Tests `docker compose up demo` from the README with a real engine and a real HAProxy, like a user would: with curl
+// and dig.
 
 const dig = async (...args: string[]) =>
 	(await succeed("dig", ["@127.0.0.1", "-p", "8600", "+short", "+time=10", "+tries=1", ...args]))
@@ -54,7 +55,7 @@ describe("docker compose up demo", () => {
 		}
 	});
 
-	it("answers in DNS, over UDP and TCP", async () => {
+	it("answers DNS queries over UDP and TCP", async () => {
 		const instances = await healthyCount(2);
 		const addresses = instances.map(({ Service }) => Service.Address).sort();
 		expect((await dig("api.service.consul")).sort()).toEqual(addresses);
@@ -133,7 +134,7 @@ describe("docker compose up demo", () => {
 					const measured = receiver.propagation();
 					if (!measured.has("event") || !measured.has("total")) return false;
 					return [...measured].every(([step, { count, seconds }]) => {
-						// This is the time of the whole trace, and not of a step.
+						// This is the duration of the whole trace, not of a step.
 						if (step === "total") return true;
 						const same = steps.filter(({ name }) => name === step);
 						const sum = same.reduce((total, each) => total + each.seconds, 0);

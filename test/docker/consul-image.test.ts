@@ -43,7 +43,7 @@ it("runs a server and a client of definitions for Consul's image, without root",
 	await docker("exec", server, "sh", "-c", await inspect("{{ index .Config.Healthcheck.Test 1 }}"));
 });
 
-it("runs other programs, and explains a data folder that belongs to root", async () => {
+it("runs other programs, and explains a data directory that belongs to root", async () => {
 	const { stdout, stderr } = await outcome("docker", [
 		...["run", "--rm", "--network=none", "-v", `${dir}:/consul/data`, "disco"],
 		...["sh", "-c", "docker-entrypoint.sh version && consul agent"],

@@ -94,7 +94,10 @@ export async function relayDocker(path: string): Promise<{ cut(): void }> {
 	};
 }
 
-/** Sends POSTs with unique paths at a fixed rate, and keeps cookies. It retries nothing, and ends by itself after 20 minutes. */
+/**
+ * Sends POSTs with unique paths at a fixed rate, and keeps cookies. It never retries, and stops by itself after 20
+ * minutes.
+ */
 export function startVisitors(host: string, perSecond = 20, addresses: readonly string[] = ["127.0.0.1"]) {
 	const pending: Promise<void>[] = [];
 	const failures: string[] = [];
@@ -132,7 +135,9 @@ export function startVisitors(host: string, perSecond = 20, addresses: readonly 
 	};
 }
 
-/** Starts a request that stays open. The returned function completes it, and returns whether its response was complete. */
+/**
+ * Starts a request that stays open. The returned function completes it, and returns whether its response was complete.
+ */
 export async function openStream(host: string): Promise<() => Promise<boolean>> {
 	const sent = request({ host: "127.0.0.1", method: "PUT", path: "/stream", headers: { host }, agent: false });
 	sent.write("first ");

@@ -483,7 +483,7 @@ for (const order of ["start-first", "stop-first"]) {
 			];
 
 			async function interrupt(step: (typeof steps)[number], signal: NodeJS.Signals): Promise<Background> {
-				// An open request keeps the command from passing the draining.
+				// An open request keeps the command in the draining step.
 				const endStream =
 					order === "start-first" || step === isDraining ? await openStream(`${order}.test`) : undefined;
 				const run = shop.start();

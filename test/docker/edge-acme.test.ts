@@ -6,7 +6,8 @@ import { type Pebble, startPebble } from "../support/pebble.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 
-// The first lines of the README, with Pebble as the authority. The engine's network namespace has no other program on these ports.
+// Tests the first commands of the README, with Pebble as the CA. No other program uses these ports in the engine's
+// network namespace.
 
 const machine = edgeMachine();
 const dir = mkdtempSync(join(tmpdir(), "disco-edge-"));

@@ -8,7 +8,8 @@ import { eventually, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { edgeMachine } from "./edge-machine.ts";
 
-// Tests real clients against real servers through disco-edge. All of them run in the engine's network namespace, which has no way out.
+// Tests real clients against real servers through disco-edge. All of them run in the engine's network namespace, which
+// has no outside access.
 
 const machine = edgeMachine();
 const directory = newDir();
@@ -18,7 +19,10 @@ const hosts = ["s3.test", "dav.test", "grpc.test"];
 const user = "tester";
 const password = "a-password-for-tests";
 
-/** A proxy that decodes or normalizes paths breaks the signatures of these names. The large file takes three parts of a multipart upload. */
+/**
+ * A proxy that decodes or normalizes paths breaks the signatures of these names. The large file takes three parts of a
+ * multipart upload.
+ */
 const files = {
 	"empty.txt": "",
 	"large.bin": randomBytes(12 << 20),
@@ -28,7 +32,7 @@ const files = {
 	".hidden..txt": "dots",
 };
 
-/** Returns the end of a `docker run` line that runs a program of this machine in the test's directory. */
+/** Returns the trailing `docker run` arguments that run one of this machine's programs in the test's directory. */
 function inContainer(name: string, words: readonly string[]): string[] {
 	const program = realpathSync(programPath(name));
 	const mounts = ["/usr", "/lib", "/lib64", program, directory.path].map((each) => `--volume=${each}:${each}:ro`);
@@ -111,7 +115,8 @@ beforeAll(async () => {
 	await machine.answers("dav.test", "<html");
 	copyFileSync(await machine.authority(), path("ca.pem"));
 
-	// Its gateway listens before its volume server has joined, and can return 500 for the first parallel uploads to a bucket.
+	// Its gateway listens before its volume server has joined, and can return 500 for the first parallel uploads to a
+	// bucket.
 	for (const bucket of ["s3:ready", "s3:one", "s3:two"])
 		await eventually(`${bucket} stores files`, () => rclone("copy", "ca.pem", bucket).then(() => true), 90_000);
 	for (const bucket of ["s3:one", "s3:two"]) await rclone("delete", bucket);
@@ -153,7 +158,7 @@ it("the S3 server accepts a presigned URL, and refuses a wrong signature", async
 	await expect(rclone("lsf", "--s3-secret-access-key=wrong", "s3:signed")).rejects.toThrow("SignatureDoesNotMatch");
 });
 
-// grpcurl finds each method by reflection, which is a stream in both directions.
+// grpcurl finds each method by reflection, which uses a bidirectional stream.
 it("grpcurl makes unary and streaming calls, and gets the server's error", async () => {
 	for (const name of ["first", "second"]) {
 		await grpcurl("CreateEntry", { directory: "/calls", entry: { name, attributes: {} } });

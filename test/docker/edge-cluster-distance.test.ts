@@ -5,7 +5,7 @@ import { ThreeMachines } from "./edge-cluster.ts";
 const cluster = new ThreeMachines("203.0.113");
 const { all: machines, at: machine, addressOf } = cluster;
 
-/** Logs each POST before it answers, and accepts requests for a second after its stop signal. */
+/** Logs each POST before responding, and accepts requests for a second after its stop signal. */
 const application = `const server = require("http").createServer((request, answer) => request.resume().on("end", () => {
 		if (request.method === "POST") console.log(request.url);
 		answer.end("shop");
@@ -14,7 +14,8 @@ const application = `const server = require("http").createServer((request, answe
 
 beforeAll(async () => {
 	await cluster.start("disco-demo-api");
-	// A round trip between two machines crosses four cables, so it takes 100 ms, and 1 % of the packets are lost each way.
+	// A round trip between two machines crosses four cables, so it takes 100 ms, and 1 % of the packets are lost each
+	// way.
 	await Promise.all([0, 1, 2].map((at) => cluster.lengthenCable(at, { delayMs: 25, lossPercent: 0.5 })));
 }, 600_000);
 beforeEach(() => onTestFailed(async () => console.error(await cluster.describe())));

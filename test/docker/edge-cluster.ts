@@ -6,17 +6,20 @@ import { type DockerEngine, startEngine } from "../support/docker-engine.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { type EdgeMachine, edgeMachine } from "./edge-machine.ts";
 
-/** Three machines with their own engines, whose containers get the same addresses. Their bridge is in the network namespace of the caller's engine. */
+/**
+ * Three machines with their own engines, whose containers get the same addresses. Their bridge is in the network
+ * namespace of the caller's engine.
+ */
 export class ThreeMachines {
 	readonly all: EdgeMachine[] = [];
 	readonly #engines: DockerEngine[] = [];
 	readonly #cables: ChildProcess[] = [];
 	readonly #network: string;
 
-	/** The versions of Docker that differ from that of the suite, by machine. */
+	/** Per-machine overrides of the suite's Docker version. */
 	readonly #versions: Readonly<Record<number, string>>;
 
-	/** `network` has the first three numbers of their addresses. The caller gets the fourth number 100. */
+	/** `network` is the first three octets of the machines' addresses. The caller's address ends in 100. */
 	constructor(network: string, versions: Readonly<Record<number, string>> = {}) {
 		this.#versions = versions;
 		this.#network = network;
@@ -45,7 +48,7 @@ export class ThreeMachines {
 		await Promise.all(starts).finally(() => Promise.allSettled(starts));
 	}
 
-	/** Runs the lines of docs/start/three-machines.md, and returns the join token. */
+	/** Runs the commands in docs/start/three-machines.md, and returns the join token. */
 	async formCluster(...options: readonly string[]): Promise<string> {
 		const start = (at: number, ...words: readonly string[]) =>
 			this.at(at).start(words, [...this.at(at).socketOptions, `--hostname=m${at}`, ...options]);
@@ -71,7 +74,7 @@ export class ThreeMachines {
 		return outcomes.map(({ stdout }, at) => `machine ${at}:\n${stdout}`).join("\n");
 	}
 
-	/** Pulls or plugs in a machine's cable. */
+	/** Unplugs or plugs in a machine's cable. */
 	async setCable(at: number, state: "up" | "down"): Promise<void> {
 		await succeed("ip", ["link", "set", `machine${at}`, state]);
 	}
@@ -92,7 +95,8 @@ export class ThreeMachines {
 			await succeed(program, [...args, "sh", "-c", "docker ps -q | xargs -r docker rm -f"]).finally(stop);
 		});
 		await Promise.all(ends);
-		// The kernel removes a cable with its machine's namespace, but may take minutes, and the next cluster needs the name.
+		// The kernel removes a cable with its machine's namespace, but may take minutes, and the next cluster needs the
+		// name.
 		const script = "for at in 0 1 2; do ip link delete machine$at || ! ip link show machine$at; done";
 		await succeed("sh", ["-ec", script]);
 		for (const cable of this.#cables) cable.stdin?.end();

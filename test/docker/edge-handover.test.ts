@@ -6,7 +6,8 @@ import { eventually, outcome } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { logged, runEcho, withoutFailedRequest } from "./edge-upgrade.ts";
 
-// Tests docs/operate/upgrade.md on one machine. Each test continues with the containers of the last one. edge-cluster.test.ts upgrades three.
+// Tests docs/operate/upgrade.md on one machine. Each test continues with the previous test's containers.
+// edge-cluster.test.ts upgrades three machines.
 
 const machine = edgeMachine();
 const site = { addresses: ["127.0.0.1"], hosts: ["echo.test"] };
@@ -58,7 +59,7 @@ it("the old container continues if the new one has a wrong option, cannot start 
 		expect((await machine.logs()).match(/taking over/g)).toHaveLength(1);
 		await machine.docker("rm", "-f", "disco");
 
-		// The balancer does not find this agent, so the handover stays in the middle.
+		// The balancer cannot find this agent, so the handover stalls halfway.
 		await machine.start(["-http-port=8501"]);
 		await logged(machine, "disco", "the data is in");
 		await machine.docker("rm", "-f", "disco");

@@ -15,7 +15,7 @@ import {
 } from "./invariants/sequence.ts";
 import { image, System } from "./invariants/system.ts";
 
-// Tests the four invariants of ARCHITECTURE.md. The long form begins with a handover from the last release.
+// Tests the four invariants of ARCHITECTURE.md. The long version begins with a handover from the last release.
 
 const length = Number(process.env["DISCO_EVENTS"] ?? (isLong ? 300 : 4));
 

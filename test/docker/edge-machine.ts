@@ -7,7 +7,7 @@ import { eventually, outcome, succeed } from "../support/programs.ts";
 /** A Docker host that runs disco-edge. */
 export type EdgeMachine = ReturnType<typeof edgeMachine>;
 
-/** `inside` begins the commands for another engine than that of the test, whose socket is `socket`. */
+/** To use an engine other than the test's, pass its command prefix as `inside` and its socket as `socket`. */
 export function edgeMachine(
 	inside: readonly string[] = [],
 	socket = (process.env["DOCKER_HOST"] ?? "unix:///var/run/docker.sock").replace(/^unix:\/\//, ""),
@@ -17,7 +17,7 @@ export function edgeMachine(
 		return [program, args] as const;
 	};
 	const docker = (...words: readonly string[]) => succeed(...command("docker", ...words));
-	/** Requests a host by HTTPS. Without `ca`, the certificate is not verified. */
+	/** Sends an HTTPS request to a host. Without `ca`, the certificate is not verified. */
 	const get = (host: string, ca?: string) =>
 		succeed(
 			...command(
@@ -39,7 +39,7 @@ export function edgeMachine(
 		docker,
 		disco,
 		get,
-		/** Runs the line of docs/start/domains.md. `options` replace its socket and its address for ACME. */
+		/** Runs the command in docs/start/domains.md. `options` replace its socket and its ACME address. */
 		start(words: readonly string[] = [], options = socketOptions) {
 			const line = commandOf("docs/start/domains.md", "docker run").replace(
 				/ -v \S+docker.sock| -e DISCO_ACME_EMAIL=\S+/g,
@@ -48,7 +48,7 @@ export function edgeMachine(
 			const [, ...run] = line.split(" ");
 			return docker(...run.toSpliced(-1, 0, ...options), ...words);
 		},
-		/** Starts the demo's service, and returns the name with which it answers. */
+		/** Starts the demo's service, and returns the name that appears in its responses. */
 		run: async (name: string, ...options: readonly string[]) =>
 			(await docker("run", "-d", "--name", name, ...options, "disco-demo-api")).slice(0, 12),
 		answers(host: string, instance: string, ca?: string) {
@@ -59,7 +59,7 @@ export function edgeMachine(
 			};
 			return eventually(`${instance} answers at ${host}`, isAnswered, 90_000);
 		},
-		/** Returns a file with the certificate of the authority for local names. */
+		/** Returns a file with the certificate of the CA for local names. */
 		async authority() {
 			const file = join(mkdtempSync(join(tmpdir(), "disco-edge-")), "ca.pem");
 			writeFileSync(file, await disco("kv", "get", "disco/routes/state/ca.pem"));

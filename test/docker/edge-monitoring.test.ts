@@ -6,7 +6,8 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { type Background, background, eventually, outcome } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 
-// Tests DISCO_NOTIFY, DISCO_UI and DISCO_METRICS with ntfy, Chromium and Prometheus, in the network of the test's engine.
+// Tests DISCO_NOTIFY, DISCO_UI and DISCO_METRICS with ntfy, Chromium and Prometheus, in the network of the test's
+// engine.
 
 const machine = edgeMachine();
 const socket = `${process.env["DOCKER_HOST"]?.replace("unix://", "")}:/var/run/docker.sock`;
@@ -62,7 +63,7 @@ it("Prometheus has all three programs, and data for each panel about routes", as
 	const { panels } = JSON.parse(dashboard) as { panels: { targets: { expr: string }[] }[] };
 	const queries = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr.replaceAll("$__rate_interval", "1m")));
 	for (const query of [
-		// The panel of ejections hides instances that are not ejected.
+		// The ejections panel hides instances that are not ejected.
 		...queries.map((query) => query.replace(/(_ejected\)) > 0$/, "$1 == 0")),
 		"sum(disco_edge_program_up) == 3",
 		"count(process_resident_memory_bytes) == 3",

@@ -2,7 +2,7 @@ import { afterEach, expect, it } from "vitest";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 
-// Tests how balancers reach containers in other networks than the default bridge.
+// Tests how balancers reach containers in networks other than the default bridge.
 
 const machine = edgeMachine();
 const socket = `${process.env["DOCKER_HOST"]?.replace("unix://", "")}:/var/run/docker.sock`;

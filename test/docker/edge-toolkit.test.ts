@@ -7,7 +7,8 @@ import { commandOf } from "../documents/pages.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 
-// Tests what docs/start/toolkit.md needs from disco-edge. front-page.test.ts runs the three lines with HAProxy and Flask.
+// Tests what docs/start/toolkit.md needs from disco-edge. front-page.test.ts runs the three commands with HAProxy and
+// Flask.
 
 const machine = edgeMachine();
 const home = mkdtempSync(join(tmpdir(), "disco toolkit "));

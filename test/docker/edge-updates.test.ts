@@ -7,7 +7,7 @@ import { eventually, outcome, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { type SocketProxy, startSocketProxy } from "./socket-proxy.ts";
 
-// Replaces applications, and disco-edge itself, on one machine. Docker is reached through a proxy that only reads.
+// Replaces applications, and disco-edge itself, on one machine. Docker is reached through a read-only proxy.
 
 const machine = edgeMachine();
 const dir = mkdtempSync(join(tmpdir(), "disco-edge-"));
@@ -53,7 +53,7 @@ afterAll(async () => {
 	proxy.close();
 }, 120_000);
 
-it("two Compose projects with the same image answer on their own hosts", async () => {
+it("two Compose projects with the same image respond on their own hosts", async () => {
 	await machine.answers("shop.test", "shop 1");
 	await machine.answers("blog.test", "blog 1");
 	expect(await machine.disco("catalog", "services")).toBe("blog-web\nconsul\nshop-web\n");

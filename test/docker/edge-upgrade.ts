@@ -4,7 +4,7 @@ import { expect } from "vitest";
 import { eventually, outcome } from "../support/programs.ts";
 import type { EdgeMachine } from "./edge-machine.ts";
 
-/** Returns what it gets, also in WebSockets. */
+/** Echoes what it receives, including over WebSockets. */
 const echoServer = `require("http")
 	.createServer({ keepAliveTimeout: 600000 }, (request, answer) => request.method === "GET" ? answer.end("echo") : request.pipe(answer))
 	.on("upgrade", ({ headers }, socket) => {
@@ -13,7 +13,7 @@ const echoServer = `require("http")
 		socket.on("error", () => socket.destroy()).pipe(socket);
 	}).listen(5000)`;
 
-/** Starts the container `echo`. Its check is so rare that a new agent must take over the last result. */
+/** Starts the container `echo`. Its check runs so rarely that a new agent must take over the last result. */
 export async function runEcho(machine: EdgeMachine, host: string, ...options: readonly string[]): Promise<void> {
 	const labels = [`ROUTE=${host}`, `NAME=${host.split(".")[0]}`, "CHECK_HTTP=/", "CHECK_INTERVAL=1h"];
 	const variables = labels.flatMap((label) => ["-e", `SERVICE_5000_${label}`]);
@@ -46,7 +46,7 @@ export async function withoutFailedRequest(
 	expect(Object.values(answered)).not.toContain(0);
 }
 
-/** Waits until the log of a container has a text `count` times. */
+/** Waits until a container's log contains `text` `count` times. */
 export async function logged(machine: EdgeMachine, container: string, text: string, count = 1): Promise<void> {
 	const log = async () => (await outcome(...machine.command("docker", "logs", container))).stderr;
 	await eventually(`${container} logs "${text}"`, async () => (await log()).split(text).length > count, 90_000);

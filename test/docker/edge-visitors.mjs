@@ -1,5 +1,6 @@
-// node edge-visitors.mjs ADDRESS,... HOST,...: sends POSTs and WebSocket messages until its input ends, and prints the counts as JSON.
-// It repeats only what browsers repeat: an HTTP/2 request that the server has declined with GOAWAY before reading it.
+// node edge-visitors.mjs ADDRESS,... HOST,...: sends POSTs and WebSocket messages until its input ends, and prints the
+// counts as JSON. It retries only what browsers retry: an HTTP/2 request that the server declined with GOAWAY before
+// reading it.
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { Agent, request } from "node:https";
@@ -26,7 +27,7 @@ function visitors(address, host) {
 	};
 	let session;
 	async function http2() {
-		// The request gets the errors of its session.
+		// Session errors are reported on the request.
 		if (!session || session.closed || session.destroyed)
 			session = connect(`https://${address}`, tls).on("error", () => {});
 		const stream = session.request({ ":method": "POST", ":authority": host }).end("hello");

@@ -6,7 +6,8 @@ import { eventually, outcome, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { type SocketProxy, startSocketProxy } from "./socket-proxy.ts";
 
-// Tests the beginning of docs/start/domains.md, and restarts. edge-updates.test.ts and edge-cluster.test.ts test the rest in the release suite.
+// Tests the beginning of docs/start/domains.md, and restarts. edge-updates.test.ts and edge-cluster.test.ts test the
+// rest in the release suite.
 
 const machine = edgeMachine();
 let proxy: SocketProxy;
@@ -14,7 +15,7 @@ let shop = "";
 beforeAll(async () => {
 	proxy = await startSocketProxy();
 	await machine.start([], ["-e", `DOCKER_HOST=${proxy.address}`]);
-	// Both listen on the same port, so that each would answer the other's requests.
+	// Both listen on the same port, so that each would serve the other's requests.
 	await machine.run("edge-admin", "-e", "PORT=5001", "-e", "SERVICE_5001_NAME=named", "--expose=5001");
 	const routes = "SERVICE_5001_ROUTE=shop.test,http://plain.test";
 	shop = await machine.run("edge-shop", "-e", "PORT=5001", "-e", routes);
@@ -25,7 +26,7 @@ afterAll(async () => {
 	proxy.close();
 });
 
-/** Sends one request for the shop. Returns the name of the container that answers, or else the status or the error. */
+/** Sends one request to the shop. Returns the name of the container that responds, or else the status or the error. */
 async function visit(): Promise<string> {
 	try {
 		const [response] = await once(

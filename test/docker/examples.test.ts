@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { longIt } from "../support/long.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
-/** Runs the examples that need an engine as their pages describe it, with images that were created without a registry. */
+/** Runs the examples that need an engine as their pages describe, with images that were created without a registry. */
 const web = {
 	WEB_IMAGE: "busybox:static",
 	WEB_COMMAND: "httpd -f -p 80 -h /tmp",

@@ -7,8 +7,9 @@ import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 import { answeringExactly, composeEnvironment, curl } from "./compose-project.ts";
 
-// Runs the lines of the README and of docs/start/try.md word for word in `git archive` of the commit, with a real engine, HAProxy and Flask. The programs come
-// from the image that these lines build, so changes that are not committed are not tested here.
+// Runs the commands in the README and docs/start/try.md verbatim in a `git archive` of the commit, with a real engine,
+// HAProxy and Flask. The programs come from the image that these commands build, so uncommitted changes are not tested
+// here.
 
 const dir = mkdtempSync(join(tmpdir(), "disco-front-page-"));
 const clone = join(dir, "clone");
@@ -23,18 +24,18 @@ const env = {
 const docker = (...words: string[]) => succeed("docker", words);
 const shell = (line: string) => succeed("sh", ["-c", line], { cwd: clone, env, timeoutMs: 280_000 });
 
-/** Returns the guide's command that begins with these words, with the socket of the test's engine. */
+/** Returns the guide's command that begins with these words, adapted to use the test engine's socket. */
 const guideLine = (beginning: string) =>
 	commandOf(join(clone, "docs/start/try.md"), beginning).replace("-v /var/run/docker.sock:", `-v ${socket}:`);
 
-/** Runs a line in the background until the test ends. */
+/** Runs a command in the background until the test ends. */
 function keepRunning(line: string, more: Readonly<Record<string, string>> = {}, cwd = clone): Background {
 	const program = background("sh", ["-c", `exec ${line}`], { cwd, env: { ...env, ...more } });
 	onTestFinished(() => program.stop());
 	return program;
 }
 
-/** Waits until exactly these containers answer at a URL. */
+/** Waits until exactly these containers respond at a URL. */
 const answeredBy = (url: string, containers: readonly string[], ...options: string[]) =>
 	eventually(`${containers.length} containers answer at ${url}`, async () => {
 		const responses = await curl("-f", ...options, url, url, url, url);
@@ -45,9 +46,9 @@ const answeredBy = (url: string, containers: readonly string[], ...options: stri
 
 beforeAll(async () => {
 	mkdirSync(clone);
-	// The modes are those of a checkout, because Docker's cache compares them.
+	// Use the same file modes as a checkout, because Docker's cache compares them.
 	await succeed("sh", ["-c", 'git -c tar.umask=022 archive HEAD | tar -x -C "$0"', clone]);
-	// A new user has none of our images. Other names keep their layers in the cache.
+	// A new user has none of our images. Retagging them keeps their layers in the cache.
 	for (const image of images) await docker("tag", image, `kept/${image}`);
 	await docker("rmi", ...images);
 });
@@ -109,7 +110,7 @@ describe("one container for everything", () => {
 
 	it("a request from another machine reaches named containers, and neither the API nor other containers", async () => {
 		await run("docker run -d --expose 5984 busybox:static httpd -f -p 5984");
-		// The registrator has seen the container without a name when it serves a later one.
+		// Once the registrator serves this later container, it must also have seen the unnamed one.
 		const web = await run("docker run -d -e SERVICE_5000_NAME=web disco-demo-api");
 		await answeredBy("http://web.localhost", [web]);
 		const services = JSON.parse(await curl("http://127.0.0.1:8500/v1/catalog/services")) as object;

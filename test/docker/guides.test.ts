@@ -3,12 +3,15 @@ import { blocksOf, expectScript, withChecks } from "../documents/pages.ts";
 import { outcome, succeed } from "../support/programs.ts";
 import { composeEnvironment } from "./compose-project.ts";
 
-// Follows the guides with Docker, with busybox's web server as the application. front-page.test.ts follows docs/start/try.md, and edge-cluster.test.ts
-// docs/start/three-machines.md.
+// Follows the guides that need Docker, with BusyBox's web server as the application. front-page.test.ts follows
+// docs/start/try.md, and edge-cluster.test.ts follows docs/start/three-machines.md.
 
 const options = { timeout: 250_000 };
 
-/** Runs commands with the test's engine. The domain is local and the address for ACME is left out, so that no public authority is asked. */
+/**
+ * Runs commands against the test's engine. The domain is local and the ACME address is omitted, so that no public CA is
+ * contacted.
+ */
 function follow(script: string): Promise<void> {
 	const local = (text: string) =>
 		text
@@ -50,7 +53,7 @@ it.each([
 		"-l 'traefik.http.routers.shop.rule=Host(`shop.test`)' -l traefik.http.routers.shop.entrypoints=websecure -l traefik.http.services.shop.loadbalancer.server.port=5000",
 	],
 ])("move in from %s", options, (_, labels) => {
-	// This container only occupies the former balancer's ports.
+	// This container only occupies the previous balancer's ports.
 	const before = `docker run -d --name proxy -p 80:5000 -p 443:5000 shop:1\ndocker run -d --name shop ${labels} shop:1\n`;
 	const blocks = blocksOf("docs/start/move.md", "bash", "Traefik and nginx-proxy");
 	return follow(before + withChecks(blocks, { "docker run": "routed" }));

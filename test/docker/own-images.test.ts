@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { blocksOf } from "../documents/pages.ts";
 import { outcome, succeed } from "../support/programs.ts";
 
-// Tests the images of projects that move from registrator and consul-template (docs/start/move.md).
+// Tests the images of projects that migrate from registrator and consul-template (docs/start/move.md).
 
 const [debian = "", alpine = ""] = blocksOf("docs/start/move.md", "dockerfile", "In your own nginx or HAProxy image");
 const image = "own-balancer";
@@ -30,7 +30,7 @@ it("the lines for Debian add disco-template to HAProxy's image, also for its own
 }, 120_000);
 
 it("the lines for Alpine need only BusyBox and a Node on the PATH", async () => {
-	// No registry and no mirror of Alpine can be reached, so our Node and its libraries replace the package.
+	// No registry or Alpine mirror is reachable, so our Node and its libraries stand in for the package.
 	const standIn = `FROM disco AS package
 		USER root
 		RUN mkdir -p /package/usr/bin && cp /usr/local/bin/node /package/usr/bin/ \\

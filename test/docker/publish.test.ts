@@ -10,8 +10,8 @@ import { edgeMachine } from "./edge-machine.ts";
 import { logged, runEcho, withoutFailedRequest } from "./edge-upgrade.ts";
 import { createRegistry } from "./registry.ts";
 
-// Tests docs/operate/publish-images.md, and the Compose file of docs/start/domains.md. The base images for arm64 have this machine's programs
-// and only claim the other architecture, so no code for arm64 runs here.
+// Tests docs/operate/publish-images.md, and the Compose file in docs/start/domains.md. The arm64 base images contain
+// this machine's programs and only claim to be arm64, so no arm64 code runs here.
 
 const registry = createRegistry();
 const owner = `${registry.address}/acme`;
@@ -25,7 +25,7 @@ const baseOptions = Object.entries(bases).map(([name, image]) => `--build-arg=${
 const publish = (...words: string[]) =>
 	outcome("npm", ["run", "--silent", "publish:images", "--", ...words], { timeoutMs: 280_000 });
 
-/** Adapts a text of the manual to an engine of the test. Without the address for ACME, no public authority is asked. */
+/** Adapts text from the manual to a test engine. The ACME address is removed, so that no public CA is contacted. */
 const local = (text: string, socket: string) =>
 	text
 		.replace("/var/run/docker.sock:", `${socket}:`)

@@ -1,7 +1,7 @@
-// Replaces the applications of the recipes.
+// Stands in for the applications in the recipes.
 //
-//   http PORT NAME          answers with its name and the request, and returns short WebSocket messages
-//   grpc PORT               serves gRPC's health check, and a stream that returns each message
+//   http PORT NAME          responds with its name and the request, and echoes short WebSocket messages
+//   grpc PORT               serves gRPC's health check, and a stream that echoes each message
 //   login PORT PATH HEADER  admits requests with a cookie at PATH, and names the user in HEADER
 import { createHash } from "node:crypto";
 import { createServer } from "node:http";

@@ -2,7 +2,7 @@ import { readdirSync, realpathSync } from "node:fs";
 import { resolve } from "node:path";
 import { programPath } from "../support/tools.ts";
 
-/** Settings of a Compose service. The recipe's own settings are merged into them, and win. */
+/** Settings of a Compose service. The recipe's own settings are merged into them and take precedence. */
 export type StandIn = Readonly<Record<string, unknown>>;
 
 const readOnly = (...paths: readonly string[]) => paths.map((path) => `${path}:${path}:ro`);
@@ -17,7 +17,7 @@ export function application(...words: readonly string[]): StandIn {
 	};
 }
 
-/** Runs a program of this machine. It can also read the files in `paths`. */
+/** Runs one of this machine's programs, which can also read the files in `paths`. */
 export function program(name: string, words: readonly string[] = [], paths: readonly string[] = []): StandIn {
 	const path = realpathSync(programPath(name));
 	return {
@@ -28,7 +28,7 @@ export function program(name: string, words: readonly string[] = [], paths: read
 	};
 }
 
-/** Runs this machine's PostgreSQL, and has `psql` on its PATH. */
+/** Runs this machine's PostgreSQL, with `psql` on the PATH. */
 export function postgres(): StandIn {
 	const bin = `/usr/lib/postgresql/${readdirSync("/usr/lib/postgresql").sort().at(-1)}/bin`;
 	const server = `echo $$POSTGRES_PASSWORD >/tmp/password; initdb -N -U postgres --pwfile /tmp/password /tmp/data

@@ -16,7 +16,10 @@ export const addresses = {
 
 export type RecipeMachine = Awaited<ReturnType<typeof startRecipeMachine>>;
 
-/** Starts what the recipes expect around Docker: Knot with the zone example.com, and Pebble. `atEnd` must run its functions in reverse order. */
+/**
+ * Starts what the recipes expect around Docker: Knot with the zone example.com, and Pebble. `atEnd` must run its
+ * functions in reverse order.
+ */
 export async function startRecipeMachine(atEnd: (stop: () => unknown) => void) {
 	const { path: dir, remove } = newDir();
 	atEnd(remove);
@@ -29,7 +32,7 @@ export async function startRecipeMachine(atEnd: (stop: () => unknown) => void) {
 	const knot = await startKnot({ host, port: 53, dir, zones });
 	atEnd(() => knot.stop());
 
-	/** This file has the certificates that signed the HTTPS addresses of all authorities. */
+	/** This file contains the certificates that signed the HTTPS endpoints of all CAs. */
 	const listeners = join(dir, "listeners.pem");
 	async function startCa(at: string) {
 		mkdirSync(join(dir, at));
@@ -43,12 +46,15 @@ export async function startRecipeMachine(atEnd: (stop: () => unknown) => void) {
 	const curlSettings = [`cacert ${dir}/root.pem`, `resolve *:80:${host}`, `resolve *:443:${host}`, "max-time 20"];
 	writeFileSync(join(dir, ".curlrc"), `${curlSettings.join("\n")}\n`);
 	return {
-		/** Containers may mount it. As CURL_HOME, it sends all requests of curl to this machine, and makes curl trust Pebble. */
+		/**
+		 * Containers may mount this directory. As CURL_HOME, it makes curl send all requests to this machine and trust
+		 * Pebble.
+		 */
 		dir,
 		listeners,
 		pebble,
 		startAuthority: startCa,
-		/** With these variables, disco-edge asks only this Pebble and this Knot. */
+		/** With these variables, disco-edge contacts only this Pebble and this Knot. */
 		variables: { ...pebble.env, DISCO_ACME_DIRECTORY: pebble.directory, DISCO_ACME_CA_FILE: listeners },
 		zoneVariables: knot.env,
 	};

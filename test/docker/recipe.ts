@@ -8,14 +8,16 @@ import { composeEnvironment } from "./compose-project.ts";
 import { applications, type StandIn } from "./recipe-images.ts";
 import type { RecipeMachine } from "./recipe-machine.ts";
 
-/** The answer of recipe-application.mjs. */
+/** The response of recipe-application.mjs. */
 interface Echo {
 	readonly name: string;
 	readonly url: string;
 	readonly headers: Readonly<Record<string, string>>;
 }
 
-/** A reader's folder for one page of docs/recipes/. Its Compose project is removed at the end of the test. */
+/**
+ * A reader's working directory for one page of docs/recipes/. Its Compose project is removed at the end of the test.
+ */
 export class Recipe {
 	readonly dir: string;
 	readonly #page: string;
@@ -43,7 +45,7 @@ export class Recipe {
 		}, 120_000);
 	}
 
-	/** Returns a block of the section with this heading. */
+	/** Returns a code block from the section with this heading. */
 	block(language: "yaml" | "bash" | "text", heading: string, at = 0): string {
 		const block = blocksOf(this.#page, language, heading)[at];
 		if (block === undefined) throw new Error(`"${heading}" in ${this.#page} has no ${language} block ${at}`);
@@ -69,7 +71,7 @@ export class Recipe {
 		this.write("compose.yaml", text.replace(start, `$&${this.block("yaml", heading)}`));
 	}
 
-	/** Runs a script, all of whose commands must succeed, and returns its output. */
+	/** Runs a script and returns its output. Every command must succeed. */
 	run(script: string): Promise<string> {
 		return succeed("bash", ["-ec", script], this.#options);
 	}
@@ -78,12 +80,12 @@ export class Recipe {
 		return outcome("bash", ["-c", script], this.#options);
 	}
 
-	/** Runs a block of commands of the page. */
+	/** Runs one of the page's command blocks. */
 	follow(heading: string, at = 0): Promise<string> {
 		return this.run(this.block("bash", heading, at));
 	}
 
-	/** Repeats a script until it succeeds and prints the text, as a reader would. Returns the output. */
+	/** Reruns a script until it succeeds and prints the text, as a reader would. Returns the output. */
 	shows(script: string, text = ""): Promise<string> {
 		const attempt = async () => {
 			const printed = await this.run(script);
@@ -98,7 +100,7 @@ export class Recipe {
 		await this.shows(`curl -sS -o /dev/null -w '%{http_code}' ${words}`, String(status));
 	}
 
-	/** Waits until curl with these arguments reaches an application, and returns what that has received. */
+	/** Waits until curl with these arguments reaches an application, and returns what the application received. */
 	async echo(words: string): Promise<Echo> {
 		return JSON.parse(await this.shows(`curl -sS ${words}`, '"headers"')) as Echo;
 	}

@@ -3,7 +3,8 @@ import { Recipe } from "./recipe.ts";
 import { idle } from "./recipe-images.ts";
 import { addresses, type RecipeMachine, startRecipeMachine } from "./recipe-machine.ts";
 
-// Follows the recipes whose Compose file has disco-edge itself. Pebble replaces Let's Encrypt, and Knot replaces Cloudflare's DNS.
+// Follows the recipes whose Compose file includes disco-edge itself. Pebble replaces Let's Encrypt, and Knot replaces
+// Cloudflare's DNS.
 
 const stops: (() => unknown)[] = [];
 let machine: RecipeMachine;
@@ -14,7 +15,10 @@ afterAll(async () => {
 	for (const stop of stops) await stop();
 });
 
-/** Saves a Compose file for Cloudflare with Knot as its provider. The token's file then has Knot's secret. */
+/**
+ * Saves a Compose file written for Cloudflare with Knot as the provider instead. The token file then contains Knot's
+ * secret.
+ */
 function saveWithKnot(recipe: Recipe, text: string): void {
 	const { RFC2136_TSIG_SECRET: secret = "", ...others } = machine.zoneVariables;
 	const lines = Object.entries({ DISCO_DNS_PROVIDER: "rfc2136", ...others }).map((pair) => pair.join(": "));
@@ -71,7 +75,7 @@ it("Cloudflare is the DNS, then the proxy, and then the tunnel", async () => {
 	expect(JSON.parse(tunnelled).headers).toMatchObject({ "x-real-ip": visitor, "x-forwarded-proto": "https" });
 });
 
-it("certificates of the staging authority are replaced after the change to production", async () => {
+it("certificates from the staging CA are replaced after the switch to production", async () => {
 	const recipe = new Recipe("staging.md", machine);
 	const staging = await machine.startAuthority(addresses.stagingAuthority);
 	const before = machine.pebble.counts().certificates;

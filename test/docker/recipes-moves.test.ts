@@ -4,7 +4,8 @@ import { Recipe } from "./recipe.ts";
 import { application, idle, program } from "./recipe-images.ts";
 import { type RecipeMachine, startRecipeMachine } from "./recipe-machine.ts";
 
-// Follows the recipes that replace another balancer. Traefik is the real program, and nginx-proxy only a container with its ports and folders.
+// Follows the recipes that replace another balancer. Traefik is the real program, but nginx-proxy is only a container
+// with the same ports and directories.
 
 const stops: (() => unknown)[] = [];
 let machine: RecipeMachine;
@@ -45,7 +46,7 @@ it("disco takes over from Traefik with its passwords and certificates, and Traef
 	await previous.shows("docker exec proxy grep -c '\"main\"' /letsencrypt/acme.json", "2");
 	const ordered = machine.pebble.counts();
 
-	// The balancer refuses an authority without an address for ACME, so it gets Pebble together with the imported variables.
+	// The balancer rejects a CA without an ACME address, so Pebble is configured together with the imported variables.
 	const edge = { image: "disco-edge", volumes: [`${machine.dir}:${machine.dir}:ro`] };
 	const recipe = new Recipe("from-traefik.md", machine, { "disco-edge": edge });
 	recipe.save(recipe.block("yaml", "Start disco next to Traefik"));
@@ -89,7 +90,7 @@ it("disco takes over from nginx-proxy, and never serves a site without its passw
 	await waitsForPorts(recipe);
 	await recipe.follow("Move the passwords");
 	await recipe.follow("Switch");
-	// The variable for the password is still missing, and the shop has a file in vhost.d.
+	// The password variable is still missing, and the shop has a file in vhost.d.
 	await recipe.answers("https://wiki.example.com", 503);
 	await recipe.answers("https://shop.example.com", 503);
 

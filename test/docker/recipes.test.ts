@@ -37,7 +37,8 @@ afterAll(async () => {
 });
 
 async function openBrowser(): Promise<Page> {
-	// Chromium cancels its connections when the machine gets an address, which happens for a few seconds after a container has started.
+	// Chromium cancels its connections when the machine gets a new address, which keeps happening for a few seconds after
+	// a container starts.
 	await eventually(
 		"all addresses are assigned",
 		async () => (await succeed("ip", ["addr", "show", "up", "tentative"])) === "",
@@ -51,7 +52,7 @@ async function openBrowser(): Promise<Page> {
 	return browser.newPage({ ignoreHTTPSErrors: true });
 }
 
-/** Sends a message to the page's host, and returns the answer. All calls for a page use the same WebSocket. */
+/** Sends a message to the page's host and returns the reply. All calls for a page use the same WebSocket. */
 function echoOverWebSocket(page: Page, message: string): Promise<string> {
 	return page.evaluate(`new Promise((resolve, reject) => {
 		const socket = (window.socket ??= new WebSocket("wss://" + location.host));
@@ -202,7 +203,7 @@ it.each([
 		"authelia/authelia:4.39": application("login", "9091", path, header),
 		authentik: application("login", "9000", path, header),
 	});
-	// The routes of the former test would hold requests for these hosts.
+	// The previous test's routes would hold requests for these hosts.
 	const renamed = (text: string) => text.replaceAll(/(wiki|login)(?=\.example)/g, `$1-${heading.toLowerCase()}`);
 	const file = renamed(recipe.block("yaml", heading));
 	if (heading === "authentik") {

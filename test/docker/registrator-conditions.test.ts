@@ -7,8 +7,8 @@ import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 import { countOf, curl, removeContainers, run, start, testedAgents } from "./registrator-world.ts";
 
-// Tests whether clients see that a registered service should not be used: while it drains or is paused, when Docker's HEALTHCHECK
-// fails, and after a restart of the agent.
+// Tests whether clients see that a registered service should not be used: while it drains or is paused, when Docker's
+// HEALTHCHECK fails, and after a restart of the agent.
 
 interface Check {
 	readonly CheckID: string;
@@ -18,7 +18,7 @@ interface Check {
 }
 
 const id = `${hostname()}:rt-one:80`;
-/** Options of a container that ignores its stop signal, so that there is time to check the registry. */
+/** Options for a container that ignores its stop signal, so that there is time to check the registry. */
 const deaf = ["--expose", "80", "--stop-signal", "SIGQUIT"];
 
 describe.each(testedAgents)("disco-registrator with $name", (agent) => {

@@ -112,7 +112,7 @@ describe("Consul with ACLs and TLS", () => {
 		}
 	});
 
-	it("over TLS, clients without a certificate and servers of another authority are refused", async () => {
+	it("over TLS, clients without a certificate and servers with another CA are rejected", async () => {
 		const { CONSUL_CACERT: CA } = certificates();
 		await expect(open(`consul-tls://${address}:8501`, { CONSUL_CACERT: CA }).list()).rejects.toMatchObject({
 			name: "DiscoError",

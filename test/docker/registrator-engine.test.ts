@@ -7,7 +7,7 @@ import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 import { agents, countOf, label, removeContainers, run, start } from "./registrator-world.ts";
 
-// Tests a real engine that stops answering, and ports that differ only in their protocol.
+// Tests a real engine that stops responding, and ports that differ only in their protocol.
 
 const disco = agents.find(({ name }) => name === "disco");
 if (disco === undefined) throw new Error("disco is one of the agents");
@@ -52,7 +52,7 @@ describe("disco-registrator and its engine", () => {
 				return found.sort().join() === texts.join();
 			});
 
-		// Each container fails when the file exists, and runs again after a start.
+		// Each container fails when the file exists, and runs normally again after a restart.
 		const script = "until rm /fail 2>/dev/null; do sleep 0.2; done; exit 3";
 		const launch = (name: string, ...options: readonly string[]) =>
 			docker(
@@ -91,7 +91,7 @@ describe("disco-registrator and its engine", () => {
 		await docker("rm", "-f", "rt-failed");
 	});
 
-	it("/ready reports an engine that accepts connections and never answers", async () => {
+	it("/ready reports an engine that accepts connections and never responds", async () => {
 		const ready = async () => (await fetch(`http://${status}/ready`)).status;
 		await eventually("ready", async () => (await ready()) === 200);
 		const engine = Number(readFileSync(join(process.env["DISCO_ENGINE"] ?? "", "dockerd.pid"), "utf8"));

@@ -8,7 +8,8 @@ import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually } from "../support/programs.ts";
 import { plainService as service } from "./registrator-world.ts";
 
-// Tests the backends for etcd with a real server, with and without its v2 API. They need no engine, only the installed tools.
+// Tests the etcd backends with a real server, with and without its v2 API. They need no engine, only the installed
+// tools.
 
 describe.each([
 	{ api: "v3 alone", host: newHost(), enableV2: false, schemes: ["etcd", "etcd3"] },

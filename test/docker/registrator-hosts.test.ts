@@ -7,12 +7,13 @@ import { type Background, background, eventually, outcome, succeed } from "../su
 import { agents, countOf, removeContainers, run, start } from "./registrator-world.ts";
 import { makeTlsFiles } from "./tls-files.ts";
 
-// Tests two Docker engines. The second one uses TLS, and is stopped and started again while its containers continue to run.
+// Tests two Docker engines. The second one uses TLS, and is stopped and started again while its containers continue to
+// run.
 
 const agent = agents.find(({ name }) => name === "disco");
 if (agent === undefined) throw new Error("disco is one of the agents");
 const address = newHost();
-/** The second engine needs its own bridge, because an engine without one removes that of the other. */
+/** The second engine needs its own bridge, because an engine without one removes the other engine's bridge. */
 const bridge = "rt-bridge";
 const url = `tcp://${address}:2376`;
 
@@ -22,7 +23,7 @@ describe("disco-registrator with two Docker hosts", () => {
 	let second: Background;
 	let registrator: Background;
 	const env = () => ({ DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: dir });
-	/** Runs a command at the second engine, whose containers use the host's network. */
+	/** Runs a command on the second engine, whose containers use the host's network. */
 	const there = (...args: string[]) => succeed("docker", ["-H", url, ...args], { env: env() });
 	const runThere = (name: string, port: number, ...options: string[]) =>
 		there(
@@ -94,7 +95,7 @@ describe("disco-registrator with two Docker hosts", () => {
 			await succeed("ip", ["link", "delete", bridge]);
 		}
 		if (dir === undefined) return;
-		// Unmount what a killed engine has left behind; otherwise the folder cannot be removed.
+		// Unmount whatever a killed engine has left behind; otherwise the directory cannot be removed.
 		const mounts = (await readFile("/proc/mounts", "utf8")).split("\n").map((line) => line.split(" ")[1] ?? "");
 		for (const mount of mounts.filter((path) => path.startsWith(`${dir}/`)).reverse())
 			await outcome("umount", ["-l", mount]);
@@ -106,7 +107,7 @@ describe("disco-registrator with two Docker hosts", () => {
 		await runThere("rt-one", 8080);
 		expect(await ids(2)).toEqual([`${hostname()}:rt-one:80`, "second:rt-one:8080"].sort());
 		const found = (await countOf(agent.address, 2)).find(({ ID }) => ID.startsWith("second:"));
-		// The published ports are at the host on which Docker runs.
+		// Ports are published on the host where Docker runs.
 		expect(found).toMatchObject({ Address: address, Port: 8080 });
 		await there("rm", "-f", "rt-one");
 		expect(await ids(1)).toEqual([`${hostname()}:rt-one:80`]);

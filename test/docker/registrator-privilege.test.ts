@@ -6,14 +6,15 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 import { agents, countOf, curl, removeContainers, run, start } from "./registrator-world.ts";
 
-// Tests that the registrator uses only the calls to Docker that docs/reference/registrator.md lists, and that it works without root.
+// Tests that the registrator uses only the Docker API calls that docs/reference/registrator.md lists, and that it works
+// without root.
 
 const agent = agents.find(({ name }) => name === "disco");
 if (agent === undefined) throw new Error("disco is one of the agents");
 const group = 4444;
 const user = 4445;
 
-/** Converts the calls in the document's table, such as `GET /containers/{id}/json`, to patterns for requests. */
+/** Converts the calls in the document's table, such as `GET /containers/{id}/json`, to request patterns. */
 function allowedCalls(documentation: string): RegExp[] {
 	return [...documentation.matchAll(/^\| `GET (\/\S+)`/gm)].map(
 		([, path = ""]) => new RegExp(`^GET (/v[0-9.]+)?${path.replace("{id}", "[0-9a-f]+")}$`),

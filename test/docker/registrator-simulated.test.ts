@@ -7,7 +7,8 @@ import { isLong } from "../support/long.ts";
 import { type Background, background, eventually } from "../support/programs.ts";
 import { start, testedAgents } from "./registrator-world.ts";
 
-// Tests hundreds of containers at once. The test's engine cannot run that many, so Docker's API is simulated. The agents are real.
+// Tests hundreds of containers at the same time. The test's engine cannot run that many, so Docker's API is simulated.
+// The agents are real.
 
 const count = isLong ? 500 : 150;
 const memoryMbMax = 80;

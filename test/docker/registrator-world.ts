@@ -27,7 +27,10 @@ export const agents: readonly Agent[] = [
 	},
 ];
 
-/** The agents of most tests. For a commit, the registrator's replay and registrator-consul.test.ts cover the real Consul. */
+/**
+ * The agents that most tests use. In the per-commit suite, the registrator's replay and registrator-consul.test.ts
+ * cover the real Consul.
+ */
 export const testedAgents = agents.filter(({ name }) => name === "disco" || process.env["DISCO_LONG"] !== undefined);
 
 /** A service for tests that use only a backend. */
@@ -43,7 +46,7 @@ export const plainService: WantedService = {
 	containerHostName: "inner",
 };
 
-/** A service in an answer of `/v1/agent/services`. */
+/** A service in a response from `/v1/agent/services`. */
 export interface Service {
 	readonly ID: string;
 	readonly Service: string;
@@ -53,7 +56,7 @@ export interface Service {
 	readonly Meta: Readonly<Record<string, string>>;
 }
 
-/** Returns the body of an answer. Fails unless the status is a success. */
+/** Returns the response body. Fails on an error status. */
 export const curl = (...args: string[]) => succeed("curl", ["-sSf", "--max-time", "5", ...args]);
 
 /** Returns the services of these tests, whichever program has registered them. */

@@ -10,7 +10,7 @@ import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 import { plainService } from "./registrator-world.ts";
 
-// Tests the backend for ZooKeeper with a real server. It needs no engine, only the installed tools.
+// Tests the ZooKeeper backend with a real server. It needs no engine, only the installed tools.
 
 const host = newHost();
 
@@ -21,7 +21,7 @@ describe("zookeeper://", () => {
 	const open = async (path: string, compat = false) => {
 		const backend = openBackend(`zookeeper://${host}:2181${path}`, {}, { ttlSeconds: 0, compat });
 		opened.push(backend);
-		// A server that has just started can need longer for a session than the 3 s that one call waits.
+		// A server that has just started can take longer to create a session than the 3 s that one call waits.
 		await eventually("a session", async () => {
 			await backend.ping();
 			return true;
@@ -105,7 +105,7 @@ describe("zookeeper://", () => {
 	});
 
 	it("errors while the server is away can be retried, and the session continues afterwards", async () => {
-		// The session has to outlast a first connection that the starting server never answers.
+		// The session has to outlast a first connection to which the starting server never replies.
 		await server.stop();
 		await serve(10_000);
 		const backend = await open("/away");
@@ -123,10 +123,10 @@ describe("zookeeper://", () => {
 		expect((await backend.list()).map(({ key }) => key)).toEqual([backend.entryOf(plainService).key]);
 	});
 
-	it("connects again if the server accepts a connection and never answers, as it does while it starts", async () => {
+	it("reconnects if the server accepts a connection and never replies, as it does while it starts", async () => {
 		const sockets: Socket[] = [];
 		const proxy = createServer((socket) => {
-			// The first connection gets no answer, and the second one only the beginning of one.
+			// The first connection gets no reply, and the second gets only a partial one.
 			const count = sockets.push(socket);
 			if (count === 2) socket.write(Buffer.of(0, 0, 0, 37, 0));
 			if (count <= 2) return;

@@ -3,8 +3,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 import { countOf, curl, removeContainers, run, runMany, start, testedAgents } from "./registrator-world.ts";
 
-// Tests the registrator with its default settings (the replay covers `-compat`), with the real Consul, with disco, and with a
-// real engine: the registry always lists what Docker runs, even if one of the programs fails.
+// Tests the registrator with its default settings (the replay covers `-compat`), with the real Consul, with disco, and
+// with a real engine: the registry always lists what Docker runs, even if one of the programs fails.
 
 const containersInBurst = process.env["DISCO_LONG"] === undefined ? 10 : 50;
 
@@ -62,7 +62,7 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		await countOf(agent.address, 0);
 	});
 
-	it(`loses nothing when ${containersInBurst} containers are killed at once`, async () => {
+	it(`loses nothing when ${containersInBurst} containers are killed at the same time`, async () => {
 		const names = await runMany(containersInBurst);
 		await countOf(agent.address, containersInBurst);
 		await succeed("docker", ["kill", ...names]);

@@ -27,14 +27,17 @@ export function createRegistry() {
 	return {
 		address,
 		login: ["login", "-u", user, "-p", password, address],
-		/** Returns the folder in which the registry keeps a tag. */
+		/** Returns the directory in which the registry stores a tag. */
 		folderOf: (repository: string, tag: string) =>
 			path(`docker/registry/v2/repositories/${repository}/_manifests/tags/${tag}`),
 		async tagsOf(repository: string): Promise<string[]> {
 			const response = await succeed("curl", [...request, `http://${address}/v2/${repository}/tags/list`]);
 			return ((JSON.parse(response) as { tags?: string[] }).tags ?? []).sort();
 		},
-		/** Starts a server in the network of an engine. `inside` begins its commands, and is empty for the test's own engine. */
+		/**
+		 * Starts a server in an engine's network. `inside` is the engine's command prefix, which is empty for the test's
+		 * own engine.
+		 */
 		async serve(inside: readonly string[] = []): Promise<void> {
 			const server = background("env", [...inside, "docker-registry", "serve", path("config.yml")]);
 			servers.push(server);

@@ -12,8 +12,9 @@ import {
 	healthy,
 } from "./compose-project.ts";
 
-// Replaces, drains and kills containers of the demo while it is used. After the stop signal the registrator changes the catalog,
-// and the load balancer sends no more requests. The container ends when its open requests are done, and leaves the catalog.
+// Replaces, drains and kills the demo's containers under load. After the stop signal, the registrator updates the
+// catalog and the load balancer sends no more requests. The container exits when its open requests are done, and leaves
+// the catalog.
 
 const isExploring = process.env["DISCO_EXPLORE"] === "1";
 /** Each pass replaces the two containers of `api`. */
@@ -35,7 +36,7 @@ const rolling = (environment: Readonly<Record<string, string>> = {}) =>
 		timeoutMs: 180_000,
 	});
 
-/** Begins a download through HAProxy that takes some seconds, and returns the container that serves it. */
+/** Begins a download through HAProxy that takes a few seconds, and returns the container that serves it. */
 async function beginDownload(seconds: number) {
 	const download = background("curl", ["-N", "-f", "--max-time", "60", ...through(`/slow?seconds=${seconds}`)]);
 	const host = await eventually("the download begins", () => /^(\S+) 1\//.exec(download.output())?.[1]);
@@ -85,7 +86,7 @@ describe("containers of the demo under load", () => {
 		const { download, container } = await beginDownload(6);
 		const stopped = succeed("docker", ["stop", "-t", "30", container]);
 		await eventually("readers see it leave", async () => (await healthy()).length === 1);
-		// The container stays in the catalog until it has ended, and the other ones answer.
+		// The container stays in the catalog until it has exited, and the others serve the requests.
 		expect(await catalogHas(container)).toBe(true);
 		const others = await answeringExactly(1);
 		expect(others).not.toContain(await hostOf(container));
@@ -97,7 +98,7 @@ describe("containers of the demo under load", () => {
 		await succeed("docker", ["start", container]);
 	});
 
-	it("docker kill -s KILL breaks open requests, and the other server answers new ones", async () => {
+	it("docker kill -s KILL breaks open requests, and the other server handles new ones", async () => {
 		const { download, container } = await beginDownload(20);
 		const drainsBefore = await drains();
 		await succeed("docker", ["kill", "-s", "KILL", container]);
@@ -105,7 +106,7 @@ describe("containers of the demo under load", () => {
 		expect(download.output()).not.toContain("200/200");
 		await eventually("it leaves the catalog", async () => !(await catalogHas(container)));
 		expect(await drains()).toBe(drainsBefore);
-		// Requests to the address of the killed container do not fail either, because HAProxy repeats them at another one.
+		// Requests to the killed container's address do not fail either, because HAProxy retries them on another server.
 		await answeringExactly(1);
 		await succeed("docker", ["start", container]);
 	});
@@ -124,7 +125,7 @@ describe("containers of the demo under load", () => {
 
 	it("a new container that does not become healthy is removed, and the remaining ones stay", async () => {
 		const before = await containers();
-		// Use another image than the running containers, like a broken release.
+		// Use a different image from the running containers, to simulate a broken release.
 		const { exitCode, stderr } = await rolling({ DISCO_API_IMAGE: "busybox:static", PATIENCE: "3" });
 		expect(stderr).toMatch(/was not healthy within 3 s and was removed; the old containers continue to run/);
 		expect(exitCode).toBe(1);

@@ -6,9 +6,9 @@ import type { AddressInfo } from "node:net";
 export interface SocketProxy {
 	/** The value for `DOCKER_HOST`. */
 	readonly address: string;
-	/** The requests that it has refused. */
+	/** The requests that the proxy has rejected. */
 	readonly refused: readonly string[];
-	/** Ends all connections, and accepts none until `open`. */
+	/** Closes all connections, and accepts no new ones until `open` is called. */
 	close(): void;
 	open(): Promise<void>;
 }

@@ -22,7 +22,7 @@ interface Point {
 	readonly sum: number;
 }
 
-/** The parts of OTLP's requests that the tests look at. */
+/** The parts of OTLP requests that the tests inspect. */
 interface Body {
 	readonly resourceSpans?: readonly { readonly scopeSpans: readonly { readonly spans: readonly Span[] }[] }[];
 	readonly resourceMetrics?: readonly {
@@ -38,12 +38,12 @@ interface Body {
 /** A small OpenTelemetry receiver (OTLP as JSON). */
 export interface TelemetryReceiver {
 	readonly port: number;
-	/** Returns all changes, with the instance and the times of the steps. */
+	/** Returns all changes, with the instance and the duration of each step. */
 	traces(): readonly {
 		readonly instance: string;
 		readonly steps: readonly { readonly name: string; readonly seconds: number }[];
 	}[];
-	/** Returns `disco_propagation_seconds` by step, as it was sent last. */
+	/** Returns the last reported `disco_propagation_seconds`, by step. */
 	propagation(): ReadonlyMap<string, { readonly count: number; readonly seconds: number }>;
 	close(): void;
 }

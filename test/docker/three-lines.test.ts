@@ -7,7 +7,7 @@ import { blocksOf } from "../documents/pages.ts";
 import { startLoad } from "../support/load.ts";
 import { background, eventually, outcome, succeed } from "../support/programs.ts";
 
-/** Runs the README's three lines in slim containers. disco-template is process 1 of one that has no `ps`. */
+/** Runs the README's three commands in slim containers. disco-template is PID 1 in a container that has no `ps`. */
 
 const image = "three-lines";
 const docker = async (...args: string[]) => (await succeed("docker", args, { timeoutMs: 120_000 })).trim();

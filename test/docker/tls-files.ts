@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { succeed } from "../support/programs.ts";
 
 /**
- * Creates an authority with a certificate for a server at `address` and one for a client, with openssl in `dir`: `ca.pem`,
- * `server.pem`, `server-key.pem`, and `cert.pem` with `key.pem`, as the docker client expects them.
+ * Uses openssl to create a CA, a certificate for a server at `address` and a client certificate in `dir`: `ca.pem`,
+ * `server.pem`, `server-key.pem`, and `cert.pem` with `key.pem`, as the Docker client expects them.
  */
 export async function makeTlsFiles(dir: string, address: string): Promise<void> {
 	const openssl = (...args: string[]) => succeed("openssl", args);

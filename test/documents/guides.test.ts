@@ -1,7 +1,8 @@
 import { it } from "vitest";
 import { blocksOf, commandOf, expectScript, withChecks } from "./pages.ts";
 
-// Follows the guides that need no Docker, each in a network with only loopback. test/docker/guides.test.ts follows the others.
+// Follows the guides that need no Docker, each in a network with only loopback. test/docker/guides.test.ts follows the
+// others.
 
 const timeoutMs = 240_000;
 const options = { timeout: timeoutMs + 10_000 };
@@ -20,7 +21,8 @@ it("try it on a laptop", options, () => {
 });
 
 it("settings and secrets for a program", options, () => {
-	// The variables keep Vault from looking for updates, a cloud and a keyring. `disown` leaves the job numbers to the guide.
+	// The variables stop Vault from looking for updates, a cloud or a keyring. `disown` keeps the job numbers free for
+	// the guide.
 	const servers = `
 		export CHECKPOINT_DISABLE=1 AWS_EC2_METADATA_DISABLED=true DBUS_SESSION_BUS_ADDRESS=disabled: VAULT_ADDR=http://127.0.0.1:8200
 		vault server -dev >vault.log 2>&1 & disown
@@ -50,7 +52,7 @@ it("three machines", options, () => {
 	const [start = "", joining = ""] = blocksOf(page, "bash", "With the programs alone");
 	const [init, createToken] = start.split("\n");
 	const join = joining.replace(/disco-join-\S+/, "$TOKEN");
-	// Each machine is a process with its own network, host name, home folder and /var/lib.
+	// Each machine is a process with its own network, host name, home directory and /var/lib.
 	const script = `
 		ip link add lan type bridge && ip link set lan up
 		on() { HOME=$PWD/m$1 nsenter -t "\${machines[$1]}" -n -u -m --wd="$PWD" bash -ec "$2"; }
@@ -90,7 +92,7 @@ it("move in from Consul and consul-template", options, () => {
 		prints '^+shop' ${template}
 	`;
 	const files = {
-		// Stands for `ssh ADDRESS sudo systemctl stop consul`, because both servers run on this machine.
+		// Stands in for `ssh ADDRESS sudo systemctl stop consul`, because both servers run on this machine.
 		"bin/ssh": '#!/bin/sh\nkill "$(cat "$1.pid")"\n',
 		"template.hcl": 'template { contents = "{{ key \\"app/name\\" }}" destination = "name" }',
 	};

@@ -4,7 +4,8 @@ import { join, resolve } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { outcome } from "../support/programs.ts";
 
-// Blocks marked `sh` need only an agent, and commands.test.ts runs them. Blocks marked `bash` need more, and the tests of the guides run them.
+// Blocks marked `sh` need only an agent, and commands.test.ts runs them. Blocks marked `bash` need more, and the tests
+// of the guides run them.
 
 /** Returns a page's blocks in these languages (`sh|bash`), or only those of the section with this heading. */
 export function blocksOf(page: string, languages: string, heading?: string): string[] {
@@ -26,7 +27,10 @@ export function commandOf(page: string, beginning: string): string {
 	return line;
 }
 
-/** Joins blocks into a script. The commands in `after` follow the first line that begins with their key, to wait as a reader would and to check the result. */
+/**
+ * Joins blocks into a script. Each command in `after` is inserted after the first line that begins with its key, to
+ * wait as a reader would and to check the result.
+ */
 export function withChecks(blocks: readonly string[], after: Readonly<Record<string, string>>): string {
 	const lines = blocks
 		.join("")
@@ -40,7 +44,9 @@ export function withChecks(blocks: readonly string[], after: Readonly<Record<str
 	return lines.join("\n");
 }
 
-/** `soon COMMAND...` repeats a command until it succeeds, and `shows TEXT COMMAND...` until it prints the text. */
+/**
+ * `soon COMMAND...` retries a command until it succeeds, and `shows TEXT COMMAND...` retries until it prints the text.
+ */
 const functions = `
 soon() { local -; set +x; for _ in $(seq 120); do "$@" && return; sleep 0.5; done; return 1; }
 prints() { "\${@:2}" 2>&1 | grep -- "$1" >/dev/null; }
@@ -49,14 +55,17 @@ trap 'tail -n 5 *.log || true' EXIT
 `;
 
 export interface ScriptOptions {
-	/** Files of the script's folder, which may be run. Those in `bin/` are on the PATH. */
+	/** Executable files to create in the script's directory. Those in `bin/` are on the PATH. */
 	readonly files?: Readonly<Record<string, string>>;
-	/** Keeps the test's network, which is that of its Docker engine. Otherwise the script has only loopback. */
+	/** Runs the script in the test's network, which is its Docker engine's. Otherwise the script has only loopback. */
 	readonly sharesNetwork?: boolean;
 	readonly timeoutMs?: number;
 }
 
-/** Runs a script in an empty folder with the built programs on the PATH, and expects that every command succeeds. Its processes end with it. Needs root. */
+/**
+ * Runs a script in an empty directory with the built programs on the PATH, and asserts that every command succeeds. The
+ * script's processes are killed when it exits. Needs root.
+ */
 export async function expectScript(script: string, options: ScriptOptions = {}): Promise<void> {
 	const { files = {}, sharesNetwork = false, timeoutMs = 100_000 } = options;
 	const dir = mkdtempSync(join(tmpdir(), "disco-documents-"));

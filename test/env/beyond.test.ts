@@ -12,7 +12,7 @@ import { bundleDiscoEnv } from "./program.ts";
 
 const network = newNetwork();
 
-/** Tests the functions that disco-env has and envconsul does not, with the real Consul. */
+/** Tests the features that disco-env adds to envconsul, with the real Consul. */
 
 const dir = mkdtempSync(join(tmpdir(), "disco-env-beyond-"));
 const discoEnv = join(dir, "disco-env.mjs");
@@ -21,8 +21,8 @@ let agent: DevAgent;
 const running: Background[] = [];
 
 /**
- * A child that appends a line to `report` when it starts and after each signal, with the current content of `file`. If PORT is
- * set, it answers there with the status in HEALTH.
+ * A child that appends a line with the current content of `file` to `report` at startup and after each signal. If PORT
+ * is set, it responds on that port with the status in HEALTH.
  */
 const child = join(dir, "child.mjs");
 const report = join(dir, "report");
@@ -312,7 +312,10 @@ describe("functions that only disco-env has", () => {
 		for (const id of ["r0", "r1"]) await local.deregisterService(id);
 	});
 
-	/** Starts `count` programs with the options in `rolling`, each with a child that has its own port. Resolves when all have started. */
+	/**
+	 * Starts `count` programs with the options in `rolling`, each with a child that has its own port. Resolves when all
+	 * have started.
+	 */
 	async function startFleet(count: number, ...rolling: string[]): Promise<readonly Background[]> {
 		const fleet: Background[] = [];
 		for (let who = 0; who < count; who++) {
@@ -337,7 +340,7 @@ describe("functions that only disco-env has", () => {
 		const fleet = await startFleet(count);
 		await agent.client.kv.put("app/A", "2");
 		await seen("start", 2 * count);
-		// Each child had started again before the next one was stopped.
+		// Each child was running again before the next one was stopped.
 		const order = events().slice(count);
 		expect(downMax(order)).toBe(1);
 		expect(order.filter(({ what }) => what === "end").every(({ A }) => A === "1")).toBe(true);

@@ -58,7 +58,7 @@ const subjects: readonly [string, () => Promise<Subject>][] = [
 	],
 ];
 
-/** Runs the same calls with both agents, which must answer as the types say. */
+/** Runs the same calls against both agents, whose responses must match the types. */
 describe.each(subjects)("the typed client in front of %s", (name, start) => {
 	let subject: Subject;
 	let client: Client;
@@ -94,7 +94,7 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 		const ending = new AbortController();
 		const log = agent.monitor({ level: "debug", signal: ending.signal });
 		const line = log.next();
-		// Requests that cause log lines on the debug level, because only lines after the stream was opened arrive.
+		// Keep sending requests that log at debug level, because the stream delivers only lines logged after it was opened.
 		const asking = setInterval(() => void agent.self().catch(() => {}), 100);
 		expect((await line).value).toMatch(/^\d{4}-.* \[(DEBUG|INFO|WARN)\]/);
 		clearInterval(asking);
@@ -206,7 +206,7 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 		await eventually("the second session", async () => (await client.session.list()).value.length === 2);
 		ending.abort();
 		expect(await waiting).toMatchObject({ code: "REQUEST_ABORTED" });
-		// If the abort came before the answer with its ID, the session ends after its time-to-live.
+		// If the abort arrived before the response with the session's ID, the session expires after its TTL.
 		await eventually("one session", async () => (await client.session.list()).value.length === 1, 60_000);
 		await expect(client.lock("jobs/b", { signal: AbortSignal.abort() })).rejects.toMatchObject({
 			code: "REQUEST_ABORTED",

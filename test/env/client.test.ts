@@ -13,7 +13,7 @@ import { eventually } from "../support/programs.ts";
 
 const program = consulProgram();
 
-/** Compares the types of the client with the answers of the real Consul. */
+/** Compares the client's types with the real Consul's responses. */
 describe("client", () => {
 	let consul: DevAgent;
 	beforeAll(async () => {
@@ -23,7 +23,7 @@ describe("client", () => {
 	});
 	afterAll(() => consul?.stop());
 
-	test("KV: keys of any text, flags of 64 bits, cas, locks, folders", async () => {
+	test("KV: arbitrary key names, 64-bit flags, cas, locks, directories", async () => {
 		const { kv, session } = consul.client;
 		const key = "a b/ü?#%+&=/é";
 		expect(await kv.put(key, "v", { flags: 2n ** 64n - 1n })).toBe(true);
@@ -124,7 +124,7 @@ describe("client", () => {
 			if (seen.length === 4) closing.abort();
 			else writes.push(seen.length < 3 ? kv.put(`w/${seen.length}`, "") : kv.delete("w/", { recurse: true }));
 		}
-		// A watch can report a write before the writer gets its answer, and Consul ends after this test.
+		// A watch can report a write before the writer gets its response, and Consul stops after this test.
 		await Promise.all(writes);
 		expect(seen).toEqual(["", "w/1", "w/1,w/2", ""]);
 	});

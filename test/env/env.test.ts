@@ -10,7 +10,7 @@ import { bundleDiscoEnv } from "./program.ts";
 
 const network = newNetwork();
 
-/** Tests the better defaults of disco-env, with the real Consul. */
+/** Tests disco-env's improved defaults, with the real Consul. */
 const program = consulProgram();
 
 const dir = mkdtempSync(join(tmpdir(), "disco-env-e2e-"));
@@ -19,7 +19,7 @@ const report = join(dir, "report");
 let consul: DevAgent;
 const running: Background[] = [];
 
-/** A child that writes into `report` how it was started, and then waits for a signal. */
+/** A child that records in `report` how it was started, and then waits for a signal. */
 const child = join(dir, "child.mjs");
 writeFileSync(
 	child,
@@ -51,13 +51,13 @@ const events = (): Event[] =>
 const starts = () => events().filter(({ start }) => start);
 const signals = () => events().flatMap(({ signal }) => signal ?? []);
 
-/** Returns the last start when the child was started `count` times. */
+/** Waits until the child has been started `count` times, and returns the last start. */
 const started = (count: number) =>
 	eventually(`start ${count}`, () => (starts().length === count ? (starts().at(-1) as Event) : undefined));
 
 function alive(pid: number): boolean {
 	try {
-		// A zombie, which no parent has collected yet, has ended.
+		// A zombie has exited, even though its parent has not reaped it yet.
 		return !/^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
 	} catch {
 		return false;
@@ -204,7 +204,7 @@ describe("disco-env", () => {
 		expect(alive(pid)).toBe(false);
 	});
 
-	test("the processes that a shell has started are ended too, within the same time-out", async () => {
+	test("the processes that a shell has started are stopped too, within the same timeout", async () => {
 		const line = `${process.execPath} ${child} ${report} slow & ${process.execPath} ${child} ${report} ignore & wait`;
 		const running = start(["-prefix", "app", "-exec-kill-timeout", "1s", "-exec", line]);
 		await eventually("two children", () => starts().length === 2);
@@ -212,7 +212,7 @@ describe("disco-env", () => {
 		const { code } = await running.exited;
 		expect(code).toBe(143);
 		expect(signals()).toEqual(["SIGTERM", "SIGTERM"]);
-		// A killed process closes its output just before it ends.
+		// A killed process closes its output just before it exits.
 		await eventually("the end of both", () => !starts().some(({ pid }) => alive(pid)));
 	});
 

@@ -10,7 +10,10 @@ import { bundleDiscoEnv } from "./program.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "disco-env-one-"));
 const discoEnv = join(dir, "disco-env.mjs");
-/** Runs disco-env as process 1 of a new PID namespace, like in a container. Node 22.15 and later replaces itself with the shell. */
+/**
+ * Runs disco-env as PID 1 of a new PID namespace, as in a container. On Node 22.15 and later, it replaces itself with
+ * the shell.
+ */
 const { execve } = process as { readonly execve?: unknown };
 const reaper = execve === undefined ? ["env", `${reaperMark}=1`, "sh", "-c", reaperScript(false), "disco-env"] : [];
 const inNamespace = ["--pid", "--fork", "--mount-proc", "--kill-child", ...reaper, process.execPath, discoEnv];
@@ -29,7 +32,7 @@ describe("disco-env as process 1", () => {
 
 	test("collects orphans that have ended, and passes on the child's arguments, variables and exit code", async () => {
 		const script = join(dir, "orphans.sh");
-		// Process 1 adopts both processes, because the shells that started them have ended. Each reports just before it ends.
+		// PID 1 adopts both processes, because the shells that started them have exited. Each reports just before it exits.
 		writeFileSync(
 			script,
 			`sh -c '(echo 1 >> ${dir}/ending) & exit 0'
@@ -56,7 +59,7 @@ describe("disco-env as process 1", () => {
 		const line = 'trap "echo usr1" USR1; trap "echo term; exit 9" TERM; echo ready; while :; do sleep 0.05; done';
 		const running = background("unshare", [...inNamespace, "-prefix", "app", "sh", "-c", line], { env: env() });
 		await eventually("ready", () => running.output().includes("ready"));
-		// unshare itself is outside of the namespace, and its only child is process 1.
+		// unshare itself is outside the namespace, and its only child is PID 1.
 		const [first = 0] = childrenOf(running.child.pid ?? 0);
 		for (const [signal, said] of [
 			["SIGUSR1", "usr1\n"],

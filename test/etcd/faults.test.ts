@@ -14,10 +14,13 @@ import { renewalCounts, type TestServer, type TestServerOptions, testServer } fr
 const network = newNetwork();
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
-/** By default, a call of the client fails after a second. */
+/** A longer timeout, because client calls time out after a second by default. */
 const patient = { timeoutMs: 30_000 };
 
-/** The faults of docs/operate/etcd-engine.md with real etcd members. members.test.ts has those that need minutes. */
+/**
+ * Tests the failures in docs/operate/etcd-engine.md with real etcd members. The ones that take minutes are in
+ * members.test.ts.
+ */
 describe("a log in etcd", () => {
 	const ends: (() => Promise<void>)[] = [];
 	afterEach(async () => {
@@ -36,7 +39,7 @@ describe("a log in etcd", () => {
 		return made;
 	}
 	const leads = ({ log }: TestServer) => eventually("this server leads", () => log.state().role === "leader");
-	/** Writes until it succeeds. Only a refused write may be repeated. */
+	/** Retries a write until it succeeds. Only a rejected write is safe to retry. */
 	const writes = ({ write }: TestServer, text: string) => eventually(`the write of ${text}`, () => write(text));
 
 	test("refuses writes while etcd is out of space, and continues when it has space again", async () => {
@@ -100,12 +103,12 @@ describe("a log in etcd", () => {
 		const second = await server(etcd, { id: "s2", ...login("secret-1") });
 		for (let at = 0; at < 4; at++) {
 			await writes(first, String(at));
-			// Longer than a token is valid without a call.
+			// Wait for longer than an unused token stays valid.
 			await new Promise((resolve) => setTimeout(resolve, 1_200));
 		}
 		await eventually("the other server has everything", () => second.machine.items.length === 4);
 		expect(first.machine.items).toEqual(["0", "1", "2", "3"]);
-		// The login takes longer than a call may take.
+		// The login takes longer than the call timeout.
 		let lagMs = 2_000;
 		const password = () => {
 			lagMs = 0;

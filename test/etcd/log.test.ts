@@ -42,7 +42,7 @@ describe("a log in a real etcd", () => {
 		expect(second.log.leader()).toMatchObject({ id: "s1", address: "s1:8300" });
 		first.cut();
 		await leads(second);
-		// The former leader stopped leading before another one could begin.
+		// The previous leader stepped down before another one could take over.
 		expect(first.log.state().role).toBe("follower");
 		expect(await second.write("b")).toBe(3);
 		first.connect();

@@ -9,10 +9,12 @@ import { type TestServer, testServer } from "./server.ts";
 /** How long writers and faults run. */
 const faultsMs = 30_000;
 
-/** Errors after which a write was not executed, so that it may be repeated. */
+/** Errors that mean that a write was not executed, so it is safe to retry. */
 const refusals: ReadonlySet<string> = new Set(["NO_LEADER", "LOG_BUSY", "LOG_UNAVAILABLE"]);
 
-/** Failures of single members of an etcd cluster. They take minutes, so they run only in the release suite. */
+/**
+ * Tests failures of individual members of an etcd cluster. They take minutes, so they run only in the release suite.
+ */
 describe("three members of etcd", () => {
 	let etcd: EtcdCluster;
 	let servers: readonly TestServer[];

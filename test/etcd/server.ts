@@ -14,9 +14,9 @@ export interface TestServer {
 	readonly lines: string[];
 	/** Proposes a text. Resolves with its index. */
 	write(text: string): Promise<number>;
-	/** Cuts the server off from etcd, as if it had lost its power. It does not give up its lease. */
+	/** Cuts the server off from etcd, as if it had lost power. It does not give up its lease. */
 	cut(): void;
-	/** Connects the server again. */
+	/** Reconnects the server. */
 	connect(): void;
 }
 
@@ -30,7 +30,7 @@ export interface TestServerOptions extends Partial<Pick<EtcdClientOptions, "tls"
 	readonly trailingEntries?: number;
 }
 
-/** Returns a server that was not started. */
+/** Returns a server that has not been started yet. */
 export function testServer(etcd: Pick<EtcdCluster, "members">, options: TestServerOptions = {}): TestServer {
 	const { id = "s1", datacenter = "dc1", prefix = `disco/${datacenter}/`, tls, login, ...settings } = options;
 	const endpoints = etcd.members.map(({ host, port }) => ({ host, port }));
@@ -71,7 +71,7 @@ export function testServer(etcd: Pick<EtcdCluster, "members">, options: TestServ
 	};
 }
 
-/** Returns a client whose calls and watches get no answer while `isCut` returns true. */
+/** Returns a client whose calls and watches get no reply while `isCut` returns true. */
 function cuttable(client: EtcdClient, isCut: () => boolean): EtcdClient {
 	const reach = async <Value>(call: () => Promise<Value>): Promise<Value> => {
 		const value = isCut() ? undefined : await call();
@@ -98,7 +98,7 @@ function cuttable(client: EtcdClient, isCut: () => boolean): EtcdClient {
 	};
 }
 
-/** Returns how many renewals of leases the first member has counted with each result, such as `OK 10`. */
+/** Returns the first member's count of lease renewals for each result, such as `OK 10`. */
 export async function renewalCounts({ members: [first] }: EtcdCluster): Promise<readonly string[]> {
 	const metrics = await (await fetch(`http://${first?.host}:${first?.port}/metrics`)).text();
 	const counts = metrics.matchAll(

@@ -8,18 +8,19 @@ import { type Balancer, createBalancer } from "../support/balancer.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 
 /**
- * A Prometheus with the configuration, rules and dashboards of examples/observability scrapes a cluster of three servers, a client agent and the
- * three tools, and real faults raise its alerts.
+ * Runs Prometheus with the configuration, rules and dashboards in examples/observability. It scrapes a cluster of three
+ * servers, a client agent and the three tools, while real failures raise its alerts.
  *
- * Three alerts are only tested with promtool (observability.test.ts), because no test can cause their faults in seconds: DiscoMainThreadBlocked
- * needs minutes of load, DiscoWritesSlow slow disks, and DiscoChangesSlow changes of more than ten seconds, which are measured half a minute later.
+ * Three alerts are tested only with promtool (observability.test.ts), because no test can trigger them in seconds.
+ * DiscoMainThreadBlocked needs minutes of load, DiscoWritesSlow needs slow disks, and DiscoChangesSlow needs changes
+ * that take more than ten seconds, which are measured half a minute later.
  */
 
 const prefix = newNetwork();
 const host = `${prefix}.4`;
 const example = "examples/observability";
 
-/** The alerts that each group of faults raises. */
+/** The alerts that each group of failures raises. */
 const toolsFail = [
 	"DiscoCertificateExpires",
 	"DiscoHaproxyOutdated",
@@ -48,7 +49,7 @@ function run(program: string, ...args: readonly string[]): Background {
 const runTool = (name: string, ...args: readonly string[]) =>
 	run(process.execPath, resolve(`dist/${name}.js`), ...args);
 
-/** Creates a certificate for the agents' HTTPS, or replaces it. */
+/** Creates or replaces the agents' HTTPS certificate. */
 async function certify(days: number): Promise<void> {
 	const create = [resolve("dist/disco.js"), "tls", "cert", "create", "-server", `-days=${days}`];
 	const work = path(`valid-${days}`);
@@ -83,12 +84,15 @@ async function startTools({ client }: ClusterAgent): Promise<void> {
 	);
 	await eventually("the instance", async () => (await client.catalog.service("api")).value.length === 1);
 	runTool("disco-template", "-http", `${host}:9502`, "-config", path("template.hcl"));
-	// A reload while HAProxy starts would end it.
+	// A reload while HAProxy is starting would kill it.
 	await eventually("HAProxy's file", () => balancer.reloads() === 1);
 	await balancer.start();
 }
 
-/** Starts Prometheus with the example's files. Only the intervals, and `for` of the alerts that this test raises, are shorter. */
+/**
+ * Starts Prometheus with the example's files. Only the intervals are shortened, along with the `for` of the alerts that
+ * this test raises.
+ */
 function startPrometheus(): void {
 	const raised = [...toolsFail, ...oneServerFails, ...twoServersFail].join("|");
 	const rules = readFileSync(join(example, "alerts.yaml"), "utf8");
@@ -118,7 +122,7 @@ async function query(text: string): Promise<readonly Sample[]> {
 	return reply.data.result;
 }
 
-/** Returns the names of all alerts that have fired until now. */
+/** Returns the names of all alerts that have fired so far. */
 async function fired(): Promise<readonly string[]> {
 	const found = await query('count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m]))');
 	return found.map(({ metric }) => metric["alertname"] ?? "").sort();
@@ -128,7 +132,7 @@ async function expectAlerts(expected: readonly string[]): Promise<void> {
 	await expect.poll(fired, { timeout: 40_000, interval: 500 }).toEqual(expect.arrayContaining([...expected]));
 }
 
-/** Returns the queries of the dashboards that return no data. */
+/** Returns the dashboard queries that return no data. */
 async function silent(): Promise<readonly string[]> {
 	const queries = ["servers", "changes"].flatMap((name) => {
 		const text = readFileSync(join(example, `dashboards/${name}.json`), "utf8");
@@ -160,7 +164,7 @@ beforeEach(async () => {
 		'telemetry { prometheus_retention_time = "60s" }',
 		`tls { https { cert_file = "${path("cert.pem")}" key_file = "${path("key.pem")}" } }`,
 		"protect = 0.3",
-		// The failed server stays one of three.
+		// Keep the failed server as one of the three.
 		"autopilot { cleanup_dead_servers = false }",
 	];
 	cluster = await startCluster(prefix, { multiplier: 3, args: settings.flatMap((setting) => ["-hcl", setting]) });
@@ -174,7 +178,7 @@ afterEach(async ({ task }) => {
 	rmSync(dir, { recursive: true });
 });
 
-test("real faults raise the alerts, and a healthy cluster none", { timeout: 240_000 }, async () => {
+test("real failures raise the alerts, and a healthy cluster raises none", { timeout: 240_000 }, async () => {
 	const { servers, clientAgent, leader } = cluster;
 	const { client } = clientAgent;
 	await client.kv.put("app/color", "blue");
@@ -198,7 +202,7 @@ test("real faults raise the alerts, and a healthy cluster none", { timeout: 240_
 	await setPay(client, "critical");
 	await certify(5);
 	await client.agent.reload();
-	// The agent refuses its check, because commands in checks are not enabled.
+	// The agent rejects this check, because script checks are not enabled.
 	declare("refused", 9003, { SERVICE_CHECK_SCRIPT: "true" });
 	await expectAlerts(["DiscoServicesPending"]);
 	rmSync(path("services"), { recursive: true });
@@ -207,10 +211,11 @@ test("real faults raise the alerts, and a healthy cluster none", { timeout: 240_
 	// The leader measures changes half a minute after they happened.
 	await expect.poll(silent, { timeout: 60_000, interval: 2_000 }).toEqual([]);
 
-	// Without a leader, a program that starts gets no variables.
+	// Without a leader, a newly started program gets no variables.
 	await second?.end("SIGKILL");
 	await env.stop();
-	// The last server answers for a moment: first as the leader, and then until its data is older than `max_stale`.
+	// The last server keeps responding for a moment: first as the leader, and then until its data is older than
+	// `max_stale`.
 	await expectAlerts(["DiscoNoLeader"]);
 	runEnv();
 	await expectAlerts(twoServersFail);

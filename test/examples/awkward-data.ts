@@ -16,7 +16,10 @@ export interface Awkward {
 
 const long = "long".repeat(60);
 
-/** Unusual registrations. Every template in examples/ must handle all of them at once and still serve the service `good`. */
+/**
+ * Unusual registrations. Every template in examples/ must handle all of them together and still serve the service
+ * `good`.
+ */
 const awkward: readonly Awkward[] = [
 	// Ports.
 	...[-1, 0, 65_536, 99_999, 2 ** 40].map((Port) => ({ ID: `port-${Port}`, Name: "ports", Port, Address: "10.1.0.1" })),
@@ -66,7 +69,7 @@ const awkward: readonly Awkward[] = [
 			long,
 			`${long}2`,
 		],
-		// Words that a target or a template uses itself, and similar texts.
+		// Words that a target or a template uses itself, and similar strings.
 		...["unknown_host", "http", "default_server", "default", "localhost", "global", "if", "or", "%[src]", "null", "~"],
 		...[
 			"1",
@@ -135,7 +138,9 @@ const awkward: readonly Awkward[] = [
 	{ ID: "good", Name: "good", Port: 80, Address: "10.9.9.9", Tags: ["metrics"] },
 ];
 
-/** Texts that could end a quoted text, begin a line, a block or a section, or refer to a variable in one of the formats. */
+/**
+ * Strings that could end a quoted string, begin a line, block or section, or refer to a variable in one of the formats.
+ */
 export const texts: Readonly<Record<string, string>> = {
 	dollar: `cost $5 $HOME ${"$"}{HOME} $(id) \`id\``,
 	quotes: 'say "hi"',
@@ -180,7 +185,7 @@ const keys: Readonly<Record<string, string>> = {
 	"web/canary": "many",
 };
 
-/** Registers everything. An agent may refuse values that it cannot store. */
+/** Registers everything. An agent may reject values that it cannot store. */
 export async function registerAwkward({ client, address }: DevAgent): Promise<void> {
 	for (const { ID, Name, Weight, Node = "awkward", ...service } of awkward) {
 		const Service = { ID, Service: Name, ...service, Weights: { Passing: Weight ?? 1, Warning: 1 } };

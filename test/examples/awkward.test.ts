@@ -11,15 +11,15 @@ import { useDir } from "../template/directory.ts";
 import { registerAwkward, texts } from "./awkward-data.ts";
 
 /**
- * Renders every template in examples/ from a catalog full of unusual registrations. The target program must accept the file, and
- * it must contain the service `good`.
+ * Renders every template in examples/ from a catalog full of unusual registrations. The target program must accept the
+ * file, and it must contain the service `good`.
  */
 const { path, content, run } = useDir();
 
 interface Check {
 	/** Text that the file must contain. */
 	readonly serves: string;
-	/** Fails if the target program would refuse the file. */
+	/** Fails if the target program would reject the file. */
 	readonly accept: (path: string, text: string) => Promise<void> | void;
 }
 
@@ -31,13 +31,13 @@ const accepts =
 const haproxy = {
 	async accept(path: string, text: string) {
 		for (const program of haproxyPrograms()) await succeed(program, ["-c", "-q", "-f", path]);
-		// HAProxy 3.3 and later also refuses a frontend and a backend with the same name.
+		// HAProxy 3.3 and later also rejects a frontend and a backend with the same name.
 		const names = [...text.matchAll(/^(?:frontend|backend|listen) (\S+)/gm)].map(([, name]) => name);
 		expect(new Set(names).size).toBe(names.length);
 	},
 };
 
-/** Checks the values of app/texts/NAME, which all must arrive unchanged except for those in `except`. */
+/** Checks that the values of app/texts/NAME arrive unchanged, apart from those in `except`. */
 function expectTexts(read: (name: string) => unknown, except: readonly string[] = []): void {
 	for (const [name, text] of Object.entries(texts)) if (!except.includes(name)) expect(read(name), name).toBe(text);
 }

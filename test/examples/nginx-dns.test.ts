@@ -9,8 +9,8 @@ import { useDir } from "../template/directory.ts";
 const network = newNetwork();
 
 /**
- * Tests that nginx sees more than the three instances in an answer over UDP: it repeats the question over TCP if the answer says
- * that it was truncated.
+ * Tests that nginx sees more than the three instances that a UDP answer contains, because it retries over TCP if the
+ * answer is marked as truncated.
  */
 const { path, file } = useDir();
 const instances = [`${network}.11`, `${network}.12`, `${network}.13`, `${network}.14`, `${network}.15`];

@@ -55,7 +55,7 @@ it("uses only codes that exist", () => {
 
 const problem = (code: ProblemCode) => [[`consul_problems{code="${code}"}`, "1"]] as const;
 
-/** Each alert with the series that a fault leads to. */
+/** Maps each alert to the series that its failure produces. */
 const faults: Readonly<Record<string, readonly (readonly [series: string, value: string])[]>> = {
 	DiscoTargetDown: [['up{job="disco"}', "0"]],
 	DiscoNoLeader: problem("no-leader"),
@@ -112,7 +112,7 @@ const faults: Readonly<Record<string, readonly (readonly [series: string, value:
 	DiscoServiceProtected: [["consul_state_protected_services", "1"]],
 };
 
-test("each fault raises its alert, and only that one", async () => {
+test("each failure raises its alert, and only that one", async () => {
 	const tests = alerts.map((name) => ({
 		interval: "1m",
 		input_series: (faults[name] ?? []).map(([series, value]) => ({
@@ -130,7 +130,7 @@ test("each fault raises its alert, and only that one", async () => {
 	const work = mkdtempSync(join(tmpdir(), "alerts-"));
 	try {
 		const file = join(work, "test.json");
-		// JSON is YAML, too.
+		// JSON is valid YAML.
 		writeFileSync(
 			file,
 			JSON.stringify({ rule_files: [resolve(dir, "alerts.yaml")], evaluation_interval: "5m", tests }),

@@ -6,7 +6,10 @@ import { programPath } from "../support/tools.ts";
 
 const program = programPath("prometheus-discovery");
 
-/** Returns the last groups that Prometheus' own discovery (test/examples/prometheus-discovery) has printed: the targets of each service. */
+/**
+ * Returns the targets of each service, from the last groups that Prometheus' own discovery
+ * (test/examples/prometheus-discovery) printed.
+ */
 function found(output: string): Record<string, readonly string[]> {
 	const line =
 		output

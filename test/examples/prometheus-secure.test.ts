@@ -26,7 +26,7 @@ it("Prometheus scrapes a secure cluster with the documented recipe", { timeout: 
 	writeFileSync(join(dir, "bin/disco"), `#!/bin/sh\nexec '${process.execPath}' '${program}' "$@"\n`);
 	chmodSync(join(dir, "bin/disco"), 0o755);
 	const env = { HOME: dir, XDG_CONFIG_HOME: "", PATH: `${dir}/bin:${process.env["PATH"]}` };
-	// The recipe's addresses are not on loopback, where HTTPS is on only if its port is given.
+	// The recipe does not use loopback addresses. On loopback, HTTPS is enabled only if its port is set.
 	const settings = [block("hcl").replace("0.0.0.0", host), "ports { https = 8501 }"].flatMap((each) => ["-hcl", each]);
 	const own = [`-bind=${host}`, `-data-dir=${dir}/data`];
 	const server = background(process.execPath, [program, "cluster", "init", ...own, ...settings], { env });

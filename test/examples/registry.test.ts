@@ -3,7 +3,7 @@ import { testExamples } from "./run-example.ts";
 testExamples([
 	{
 		script: "registration/run.sh",
-		// The published files have checks of other machines, so this network has only loopback.
+		// The published files contain checks against other machines, so this network has only loopback.
 		wrapper: ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"],
 		shows: [
 			'{"ID":"api-1","Service":"api","Address":"127.0.0.1","Port":5000,"Tags":["demo"]}',

@@ -10,7 +10,7 @@ import { newHost } from "../support/addresses.ts";
 import { busyboxDirectory, findProgram } from "../support/busybox.ts";
 import { eventually, succeed } from "../support/programs.ts";
 
-/** Tests the script of the README's second line where `ps` is missing or has no `-p`. */
+/** Tests the script in the README's second command on systems where `ps` is missing or lacks `-p`. */
 
 const isAlive = (pid: number) => readProcess(pid)?.isAlive === true;
 

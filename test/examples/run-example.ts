@@ -10,7 +10,7 @@ import { releaseOnlyMark } from "../support/release-only.ts";
 
 /** A runnable example: its script, and the output that readers must see. */
 export interface Example {
-	/** Path below examples/. */
+	/** The path relative to examples/. */
 	readonly script: string;
 	readonly shows: readonly (string | RegExp)[];
 	/** A command that runs the script and needs root. */
@@ -20,8 +20,8 @@ export interface Example {
 }
 
 /**
- * Runs the examples like a reader would, with dash and with BusyBox alone. Each must succeed, print what its page promises,
- * and leave no process behind.
+ * Runs the examples like a reader would, with dash and with BusyBox alone. Each must succeed, print what its page
+ * promises, and leave no process behind.
  */
 export function testExamples(list: readonly Example[]): void {
 	for (const { script, shows, wrapper = [], isSlow } of list) {
@@ -38,13 +38,16 @@ export function testExamples(list: readonly Example[]): void {
 				if (typeof text === "string") expect(stdout).toContain(text.replaceAll("HOST", host));
 				else expect(stdout).toMatch(text);
 			}
-			// If a loop is ended during a pause, its `sleep` runs a little longer.
+			// If a loop is killed during a pause, its `sleep` runs a little longer.
 			await expect.poll(() => processesWith(`HOST=${host}`), { timeout: 10_000 }).toEqual([]);
 		});
 	}
 }
 
-/** With BusyBox, the script finds only the programs that its line `needs` names. */
+/**
+ * Returns the command that runs the script. With BusyBox, the script finds only the programs listed on its `needs`
+ * line.
+ */
 function shellWords(shell: string, script: string): readonly string[] {
 	if (shell === "dash") return [findProgram("dash")];
 
@@ -61,7 +64,7 @@ function shellWords(shell: string, script: string): readonly string[] {
 	return ["env", `PATH=${directory}`, join(directory, "sh")];
 }
 
-/** Returns the command lines of the processes that have this variable. */
+/** Returns the command lines of the processes that have this environment variable. */
 function processesWith(variable: string): readonly string[] {
 	return readdirSync("/proc")
 		.filter((name) => /^\d+$/.test(name))
@@ -71,7 +74,7 @@ function processesWith(variable: string): readonly string[] {
 				if (!environment.includes(variable)) return [];
 				return [readFileSync(`/proc/${pid}/cmdline`, "utf8").replaceAll("\0", " ")];
 			} catch {
-				// The process has ended in the meantime, or belongs to another user.
+				// The process has exited in the meantime, or belongs to another user.
 				return [];
 			}
 		});

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
-/** Tests command lines from published talks without any change, if no example contains them. */
+/** Runs commands from published talks verbatim, where no example covers them. */
 const network = newNetwork();
 const host = `${network}.1`;
 const api = `http://${host}:8500/v1`;

@@ -1,12 +1,16 @@
 /**
- * Looks for inputs that break a parser: `npm run fuzz -- dns 60s`. Without a name it tries all parsers, each for this time. It keeps
- * inputs that reach new code, and makes further ones from them. A parser must refuse bad input with an error of its own, and
- * needs at most 512 MiB for each input within its limits. Those of the agent block for at most 250 ms, and those of the other programs
- * for a time that is proportional to the input. The exit code is 1 if a parser does not.
+ * Looks for inputs that break a parser: `npm run fuzz -- dns 60s`. Without a name, it fuzzes every parser for the given
+ * time. It keeps inputs that reach new code, and mutates them into more inputs.
  *
- * `expressions` looks for regular expressions in our sources that need too much time for some texts. `--input PATH` tries the input in a file;
- * `--seed N` selects other random inputs; `--wait 100ms` also reports the parsers that a slower machine would bring to the limit;
- * `--keep` adds the inputs that were found to `test/fuzz/corpus`, which the test suite tries too.
+ * A parser must reject bad input with one of its own errors, and may use at most 512 MiB for any input within its
+ * limits. The agent's parsers may block for at most 250 ms, and the other programs' parsers for a time proportional to
+ * the input size. The exit code is 1 if a parser breaks these rules.
+ *
+ * - `expressions` looks for regular expressions in our sources that are too slow on some inputs.
+ * - `--input PATH` tries the input in a file.
+ * - `--seed N` selects different random inputs.
+ * - `--wait 100ms` also reports the parsers that would reach the limit on a slower machine.
+ * - `--keep` adds the inputs that were found to `test/fuzz/corpus`, which the test suite also runs.
  */
 import { readdirSync } from "node:fs";
 import { parseArgs } from "node:util";

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 /** Larger files would make each mutated input expensive. */
 const sampleBytesMax = 16 * 1024;
 
-/** Returns the contents of the files in a folder of the repository, and below it, whose paths match. */
+/** Returns the contents of the files under a repository directory whose paths match `pattern`. */
 export function filesIn(dir: string, pattern: RegExp, bytesMax = sampleBytesMax): Buffer[] {
 	return readdirSync(dir, { recursive: true, encoding: "utf8" })
 		.filter((path) => pattern.test(path) && !path.includes("node_modules"))
@@ -12,7 +12,7 @@ export function filesIn(dir: string, pattern: RegExp, bytesMax = sampleBytesMax)
 		.filter(({ length }) => length <= bytesMax);
 }
 
-/** Returns everything that the recorded messages in `test/vectors` have under the name `hex`, and below one of the given keys. */
+/** Returns every `hex` value that appears under one of the given keys in the recorded messages in `test/vectors`. */
 export function vectors(name: string, ...keys: readonly string[]): Buffer[] {
 	const recorded = JSON.parse(readFileSync(`test/vectors/${name}-vectors.json`, "utf8")) as Record<string, unknown>;
 	return keys.flatMap((key) => valuesOf(recorded[key], "hex")).map((hex) => Buffer.from(hex, "hex"));
@@ -34,7 +34,10 @@ export function recorded(dir: string, name: string): string[] {
 	return [...new Set(texts.flat())];
 }
 
-/** Returns a text of up to `bytes` bytes: `before`, as many parts as fit, and `after`. Changes of small inputs rarely lead to a valid one of this size. */
+/**
+ * Returns a text of up to `bytes` bytes: `before`, as many parts as fit, and `after`. Mutating small inputs rarely
+ * produces a valid input of this size.
+ */
 export function filled(bytes: number, before: string, part: string | ((number: number) => string), after = ""): string {
 	let left = bytes - Buffer.byteLength(before + after);
 	if (typeof part === "string") return before + part.repeat(Math.floor(left / Buffer.byteLength(part))) + after;

@@ -4,29 +4,29 @@ export type NextPass = (ended?: "withLongOutput") => void;
 
 /** A parser that is tested with random input: by `npm run fuzz`, and with fewer inputs by `targets.test.ts`. */
 export interface Target {
-	/** Real inputs, from which the others are made. */
+	/** Real inputs, from which the others are derived. */
 	samples(): Iterable<string | Uint8Array>;
 	/**
-	 * Parses an input, and throws for every result that is a bug. Errors that the parser is supposed to report must be caught
-	 * (`refused`).
+	 * Parses an input, and throws for every result that is a bug. Errors that the parser is supposed to report must be
+	 * caught with `catchExpected`.
 	 *
-	 * `nextPass` starts the time again. Call it only between steps that disco never does in one turn of the event loop: two parsers
-	 * for different requests or files, or a parser and the comparison with its reference. With `withLongOutput`, the pass that ends
-	 * does not count, because the input has asked for much output.
+	 * `nextPass` restarts the timer. Call it only between steps that disco never runs in the same turn of the event loop:
+	 * two parsers for different requests or files, or a parser and the comparison with its reference. With
+	 * `withLongOutput`, the pass that just ended is not counted, because the input asked for a lot of output.
 	 */
 	run(input: Buffer, nextPass: NextPass): unknown;
 	/** Size of the largest inputs that are tried. */
 	readonly bytesMax: number;
 	/**
-	 * Set for parsers that the agent does not use. They may block for a time that is proportional to the size of the input, while each
-	 * pass of the others must end within 250 ms.
+	 * Set for parsers that the agent does not use. They may block for a time proportional to the input size, while the
+	 * others must finish each pass within 250 ms.
 	 */
 	readonly linear?: { readonly msPerKiB: number };
 }
 
 /**
- * Calls `parse`, and returns its result. Returns undefined if it throws an error that `isExpected` accepts, which is how a parser
- * refuses input.
+ * Calls `parse` and returns its result. Returns undefined if it throws an error that `isExpected` accepts, which is how
+ * a parser rejects input.
  */
 export function refused<Value>(parse: () => Value, isExpected: (error: Error) => boolean): Value | undefined {
 	try {
@@ -43,8 +43,8 @@ export function withCode(...codes: readonly string[]): (error: Error) => boolean
 }
 
 /**
- * The steps that are running, as in `inSlices`. The garbage collector visits their data bit by bit only if it can reach them from the heap. It
- * would visit everything that only the stack refers to in one long pause.
+ * Holds the running steps, as `inSlices` does. The garbage collector marks their data incrementally only if it is
+ * reachable from the heap. Data that only the stack refers to would be marked in one long pause.
  */
 const running = new Set<Steps<unknown>>();
 

@@ -1,10 +1,11 @@
 // Runs the tests of Consul's own Go client with disco instead of `consul`. The last line is `N passed, N failed`.
-// The tests in excluded.json do not run. Those in open.json run and must fail, so that the list stays true.
+// The tests in excluded.json do not run. Those in open.json run and must fail, so that the list stays accurate.
 // Those in timed.json have time limits of a second or less, so they run separately, with `timed`.
 //
-//   node test/go-client/run.mjs VERSION [PART/COUNT [timed]]     needs root, and consul-api-tests-VERSION on the path (scripts/test-tools.sh)
+//   node test/go-client/run.mjs VERSION [PART/COUNT [timed]]
 //
-// The tests start agents on ports that they assume to be free, so all run in a separate network namespace.
+// Needs root, and consul-api-tests-VERSION on the PATH (scripts/test-tools.sh). The tests start agents on ports that
+// they assume to be free, so all run in a separate network namespace.
 import { spawnSync } from "node:child_process";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -19,7 +20,7 @@ const open = listed("open.json");
 const timed = new Set(listed("timed.json"));
 const folder = mkdtempSync(join(tmpdir(), "disco-go-client-"));
 
-/** Creates a `consul` that reports the version of the API, by which the tests choose what they expect. */
+/** Creates a `consul` command that reports the API version, which the tests use to choose their expectations. */
 function writeConsul() {
 	const path = join(folder, "consul");
 	const program = resolve("dist/disco.js");
@@ -55,7 +56,7 @@ function goTest(version, args) {
 	return { text: stdout + stderr, error };
 }
 
-/** Returns PASS, FAIL or SKIP for each test. After a panic, the tests that had not ended are missing. */
+/** Returns PASS, FAIL or SKIP for each test. After a panic, unfinished tests are missing. */
 function outcomes(text) {
 	return new Map([...text.matchAll(/^--- (PASS|FAIL|SKIP): (\S+)/gm)].map(([, outcome, name]) => [name, outcome]));
 }
@@ -75,7 +76,7 @@ try {
 	const { text } = goTest(version, ["-test.v", "-test.parallel", "1", "-test.run", `^(${names.join("|")})$`]);
 	const results = outcomes(text);
 	const failed = names.filter((name) => results.get(name) !== (name in open ? "FAIL" : "PASS"));
-	// Print only the messages of the tests, without the logs of the agents.
+	// Print only the tests' messages, without the agents' logs.
 	if (failed.length > 0) console.log(text.match(/^(--- FAIL| +\w+\.go:\d+| {8}\t|panic).*/gm)?.join("\n"));
 	for (const name of names) if (name in open) console.log(`open ${name}: ${open[name]}`);
 	for (const name of failed) console.log(`FAIL ${name}: ${results.get(name) ?? "it did not end"}`);

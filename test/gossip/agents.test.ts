@@ -13,7 +13,7 @@ const network = newNetwork();
 const key = () => randomBytes(32).toString("base64");
 const status = { alive: 1, left: 3, failed: 4 } as const;
 
-/** Starts a client agent. It has no server to ask, but it is a member of the pool. */
+/** Starts a client agent. It has no server, but it is a member of the gossip pool. */
 function startClient(host: string, dir: string, args: readonly string[]) {
 	const program = start([
 		"agent",
@@ -60,7 +60,7 @@ describe("a pool of disco agents", () => {
 			] as const)
 				expect([method, (await request(method, JSON.stringify({ Key }))).status]).toEqual([method, 200]);
 			expect(await (await request("GET")).json()).toMatchObject([
-				// The other agent was started with -dev, so it is not in the pool of all datacenters.
+				// The other agent was started with -dev, so it is not in the WAN pool.
 				{ WAN: true, Datacenter: "dc1", Keys: { [second]: 1 }, PrimaryKeys: { [second]: 1 }, NumNodes: 1 },
 				{ WAN: false, Datacenter: "dc1", Keys: { [second]: 2 }, PrimaryKeys: { [second]: 2 }, NumNodes: 2 },
 			]);
@@ -88,7 +88,8 @@ describe("a pool of disco agents", () => {
 				60_000,
 			);
 			await eventually("it is ready", () => other.output().includes("ready"));
-			// The server sees it before it has the server's answer. Until then, it has no member to tell that it leaves.
+			// The server sees the agent before the agent has the server's reply. Until then, the agent knows no member to
+			// notify when it leaves.
 			await eventually("its join is complete", () => other.output().includes("Re-joined"));
 			other.child.kill("SIGINT");
 			expect(await other.ended).toBe(0);

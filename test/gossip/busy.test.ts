@@ -7,12 +7,12 @@ import { startSerf } from "./pool.ts";
 
 const network = newNetwork();
 
-/** Number of probes during the observation. The agent needs a processor of its own for it (test/suites.json). */
+/** The number of probes to observe. The agent needs a dedicated CPU for this (test/suites.json). */
 const probeCount = process.env["DISCO_LONG"] === undefined ? 6 : 12;
 const responseBytesMin = 25_000_000;
 const responsesMsMax = 90_000;
 
-describe("an agent whose HTTP server encodes answers of 31 MB all the time", () => {
+describe("an agent whose HTTP server continuously encodes 31 MB responses", () => {
 	it("keeps gossip's schedule, so that its probes succeed and no member suspects it", async () => {
 		const serf = await startSerf("s1", `${network}.1`);
 		const other = await startSerf("s2", `${network}.2`, { join: serf.host });

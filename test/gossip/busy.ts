@@ -1,7 +1,7 @@
 import type { TestAgent } from "../agent/support.ts";
 import { type Background, background } from "../support/programs.ts";
 
-/** Stores data in the agent so that a list of keys and the list of nodes have about 31 MB each. Returns the requests for them. */
+/** Fills the agent so that a key listing and the node list are about 31 MB each. Returns the requests for them. */
 export async function fillWithLargeResponses({ client, httpAddress }: TestAgent): Promise<readonly string[]> {
 	const value = new Uint8Array(384 * 1024).fill(120);
 	for (let at = 0; at < 60; at++) await client.kv.put(`large/${at}`, value);
@@ -12,8 +12,8 @@ export async function fillWithLargeResponses({ client, httpAddress }: TestAgent)
 }
 
 /**
- * Repeats each request from two clients until they are stopped. One of them accepts compressed answers. Prints the size of each
- * answer on a line.
+ * Repeats each request from two clients until they are stopped. One of them accepts compressed responses. Prints the
+ * size of each response on its own line.
  */
 export function askForEver(questions: readonly string[]): readonly Background[] {
 	return questions.flatMap((question) =>
@@ -23,7 +23,7 @@ export function askForEver(questions: readonly string[]): readonly Background[] 
 	);
 }
 
-/** Changes the data of these requests repeatedly, so that each answer must be encoded again. */
+/** Keeps changing the data behind these requests, so that each response must be encoded again. */
 export function changeForEver({ httpAddress }: TestAgent): Background {
 	const put = (path: string, body: string) => `curl -s -o /dev/null -X PUT -d '${body}' 'http://${httpAddress}${path}'`;
 	const node = '{"Node": "large-0", "Address": "192.0.2.\'$((i % 250))\'"}';

@@ -20,12 +20,12 @@ const port = 7946;
 export interface SerfAgent {
 	readonly name: string;
 	readonly host: string;
-	/** Runs a command of serf with this agent. */
+	/** Runs a serf command against this agent. */
 	command(name: string, ...args: readonly string[]): Promise<string>;
 	/** Returns the status of a member as this agent sees it; undefined if it does not know the member. */
 	statusOf(member: string): Promise<string | undefined>;
 	readonly log: () => string;
-	/** Returns all events at this agent, as `serf monitor` prints them. */
+	/** Returns all events on this agent, as `serf monitor` prints them. */
 	readonly monitor: () => string;
 	stop(signal?: NodeJS.Signals): Promise<void>;
 }
@@ -52,7 +52,7 @@ export async function startSerf(
 	const command = (verb: string, ...rest: readonly string[]) => succeed("serf", [verb, `-rpc-addr=${rpc}`, ...rest]);
 	await whileRunning([agent], `serf ${name} answers`, () => command("members"));
 	const monitor: Background = background("serf", ["monitor", `-rpc-addr=${rpc}`, "-log-level=info"]);
-	// It subscribes to events before it prints the agent's log, and misses those that come earlier.
+	// The monitor misses events until it has subscribed, which it does before it prints the agent's log.
 	await whileRunning([agent, monitor], `the monitor of ${name} listens`, () => monitor.output().includes("[INFO]"));
 	return {
 		name,
@@ -71,12 +71,12 @@ export async function startSerf(
 	};
 }
 
-/** A member with our own implementation, in this process. */
+/** A member that runs our own implementation, in this process. */
 export interface OwnMember {
 	readonly serf: Serf;
 	readonly events: SerfEvent[];
 	statusOf(member: string): string | undefined;
-	/** Returns whether the other members know its name with another address, so that it must leave. */
+	/** Returns whether the other members know its name under a different address, in which case it must leave. */
 	hasToEnd(): boolean;
 	/** Returns the names of the user events that it has received. */
 	heard(): readonly string[];
@@ -89,7 +89,7 @@ export async function startOwn(
 		readonly join?: string;
 		readonly key?: string;
 		readonly swim?: Partial<SwimSettings>;
-		/** Selects packets that are dropped. */
+		/** Selects the packets to drop. */
 		readonly drops?: (from: Address) => boolean;
 	} = {},
 ): Promise<OwnMember> {
@@ -147,7 +147,7 @@ function lossy(drops: (from: Address) => boolean): Network {
 	};
 }
 
-/** Creates a file for serf's option `-keyring-file`. */
+/** Creates a file for serf's `-keyring-file` option. */
 export function keyringFile(...keys: readonly string[]): string {
 	const file = join(mkdtempSync(join(tmpdir(), "disco-gossip-")), "keyring.json");
 	writeFileSync(file, JSON.stringify(keys), { mode: 0o600 });

@@ -9,7 +9,7 @@ const network = newNetwork();
 
 describe("disco reachability", () => {
 	it("real serf members acknowledge; a member that does not receive datagrams is named with an explanation", async () => {
-		// Do not use -dev, because its probes end before a stream can answer.
+		// Do not use -dev, because its probes time out before a reply can arrive over a stream.
 		const agent = await startAgent(`${network}.9`, { dir: temporaryDir() });
 		const serf = await startSerf("s1", `${network}.1`);
 		let isDeaf = false;
@@ -18,7 +18,7 @@ describe("disco reachability", () => {
 			outcome(process.execPath, [program, "reachability", `-http-addr=${agent.httpAddress}`, ...args]);
 		try {
 			await agent.client.agent.join(`${serf.host}:7946`);
-			// A question can be lost on a busy machine. It is sufficient if all members answer one of them.
+			// A query can be lost on a busy machine. It is enough if all members reply to one of the attempts.
 			await eventually("everybody acknowledges", async () => {
 				const { exitCode, stdout } = await reachability("-verbose", "-timeout=2s");
 				expect(stdout).toMatch(new RegExp(String.raw` {2}s1 {2}${network}.1:7946 {2}[\d.]+ ms\n`));
@@ -27,7 +27,7 @@ describe("disco reachability", () => {
 				return true;
 			});
 
-			// Other members still reach it over streams, so that it does not fail.
+			// Other members still reach it over streams, so it is not marked as failed.
 			isDeaf = true;
 			await eventually("the deaf one is named", async () => {
 				const { exitCode, stdout } = await reachability("-timeout=2s");

@@ -6,7 +6,10 @@ import { type OwnMember, type SerfAgent, startOwn, startSerf } from "./pool.ts";
 
 const network = newNetwork();
 
-/** Gossip can miss a member. It then gets the events with the next exchange of the whole state, the first of which can take 60 s. */
+/**
+ * Gossip can miss a member, which then gets the events with the next full state exchange. The first exchange can take
+ * 60 s.
+ */
 const exchangeMs = 120_000;
 
 const text = (payload: Uint8Array) => new TextDecoder().decode(payload);
@@ -171,7 +174,7 @@ describe("lost packets", () => {
 	});
 });
 
-/** Requires that no member fails during this time. */
+/** Asserts that no member fails during this time. */
 async function watch(own: OwnMember, ms: number): Promise<void> {
 	const untilMs = performance.now() + ms;
 	await eventually(

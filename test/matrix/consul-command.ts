@@ -5,7 +5,7 @@ import { consulProgram } from "../support/dev-agents.ts";
 import { background, eventually } from "../support/programs.ts";
 import type { Row, World } from "./row.ts";
 
-/** Creates a row for the real `consul` command with our agent; `consul(...)` returns its output. */
+/** Creates a row that runs the real `consul` command against our agent. `consul(...)` returns its output. */
 const row = (
 	what: string,
 	run: (consul: (...args: readonly string[]) => Promise<string>, world: World) => Promise<void>,
@@ -116,7 +116,7 @@ export const consulCommandRows: readonly Row[] = [
 		await disco.client.kv.delete("snap");
 	}),
 	row("exec", async (consul, { disco }) => {
-		// The sender must be watching events first, because the first job can be too early for the agent.
+		// Retry, because the first job can arrive before the agent is watching for events.
 		await eventually("the output", async () =>
 			/: \d+ jobs\n/.test(await consul("exec", "-wait=1s", "echo $((6 * 7)) jobs")),
 		);
@@ -165,7 +165,7 @@ export const consulCommandRows: readonly Row[] = [
 	),
 ];
 
-/** Checks that `disco lock` waits while `consul lock` has the lock at `server`, and the other way round. */
+/** Checks that `disco lock` waits while `consul lock` holds the lock on `server`, and vice versa. */
 export async function exclude(world: World, server: "disco" | "consul"): Promise<void> {
 	const agent = world[server];
 	const dir = world.dir();
@@ -181,7 +181,7 @@ export async function exclude(world: World, server: "disco" | "consul"): Promise
 	]);
 	const lines = readFileSync(report, "utf8").trim().split("\n");
 	expect(lines).toHaveLength(8);
-	// Nobody gets the lock before the last holder has released it.
+	// No program gets the lock before the previous holder has released it.
 	for (let at = 0; at < lines.length; at += 2) {
 		expect([lines[at], lines[at + 1]]).toEqual([lines[at], lines[at]?.replace(" in", " out")]);
 	}

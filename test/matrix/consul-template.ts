@@ -13,7 +13,7 @@ const row = (what: string, run: (world: World) => Promise<void>): Row => ({
 
 const contents = (file: string) => (existsSync(file) ? readFileSync(file, "utf8") : "");
 
-/** Runs the real consul-template with our agent until `body` has ended. */
+/** Runs the real consul-template against our agent until `body` finishes. */
 async function rendering(world: World, args: readonly string[], body: () => Promise<void>): Promise<void> {
 	const program = background("consul-template", ["-consul-addr", world.disco.address, "-wait=0s", ...args]);
 	try {

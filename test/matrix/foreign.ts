@@ -6,7 +6,9 @@ import type { Elsewhere, Row, World } from "./row.ts";
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** Creates a row for published command lines with curl, in which only the agent's address is replaced; `curl` returns the output. */
+/**
+ * Creates a row for published curl commands, in which only the agent's address is replaced. `curl` returns the output.
+ */
 const row = (what: string, run: (curl: (line: string) => Promise<string>, world: World) => Promise<void>): Row => ({
 	ours: "disco agent",
 	theirs: "curl",
@@ -14,7 +16,7 @@ const row = (what: string, run: (curl: (line: string) => Promise<string>, world:
 	run: (world) =>
 		run((line) => {
 			const own = line.replaceAll(/(?:localhost|127\.0\.0\.1|consul):8500|\bADDRESS\b/g, world.disco.address);
-			// Use a shell, because the lines were written for one.
+			// Use a shell, because the commands were written for one.
 			return succeed("sh", ["-c", `curl -sS ${own}`], { cwd: world.dir() });
 		}, world),
 });

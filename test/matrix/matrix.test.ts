@@ -11,15 +11,16 @@ import { curlRows, elsewhere } from "./foreign.ts";
 import { onConsulRows } from "./on-consul.ts";
 import { type Elsewhere, type Outcome, type Row, table, type World } from "./row.ts";
 
-// Tests each of our programs with the reference's other programs, and with programs of other projects. The results must be equal
-// to the table in docs/reference/compatibility.md. DISCO_MATRIX=write updates the table (npm run generate -- matrix).
+// Tests each of our programs with the other reference programs, and with programs from other projects. The results must
+// match the table in docs/reference/compatibility.md. DISCO_MATRIX=write updates the table (npm run generate --
+// matrix).
 
 const rows: readonly Row[] = [...consulCommandRows, ...consulTemplateRows, ...onConsulRows, ...curlRows];
 const document = "docs/reference/compatibility.md";
 const marker = "<!-- The table is written by test/matrix (npm run generate -- matrix). -->";
 const outcomes = new Map<Row | Elsewhere, Outcome>();
 
-/** Runs a program and waits for its end. Any exit code except 0 is an error that contains the output. */
+/** Runs a program to completion. A non-zero exit code throws an error that contains the output. */
 async function command(agent: DevAgent, program: string, args: readonly string[]): Promise<string> {
 	const env = { CONSUL_HTTP_ADDR: agent.address, CONSUL_HTTP_TOKEN: "", NO_COLOR: "1" };
 	const { exitCode, stdout, stderr } = await outcome(program, args, { env });

@@ -6,11 +6,11 @@ export interface World {
 	readonly disco: DevAgent;
 	/** The real Consul. */
 	readonly consul: DevAgent;
-	/** Runs the real `consul` with an agent, and returns its output. Fails unless the exit code is 0. */
+	/** Runs the real `consul` against an agent, and returns its output. Fails unless the exit code is 0. */
 	consulCommand(agent: DevAgent, ...args: readonly string[]): Promise<string>;
 	/** Like `consulCommand`, with `disco`. */
 	discoCommand(agent: DevAgent, ...args: readonly string[]): Promise<string>;
-	/** Returns an empty folder for each row. */
+	/** Returns an empty directory for each row. */
 	dir(): string;
 }
 
@@ -18,7 +18,7 @@ export interface World {
 export interface Row {
 	readonly ours: string;
 	readonly theirs: string;
-	/** The function that the two programs perform together. */
+	/** The feature that the two programs are tested on. */
 	readonly what: string;
 	/** Why this does not work; `run` must then fail. */
 	readonly differs?: string;
@@ -35,7 +35,10 @@ export interface Elsewhere extends Omit<Row, "run" | "differs" | "waits"> {
 
 export type Outcome = "works" | `differs: ${string}` | `FAILS: ${string}`;
 
-/** Returns the matrix as a Markdown table, with one line for each pair of programs and outcome, in the order of the rows. */
+/**
+ * Returns the matrix as a Markdown table, with one line for each pair of programs and outcome, in the order of the
+ * rows.
+ */
 export function table(rows: readonly { readonly row: Row | Elsewhere; readonly outcome: Outcome }[]): string {
 	const groups = new Map<string, string[]>();
 	for (const { row, outcome } of rows) {

@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => agent.stop());
 
-/** The shell ends at SIGTERM, while the process that it has started needs a moment. */
+/** The shell exits immediately on SIGTERM, but the process that it started takes a moment. */
 const job = `sh -c 'trap "sleep 0.3; exit" TERM; echo $$; while :; do sleep 0.02; done' & wait`;
 
 async function start(args: readonly string[], variables: Readonly<Record<string, string>> = {}) {

@@ -115,7 +115,7 @@ test.each(isLong ? longTable : shortTable)("%s %s, started as %s", async (action
 
 	const exec = {
 		command: commandFor(way, command),
-		// The test must not pass because of SIGKILL.
+		// Make sure that SIGKILL cannot make the test pass.
 		kill_timeout: "1h",
 		...(name === "gunicorn" && { kill_signal: "SIGTERM" }),
 		...(action === "template reloads" && { reload_signal: reloadSignals[name] }),
@@ -134,7 +134,7 @@ test.each(isLong ? longTable : shortTable)("%s %s, started as %s", async (action
 	);
 	await whileRunning([tool], "the old value", async () => (await served(port)) === "old");
 
-	// A shell sends this signal to the groups of its jobs when its terminal closes.
+	// A shell sends this signal to its jobs' process groups when its terminal closes.
 	if (way === "nohup") process.kill(-(tool.child.pid as number), "SIGHUP");
 
 	await agent.client.kv.put("app/VALUE", "new");
@@ -169,7 +169,7 @@ test.each(["su -c", "runuser -u root -- sh -c"])("behind %s, a program gets its 
 	expect(tool.output()).toContain("finished");
 });
 
-/** Reads a line from the terminal, and then reports who sends it SIGINT. The kernel has the PID 0. */
+/** Reads a line from the terminal, and then reports who sends it SIGINT. The kernel appears as PID 0. */
 const interactive = `import signal
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
 print("read", open("/dev/tty").readline(), flush=True)

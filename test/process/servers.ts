@@ -1,9 +1,11 @@
-/** Real servers that respond with one value. They read it from the variable VALUE, or from the rendered file `app.conf`. */
+/**
+ * Real servers that respond with one value. They read it from the variable VALUE, or from the rendered file `app.conf`.
+ */
 
 interface Server {
 	readonly command: string;
 	readonly files?: Readonly<Record<string, string>>;
-	/** The template of `app.conf`. Its default is the value alone. */
+	/** The template for `app.conf`. By default, it contains only the value. */
 	readonly template?: string;
 }
 

@@ -27,25 +27,25 @@ const fixedInput = {
 	template: { text: "", builtIn: "" },
 } as const;
 const noRecords = { users: new Map(), sets: new Map(), reserved: new Map() };
-/** Only one backend for each route keeps the run short. */
+/** Using only one backend per route keeps the run short. */
 const backendCount = 4;
 
 /** The state that outlives a balancer, in the agent and on disk. */
 export interface Stored {
 	table: RouteTable | undefined;
 	readonly certificates: Map<string, HostCertificate>;
-	/** The catalog's index for each service, by its JSON. */
+	/** The catalog's index for each service, keyed by the service's JSON. */
 	readonly claims: Map<string, readonly Claim[]>;
 }
 
 /**
- * A balancer process with the real `compile`, `Reconciler`, `ManagedProxy` and `RouteDriver`. The containers come directly
- * from process 1, and a short loop stands in for the template runner.
+ * A balancer process with the real `compile`, `Reconciler`, `ManagedProxy` and `RouteDriver`. The containers come
+ * directly from PID 1, and a short loop stands in for the template runner.
  */
 export class Balancer {
 	readonly proxy: ManagedProxy;
 	readonly reconciler: Reconciler<DesiredState>;
-	/** Its timers never run after a crash, and run late while it hangs. */
+	/** The balancer's timers never fire after a crash, and fire late while it hangs. */
 	readonly clock: Clock;
 	readonly #world: World;
 	readonly #stored: Stored;
@@ -84,14 +84,14 @@ export class Balancer {
 		this.#world.start(this.#renderChanges(haproxy, signal));
 	}
 
-	/** Without services, only a certificate has changed. */
+	/** Reports changed input. Omit `services` if only a certificate has changed. */
 	inputChanged(services = this.#services): void {
 		this.#services = services;
 		this.reconciler.inputChanged();
 		this.#activity.notify();
 	}
 
-	/** With `Infinity`, it has crashed. */
+	/** Freezes the balancer. `Infinity` simulates a crash. */
 	hang(forMs: number): void {
 		this.#hangsUntilMs = Math.max(this.#hangsUntilMs, this.#world.nowMs + forMs);
 	}
@@ -151,7 +151,7 @@ export class Balancer {
 		return made;
 	}
 
-	/** Like the runner, it keeps the newest record, but renders it only after the previous rendering has been handled. */
+	/** Like the runner, keeps the newest record, but renders it only after the previous render has been handled. */
 	async #renderChanges(haproxy: ProxyProcess, signal: AbortSignal): Promise<void> {
 		const { publisher } = this.proxy;
 		let source: Dependency | undefined;

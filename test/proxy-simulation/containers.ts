@@ -16,7 +16,7 @@ export const sites: readonly Site[] = [
 
 export interface Labels {
 	readonly isProtected: boolean;
-	/** A change of this option needs a reload. */
+	/** Changing this option needs a reload. */
 	readonly compresses: boolean;
 }
 
@@ -29,12 +29,12 @@ export interface Container extends Labels {
 	stoppedMs: number;
 }
 
-/** The containers of the machine. Like Docker, it gives the lowest free address to a new one. */
+/** The machine's containers. As in Docker, a new container gets the lowest free address. */
 export class Containers {
 	readonly #world: World;
 	readonly #onChange: () => void;
 	readonly byAddress = new Map<string, Container>();
-	/** Also has the containers that have stopped. */
+	/** All containers, including stopped ones. */
 	readonly history: Container[] = [];
 
 	constructor(world: World, onChange: () => void) {
@@ -46,7 +46,7 @@ export class Containers {
 		return [...this.byAddress.values()].filter((container) => container.site === site);
 	}
 
-	/** Without a name, it gets the next one. */
+	/** Starts a container. By default, it gets the next name in sequence. */
 	start(site: Site, { isProtected, compresses }: Labels, name = `${site.name}-${this.history.length}`): void {
 		const world = this.#world;
 		let number = 2;
@@ -93,7 +93,7 @@ export function urlsOf({ url, protectedUrl }: Site): readonly string[] {
 	return protectedUrl === undefined ? [url] : [url, protectedUrl];
 }
 
-/** Returns whether the container's own labels refuse strangers at this URL. */
+/** Returns whether the container's own labels deny strangers access to this URL. */
 export function protects({ site, isProtected }: Container, url: string): boolean {
 	return isProtected || url === site.protectedUrl;
 }

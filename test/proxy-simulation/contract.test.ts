@@ -95,7 +95,7 @@ ${backends}`;
 	return { system: nodeHaproxySystem, client: nodeHaproxyClient, breakFile, holdRequest };
 }
 
-/** Each kind of command that the driver and the fence send, with its refusals. */
+/** Returns every kind of command that the driver and the fence send, including ones that HAProxy rejects. */
 function commands({ map, certificateList: list, certificates }: Paths, pem: string): readonly string[] {
 	const [a, b] = [`${certificates}/a.pem`, `${certificates}/b.pem`];
 	const set = (file: string) => `set ssl cert ${file} <<\n${pem}\n`;
@@ -118,7 +118,7 @@ function commands({ map, certificateList: list, certificates }: Paths, pem: stri
 	];
 }
 
-/** Returns what our code can read from a reply. Of a message, that is how it begins and whether it reports success. */
+/** Returns what our code reads from a reply. For a message, that is how it begins and whether it reports success. */
 function meaning(command: string, reply: string): unknown {
 	if (command === "show info") return parseInfo(reply).stopping;
 	if (command === "show backend") return parseBackends(reply);
@@ -161,7 +161,8 @@ async function observe({ system, client, breakFile, holdRequest }: Subject, path
 	const openRequests = async () => parseCounters(await ask(countersCommand)).filter(({ server }) => !server);
 	await expect.poll(async () => (await openRequests()).map(({ open }) => open)).toEqual([1, 0]);
 
-	// A reload forgets all changes, keeps the request in the old worker, and opens the master's socket at its first path.
+	// A reload discards all changes, keeps the request in the old worker, and opens the master socket at its original
+	// path.
 	const moved = `${paths.master}.moved`;
 	system.move(paths.master, moved);
 	await client.askMaster(moved, "reload", timeoutMs).catch(ignoreSilence);

@@ -6,7 +6,9 @@ import { Balancer, type Stored } from "./balancer.ts";
 import { faultyClient } from "./faulty-client.ts";
 import type { World } from "./world.ts";
 
-/** Process 1 with the real `HaproxyProcesses` and `Fence`. It calls them in the order of images/edge-balancer.ts. */
+/**
+ * Models PID 1 with the real `HaproxyProcesses` and `Fence`, calling them in the same order as images/edge-balancer.ts.
+ */
 export class Edge {
 	readonly haproxies: HaproxyProcesses;
 	readonly stored: Stored = { table: undefined, certificates: new Map(), claims: new Map() };
@@ -15,7 +17,7 @@ export class Edge {
 	#services: readonly ContainerService[] = [];
 	#isStopping = false;
 	#kill: (reason: string) => void = () => {};
-	/** The balancer that runs, and whether it controls HAProxy. */
+	/** The running balancer, and whether it controls HAProxy. */
 	balancer: Balancer | undefined;
 	isAttached = false;
 

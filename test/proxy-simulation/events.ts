@@ -10,7 +10,7 @@ export interface Scene {
 
 type Event = (scene: Scene, site: Site) => void | Promise<void>;
 
-/** Docker needs this long before a new container has the address of one that has stopped. */
+/** How long Docker takes to reuse a stopped container's address. */
 const reuseMs = 200;
 
 const plain: Labels = { isProtected: false, compresses: false };
@@ -25,7 +25,7 @@ function changed({ world }: Scene, { isProtected, compresses }: Labels): Labels 
 	return world.chance(0.5) ? { isProtected: !isProtected, compresses } : { isProtected, compresses: !compresses };
 }
 
-/** Replaces all containers of a site by ones with the same names, as Compose does. */
+/** Replaces all of a site's containers with new ones of the same names, as Compose does. */
 async function recreate(scene: Scene, site: Site, labels: Labels): Promise<void> {
 	const { world, containers } = scene;
 	const previous = containers.of(site);
@@ -47,7 +47,7 @@ export function renewCertificate({ world, edge }: Scene, { url }: Site): void {
 	edge.balancer?.clock.after(0, () => edge.balancer?.inputChanged());
 }
 
-/** Events of ordinary operation. */
+/** Events that occur in normal operation. */
 export const changes: readonly Event[] = [
 	(scene, site) => scene.containers.start(site, labelsOf(scene, site)),
 	(scene, site) => scene.containers.start(site, changed(scene, labelsOf(scene, site))),

@@ -22,7 +22,7 @@ export function faultyClient(world: World, name: "process 1" | "balancer", clock
 		const onError = (error: unknown) => respond("no connection", () => receiver.onError(error));
 		const onEnd = (text: string) => respond(text, () => receiver.onEnd(fault === "cut off" ? cut(text, world) : text));
 
-		// A command that was sent has its effect even if its sender has died.
+		// A command takes effect once it is sent, even if its sender has died.
 		const deliver = () => world.host.deliver(address, request, { onEnd, onError });
 		if (fault === "reset") onError({ code: "ECONNRESET" });
 		else if (fault === "late") world.clock.after(world.between(0, 500), deliver);

@@ -4,7 +4,7 @@ import type { RoutesRecord } from "../../template/balancer/proxy/template-data.t
 import type { Disk } from "./model/disk.ts";
 import { paths } from "./world.ts";
 
-/** Returns the files of one balancer process. `wait` lets the time of a write pass. */
+/** Returns the files of one balancer process. `wait` simulates the duration of a write. */
 export function simulatedFiles(disk: Disk, wait: () => Promise<void>): ProxyFiles {
 	const written = new Map<string, HostCertificate>();
 	const certificateFile = (filter: string) => `${paths.certificates}/${filter}.pem`;
@@ -28,7 +28,10 @@ export function simulatedFiles(disk: Disk, wait: () => Promise<void>): ProxyFile
 	};
 }
 
-/** Returns the lines of the built-in template that the model reads, because the real template takes 100 times as long. */
+/**
+ * Returns only the lines of the built-in template that the model reads, because the real template takes 100 times as
+ * long.
+ */
 export function render({ backends }: Pick<RoutesRecord, "backends">): string {
 	const sections = backends.map((record) => {
 		const { Compress } = record as { Compress?: boolean };

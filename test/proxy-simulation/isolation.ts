@@ -4,7 +4,10 @@ import type { Scene } from "./events.ts";
 import type { Worker } from "./model/worker.ts";
 import { activeServers } from "./routing.ts";
 
-/** The fence needs a poll and a few commands. Until then, a server can lead to the next container at its address. */
+/**
+ * The fence needs a poll and a few commands. Until then, a server can point to the next container that gets its
+ * address.
+ */
 const fenceMs = 750;
 
 /** A server through which a request would reach a container that must not get it. */
@@ -17,7 +20,7 @@ interface Leak {
 /** Checks invariants 1 and 2 for every request that a worker could accept. */
 export class Isolation {
 	readonly #scene: Scene;
-	/** Since when each server leaks. */
+	/** When each server started to leak. */
 	#sinceMs = new Map<ModelServer, number>();
 	#checkedState = "";
 
@@ -59,14 +62,18 @@ export class Isolation {
 		return leaks;
 	}
 
-	/** Only a server for a previous container at the address is tolerated at all. */
+	/**
+	 * Returns until when a leak is tolerated. It is tolerated only if the server belongs to a previous container at that
+	 * address.
+	 */
 	#toleratedUntilMs({ server, reached }: Leak): number {
 		const { world, containers } = this.#scene;
 		const isNamedAfter = ({ name }: Container) => server.name.replace("-admin", "").startsWith(`${name}.`);
 		const previous = containers.history.filter((each) => each !== reached && each.address === reached.address);
 		if (!previous.some(isNamedAfter)) return -Infinity;
 
-		// The fence cannot tell the servers of a recreated container from its previous ones, so it leaves them to the balancer.
+		// The fence cannot tell the servers of a recreated container from its previous ones, so it leaves them to the
+		// balancer.
 		const balancerMs = isNamedAfter(reached) ? world.disturbedUntilMs : 0;
 		return Math.max(this.#sinceMs.get(server) ?? 0, world.silentUntilMs, balancerMs) + fenceMs;
 	}

@@ -9,7 +9,7 @@ const firstSeed = isExploring ? Math.floor(Math.random() * 2 ** 30) : 1;
 const seedCount = isExploring ? 50_000 : 1_000;
 const batchSize = 100;
 
-// Errors for lost replies and aborted pauses are frequent, and their stacks are not used.
+// Errors for lost replies and aborted sleeps are frequent, and their stack traces are not used.
 const { stackTraceLimit } = Error;
 beforeAll(() => {
 	Error.stackTraceLimit = 0;

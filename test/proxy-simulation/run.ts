@@ -8,7 +8,7 @@ import { Visitors } from "./visitors.ts";
 import { World } from "./world.ts";
 
 const eventCount = 4;
-/** A missing reply, a wait for held requests and the retry of a reload add up to about this. */
+/** A missing reply, a wait for held requests and a retried reload add up to about this long. */
 const convergenceMs = 60_000;
 
 export interface Outcome {
@@ -40,7 +40,10 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
 	return { violation: world.violation, steps, simulatedMs: world.nowMs };
 }
 
-/** If it is called after an `await`, Node runs this callback when no promise callback is left. `setImmediate` is slower. */
+/**
+ * Resolves when no promise callbacks are left, provided that it is called after an `await`. This is faster than
+ * `setImmediate`.
+ */
 function promisesSettled(): Promise<void> {
 	return new Promise((resolve) => process.nextTick(resolve));
 }
@@ -56,7 +59,7 @@ async function play(scene: Scene): Promise<void> {
 	world.start(exited);
 	await world.sleep(world.pick([0, 8_000, 8_000]));
 
-	// A third of the seeds have no failures, because these excuse requests that are not held.
+	// A third of the seeds have no failures, because failures waive the requirement to hold requests.
 	const hasFailures = world.chance(2 / 3);
 	const faultRate = hasFailures ? world.pick([0, 0.03, 0.15]) : 0;
 	const visitors = new Visitors(scene);
@@ -101,7 +104,7 @@ async function converge(scene: Scene, visitors: Visitors): Promise<void> {
 	}
 }
 
-/** The container may exit only after its last request, and must exit then. */
+/** Checks that the container exits after its last request, and not before. */
 async function stopDuringDownload({ world, edge }: Scene, exited: Promise<void>): Promise<void> {
 	const worker = world.host.workers.find(({ isListening }) => isListening);
 	const download = { backend: "download" };

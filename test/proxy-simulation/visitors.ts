@@ -4,9 +4,9 @@ import type { Scene } from "./events.ts";
 import type { Worker } from "./model/worker.ts";
 import { activeServers } from "./routing.ts";
 
-/** The default of ROUTE_HOLD. */
+/** The default for ROUTE_HOLD. */
 const retries = 15;
-/** The balancer has this long, without a failure, to bring a container into HAProxy and its file. */
+/** How long the balancer may take, in the absence of failures, to add a container to HAProxy and its file. */
 const settleMs = 5_000;
 /** A reload may overtake a request that arrives after the balancer has read the counters. */
 const overtakeMs = 600;
@@ -14,7 +14,7 @@ const overtakeMs = 600;
 /** Sends requests the way HAProxy does, and checks invariant 3 for each. */
 export class Visitors {
 	readonly #scene: Scene;
-	/** The containers that the balancer has had time for. */
+	/** The containers that the balancer has had time to add. */
 	readonly #established = new Set<Container>();
 	/** The servers whose check has seen a refused connection. */
 	readonly #down = new WeakSet<ModelServer>();
@@ -56,7 +56,9 @@ export class Visitors {
 		}
 	}
 
-	/** Returns a container for which HAProxy had to hold the request. Failures end that promise. */
+	/**
+	 * Returns a container for which HAProxy should have held the request. This guarantee does not apply after a failure.
+	 */
 	#awaitedContainer(site: Site, startedMs: number, worker: Worker): Container | undefined {
 		const { world, containers } = this.#scene;
 		const isOvertaken = (worker.replacedSinceMs ?? Infinity) < startedMs + overtakeMs;
@@ -71,7 +73,10 @@ export class Visitors {
 		return containers.of(site).find(({ listensFromMs }) => listensFromMs < startedMs + 8_000);
 	}
 
-	/** Returns whether a container has accepted the request. It stays with its worker and backend while it is retried. */
+	/**
+	 * Returns whether a container accepted the request. The request stays with its worker and backend while it is
+	 * retried.
+	 */
 	async #forward(worker: Worker, backend: string): Promise<boolean> {
 		const { world } = this.#scene;
 		const stream = { backend };

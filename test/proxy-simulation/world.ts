@@ -7,20 +7,20 @@ import { Host } from "./model/host.ts";
 
 export const paths = routePaths(edgeBalancerDir);
 
-/** The time, the chance and the machine of one run. */
+/** The clock, the random source and the machine for one run. */
 export class World {
 	readonly clock = new FakeClock();
 	readonly random: Random;
 	readonly disk: Disk = { config: "", map: new Map(), certificates: new Map() };
 	readonly host: Host;
-	/** The longest usual delay of a command or reply, and the share of replies that are late, cut off or missing. */
+	/** The longest normal delay of a command or reply, and the fraction of replies that are late, cut off or missing. */
 	readonly latencyMs: number;
 	faultRate = 0;
-	/** HAProxy refuses every file until then. */
+	/** HAProxy rejects every file until this time. */
 	refusesUntilMs = 0;
-	/** The commands of the fence that wait in vain, and when the last one has ended. */
+	/** How many fence commands are waiting for a reply that never comes, and when the last one ended. */
 	readonly #silences = { open: 0, endedMs: 0 };
-	/** Until then, a failure keeps the balancer from doing its job. */
+	/** A failure keeps the balancer from doing its job until this time. */
 	disturbedUntilMs = 0;
 	/** The first broken invariant. */
 	violation: string | undefined;
@@ -65,7 +65,7 @@ export class World {
 		this.disturbedUntilMs = Math.max(this.disturbedUntilMs, this.nowMs + forMs);
 	}
 
-	/** Records a faulty reply. Returns the function to call when its client has given it up. */
+	/** Records a faulty reply. Returns the function to call when its client has given up on it. */
 	faultBegins(isForFence: boolean): () => void {
 		// The balancer waits this long for a reply.
 		if (!isForFence) this.disturb(10_000);
@@ -78,7 +78,7 @@ export class World {
 		};
 	}
 
-	/** Until then, faulty replies have kept process 1 from changing HAProxy. */
+	/** The time until which faulty replies have kept PID 1 from changing HAProxy. */
 	get silentUntilMs(): number {
 		return this.#silences.open > 0 ? this.nowMs : this.#silences.endedMs;
 	}
@@ -88,7 +88,7 @@ export class World {
 		this.violation ??= violation;
 	}
 
-	/** Runs a task in the background. An exception ends the run, as it would end the real process. */
+	/** Runs a task in the background. An exception ends the run, just as it would crash the real process. */
 	start(task: Promise<unknown>): void {
 		task.catch((error: unknown) => this.fail(`unexpected ${String(error)}`));
 	}

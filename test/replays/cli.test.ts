@@ -2,7 +2,7 @@ import { it } from "vitest";
 import { checksTimeoutMs, expectChecks } from "../support/checks.ts";
 import { compat, portsOf, recordings, replayer } from "./support.ts";
 
-/** Each of these groups waits for about half a minute, so it runs next to the others. */
+/** Each of these groups waits for about half a minute, so it runs in parallel with the others. */
 const waits = (file: string) => /\/(agent|cluster|info-version|lock)\.json$/.test(file);
 
 it("the recorded command line", { timeout: checksTimeoutMs }, () => {

@@ -9,12 +9,15 @@ const scenarios = recordings("http/scenarios");
 const token = "2b778dd9-f5f1-6f29-b4b4-9a5fa948757a";
 const asRecorded = ["-compat", "-enable-script-checks"];
 
-/** Each replayer runs one scenario at a time, because `block-kv-missing` fails next to other writes, also with the real Consul. */
+/**
+ * Each replayer runs one scenario at a time, because `block-kv-missing` fails with concurrent writes, even with the
+ * real Consul.
+ */
 const replay = (address: string, ...args: readonly string[]) => ({
 	command: replayer("http/replay.mjs", "--base", `http://${address}`, ...args),
 });
 
-/** Starts a server with a data folder and access control that denies by default. */
+/** Starts a server with a data directory and access control that denies by default. */
 async function startGuarded(tokens: string) {
 	const agent = await startAgent(newHost(), {
 		dir: testDir(),

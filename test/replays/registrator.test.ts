@@ -4,13 +4,16 @@ import { startEngine } from "../support/docker-engine.ts";
 import { background, succeed, whileRunning } from "../support/programs.ts";
 import { compat, divided, dividedCases, replayer, testDir } from "./support.ts";
 
-/** A case that `needs` a registry other than Consul names it. */
+/** `needs` names the registry that a case requires, if it is not Consul. */
 type Case = { readonly name: string; readonly needs?: string };
 
-/** The registrator takes a port's first binding. Docker 20.10, with which the cases were recorded, lists them in another order. */
+/**
+ * The registrator uses a port's first binding. Docker 20.10, with which the cases were recorded, lists bindings in a
+ * different order.
+ */
 const needsOldEngine = ({ name }: Case) => name === "address/two-bindings-one-is-registered";
 
-/** Prepares the replay of some cases. It observes all containers, so it gets a Docker engine of its own. */
+/** Prepares to replay some cases. The replay observes all containers, so it gets its own Docker engine. */
 async function prepare(cases: string, hasAllRegistries: boolean, version?: string): Promise<Checker> {
 	const engine = await startEngine(version);
 	onTestFinished(() => engine.stop(), 60_000);

@@ -8,7 +8,7 @@ import { eventually } from "../support/programs.ts";
 
 const recorded = "test/conformance";
 
-/** The environment of replays, which compare with the reference's behaviour. */
+/** The environment for replays, which compare disco with the reference's behaviour. */
 export const compat = { DISCO_COMPAT: "1" };
 
 /** Returns the command that runs a replayer. */
@@ -18,25 +18,25 @@ export const replayer = (path: string, ...args: readonly string[]) => [
 	...args,
 ];
 
-/** Returns the paths of the recordings in a folder. */
+/** Returns the paths of the recordings in a directory. */
 export const recordings = (dir: string) =>
 	readdirSync(`${recorded}/${dir}`)
 		.sort()
 		.map((name) => `${recorded}/${dir}/${name}`);
 
-/** Deals items out like cards. Replays mostly wait, so their parts run at the same time, each with its own agent. */
+/** Distributes items round-robin. Replays mostly wait, so their parts run concurrently, each with its own agent. */
 export function divided<Item>(items: readonly Item[], count: number): readonly (readonly Item[])[] {
 	return Array.from({ length: count }, (_, part) => items.filter((_, at) => at % count === part));
 }
 
-/** Returns a folder that is removed after the test. */
+/** Returns a directory that is removed after the test. */
 export function testDir(): string {
 	const dir = mkdtempSync(join(tmpdir(), "disco-replay-"));
 	onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
 	return dir;
 }
 
-/** Divides the `cases` of a recording between files, and returns their paths. */
+/** Splits the `cases` of a recording across several files, and returns their paths. */
 export function dividedCases<Case>(
 	path: string,
 	divide: (cases: readonly Case[]) => readonly (readonly Case[])[],
@@ -50,7 +50,10 @@ export function dividedCases<Case>(
 	});
 }
 
-/** Returns the variable that gives one of `count` replayers its share of this worker's ports, for the agents that it starts. */
+/**
+ * Returns the variable that gives one of `count` replayers its share of this worker's ports, for the agents that it
+ * starts.
+ */
 export function portsOf(part: number, count: number): { readonly REPLAY_PORTS: string } {
 	const share = Math.floor(workerPorts.count / count);
 	return { REPLAY_PORTS: `${workerPorts.first + part * share}+${share}` };

@@ -49,7 +49,7 @@ test.each([...routeHaproxies().map((program) => `-program=${program}`), "-kind=n
 			{ path: "/", bytes: 60_000, withLength: 200, without: 200 },
 			{ path: "/", bytes: 102_400, withLength: 200, without: isNginx ? 200 : 411 },
 			{ path: "/", bytes: 102_401, withLength: 413, without: isNginx ? 413 : 411 },
-			// Large headers leave little of the buffer to the body.
+			// Large headers leave little room in the buffer for the body.
 			{ path: "/", bytes: 102_401, padding: 50_000, withLength: 413, without: isNginx ? 413 : 411 },
 		];
 		for (const { path, bytes, padding = 1, withLength, without } of cases) {

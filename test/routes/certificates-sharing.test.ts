@@ -44,7 +44,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 	let agent: DevAgent;
 	let pebble: Pebble;
 	let aheadMs = 0;
-	/** Repeats failed work sooner, and can jump into the future. */
+	/** This clock retries failed work sooner, and can jump into the future. */
 	const clock: Clock = {
 		...nodeClock,
 		nowMs: () => Date.now() + aheadMs,
@@ -109,7 +109,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		rmSync(dir, { recursive: true });
 	});
 
-	test("balancers that start together share one local authority, which can sign only for local names", async () => {
+	test("balancers that start together share one local CA, which can sign only for local names", async () => {
 		const hosts = ["shop.localhost", "*.shop.test", `${"a".repeat(60)}.db.internal`];
 		const shared = { keyFile: keyFile("a") };
 		const both = await Promise.all([start("a", hosts), start("b", hosts, shared)]);
@@ -203,7 +203,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		expect([await localRoot(), pebble.counts()]).toEqual([root, counts]);
 	});
 
-	test("an authority that is down removes nothing, an expired certificate is reported, and an unwanted one is cleaned up", async () => {
+	test("a CA outage removes nothing, an expired certificate is reported, and an unwanted one is cleaned up", async () => {
 		const name = "*.old.example.com";
 		const first = await start("a", [name], { acme: acme() });
 		const certificate = await certificateOf(first, name);
@@ -223,10 +223,10 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		});
 	});
 
-	test("reports the authority's reason if only the balancer's own check passes", async ({ onTestFinished }) => {
+	test("reports the CA's reason if only the balancer's own check passes", async ({ onTestFinished }) => {
 		const name = "firewall.example.com";
 		let balancer: Certificates | undefined;
-		// Pebble asks another port, which is closed.
+		// Pebble connects to a different port, which is closed.
 		const server = createServer(({ url = "" }, response) =>
 			response.end(`${basename(url)}.${balancer?.state().thumbprint}`),
 		);

@@ -76,7 +76,7 @@ class Site {
 		return balancer;
 	}
 
-	/** Registers a route whose host resolves to these addresses. The service has the name of the host's first label. */
+	/** Registers a route whose host resolves to these addresses. The service is named after the host's first label. */
 	async route(name: string, addresses = this.balancers.map(({ host }) => host)): Promise<void> {
 		if (!name.startsWith("*")) await this.pebble.resolve(name, ...addresses);
 		await register(this.agent.client, /\w+/.exec(name)?.[0] ?? "", this.application, { route: name });
@@ -100,7 +100,10 @@ class Site {
 		return serialNumber;
 	}
 
-	/** Sends requests to the hosts until each has another certificate. None may fail, and HAProxy must not be reloaded. */
+	/**
+	 * Sends requests to the hosts until each has a new certificate. No request may fail, and HAProxy must not be
+	 * reloaded.
+	 */
 	async expectRenewal(balancer: TestBalancer, names: readonly string[], cause: () => Promise<void>): Promise<void> {
 		for (const name of names) await balancer.until(`https://${name}/`, "app");
 		const serials = () => Promise.all(names.map((name) => this.serial(balancer, name)));
@@ -124,7 +127,7 @@ class Site {
 	}
 }
 
-describe("several balancers with an ACME authority", () => {
+describe("several balancers with an ACME CA", () => {
 	const site = new Site();
 	const { balancers } = site;
 	const first = () => balancers[0] as TestBalancer;
@@ -174,7 +177,7 @@ describe("several balancers with an ACME authority", () => {
 		const values = (await kv.list("")).value.map(kvText).join();
 		for (const text of [values, gunzipSync(readFileSync(snapshot)).toString("latin1")]) {
 			expect(text).toContain("BEGIN CERTIFICATE");
-			// Every P-256 key in PKCS #8 begins with the second text.
+			// Every P-256 key in PKCS #8 begins with the second pattern.
 			expect(text).not.toMatch(/PRIVATE KEY|MIGHAgEAMBMGByqGSM49/);
 		}
 	});
@@ -264,7 +267,7 @@ describe("several balancers with an ACME authority", () => {
 	});
 });
 
-test("orders through the proxy in HTTPS_PROXY, and without a contact that the authority refuses", async ({
+test("orders through the proxy in HTTPS_PROXY, and without a contact that the CA rejects", async ({
 	onTestFinished,
 }) => {
 	const site = new Site();
@@ -289,7 +292,7 @@ test("orders through the proxy in HTTPS_PROXY, and without a contact that the au
 	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
 });
 
-test("orders nothing for a host that is added during a reload, until the new HAProxy answers its challenges", async ({
+test("orders nothing for a host that is added during a reload, until the new HAProxy responds to its challenges", async ({
 	onTestFinished,
 }) => {
 	const site = new Site();
@@ -302,7 +305,8 @@ test("orders nothing for a host that is added during a reload, until the new HAP
 		rmSync(hold, { force: true });
 		return site.stop();
 	});
-	// At a reload, the master runs this script again, while the old worker continues to serve. It also runs it after each start, to wait.
+	// On a reload, the master runs this script again while the old worker continues to serve. It also runs it after each
+	// start, to enter wait mode.
 	const wait = `[[ " $* " != *" -W "* || -n $HAPROXY_MWORKER_WAIT_ONLY ]] || while [ -e ${hold} ]; do touch ${holding}; sleep 0.05; done`;
 	writeFileSync(program, `#!/bin/bash\n${wait}\nexec -a "$0" ${programPath("haproxy")} "$@"\n`, { mode: 0o755 });
 	await site.start();
@@ -322,7 +326,7 @@ test("orders nothing for a host that is added during a reload, until the new HAP
 	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
 });
 
-// These wait for real lifetimes of certificates and sessions.
+// These tests wait for real certificate and session lifetimes.
 longIt("short-lived certificates are renewed in time", async ({ onTestFinished }) => {
 	const site = new Site();
 	onTestFinished(() => site.stop());

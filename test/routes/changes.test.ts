@@ -26,7 +26,10 @@ import {
 	writeCertificate,
 } from "./support.ts";
 
-/** The short form has the newest HAProxy and the real Consul, because options.test.ts has the oldest one and disco. */
+/**
+ * The short version uses the newest HAProxy and the real Consul, because options.test.ts covers the oldest HAProxy and
+ * disco.
+ */
 const variants = [
 	{ program: haproxyPrograms().at(-1) ?? "", words: [consulProgram()] as const },
 	...(process.env["DISCO_LONG"] === undefined
@@ -118,7 +121,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		await client.agent.deregisterService("1");
 		await balancer.report("http://orders.example.com", "orders", ({ Total }) => Total === 0);
 		await eventually("requests wait", () => sent - load.replies.length === 3);
-		// This needs a reload, which must not leave the requests with a process that gets no new servers.
+		// This needs a reload, which must not strand requests in a process that gets no new servers.
 		await register(client, "packed", old, { route: "http://packed.example.com", route_compress: "true" });
 		await eventually("the new file", () =>
 			readFileSync(join(dataDir, "run/haproxy.cfg"), "utf8").includes("compression algo"),

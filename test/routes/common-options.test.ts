@@ -113,7 +113,7 @@ describe.each([...routeHaproxies().map((program) => `-program=${program}`), "-ki
 describe("CORS", () => {
 	const site = useSite(`-program=${haproxyPrograms().at(-1)}`);
 
-	test("Chromium lets only pages of the listed origins read answers, also behind a login", async () => {
+	test("Chromium lets only pages of the listed origins read responses, even behind a login", async () => {
 		const { agent, balancer, shop } = site;
 		const origin = (name: string) => `http://${name}.example.com:${balancer.httpPort}`;
 		await agent.client.kv.put("disco/routes/users/staff", `ada:${hashSync("secret", 4)}`);

@@ -1,6 +1,7 @@
 /**
- * Sends the same requests through the real Traefik and through disco, and compares what the application and the client receive. Each difference
- * must be in docs/reference/proxying.md. The long form runs every combination of path, backend and client.
+ * Sends the same requests through the real Traefik and through disco, and compares what the application and the client
+ * receive. Each difference must be listed in docs/reference/proxying.md. The long version runs every combination of
+ * path, backend and client.
  */
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -118,7 +119,10 @@ test("the manual lists exactly the differences that occur", () => {
 	expect(new Set(rows)).toEqual(seen);
 });
 
-/** gRPC needs HTTP/2, and an upgrade needs HTTP/1.1. One page shows what other requests get from a server with only TLS and HTTP/2. */
+/**
+ * gRPC needs HTTP/2, and an upgrade needs HTTP/1.1. One page shows what other requests get from a server with only TLS
+ * and HTTP/2.
+ */
 function accepts(backend: string, title: string): boolean {
 	if (title.startsWith("gRPC")) return backend !== "http" && backend !== "https-1";
 	if (backend === "https-2") return title === "page";
@@ -136,7 +140,7 @@ async function observe(client: Client, title: string, exchange: Exchange): Promi
 	return recording.facts;
 }
 
-/** Leaves out the facts that only follow from another difference. */
+/** Returns the facts that differ, omitting those that merely follow from another difference. */
 function differingFacts(ours: Facts, theirs: Facts): readonly string[] {
 	if (ours["status"] !== theirs["status"]) return ["status"];
 

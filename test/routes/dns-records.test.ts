@@ -47,7 +47,7 @@ test("records follow routes and balancers, and foreign ones stay until they are 
 			}),
 		);
 	};
-	/** Returns the last numbers of a host's addresses. */
+	/** Returns the last octets of a host's addresses. */
 	const machines = (name: string) =>
 		knot.resolver.resolve4(`${name}.example.org`).then(
 			(all) =>
@@ -60,7 +60,7 @@ test("records follow routes and balancers, and foreign ones stay until they are 
 	for (const name of ["shop", "old", "a.apps", "mail.apps"])
 		await routes("add", `http://${name}.example.org`, agent.address);
 
-	// The first holder of the lock may not write, and passes it on.
+	// The first lock holder has no write permission, so it hands the lock over.
 	const first = await balancer(1, { RFC2136_TSIG_KEY: "reader" });
 	await until(() => routes().catch(String)).toContain("failed to update the DNS records");
 	expect(JSON.stringify(await first.status())).not.toContain(zoneSecret);

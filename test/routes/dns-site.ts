@@ -16,8 +16,9 @@ export const binding = {
 };
 
 /**
- * Starts an agent, an application, the newest Pebble and two Knots. The hidden one takes the updates of example.org. Pebble asks the other one,
- * which gets them a moment later, and also has example.net. `atEnd` must run its functions in reverse order.
+ * Starts an agent, an application, the newest Pebble and two Knot servers. The hidden one receives the updates for
+ * example.org. Pebble queries the other one, which gets the updates a moment later and also serves example.net. `atEnd`
+ * must run its functions in reverse order.
  */
 export async function startDnsSite(atEnd: (stop: () => Promise<void> | void) => void) {
 	const network = newNetwork();
@@ -66,7 +67,7 @@ export async function startDnsSite(atEnd: (stop: () => Promise<void> | void) => 
 			const env = { ...pebble.env, ...primary.env, ...binding, DISCO_DNS_PROVIDER: "rfc2136", ...variables };
 			return kept(await startBalancer({ host, httpPort, agent: agent.address, dataDir, args, ca, env }));
 		},
-		/** The service has the name of the host's first label. */
+		/** Registers a route. The service is named after the host's first label. */
 		route: (name: string) => register(agent.client, /\w+/.exec(name)?.[0] ?? "", application, { route: name }),
 		async texts(name: string): Promise<readonly string[]> {
 			try {

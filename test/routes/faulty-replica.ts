@@ -6,7 +6,7 @@ export type Behaviour = (request: IncomingMessage, response: ServerResponse) => 
 /** An application whose behaviour can change while its port stays open. */
 export interface Replica extends Application {
 	behaviour: Behaviour;
-	/** The number of requests without the probes. */
+	/** The number of requests received, excluding probes. */
 	received: number;
 	readonly probes: IncomingMessage[];
 }

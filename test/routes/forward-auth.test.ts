@@ -16,7 +16,7 @@ import {
 	type TestBalancer,
 } from "./support.ts";
 
-// The service here gives answers that real ones rarely do. login.test.ts has a real one.
+// The auth service here returns responses that real ones rarely do. login.test.ts uses a real one.
 describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 	const network = newNetwork();
 	const [host, proxy, office] = [`${network}.1`, `${network}.2`, `${network}.3`];
@@ -93,7 +93,7 @@ describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 		expect((await balancer.ask(site, { headers: upload.headers })).status).toBe(503);
 	});
 
-	test("gives the client the cookies of a passing answer", async () => {
+	test("passes the cookies of a successful auth response to the client", async () => {
 		const cookies = [0, 1, 2].map((at) => `session_${at}=${"s".repeat(4_000)}; Expires=Wed, 01 Jan 2031 00:00:00 GMT`);
 		result = { status: 202, headers: { "set-cookie": cookies } };
 		expect((await balancer.ask(site)).headers["set-cookie"]).toEqual(cookies);

@@ -43,7 +43,7 @@ function instance(Name: string, Meta: Record<string, string> = {}) {
 	return { ...place, Status: "passing", Failing: "", Weights: { Passing: 1, Warning: 1 }, Tags: [], Meta } as const;
 }
 
-/** Writes the files of a balancer into a folder. Each line is a label of the service `shop`, or a flag of the balancer. */
+/** Writes a balancer's files to a directory. Each line is a label of the service `shop`, or a balancer flag. */
 export async function renderGolden(lines: readonly string[], kind: "haproxy" | "nginx", dir: string) {
 	const { values } = parseFlags(
 		lines.filter((line) => line.startsWith("-")),

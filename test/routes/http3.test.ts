@@ -10,7 +10,7 @@ describe("HAProxy with QUIC", () => {
 	const site = useSite("-http3", `-program=${programPath("haproxy-3.2")}`);
 	async function ask(path: string, ...options: string[]) {
 		const words = ["--exit-on-all-streams-close", "--no-quic-dump", "--no-http-dump", "--timeout=10s", ...options];
-		// gtlsclient sends the server name localhost to an IP address.
+		// gtlsclient sends the server name localhost when it connects to an IP address.
 		const { stderr } = await outcome("gtlsclient", [
 			...words,
 			site.host,

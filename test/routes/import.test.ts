@@ -155,7 +155,7 @@ describe.each(haproxyPrograms())("with %s", (program) => {
 		expect((await balancer.ask("https://api.example.com/")).status).toBe(429);
 	});
 
-	test("the routers of the file answer", async () => {
+	test("the routers in the file serve requests", async () => {
 		const { echo } = await balancer.until("https://nas.example.com/v1/a?b", "app");
 		expect([echo?.url, echo?.headers["x-forwarded-prefix"]]).toEqual(["/a?b", "/v1"]);
 		expect((await balancer.ask("https://nas.example.com/v10")).echo?.url).toBe("/v10");

@@ -78,7 +78,7 @@ test("two projects have the same names, and each reaches only its own", async ()
 		await expect.poll(() => causes(address)).toContain("not in ROUTE_CALLERS");
 });
 
-test("a caller that is not known yet waits, and its address loses its rights with it", async () => {
+test("a caller that is not known yet waits, and its address loses its permissions when the caller goes away", async () => {
 	const socket = connect({ host: m1.node.Address, port: 15432, localAddress: late });
 	const request = m1.balancer.ask("http://api.internal/", { from: late });
 	await once(socket, "connect");
@@ -98,7 +98,7 @@ test("a caller that is not known yet does not get the open name of another proje
 	await m1.balancer.until(`${route}/`, "own", { from: web });
 	await m1.balancer.until(`${route}/`, "open", { from: blog });
 	const request = m1.balancer.ask(`${route}/`, { from });
-	// This request begins later, so HAProxy has the first one when it ends.
+	// This request starts later, so by the time it completes, HAProxy has the first one.
 	await m1.balancer.ask(`${route}/`, { from: blog });
 	m1.callers = [...m1.callers, caller("shop", from)];
 	m1.report();

@@ -46,7 +46,7 @@ async function undelivered({ dir }: LinkedMachine, backend: string): Promise<num
 	return all.find((each) => each.backend === backend && each.server === undefined)?.failedConnections ?? 0;
 }
 
-/** Returns the status with which the link of m2 answers, or 0. */
+/** Returns the status that m2's mTLS link responds with, or 0. */
 function askLink(
 	pair: { certificate?: string; privateKey?: string },
 	servername = "ping.x.link",
@@ -188,7 +188,7 @@ test("a silent machine is left out and reported, and the requests that wait for 
 			"m2:shop@m2: the link to m2 does not work",
 		]);
 		expect((await m1.balancer.status()).Balancer?.Ready).toBe(true);
-		// A published port in a private network takes the link's place.
+		// A published port in a private network is used instead of the mTLS link.
 		await m1.balancer.until("http://old.test/", "old");
 	} finally {
 		signalM2("SIGCONT");
@@ -196,7 +196,7 @@ test("a silent machine is left out and reported, and the requests that wait for 
 	await m1.balancer.until("http://shop.test/", "shop");
 }, 120_000);
 
-test("an entrance with the former rules does not reach a successor that asks for protection", async () => {
+test("an entrance with the previous rules does not reach a successor that asks for protection", async () => {
 	const [wiki, labels] = [await application("wiki"), { route: "http://wiki.test", route_hold: "1s" }];
 	await m2.run("wiki", wiki, labels);
 	await m1.balancer.until("http://wiki.test/", "wiki");
@@ -330,7 +330,7 @@ test("a stranger and a removed machine get nothing, and a member gets only the i
 	writeFileSync(join(m2.dir, "../key"), key.toString("base64"));
 	await announce("m3", 13, stranger);
 	await announce("m4", 14, stranger, new Secret(randomBytes(32), nodeRandom));
-	// This record differs only in its seal. Once it counts, HAProxy would have the earlier ones, too.
+	// This record differs only in its seal. Once it takes effect, HAProxy would have the earlier records too.
 	await announce("m5", 15, invited, new Secret(key, nodeRandom));
 	await expect.poll(() => askLink(invited)).toBe(204);
 	expect(await askLink(stranger)).toBe(0);

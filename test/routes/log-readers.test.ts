@@ -34,7 +34,7 @@ describe("-access-log=true", () => {
 		const { balancer, host } = site;
 		await balancer.until("http://none.example.com/", 404);
 		connect(balancer.httpPort, host).resume().write("GET / HTTP/1.0\r\nHost: odd\x1bc\x07\r\n\r\n");
-		// Newer versions of HAProxy refuse the request.
+		// Newer versions of HAProxy reject the request.
 		const line = await eventually("the line", () => /^.*(?:odd|BADREQ).*\n/m.exec(balancer.output())?.[0]);
 		expect(line).toMatch(/^[ -~]+\n$/);
 	});
@@ -89,7 +89,7 @@ describe("-access-log=json", () => {
 				);
 				return lines.map((points) => /,(?!100\b)/.test(points ?? ""));
 			};
-			// The lines are those of the route, the bad instance and the good one.
+			// The lines are for the route, the bad instance and the good instance.
 			await expect.poll(peaks, { timeout: 30_000 }).toEqual([true, true, false]);
 			expect(await errors.locator("path.critical").count()).toBeGreaterThan(0);
 

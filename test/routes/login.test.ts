@@ -18,7 +18,7 @@ import {
 	writeCertificate,
 } from "./support.ts";
 
-// The recipe of the manual with the real oauth2-proxy, Gitea as its provider, and Chromium.
+// Tests the manual's recipe with the real oauth2-proxy, Gitea as its provider, and Chromium.
 
 const host = newHost();
 const dir = newDir();

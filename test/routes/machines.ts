@@ -16,14 +16,16 @@ interface Endpoint {
 	readonly Port: number;
 }
 
-/** A balancer with a link. The test sends the catalog and the balancer what the registrator of disco-edge would. */
+/**
+ * A balancer with an mTLS link. The test sends the catalog and the balancer what disco-edge's registrator would send.
+ */
 export class LinkedMachine {
 	balancer!: TestBalancer;
 	readonly services = new Map<string, ContainerService>();
 	/** Additional flags for the balancer. */
 	flags: readonly string[] = [];
 	callers: readonly Caller[] = [];
-	/** The names of all containers, also of stopped ones. */
+	/** The names of all containers, including stopped ones. */
 	existing: readonly string[] | undefined;
 	readonly node: { readonly Node: string; readonly ID: string; readonly Address: string };
 	readonly dir: string;
@@ -63,7 +65,7 @@ export class LinkedMachine {
 		rmSync(this.dir, { recursive: true, force: true });
 	}
 
-	/** Tells the balancer what Docker runs. */
+	/** Reports the running containers to the balancer. */
 	report(): void {
 		const { Node: node, Address: gateway } = this.node;
 		this.#containers.update({
@@ -142,7 +144,7 @@ export function useMachines({ isFreshForEachTest = false } = {}) {
 	return { m1, m2, network, causes, agent: () => agent };
 }
 
-/** Returns what a TCP server sends until it closes the connection, or the code of the error. */
+/** Returns what a TCP server sends until it closes the connection, or the error code. */
 export function received(host: string, port: number, localAddress = host): Promise<string> {
 	return connect({ host, port, localAddress })
 		.toArray()

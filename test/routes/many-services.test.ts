@@ -8,7 +8,7 @@ import { consulProgram, discoWords, startDevAgent } from "../support/dev-agents.
 import { background, eventually } from "../support/programs.ts";
 import { newDir, register, startApplication, startBalancer, type TestBalancer } from "./support.ts";
 
-/** More than fit into two reads or two transactions. */
+/** More services than fit into two reads or two transactions. */
 const names = Array.from({ length: 130 }, (_, number) => `App${number}`);
 const urlOf = (name: string) => `http://${name.toLowerCase()}.example.com/`;
 

@@ -30,7 +30,7 @@ const nginx = {
 	refusing: "return 403;\n",
 };
 const variants = [
-	// Only the messages differ between versions of HAProxy, so the short form has just that of the images.
+	// Only the messages differ between HAProxy versions, so the short version tests only the one in our images.
 	...haproxyPrograms()
 		.slice(isLong ? 0 : -1)
 		.map((program) => ({ ...haproxy, kind: "haproxy", program })),
@@ -91,7 +91,7 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 		}
 	});
 
-	test("goes on loading other routes, and opens a route when its partial is mended", async () => {
+	test("keeps loading other routes, and enables a route when its partial is fixed", async () => {
 		await add("new", { route_header_x_new: "1" });
 		await balancer.until(url("new"), "a");
 		write("keyword.tpl", "");
@@ -104,12 +104,12 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 		}
 	});
 
-	test("notices a change of any file in the folder", async () => {
+	test("notices a change to any file in the directory", async () => {
 		write("lists/paths", lines.refusing);
 		await balancer.until(url("good"), 403);
 	});
 
-	test("keeps the former text of a shared partial while it runs, and starts without the routes that it may protect", async () => {
+	test("keeps the previous text of a shared partial while it runs, and starts without the routes that it may protect", async () => {
 		write("backend.tpl", lines.header("x-shared", "one"));
 		await expect.poll(async () => (await balancer.ask(url("plain"))).headers["x-shared"]).toBe("one");
 		write("backend.tpl", "http-respons x;\n");
@@ -152,7 +152,7 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 test("the program ends if one of its loops fails, so that it is started again", async () => {
 	const host = newHost();
 	const dir = newDir();
-	// No agent gives this answer, so the code that reads the keys does not expect it.
+	// No real agent returns this response, so the code that reads the keys does not expect it.
 	const agent = createHttpServer(({ url = "" }, response) => {
 		if (url.startsWith("/v1/kv/")) response.setHeader("x-consul-index", "1").end("[{}]");
 	});

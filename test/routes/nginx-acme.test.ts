@@ -5,7 +5,7 @@ import { newHost } from "../support/addresses.ts";
 import { startPebble } from "../support/pebble.ts";
 import { newDir, register, startApplication, startBalancer } from "./support.ts";
 
-test("nginx answers the authority's challenge, and serves the certificate", async () => {
+test("nginx responds to the CA's challenge, and serves the certificate", async () => {
 	const host = newHost();
 	const dir = newDir();
 	onTestFinished(dir.remove);

@@ -214,7 +214,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		await add("api", b, { route: "one.apps.example.com/api", route_rewrite: "/" });
 		await add("v2", c, { route: "one.apps.example.com/api/v2" });
 		await loaded("https://one.apps.example.com/api", "b");
-		// Until /api is loaded, the wildcard's instance answers here, too.
+		// Until /api is loaded, the wildcard's instance serves this path too.
 		await balancer.until("https://one.apps.example.com/api/v2", "c");
 		await balancer.until("https://one.apps.example.com/", "a");
 		await balancer.until("https://two.apps.example.com/", "c");
@@ -336,7 +336,8 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 
 	longIt("keeps the counts of a limit over a reload", async () => {
 		const url = "http://slow.example.com/";
-		// A process hands its counts on only after it has stopped waiting for those of its predecessor, which these two flags show.
+		// A process hands over its counts only after it has stopped waiting for its predecessor's. These two flags show
+		// when it has.
 		await eventually("the end of the wait for counts", async () => {
 			const peers = await nodeHaproxyClient.ask(
 				{ path: join(dir.path, "data/run/haproxy.sock") },
@@ -367,7 +368,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 			expect(instances).not.toContain(undefined);
 			return instances.filter((each) => each === "b").length;
 		};
-		// HAProxy's first rounds after a change of servers are not exact.
+		// HAProxy's first rounds after a server change are not exact.
 		expect([18, 19, 20, 21, 22]).toContain(await answersOfB({}));
 		expect(await answersOfB({ cookie })).toBe(80);
 	});

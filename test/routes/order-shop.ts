@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { constants, createServer as createH2Server, type Http2ServerRequest } from "node:http2";
 import type { AddressInfo, Socket } from "node:net";
 
-/** A request as the shop has read it. */
+/** A request as the shop received it. */
 export interface Arrival {
 	readonly method: string;
 	readonly path: string;
@@ -12,8 +12,8 @@ export interface Arrival {
 }
 
 /**
- * Starts an application that records its visitors' requests. After reading one, it dies at `/die`, hangs at `/hang`, resets the
- * HTTP/2 stream at `/cancel`, asks for NTLM at `/challenge`, and otherwise returns 200.
+ * Starts an application that records its visitors' requests. After reading one, it dies at `/die`, hangs at `/hang`,
+ * resets the HTTP/2 stream at `/cancel`, asks for NTLM at `/challenge`, and otherwise returns 200.
  */
 export async function startShop(host: string, protocol: "http" | "h2c" = "http") {
 	const arrivals: Arrival[] = [];

@@ -5,7 +5,7 @@ import { routeHaproxies } from "../support/balancer.ts";
 import { useSite } from "./site.ts";
 import { register } from "./support.ts";
 
-/** Each password is the user's name with a 1. Only eve's hash is quick. */
+/** Each password is the user's name followed by 1. Only eve's hash is fast to verify. */
 const ada = "ada:$2b$11$mwGk0wNOfjLl0EvNSYdWrOm/yHUxklVrcmciRRSjiXPkihx6JPm8i";
 const bob = "bob:$5$rounds=50001$salt$UOG4od.XuoTaaFfNLUdF4RVRmsNxOZ3.Ews7nvk8/TB";
 const eve = "eve:$5$salt$yPI5av0MUv.8ZwHLFcWqmpq5ntwM7LQ/K5p77NSc1t0";

@@ -17,7 +17,10 @@ export function spelledPath(names: readonly string[]): fc.Arbitrary<string> {
 	return parts.map((each) => `/${each.flat().slice(1).join("")}`);
 }
 
-/** Returns the paths that applications may read in one that they receive. Each of these steps is taken by some and not by others. */
+/**
+ * Returns the ways in which applications might interpret a received path. Some applications apply each of these steps,
+ * and others do not.
+ */
 export function readingsOf(received: string): readonly string[] {
 	const steps = [
 		decodeURIComponent,

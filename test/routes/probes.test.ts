@@ -10,7 +10,7 @@ import { register } from "./support.ts";
 
 const site = useSite(`-program=${routeHaproxies().at(-1)}`);
 
-/** The headers in which two visitors differ, too. */
+/** The headers that would also differ between two visitors. */
 const ownHeaders = /^(?:x-forwarded-(?:for|port)|x-real-ip|user-agent|accept|connection)$/;
 
 async function startSite(name: string, labels: Record<string, string>, behaviour?: Behaviour) {
@@ -48,7 +48,7 @@ test.each([
 	const seen: object[] = [];
 	const replica = await startSite(name, labels, ({ url: path, headers }, response) => {
 		const shared = Object.entries(headers).filter(([header]) => !ownHeaders.test(header));
-		// The balancer of a test has unusual ports.
+		// Strip the ports, because a test balancer uses non-standard ones.
 		seen.push({
 			path,
 			...Object.fromEntries(shared.map(([header, value]) => [header, `${value}`.replace(/:\d+$/, "")])),

@@ -20,7 +20,7 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 	const site = useSite(`-program=${program}`, `-partials=${partials.path}`);
 	const host = "shop.example.com";
 
-	/** Returns functions that each send a request on their own kept connection. */
+	/** Returns functions that each send a request on their own keep-alive connection. */
 	function keptConnections(): readonly (() => Promise<unknown>)[] {
 		const { httpPort, httpsPort } = site.balancer;
 		const options = { host: site.host, localAddress: newHost(), ca: site.certificate.ca, headers: { host } };

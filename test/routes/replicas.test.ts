@@ -36,7 +36,7 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 			await replica.close();
 			await register(site.agent.client, `${name}/${name}-${at}`, replica, { route });
 		}
-		// When a later route works, HAProxy has the replicas too.
+		// Once a later route works, HAProxy has the replicas too.
 		await register(site.agent.client, `${name}/last`, site.shop, { route: `http://last${count}.test` });
 		await site.balancer.until(`http://last${count}.test`, "shop");
 

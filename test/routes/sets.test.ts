@@ -25,7 +25,7 @@ describe.each(routeHaproxies())("sets of options, %#", (program) => {
 		const { headers, echo } = await balancer.until(url, "shop", as("10.1.2.3"));
 		expect([headers["x-a"], headers["x-b"]?.length, echo?.headers["x-key"]]).toEqual(["own", 3_900, "hunter2"]);
 		await balancer.oldWorkersEnded();
-		// The last one is an address of Cloudflare, but not the peer's.
+		// The last one is a Cloudflare address, but it is not the peer's address.
 		for (const client of ["10.2.0.1", "203.0.113.9", "104.16.0.1"])
 			expect((await balancer.ask(url, as(client))).status, client).toBe(403);
 		await expect

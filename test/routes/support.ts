@@ -18,17 +18,19 @@ import { type Background, background, whileRunning } from "../support/programs.t
 
 export const templateProgram = resolve("dist/disco-template.js");
 
-/** Above the balancer's limit, so that only it refuses large headers. */
+/** This exceeds the balancer's limit, so that only the balancer rejects large headers. */
 export const maxHeaderSize = 128 * 1024;
 
-/** Returns a new folder, and a function that removes it. */
+/** Returns a new directory, and a function that removes it. */
 export function newDir(): { readonly path: string; remove(): void } {
 	const path = mkdtempSync(join(tmpdir(), "disco-routes-"));
 	chmodSync(path, 0o755);
 	return { path, remove: () => rmSync(path, { recursive: true, force: true }) };
 }
 
-/** Writes a certificate for these names into a folder for `-certificates`. Returns the certificate of its authority, and the pair. */
+/**
+ * Writes a certificate for these names to a directory for `-certificates`. Returns the CA certificate and the key pair.
+ */
 export function writeCertificate(dir: string, dnsNames: readonly string[]) {
 	const validity = { days: 30, nowMs: Date.now() };
 	const ca = createCa({ commonName: "Test authority" }, validity);
@@ -55,7 +57,7 @@ export interface Application {
 	close(): Promise<void>;
 }
 
-/** Starts a server that answers with an `Echo`, and returns what it receives after an upgrade. */
+/** Starts a server that responds with an `Echo`, and echoes what it receives after an upgrade. */
 export async function startApplication(host: string, instance: string): Promise<Application> {
 	const posts: string[] = [];
 	const server = createServer({ keepAliveTimeout: 120_000, maxHeaderSize }, (request, response) => {
@@ -89,7 +91,7 @@ export async function startApplication(host: string, instance: string): Promise<
 	};
 }
 
-/** Registers an instance at an agent. Its ID is the service's name unless the name has the form `SERVICE/ID`. */
+/** Registers an instance with an agent. Its ID is the service's name unless the name has the form `SERVICE/ID`. */
 export function register(
 	client: Client,
 	name: string,
@@ -105,7 +107,7 @@ export interface Reply {
 	readonly status: number;
 	readonly headers: IncomingHttpHeaders;
 	readonly text: string;
-	/** Undefined unless an application has answered. */
+	/** Undefined unless an application has responded. */
 	readonly echo: Echo | undefined;
 }
 
@@ -115,7 +117,7 @@ export interface Question {
 	readonly body?: string;
 	/** The client's address. */
 	readonly from?: string;
-	/** The authority that must have signed the certificate. */
+	/** The CA that must have signed the certificate. */
 	readonly ca?: string;
 }
 
@@ -125,13 +127,19 @@ export interface TestBalancer extends Background {
 	readonly httpsPort: number;
 	/** Sends one request on a new connection. The path is sent as it is. */
 	ask(url: string, question?: Question): Promise<Reply>;
-	/** Waits until this application, or an answer with this status, comes back, and no worker from before a reload accepts connections. */
+	/**
+	 * Waits until a response comes from this application or has this status, and no worker from before a reload still
+	 * accepts connections.
+	 */
 	until(url: string, wanted: string | number, question?: Question): Promise<Reply>;
 	status(): Promise<Status>;
 	/** Waits until the report for an address and a service passes the test. */
 	report(address: string, service: string, test?: (report: RouteReport) => boolean): Promise<RouteReport>;
 	reloads(): Promise<number>;
-	/** Waits until HAProxy has only one worker. After a reload the old one accepts connections for a moment, with its old rules. */
+	/**
+	 * Waits until HAProxy has only one worker. After a reload the old one accepts connections for a moment, with its old
+	 * rules.
+	 */
 	oldWorkersEnded(): Promise<void>;
 }
 
@@ -142,17 +150,19 @@ export interface BalancerOptions {
 	readonly dataDir: string;
 	readonly args?: readonly string[];
 	readonly env?: Readonly<Record<string, string>>;
-	/** The containers of its machine, as disco-edge would send them. */
+	/** The containers on its machine, as disco-edge would send them. */
 	readonly containers?: ContainerFeed;
 	readonly httpPort?: number;
 	readonly httpsPort?: number;
 	/** The default for `Question.ca`. */
 	readonly ca?: string;
-	/** The status with which a request for an unknown host shows that it has started; null if it is not expected to. */
+	/**
+	 * The status for an unknown host that shows that the balancer has started, or null if it is not expected to start.
+	 */
 	readonly startsWith?: number | null;
 }
 
-/** Starts `disco-template balancer`, and waits until it answers. */
+/** Starts `disco-template balancer`, and waits until it responds. */
 export async function startBalancer(options: BalancerOptions): Promise<TestBalancer> {
 	const { host, agent, dataDir, args = [], env = {}, startsWith = 404, containers } = options;
 	const httpPort = options.httpPort ?? (await freePort(host));
@@ -239,7 +249,10 @@ export async function send(
 	return { status: response.statusCode, headers: response.headers, text, echo: isEcho ? JSON.parse(text) : undefined };
 }
 
-/** Repeats a request on several connections until `stop`, which returns the replies. A failed request counts as the status 0. */
+/**
+ * Repeats a request on several connections until `stop`, which returns the replies. A failed request counts as status
+ * 0.
+ */
 export function repeat(ask: (count: number) => Promise<Reply>, connections = 3) {
 	const replies: Reply[] = [];
 	let count = 0;

@@ -1,11 +1,13 @@
-/** Generates containers with the labels of Traefik, and requests for them. */
+/** Generates containers with Traefik labels, and requests for them. */
 import { hash } from "node:crypto";
 import type { Random } from "../../lib/env/index.ts";
 
 /** Containers whose routers share the hosts of one domain. */
 export interface SetUp {
 	readonly domain: string;
-	/** The entry point for HTTPS. In the test's Traefik, `websecure` turns on TLS for all routers, and `https` does not. */
+	/**
+	 * The entry point for HTTPS. In the test's Traefik, `websecure` turns on TLS for all routers, and `https` does not.
+	 */
 	readonly entryPoint: "websecure" | "https";
 	/** The labels of each container, except for its port. */
 	readonly containers: readonly Readonly<Record<string, string>>[];
@@ -20,7 +22,7 @@ export interface Request {
 	readonly headers: Readonly<Record<string, string>>;
 }
 
-/** The values to which middlewares refer. */
+/** The values that middlewares refer to. */
 export interface Surroundings {
 	readonly office: string;
 	readonly loginUrl: string;
@@ -123,7 +125,10 @@ export function randomSetUp(random: Random, number: number, { office, loginUrl }
 	return { domain, entryPoint, containers };
 }
 
-/** Moves a container's middlewares into the section `http` of a file, and with a URL or the provider of its service also its routers. Returns the labels that remain. */
+/**
+ * Moves a container's middlewares into the `http` section of a file. If `target` gives its service's URL or provider,
+ * moves its routers too. Returns the remaining labels.
+ */
 export function movedToFile(
 	labels: SetUp["containers"][number],
 	http: object,

@@ -1,6 +1,7 @@
 /**
- * Gives the same generated labels to the real Traefik and to disco with the real HAProxy, and sends both the same requests. Traefik reads
- * the labels as tags from the agent's catalog, with the parser that it uses for Docker. `PROPERTY_SEED=N` selects other set-ups.
+ * Gives the same generated labels to the real Traefik and to disco with the real HAProxy, and sends both the same
+ * requests. Traefik reads the labels as tags from the agent's catalog, with the parser that it uses for Docker.
+ * `PROPERTY_SEED=N` selects other set-ups.
  */
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -134,12 +135,15 @@ test.each(cases)("disco serves no request that Traefik refuses (%j)", { timeout 
 	}
 	console.log(`${source}, seed ${seed}: ${JSON.stringify(counts)}`);
 	expect(opened).toEqual([]);
-	// A translation that closes everything must not pass, nor a Traefik that has dropped the containers.
+	// The test must not pass if the translation disables every route, or if Traefik has dropped the containers.
 	expect(counts.byTraefik / counts.requests).toBeGreaterThan(0.1);
 	expect(counts.bySameContainer / counts.byTraefik).toBeGreaterThan(0.3);
 });
 
-/** Starts a login service that admits one cookie, and everybody below /api. Its name is localhost, because Traefik resolves the name that disco looks up in the catalog. */
+/**
+ * Starts a forward auth service that admits one cookie, and every request under /api. It is named localhost, because
+ * Traefik resolves the same name that disco looks up in the catalog.
+ */
 async function startLogin(client: Client): Promise<string> {
 	const server = createServer(({ headers }, response) => {
 		const isAdmitted = headers.cookie === "session=ada" || /^\/api\/\w+$/.test(String(headers["x-forwarded-uri"]));
@@ -191,7 +195,10 @@ async function startTraefik(host: string, agent: string, dir: string, http: obje
 	return { ...running, ports };
 }
 
-/** Returns a function that sends a request on a kept connection. It returns the name of the application, or undefined if none has answered. */
+/**
+ * Returns a function that sends a request on a keep-alive connection. It returns the name of the application, or
+ * undefined if none responded.
+ */
 function asker({ host, ca, office, stranger }: Readonly<Record<"host" | "ca" | "office" | "stranger", string>>) {
 	const agents = { http: new HttpAgent({ keepAlive: true }), https: new HttpsAgent({ keepAlive: true, ca }) };
 	for (const agent of Object.values(agents)) onTestFinished(() => agent.destroy());
@@ -204,7 +211,7 @@ function asker({ host, ca, office, stranger }: Readonly<Record<"host" | "ca" | "
 			const text = Buffer.concat(await response.toArray()).toString();
 			return response.statusCode === 200 ? (JSON.parse(text).instance as string) : undefined;
 		} catch (error) {
-			// HAProxy refuses the handshake for a host without an HTTPS route.
+			// HAProxy rejects the handshake for a host without an HTTPS route.
 			if (/unrecognized name/.test(String(error))) return undefined;
 			throw error;
 		}

@@ -105,7 +105,8 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		const [bad, good] = await instances();
 		expect([bad?.Ejected, good?.Counts.Broken]).toEqual([false, 0]);
 
-		// HAProxy can count a reset twice. The correction is an estimate if a reading falls into the middle of a request.
+		// HAProxy can count a reset twice. The correction is only an estimate if the counters are read in the middle of a
+		// request.
 		expect(Math.abs((bad?.Counts.Broken ?? 0) - resets)).toBeLessThanOrEqual(3);
 	});
 

@@ -178,7 +178,7 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 		await balancer.until("http://mine.example.com/", "app");
 	});
 
-	test("routes of nginx-proxy warn until its folders are visible, and if a certificate turned on HTTPS", async () => {
+	test("nginx-proxy routes warn until its directories are visible, and if a certificate turned on HTTPS", async () => {
 		await addSite("blog", { CERT_NAME: "" });
 		await says("http://blog.example.com", "blog", "mount nginx-proxy's directories");
 		write("htpasswd/another.example.com");

@@ -9,7 +9,9 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import { startShop } from "./order-shop.ts";
 import { newDir, register, startBalancer, type TestBalancer, writeCertificate } from "./support.ts";
 
-/** Sends a request on the client's one connection. Returns the status, or the error after which a browser would retry. */
+/**
+ * Sends a request on the client's one connection. Returns the status, or the error after which a browser would retry.
+ */
 type Send = (method: string, path: string, headers?: Record<string, string>) => Promise<unknown>;
 
 const labels = {
@@ -82,7 +84,7 @@ describe.each(routeHaproxies().map((program) => ({ program, title: basename(prog
 			});
 	}
 
-	/** Sends the requests, and returns for each whether it has arrived on a reused connection. */
+	/** Sends the requests, and returns whether each one arrived on a reused connection. */
 	async function reuseOf(name: Name, send: Send, methods: readonly string[]): Promise<readonly boolean[]> {
 		for (const method of methods) expect(await send(method, "/")).toBe(200);
 		return shops[name].arrivals.slice(-methods.length).map(({ isReused }) => isReused);

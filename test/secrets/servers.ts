@@ -10,10 +10,15 @@ import { programPath } from "../support/tools.ts";
 
 export const rootToken = "root-of-the-tests";
 
-/** These variables switch off update checks, questions to a cloud, and the desktop keyring that Vault's plugins look for. */
+/**
+ * These variables disable update checks, cloud metadata queries, and the desktop keyring that Vault's plugins look for.
+ */
 const quiet = { CHECKPOINT_DISABLE: "1", AWS_EC2_METADATA_DISABLED: "true", DBUS_SESSION_BUS_ADDRESS: "disabled:" };
 
-/** Creates a network namespace with only loopback, so that Vault and Nomad can reach nothing else, and a folder. Needs root. */
+/**
+ * Creates a directory, and a network namespace with only loopback so that Vault and Nomad can reach nothing else. Needs
+ * root.
+ */
 export async function privateNetwork() {
 	const dir = mkdtempSync(join(tmpdir(), "disco-secrets-"));
 	const holder = background("unshare", ["--net", "sleep", "1800"]);
@@ -42,8 +47,8 @@ export async function privateNetwork() {
 export type PrivateNetwork = Awaited<ReturnType<typeof privateNetwork>>;
 
 /**
- * Starts a Vault in memory, with a KV engine of version 2 at `secret/`. Programs outside the network reach it at `address`, a proxy that
- * lists the requests and can refuse some.
+ * Starts an in-memory Vault with a KV version 2 engine at `secret/`. Programs outside the network reach it at
+ * `address`, through a proxy that records the requests and can reject some.
  */
 export async function startVault(network: PrivateNetwork, moreConfig = "") {
 	const socketPath = join(network.dir, "vault.sock");
@@ -51,7 +56,7 @@ export async function startVault(network: PrivateNetwork, moreConfig = "") {
 	writeFileSync(config, `listener "unix" { address = "${socketPath}" }\n${moreConfig}`);
 	const args = ["server", "-dev", "-dev-no-store-token", `-dev-root-token-id=${rootToken}`, `-config=${config}`];
 	const server = network.start([programPath("vault"), ...args]);
-	/** Sends a request with the root token, and fails if Vault refuses. With a body it writes. */
+	/** Sends a request with the root token, and fails if Vault rejects it. A request with a body is a write. */
 	const call = async (path: string, body?: object, headers: Record<string, string> = {}) => {
 		const outgoing = request({
 			socketPath,
@@ -90,7 +95,10 @@ export async function startVault(network: PrivateNetwork, moreConfig = "") {
 
 export type TestVault = Awaited<ReturnType<typeof startVault>>;
 
-/** Starts a Nomad server as `nobody`, without a client, so that it uses no fingerprints and drivers. Returns a function that writes to it. */
+/**
+ * Starts a Nomad server as `nobody`, without a client, so that it uses no fingerprints and drivers. Returns a function
+ * that writes to it.
+ */
 export async function startNomad(network: PrivateNetwork) {
 	const data = join(network.dir, "nomad");
 	const config = join(network.dir, "nomad.hcl");
@@ -106,12 +114,12 @@ export async function startNomad(network: PrivateNetwork) {
 		consul { auto_advertise = false, server_auto_join = false, client_auto_join = false }
 		server { enabled = true, bootstrap_expect = 1 }`,
 	);
-	// The folder of the tools may be closed to that user, so root opens the program.
+	// That user may have no access to the tools directory, so root opens the program.
 	const script = `exec setpriv --reuid=65534 --regid=65534 --clear-groups /proc/self/fd/9 agent -config "$1" 9<"$0"`;
 	const server = network.start(["sh", "-c", script, programPath("nomad"), config], { TMPDIR: data });
 	return (path: string, body: object) => {
 		const words = ["curl", "-fsX", "PUT", "-d", JSON.stringify(body), `127.0.0.1:4646/v1/${path}`];
-		// A new server refuses writes until it has created its keys.
+		// A new server rejects writes until it has created its keys.
 		return whileRunning(
 			[server],
 			`Nomad accepts ${path}`,

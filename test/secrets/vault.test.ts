@@ -169,7 +169,7 @@ it("lets no secret leave by another way than its file and its child", async () =
 		`{{ secret "pki/issue/web" "common_name=a.test" (print "format=" ${word}) (print "ttl2=" ${word}) }}`,
 	);
 	file("log.hbs", '{{#secret "secret/marked"}}{{log Data.data.word}}{{/secret}}');
-	// This program replaces the system's `logger`, and keeps its input.
+	// This program replaces the system's `logger` and saves its input.
 	file("logger", `#!/bin/sh\nexec cat >> ${path("syslog")}\n`);
 	chmodSync(path("logger"), 0o755);
 	const env = { PATH: `${path("")}:${process.env["PATH"]}` };
@@ -278,7 +278,7 @@ if (process.env["DISCO_LONG"] !== undefined) {
 			return join(own.dir, name);
 		};
 
-		// The method `cert` needs TLS up to Vault itself, so these programs run in the network of a Vault of their own.
+		// The `cert` method needs TLS all the way to Vault, so these programs run in the network of a separate Vault.
 		beforeAll(async () => {
 			own = await privateNetwork();
 			const { cert, key } = ca.issue(["vault"]);

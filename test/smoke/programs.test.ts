@@ -4,7 +4,8 @@ import { freePort } from "../agent/support.ts";
 import { background, whileRunning } from "../support/programs.ts";
 import { testTools } from "./tools.ts";
 
-// The four built programs work together. The agent uses free ports of 127.0.0.1, which every system has.
+// Tests that the four built programs work together. The agent uses free ports on 127.0.0.1, which exists on every
+// system.
 
 const host = "127.0.0.1";
 let port: number;

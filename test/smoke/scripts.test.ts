@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { runCommand } from "../../lib/process/run-command.ts";
 import { startScript } from "../../lib/process/start-script.ts";
 
-// These tests need a process of their own, because unit tests run in threads, which get no real pipes.
+// These tests need their own process, because unit tests run in threads, which get no real pipes.
 
 async function run(script: string, input?: string) {
 	const { outputs, closed } = await startScript("sh", ["-c", script], input === undefined ? {} : { input });

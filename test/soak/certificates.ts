@@ -3,8 +3,8 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * Makes an authority and a server certificate for each datacenter in a folder. Returns the configuration file of a datacenter, with which its agents
- * talk to each other only over TLS.
+ * Creates a CA, and a server certificate for each datacenter, in a directory. Returns a datacenter's configuration
+ * file, which makes its agents talk to each other only over TLS.
  */
 export function makeCertificates(
 	dir: string,

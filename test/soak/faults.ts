@@ -4,7 +4,7 @@ import type { SoakAgent, World } from "./world.ts";
 
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Causes the fault, waits for as long as it lasts, and ends it. */
+/** Injects the fault, waits for its duration, and removes it. */
 export async function cause(world: World, engine: Engine, fault: Fault): Promise<void> {
 	const { networks, agents } = world;
 	switch (fault.kind) {

@@ -1,4 +1,7 @@
-/** A value of a program at some time. Values of different lives (processes) are not compared with each other. */
+/**
+ * A measurement of a program at one point in time. Samples from different lives (processes) are not compared with each
+ * other.
+ */
 export interface Sample {
 	readonly atMs: number;
 	readonly life: number;
@@ -6,7 +9,7 @@ export interface Sample {
 }
 
 export interface Growth {
-	/** Change in an hour. */
+	/** The change per hour. */
 	readonly perHour: number;
 	/** Longest time for which one process was observed. */
 	readonly observedMs: number;
@@ -17,8 +20,9 @@ export interface Growth {
 const hourMs = 3_600_000;
 
 /**
- * Fits one slope to all lives of a program (least squares), each with a level of its own. Samples within `settlingMs` after the begin of a life are
- * left out, because caches fill and code is compiled. Returns undefined if too few are left.
+ * Fits one slope to all lives of a program by least squares, with a separate intercept for each life. Samples within
+ * `settlingMs` of the start of a life are ignored, because caches are filling and code is being compiled. Returns
+ * undefined if too few are left.
  */
 export function growthOf(samples: readonly Sample[], settlingMs: number): Growth | undefined {
 	const lives = new Map<number, Sample[]>();
@@ -48,13 +52,15 @@ export function growthOf(samples: readonly Sample[], settlingMs: number): Growth
 
 const average = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
-/** What may grow: a fixed amount once, because short runs see noise and caches that fill, and an amount in each hour. */
+/**
+ * The allowed growth: an amount per hour, plus a one-time amount, because short runs see noise and caches filling up.
+ */
 export interface Allowance {
 	readonly once: number;
 	readonly perHour: number;
 }
 
-/** Returns the highest slope that is allowed after this time of observation. */
+/** Returns the highest slope that is allowed after observing for this long. */
 export function limitPerHour({ once, perHour }: Allowance, observedMs: number): number {
 	return perHour + once / (observedMs / hourMs);
 }

@@ -16,11 +16,11 @@ const waiters = { countPerAgent: 30, waitMs: 30_000 };
 
 export interface Loads {
 	readonly all: readonly Load[];
-	/** Programs next to the agents. */
+	/** The programs that run alongside the agents. */
 	readonly programs: readonly SoakProgram[];
 }
 
-/** Starts all programs that use the agents, except for `startGuarded`. `load` is the number of requests compared with the usual one. */
+/** Starts all programs that use the agents, except those in `startGuarded`. `load` scales the normal request rate. */
 export function startLoads(world: World, engine: Engine, seed: number, load: number): Loads {
 	const pause = 1 / load;
 	const keys = { count: 50, pauseMs: 300 * pause };
@@ -56,10 +56,10 @@ export function startLoads(world: World, engine: Engine, seed: number, load: num
 	return { all, programs: [registrator, ...files.programs] };
 }
 
-/** The token of requests without a token, such as DNS questions. */
+/** The token for requests that have none, such as DNS queries. */
 const anonymous = "00000000-0000-0000-0000-000000000002";
 
-/** Starts what needs servers with access control. */
+/** Starts the loads that need servers with access control. */
 export async function startGuarded(world: World, seed: number): Promise<readonly Load[]> {
 	const inFirst = world.agents.filter(({ datacenter }) => datacenter === "dc1");
 	await world.agent("c1").client.acl.updateToken(anonymous, { TemplatedPolicies: [{ TemplateName: "builtin/dns" }] });

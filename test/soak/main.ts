@@ -1,7 +1,7 @@
 /**
- * Runs real agents under load and faults for as long as it is told, and decides whether they kept all promises:
- * `npm run soak -- 30m [--docker] [--load SHARE] [--seed N] [--folder FOLDER]`. With `--docker`, containers run in a real
- * engine instead of a simulated one. Needs root, and a build.
+ * Runs real agents under load and faults for the given time, and checks that they kept all their guarantees: `npm run
+ * soak -- 30m [--docker] [--load SHARE] [--seed N] [--folder FOLDER]`. With `--docker`, containers run in a real engine
+ * instead of a simulated one. Needs root and a build.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

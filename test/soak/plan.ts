@@ -2,8 +2,8 @@ import type { Random } from "../../lib/env/index.ts";
 import { between } from "../../lib/env/testing/index.ts";
 
 /**
- * Agents whose processes end. The others run from the upgrade to the end, so that their memory shows slow leaks; they are frozen and cut off
- * like all others.
+ * Agents that may be killed or restarted. The others run from the upgrade to the end, so that slow memory leaks show
+ * up, but they can still be frozen and cut off.
  */
 const mortals = ["s1", "s2", "d1"] as const;
 const all = ["s1", "s2", "s3", "c1", "d1"] as const;
@@ -11,11 +11,11 @@ const all = ["s1", "s2", "s3", "c1", "d1"] as const;
 export type Target = (typeof all)[number] | "leader";
 
 export type Fault =
-	/** Ends the process, and starts it again after `forMs`. */
+	/** Stops the process, and starts it again after `forMs`. */
 	| { readonly kind: "kill" | "restart"; readonly target: (typeof mortals)[number]; readonly forMs: number }
-	/** The process does not run for a while, like a virtual machine that is moved. */
+	/** Suspends the process for a while, like a virtual machine that is being migrated. */
 	| { readonly kind: "freeze"; readonly target: Target; readonly forMs: number }
-	/** No packets to and from the agent. */
+	/** Drops all packets to and from the agent. */
 	| { readonly kind: "cut off"; readonly target: Target; readonly forMs: number }
 	/** The agent does not receive packets, but the others receive its packets. */
 	| { readonly kind: "deafen"; readonly target: Target; readonly forMs: number }
@@ -25,7 +25,10 @@ export type Fault =
 	/** The agent reads its configuration again. */
 	| { readonly kind: "reload"; readonly target: (typeof all)[number]; readonly forMs: 0 };
 
-/** Yields faults for ever. The same random numbers result in the same faults. Each kind appears once before one is repeated. */
+/**
+ * Yields faults forever. The same random numbers result in the same faults. Each kind appears once before any is
+ * repeated.
+ */
 export function* faults(random: Random): Generator<Fault, never, undefined> {
 	const one = <T>(from: readonly T[]): T => from[between(random, 0, from.length - 1)] as T;
 	const target = () => one([...all, "leader", "leader", "leader"] as const);

@@ -5,36 +5,36 @@ import { join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 
 const probe = resolve("test/soak/probe.cjs");
-/** A program that does not answer within this time is stopped or very busy. */
+/** A program that does not reply within this time is stopped or very busy. */
 const probeTimeoutMs = 5_000;
 
 /** Memory after a garbage collection, and the number of open resources of each kind. */
 export interface Heap {
-	/** Without compiled code. */
+	/** Excludes compiled code. */
 	readonly dataBytes: number;
 	readonly resources: Readonly<Record<string, number>>;
 }
 
 export interface ProgramOptions {
 	readonly name: string;
-	/** Its log and the socket of its probe are in this folder. */
+	/** The directory for the program's log and its probe socket. */
 	readonly dir: string;
-	/** The beginning of its command, which runs it on another machine and replaces itself. */
+	/** A command prefix that execs the program on another machine. */
 	readonly inside: readonly string[];
 	/** File and arguments for Node. */
 	readonly words: () => readonly string[];
 	readonly environment?: Readonly<Record<string, string>>;
-	/** Called if the program ends although nobody ended it. */
+	/** Called if the program exits without having been stopped. */
 	readonly onUnexpectedEnd: (text: string) => void;
 }
 
-/** A program of the soak, which can be stopped, frozen and started again. Its output is appended to `NAME.log`. */
+/** A program in the soak test, which can be stopped, frozen and restarted. Its output is appended to `NAME.log`. */
 export class SoakProgram {
 	readonly name: string;
 	readonly logFile: string;
 	/** Number of starts. Memory is only compared within one life. */
 	life = 0;
-	/** Processor time of former lives. */
+	/** The CPU time of previous lives. */
 	previousCpuMs = 0;
 	#child: ChildProcess | undefined;
 	#ended: Promise<void> = Promise.resolve();
@@ -48,7 +48,7 @@ export class SoakProgram {
 		this.logFile = join(options.dir, `${options.name}.log`);
 	}
 
-	/** The process; undefined while the program does not run. */
+	/** The process ID, or undefined while the program is not running. */
 	get pid(): number | undefined {
 		return this.#child?.pid;
 	}
@@ -105,7 +105,7 @@ export class SoakProgram {
 		this.#child?.kill("SIGCONT");
 	}
 
-	/** Returns the processor time of the present life. */
+	/** Returns the CPU time of the current life. */
 	cpuMs(): number {
 		if (this.pid === undefined) return 0;
 		const fields = readFileSync(`/proc/${this.pid}/stat`, "utf8")
@@ -114,7 +114,10 @@ export class SoakProgram {
 		return (Number(fields[11]) + Number(fields[12])) * 10;
 	}
 
-	/** Collects garbage in the program. Returns undefined if the program does not answer in time. With `snapshot`, writes its heap there. */
+	/**
+	 * Runs a garbage collection in the program. Returns undefined if the program does not reply in time. If `snapshot` is
+	 * given, writes a heap snapshot to that path.
+	 */
 	async heap(snapshot = ""): Promise<Heap | undefined> {
 		if (this.pid === undefined || this.#isFrozen) return undefined;
 		const socket = connect(this.#probeSocket);

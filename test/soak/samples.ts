@@ -40,8 +40,9 @@ export class Samples {
 	}
 
 	/**
-	 * Prints a table with the last value of each program, its change in an hour, and the limit of that. Returns what grows too fast, and
-	 * the number of programs that ran for long enough to see it. Leaves out the first `settlingMs` of each process.
+	 * Prints a table with each program's last value, its change per hour, and the limit for that change. Returns the
+	 * values that grow too fast, and the number of programs that ran long enough to tell. Ignores the first `settlingMs`
+	 * of each process.
 	 */
 	async end(
 		settlingMs: number,
@@ -81,7 +82,7 @@ export class Samples {
 			const heap = await program.heap();
 			if (heap === undefined || pid === undefined || program.pid !== pid) continue;
 			const ofThisProcess = ofProcess(pid);
-			// It was killed a moment ago.
+			// The process was killed a moment ago.
 			if (ofThisProcess === undefined) continue;
 			const atMs = performance.now();
 			const values: Record<Measure, number> = {
@@ -108,10 +109,10 @@ export class Samples {
 
 type OfProcess = Pick<Record<Measure, number>, "resident MB" | "descriptors" | "socket queues KB">;
 
-/** Linux answers with these errors for a process that has ended. */
+/** Linux returns these errors for a process that has exited. */
 const endedCodes: ReadonlySet<string> = new Set(["ENOENT", "ESRCH", "EINVAL", "EACCES"]);
 
-/** Returns undefined if the process has ended. */
+/** Returns a process's resource usage, or undefined if it has exited. */
 function ofProcess(pid: number): OfProcess | undefined {
 	try {
 		return ofRunning(pid);
@@ -141,7 +142,7 @@ function dirBytes(dir: string): number {
 	let sum = 0;
 	for (const entry of readdirSync(dir, { recursive: true, withFileTypes: true })) {
 		if (!entry.isFile()) continue;
-		// Logs and snapshots are replaced at any time.
+		// Logs and snapshots can be replaced at any time.
 		sum += statSync(join(entry.parentPath, entry.name), { throwIfNoEntry: false })?.size ?? 0;
 	}
 	return sum;

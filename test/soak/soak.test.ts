@@ -4,8 +4,8 @@ import { growthOf, limitPerHour, type Sample } from "./growth.ts";
 import { Expectation } from "./load/expectation.ts";
 import { faults } from "./plan.ts";
 
-// The parts of the soak that decide. `npm run soak` and the release suite run all of it; its short forms are the tests of kills, partitions and
-// upgrades in test/cluster.
+// Tests the soak's decision logic. `npm run soak` and the release suite run the whole soak. Its short versions are the
+// kill, partition and upgrade tests in test/cluster.
 
 const minuteMs = 60_000;
 
@@ -24,7 +24,7 @@ it("finds a slow leak although the program was restarted and its memory is uneve
 	expect(limitPerHour({ once: 1, perHour: 4 }, 30 * minuteMs)).toBe(6);
 });
 
-it("accepts both results of writes without an answer, and no others", () => {
+it("accepts both outcomes of a write that got no response, and no others", () => {
 	const expected = new Expectation();
 	for (const version of [1, 2]) expected.begin("key", version);
 	expected.acknowledge("key", 1);

@@ -15,12 +15,12 @@ import { World } from "./world.ts";
 export interface SoakOptions {
 	readonly dir: string;
 	readonly networks: SeparateNetworks;
-	/** Time of the faults, after the start and the upgrade, which take longer on a busy machine. */
+	/** How long faults are injected. This excludes the start and the upgrade, which take longer on a busy machine. */
 	readonly forMs: number;
 	readonly seed: number;
 	/** Runs containers in a real Docker engine instead of a simulated one. */
 	readonly hasDocker: boolean;
-	/** The number of requests, compared with the usual one. */
+	/** A multiplier for the normal request rate. */
 	readonly load: number;
 	readonly say: (text: string) => void;
 }
@@ -29,7 +29,7 @@ const calmMs = 3_000;
 /** The part of the run in which the memory of a new process may grow, because caches fill. */
 const settlingShare = 1 / 3;
 const settlingMsMin = 60_000;
-/** Each new leader gives all sessions their whole time-to-live again, so they end late on a busy machine. */
+/** Each new leader resets the TTL of all sessions, so they expire late on a busy machine. */
 const rightWithinMs = 120_000;
 
 export interface SoakResult {
@@ -96,13 +96,13 @@ async function startAgents(world: World, seed: number, note: (text: string) => v
 	note(`seed ${seed}: all agents answer, with the released version`);
 }
 
-/** Replaces the released version one agent after the other. */
+/** Upgrades the agents from the released version, one at a time. */
 async function upgrade(world: World, note: (text: string) => void): Promise<void> {
 	for (const agent of world.agents.filter(({ build }) => build !== world.build("disco.js"))) {
 		await agent.program.end("SIGTERM");
 		agent.build = world.build("disco.js");
 		agent.program.start();
-		// Tokens exist only when all servers are upgraded, and an upgraded leader refuses other requests until then.
+		// Tokens exist only once all servers are upgraded, and until then an upgraded leader rejects other requests.
 		await eventually("all servers follow a leader", async () => (await world.leader()) !== undefined, 120_000);
 		note(`${agent.name} is upgraded`);
 	}
@@ -123,7 +123,7 @@ async function disturb(
 	}
 }
 
-/** Waits until nothing is wrong, and returns what is still wrong after a while. */
+/** Waits until the load reports no problems, and returns those that remain after the timeout. */
 async function judged(load: Load, say: (text: string) => void): Promise<readonly string[]> {
 	let wrong: readonly string[] = [];
 	const isRight = async () => {

@@ -12,7 +12,7 @@ const gossipKey = Buffer.alloc(32, 7).toString("base64");
 /** Requests to a frozen agent fail after this time. */
 const timeoutMs = 15_000;
 
-/** An agent on a machine of its own. */
+/** An agent on its own machine. */
 export interface SoakAgent {
 	readonly name: string;
 	readonly host: string;
@@ -36,7 +36,7 @@ const machines = [
 ] as const;
 export const machineCount = machines.length;
 
-/** Three servers and a client agent of dc1, and a server of dc2, which copies the tokens of dc1. */
+/** Three servers and a client agent in dc1, and a server in dc2 that replicates dc1's tokens. */
 export class World {
 	readonly agents: readonly SoakAgent[];
 	readonly dir: string;
@@ -50,7 +50,7 @@ export class World {
 		this.#report = report;
 		mkdirSync(dir, { recursive: true });
 		writeFileSync(join(dir, "common.hcl"), common);
-		// Programs are started during the whole run, in which the checkout may be built again.
+		// Programs are started throughout the run, during which the checkout may be rebuilt.
 		if (!existsSync("dist/disco.js")) throw new Error("dist/disco.js is missing; run npm run build first");
 		cpSync("dist", join(dir, "present/dist"), { recursive: true });
 		cpSync("package.json", join(dir, "present/package.json"));
@@ -64,7 +64,7 @@ export class World {
 		return this.agents.filter(({ isServer, datacenter }) => isServer && datacenter === "dc1");
 	}
 
-	/** Returns a program of this checkout's build. */
+	/** Returns the path of a program in this checkout's build. */
 	build(file: string): string {
 		return join(this.dir, "present/dist", file);
 	}
@@ -75,7 +75,7 @@ export class World {
 		return found;
 	}
 
-	/** Makes a program of our build on the machine of an agent. It gets the agent's address and a token. */
+	/** Creates a program from our build on an agent's machine. It gets the agent's address and a token. */
 	program(
 		name: string,
 		{ host, number }: SoakAgent,
@@ -100,7 +100,7 @@ export class World {
 		return this.servers.find(({ host }) => address.startsWith(`${host}:`));
 	}
 
-	/** Resolves when all agents answer, and all servers of the first datacenter are healthy and vote. */
+	/** Resolves when all agents respond, and all servers in the first datacenter are healthy voters. */
 	async isWhole(timeoutMs = 240_000): Promise<void> {
 		await eventually(
 			"all agents answer and all servers vote",
@@ -123,7 +123,7 @@ export class World {
 	/** Returns options that the released version does not have. */
 	#presentWords({ datacenter }: (typeof machines)[number]): readonly string[] {
 		const options = [
-			// Before its upgrade, the first datacenter has no tokens that the second one could copy.
+			// Before its upgrade, the first datacenter has no tokens that the second one could replicate.
 			...(datacenter === "dc2" ? [secondary] : []),
 		];
 		return options.flatMap((option) => ["-hcl", option]);

@@ -9,7 +9,10 @@ import { isLong } from "./long.ts";
 import { type Background, background, eventually } from "./programs.ts";
 import { programPath } from "./tools.ts";
 
-/** Servers behind a load balancer: each answers `{ instance }`, and `/download/BYTES` in pieces of 1 kB every 10 ms. */
+/**
+ * Servers behind a load balancer. Each responds with `{ instance }`, and serves `/download/BYTES` in 1 kB chunks every
+ * 10 ms.
+ */
 export interface Upstreams {
 	readonly ports: readonly number[];
 	close(): Promise<void>;
@@ -50,24 +53,26 @@ function startUpstream(host: string): Promise<Server> {
 		}, 10);
 		response.on("close", () => clearInterval(timer));
 	});
-	// HAProxy keeps connections for later requests. If we closed one just when it is used again, the error would be ours.
+	// HAProxy reuses connections. If we closed one just as it was reused, the test itself would cause the error.
 	server.keepAliveTimeout = 120_000;
 	return new Promise((resolve) => server.listen(0, host, () => resolve(server)));
 }
 
-/** Returns the HAProxy on the PATH and the other versions that scripts/test-tools.sh installs, or only DISCO_HAPROXY. */
+/**
+ * Returns the HAProxy on the PATH and the other versions that scripts/test-tools.sh installs, or only DISCO_HAPROXY.
+ */
 export function haproxyPrograms(): readonly string[] {
 	const wanted = process.env["DISCO_HAPROXY"];
 	if (wanted !== undefined) return [wanted];
 	return ["haproxy", "haproxy-2.8", "haproxy-3.0", "haproxy-3.2"].map(programPath);
 }
 
-/** Returns the oldest HAProxy that routes support and that of the images; in the release suite, all versions. */
+/** Returns the oldest HAProxy that routes support and the one in our images. The release suite gets all versions. */
 export function routeHaproxies(): readonly string[] {
 	return haproxyPrograms().filter((_, at, all) => isLong || at === 0 || at === all.length - 1);
 }
 
-/** Returns the processes that the main thread of a process has started, and has not collected yet. */
+/** Returns the children that a process's main thread has started and not yet reaped. */
 export function childrenOf(pid: number | undefined): readonly number[] {
 	try {
 		return (readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? []).map(Number);
@@ -78,8 +83,8 @@ export function childrenOf(pid: number | undefined): readonly number[] {
 }
 
 /**
- * Stops a process and its descendants, as if their machine were lost. Parents stop first, so that a pending reload cannot start
- * another worker. Returns a function that sends a signal to all of them.
+ * Stops a process and its descendants, as if their machine were lost. Parents stop first, so that a pending reload
+ * cannot start another worker. Returns a function that sends a signal to all of them.
  */
 export function freezeTree(pid: number | undefined): (signal: NodeJS.Signals) => void {
 	if (pid === undefined) throw new Error("the process has not started");
@@ -92,11 +97,14 @@ export function freezeTree(pid: number | undefined): (signal: NodeJS.Signals) =>
 	};
 }
 
-/** A HAProxy in its own folder, with everything that a template and a reload need. */
+/** An HAProxy in its own directory, with everything that a template and a reload need. */
 export interface Balancer {
 	readonly socket: string;
 	readonly file: string;
-	/** Fails if HAProxy would refuse the file. Otherwise counts the reload, and reloads HAProxy if it is running. */
+	/**
+	 * A command that fails if HAProxy would reject the file. Otherwise it counts the reload, and reloads HAProxy if it is
+	 * running.
+	 */
 	readonly reloadCommand: string;
 	/** Returns a template for the whole file; `servers` are the lines of the backend `api`. */
 	template(servers: string): string;
@@ -104,9 +112,12 @@ export interface Balancer {
 	start(): Promise<void>;
 	/** Sends SIGKILL to master and workers. */
 	kill(): Promise<void>;
-	/** Returns the answer to a command of the Runtime API. */
+	/** Returns the reply to a Runtime API command. */
 	ask(command: string): Promise<string>;
-	/** Returns the servers of a backend (`api`) that accept requests as `ADDRESS:PORT`, sorted; undefined if HAProxy does not answer. */
+	/**
+	 * Returns the sorted `ADDRESS:PORT` of each server in a backend (default: `api`) that accepts requests, or undefined
+	 * if HAProxy does not reply.
+	 */
 	ready(backend?: string): Promise<readonly string[] | undefined>;
 	/** Returns a line `NAME ADDRESS:PORT STATE WEIGHT` for each server of `api` that is not in maintenance. */
 	servers(): Promise<readonly string[]>;
@@ -202,7 +213,7 @@ ${servers}
 				try {
 					process.kill(worker, "SIGKILL");
 				} catch {
-					// The worker has ended together with its master.
+					// The worker has exited together with its master.
 				}
 			}
 			await running.exited;
@@ -237,7 +248,7 @@ ${servers}
 	};
 }
 
-/** Returns those of the processes that listen at a TCP port. */
+/** Returns the processes among `pids` that listen on a TCP port. */
 export function listeningAmong(pids: readonly number[], port: number): readonly number[] {
 	const sockets = execFileSync("ss", ["-Hltnp", "sport", `:${port}`], { encoding: "utf8" });
 	return pids.filter((pid) => sockets.includes(`pid=${pid},`));

@@ -7,10 +7,13 @@ export interface Checker {
 	readonly env?: Readonly<Record<string, string | undefined>>;
 }
 
-/** The time-out of a test that calls `expectChecks`. */
+/** The timeout for a test that calls `expectChecks`. */
 export const checksTimeoutMs = 600_000;
 
-/** Runs checkers at the same time. Each must end with exit status 0 and no failure, and together they must have exactly the expected numbers. */
+/**
+ * Runs checkers concurrently. Each must exit with code 0 and report no failures, and their totals must match the
+ * expected numbers exactly.
+ */
 export async function expectChecks(
 	expected: { readonly passed: number; readonly skipped?: number },
 	...checkers: readonly Checker[]

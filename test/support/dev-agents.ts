@@ -13,7 +13,10 @@ export interface DevAgent {
 /** Returns the path of the real Consul. */
 export const consulProgram = () => programPath("consul");
 
-/** Starts an agent on the loopback address `host`; `words` are its program and arguments. Resolves when it is ready for requests. */
+/**
+ * Starts an agent on the loopback address `host`; `words` are its program and arguments. Resolves when it is ready for
+ * requests.
+ */
 export async function startDevAgent(
 	words: readonly [string, ...string[]],
 	host: string,
@@ -36,8 +39,9 @@ export async function startDevAgent(
 }
 
 /**
- * Consul names its leader before that has created the first tokens, which a consistent read waits for, and before it has registered the node,
- * which sessions need. An agent that denies by default hides the node.
+ * Returns whether the agent has finished its setup. Consul reports a leader before the leader has created the first
+ * tokens, which a consistent read waits for, and before it has registered the node, which sessions need. An agent that
+ * denies by default hides the node.
  */
 async function isSetUp(client: Client): Promise<boolean> {
 	const { body, headers } = await client.call({ path: "/v1/health/service/consul", query: { consistent: true } });
@@ -49,5 +53,5 @@ export function consulAt(host: string): () => Promise<DevAgent> {
 	return () => startDevAgent([consulProgram()], host);
 }
 
-/** The command of our built program. */
+/** The command that runs our built program. */
 export const discoWords = [process.execPath, "dist/disco.js"] as const;

@@ -49,7 +49,10 @@ export async function setHosts(
 	return () => provider.readHosts(zone, names);
 }
 
-/** Checks that a provider creates, replaces and deletes the addresses of hosts, and tells them from those of a wildcard. */
+/**
+ * Checks that a provider creates, replaces and deletes the addresses of hosts, and distinguishes them from a wildcard's
+ * addresses.
+ */
 export async function checkHosts(provider: DnsProvider & HostProvider): Promise<void> {
 	const zone = await provider.findZone("example.org");
 	ok(zone !== undefined);

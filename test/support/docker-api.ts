@@ -3,8 +3,8 @@ import { createServer, type ServerResponse } from "node:http";
 import { inspectResponse } from "../../registrator/testing/containers.ts";
 
 /**
- * A simulated Docker engine with the four calls that the registrator uses, over HTTP on a socket. The containers do not exist,
- * so their number and speed can be higher than with a real engine. The answers are as large as those of a real one.
+ * A simulated Docker engine that serves the four calls that the registrator uses, over HTTP on a socket. The containers
+ * are not real, so there can be more of them and they can change faster. The responses are as large as a real engine's.
  */
 export interface DockerApi {
 	/** The value for `DOCKER_HOST`. */
@@ -12,7 +12,7 @@ export interface DockerApi {
 	/** Starts a container that publishes port 80 as `hostPort`. */
 	start(name: string, hostPort: number): void;
 	die(name: string): void;
-	/** Breaks every connection, like an engine that restarts, and continues to answer. */
+	/** Drops every connection, like an engine that restarts, and keeps serving. */
 	restart(): void;
 	close(): Promise<void>;
 }
@@ -80,7 +80,7 @@ export async function startDockerApi(socket: string): Promise<DockerApi> {
 
 const startedAtMs = Date.now();
 const hrtimeAtStart = process.hrtime.bigint();
-/** About the size of an engine's answer about mounts, limits and the graph driver. */
+/** Padding about the size of a real engine's data on mounts, limits and the graph driver. */
 const restOfInspection = { HostConfig: { Padding: "x".repeat(4_000) } };
 
 let started = 0;

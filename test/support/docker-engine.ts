@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { succeed } from "./programs.ts";
 import { dockerVersion } from "./tools.ts";
 
-/** A private Docker engine in a network namespace of its own. */
+/** A private Docker engine in its own network namespace. */
 export interface DockerEngine {
-	/** The beginning of a command that runs in the engine's network namespace, with DOCKER_HOST set. */
+	/** The prefix that runs a command in the engine's network namespace, with DOCKER_HOST set. */
 	readonly inside: readonly [string, ...string[]];
 	readonly dir: string;
 	stop(): Promise<void>;

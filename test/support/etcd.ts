@@ -9,12 +9,12 @@ import { type Background, background, eventually } from "./programs.ts";
 export interface EtcdMember {
 	readonly host: string;
 	readonly port: number;
-	/** Its data. */
+	/** The member's data directory. */
 	readonly dir: string;
 	/** Starts the member again after `kill`, with the same data. */
 	start(): Promise<void>;
 	kill(): Promise<void>;
-	/** Stops the process without ending it, as if the machine was suspended. */
+	/** Pauses the process, as if the machine were suspended. */
 	freeze(): void;
 	thaw(): void;
 	output(): string;
@@ -24,18 +24,20 @@ export interface EtcdCluster {
 	readonly members: readonly EtcdMember[];
 	/** `etcd://HOST:PORT,...` with all members. */
 	readonly url: string;
-	/** Calls etcd's JSON gateway, for example `post("kv/compaction", { revision: 7 })`. Fails if the status is not 200. */
+	/**
+	 * Calls etcd's JSON gateway, for example `post("kv/compaction", { revision: 7 })`. Fails if the status is not 200.
+	 */
 	post(method: string, body: object, token?: string): Promise<Readonly<Record<string, unknown>>>;
-	/** Ends all members and deletes their data. */
+	/** Stops all members and deletes their data. */
 	stop(): Promise<void>;
 }
 
 export interface EtcdOptions {
 	/** Number of members (default: 1). */
 	readonly members?: number;
-	/** The members use the ports of this address (default: a new one). */
+	/** The address that the members listen on (default: a new one). */
 	readonly host?: string;
-	/** Further flags for each member, such as `--quota-backend-bytes=...`. */
+	/** Additional flags for each member, such as `--quota-backend-bytes=...`. */
 	readonly flags?: readonly string[];
 	/** The program (default: `etcd`). */
 	readonly program?: string;
@@ -102,7 +104,7 @@ export async function startEtcd({
 	};
 	await Promise.all(members.map((member) => member.start()));
 	try {
-		// The gateway has no TLS files of the tests, so the log of a secure member shows whether it is ready.
+		// The gateway client does not have the tests' TLS files, so use a secure member's log to tell whether it is ready.
 		await eventually("etcd accepts writes", async () =>
 			secure
 				? members.every((member) => member.output().includes("serving client traffic securely"))

@@ -10,11 +10,11 @@ export interface Gitea extends Background {
 	readonly Address: string;
 	readonly Port: number;
 	readonly url: string;
-	/** Sends a POST to the API as the user, and returns the answer. */
+	/** Sends a POST to the API as the user, and returns the response. */
 	create(path: string, body: object): Promise<Record<string, string>>;
 }
 
-/** Starts a Gitea with one user. It asks no other host. */
+/** Starts Gitea with one user. It contacts no other host. */
 export async function startGitea(host: string, dir: string): Promise<Gitea> {
 	const port = await freePort(host);
 	const url = `http://${host}:${port}`;

@@ -1,8 +1,9 @@
 import { Agent, get } from "node:http";
 
 /**
- * Sends requests to a site at a rate that does not depend on how fast it answers: half of them over kept connections, half over
- * new ones. A request fails unless its answer is complete and has status 200. No request is repeated.
+ * Sends requests to a site at a rate that does not depend on how fast it responds: half of them over keep-alive
+ * connections, half over new ones. A request fails unless its response is complete and has status 200. No request is
+ * retried.
  */
 export interface Load {
 	/** Returns the results so far. */
@@ -16,9 +17,9 @@ export interface LoadReport {
 	readonly failed: number;
 	/** Number of failures by reason. */
 	readonly failures: Readonly<Record<string, number>>;
-	/** Number of instances that have answered. */
+	/** Number of instances that have responded. */
 	readonly instances: number;
-	/** Number of requests that an instance answered after its stop signal. */
+	/** Number of requests that an instance served after its stop signal. */
 	readonly whileDraining: number;
 	/** The longest time from the stop signal to such a request. */
 	readonly drainingMsMax: number;
@@ -30,20 +31,20 @@ export interface LoadReport {
 interface LoadOptions {
 	/** `host:port` of the site. */
 	readonly address: string;
-	/** The value of the header `Host`. */
+	/** The value of the `Host` header. */
 	readonly host: string;
 	readonly requestsPerSecond: number;
-	/** Number of kept connections (default: 16). */
+	/** Number of keep-alive connections (default: 16). */
 	readonly keptConnections?: number;
 }
 
-/** Time-out for a site that does not answer. */
+/** The timeout for a site that does not respond. */
 const patienceMs = 20_000;
-/** Maximum number of open requests. Further ones are not sent. */
+/** Maximum number of open requests. Additional ones are not sent. */
 const openMax = 64;
 const tickMs = 10;
 
-/** Starts immediately. The site must answer `{ instance, drainingMs? }`, like examples/demo/api. */
+/** Starts the load immediately. The site must respond with `{ instance, drainingMs? }`, like examples/demo/api. */
 export function startLoad({ address, host, requestsPerSecond, keptConnections = 16 }: LoadOptions): Load {
 	const kept = new Agent({ keepAlive: true, maxSockets: keptConnections });
 	const instances = new Set<string>();

@@ -7,23 +7,23 @@ import { type Background, background, whileRunning } from "./programs.ts";
 import { programPath } from "./tools.ts";
 
 export const zoneSecret = btoa("the secret of a zone for tests..");
-/** Each has a key with its name that may update the zones. The key `reader` may not. */
+/** Each algorithm has a key of the same name that may update the zones. The key `reader` may not. */
 export const tsigAlgorithms = ["hmac-sha1", "hmac-sha256", "hmac-sha512"];
 const keys = [...tsigAlgorithms.map((each) => [each, each]), ["reader", "hmac-sha256"]];
 
 export interface NameServerOptions {
 	readonly host: string;
 	readonly port: number;
-	/** An existing folder. */
+	/** An existing directory. */
 	readonly dir: string;
 	/** The lines of each zone. They must give `ns` a loopback address. */
 	readonly zones: Readonly<Record<string, readonly string[]>>;
 }
 
 export interface TestNameServer extends Background {
-	/** Asks only this server. */
+	/** A resolver that queries only this server. */
 	readonly resolver: Resolver;
-	/** The variables of the provider rfc2136. */
+	/** The variables for the rfc2136 provider. */
 	readonly env: Readonly<Record<string, string>>;
 }
 
@@ -49,7 +49,10 @@ export function startKnot(
 	return ready(background(programPath("knotd"), ["-c", join(dir, "knot.conf")]), options);
 }
 
-/** Starts BIND without recursion, validation and notifications, so that it asks no other server. It listens only on addresses of interfaces. */
+/**
+ * Starts BIND without recursion, validation or notifications, so that it contacts no other server. It listens only on
+ * addresses that are assigned to an interface.
+ */
 export function startBind(options: NameServerOptions): Promise<TestNameServer> {
 	const dir = writeZones(options);
 	const writers = tsigAlgorithms.map((name) => `key ${name};`).join(" ");
@@ -65,7 +68,7 @@ export function startBind(options: NameServerOptions): Promise<TestNameServer> {
 	return ready(background(programPath("named"), ["-g", "-n", "1", "-c", join(dir, "named.conf")]), options);
 }
 
-/** Returns the surroundings of a provider that has only these variables and this resolver. */
+/** Returns the dependencies for a provider that has only these variables and this resolver. */
 export function providerWorld(
 	env: Readonly<Record<string, string | undefined>>,
 	resolver: Resolver,

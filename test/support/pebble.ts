@@ -6,7 +6,7 @@ import { createCa, createKeyPair, signCertificate } from "../../lib/x509/index.t
 import { type Background, background, whileRunning } from "./programs.ts";
 import { programPath } from "./tools.ts";
 
-/** Let's Encrypt's test authority, and the only DNS server that it asks. */
+/** Let's Encrypt's test CA, and the only DNS server that it queries. */
 export interface Pebble {
 	readonly programs: readonly Background[];
 	readonly directory: string;
@@ -18,7 +18,7 @@ export interface Pebble {
 	readonly dnsServer: string;
 	/** A program for `-acme-dns-command`. */
 	readonly dnsCommand: string;
-	/** The options and variables with which a balancer asks only this authority and this DNS server. */
+	/** The options and variables that make a balancer contact only this CA and this DNS server. */
 	readonly args: readonly string[];
 	readonly env: Readonly<Record<string, string>>;
 	/** Sets the addresses of a name. Other names have none. */
@@ -28,20 +28,20 @@ export interface Pebble {
 	stop(): Promise<void>;
 }
 
-/** A further name in the certificate of its listener, which only a proxy of the test can resolve. */
+/** An additional name in the certificate of Pebble's listener, which only a test proxy can resolve. */
 export const pebbleName = "authority.test";
 
 export interface PebbleOptions {
 	/** The loopback address of both programs. */
 	readonly host: string;
-	/** An existing folder for their files. */
+	/** An existing directory for their files. */
 	readonly dir: string;
-	/** The port at which hosts are validated. */
+	/** The port on which hosts are validated. */
 	readonly httpPort: number;
 	readonly lifetimeSeconds?: number;
-	/** Runs the newest Pebble instead of Debian's, with these further settings. */
+	/** Runs the newest Pebble instead of Debian's, with these additional settings. */
 	readonly newest?: object;
-	/** `host:port` of a DNS server that Pebble and the balancer ask instead of Pebble's own. */
+	/** `host:port` of a DNS server that Pebble and the balancer query instead of Pebble's own. */
 	readonly nameServer?: string;
 }
 
@@ -88,7 +88,7 @@ export async function startPebble({
 		programPath(newest === undefined ? "pebble" : "pebble-newest"),
 		["-strict", `-config=${file("pebble.json", JSON.stringify({ pebble }))}`, `-dnsserver=${dnsServer}`],
 		{
-			// A fifth of the nonces is refused, and every order needs a validation.
+			// Reject a fifth of the nonces, and require validation for every order.
 			env: { PEBBLE_VA_NOSLEEP: "1", PEBBLE_WFE_NONCEREJECT: "20", PEBBLE_AUTHZREUSE: "0" },
 		},
 	);

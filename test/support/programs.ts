@@ -10,8 +10,8 @@ export interface Outcome {
 }
 
 /**
- * Runs a program and returns its output and exit code, which may be any. After `timeoutMs` (60 s) the program is killed, which
- * is an error.
+ * Runs a program and returns its output and exit code, whatever the code is. After `timeoutMs` (default: 60 s), kills
+ * the program and throws.
  */
 export async function outcome(
 	program: string,
@@ -52,9 +52,10 @@ const pauseMsMax = 1_000;
 class HopelessError extends Error {}
 
 /**
- * Repeats `attempt` until it returns a value other than undefined or false. Fails after `timeoutMs` (30 s) with the last error.
- * Tests wait with this function for what they expect, and never for a fixed time. It pauses twice as long as the last attempt took, because
- * attempts that start a program would otherwise take processor time from what they wait for.
+ * Retries `attempt` until it returns a value other than undefined or false. Fails with the last error after `timeoutMs`
+ * (default: 30 s). Tests use this to wait for a condition, and never sleep for a fixed time. It pauses for twice as
+ * long as the last attempt took, because attempts that start a program would otherwise take CPU time from the thing
+ * that they are waiting for.
  */
 export async function eventually<Found>(
 	what: string,
@@ -80,7 +81,7 @@ export async function eventually<Found>(
 	}
 }
 
-/** Like `eventually`, for something that programs must do. Fails immediately if one of them ends. Each failure has their output. */
+/** Like `eventually`, but fails immediately if one of the programs exits. Each failure includes their output. */
 export async function whileRunning<Found>(
 	programs: readonly Pick<Background, "child" | "output">[],
 	what: string,
@@ -101,7 +102,7 @@ export async function whileRunning<Found>(
 	});
 }
 
-/** A program in the background whose output is kept. `stop` sends a signal and waits for its end. */
+/** A background program whose output is captured. `stop` sends a signal and waits for it to exit. */
 export interface Background {
 	readonly child: ChildProcess;
 	output(): string;

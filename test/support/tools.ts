@@ -2,14 +2,14 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 
-/** The folder in which `npm run tools` keeps what it builds. */
+/** The directory in which `npm run tools` keeps what it builds. */
 export const toolsDir = process.env["DISCO_TOOLS"] ?? join(homedir(), ".cache/disco-tools");
 
-/** The engine of the tests: `newest`, `29` or `old` (CONTRIBUTING.md). */
+/** The Docker engine that the tests use: `newest`, `29` or `old` (CONTRIBUTING.md). */
 export const dockerVersion = process.env["DISCO_DOCKER"] ?? "newest";
 
 /**
- * The PATH of tests. Debian installs servers and monitoring plugins in folders that are not on every user's PATH.
+ * The PATH for tests. Debian installs servers and monitoring plugins in directories that are not on every user's PATH.
  * Current engines come with current clients.
  */
 export const toolsPath = [

@@ -8,7 +8,7 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
-// Tests that no HAProxy or nginx file in examples/ harms the applications behind it, with the real programs.
+// Uses the real programs to test that no HAProxy or nginx file in examples/ harms the applications behind it.
 
 const { path, file, content } = useDir();
 const network = newNetwork();
@@ -22,7 +22,7 @@ const received: string[] = [];
 let agent: DevAgent;
 let servers: Server[];
 
-/** Starts a server that closes the connection at /abort, never answers at /hang, and echoes on WebSockets. */
+/** Starts a server that closes the connection at /abort, never responds at /hang, and echoes on WebSockets. */
 async function startUpstream(host: string): Promise<Server> {
 	const server = createServer((incoming, response) => {
 		const chunks: Buffer[] = [];
@@ -80,8 +80,8 @@ async function rendered(example: string, host: string): Promise<string> {
 }
 
 /**
- * Starts the load balancer of an example. nginx keeps using servers that have failed, so that it always has a second one for a
- * repetition.
+ * Starts the load balancer of an example. nginx keeps using servers that have failed, so that it always has a second
+ * one to retry on.
  */
 async function startBalancer(example: string, text: string, host: string): Promise<Background> {
 	const isNginx = example.startsWith("nginx");
@@ -103,7 +103,7 @@ async function startBalancer(example: string, text: string, host: string): Promi
 	return balancer;
 }
 
-/** Shortens the time-outs for answers, so that the test can outlast them. */
+/** Shortens the response timeouts, so that the test can outlast them. */
 function withShortTimeouts(text: string): string {
 	return text
 		.replace("\nhttp {", "\nhttp { proxy_read_timeout 1s;")
@@ -165,12 +165,12 @@ test.each([
 		else expect(received).toEqual([`${method} /abort amount=5`]);
 	}
 
-	// Only this part has short time-outs, because ordinary requests can reach them on a busy machine.
+	// Only this part uses short timeouts, because ordinary requests can hit them on a busy machine.
 	await balancer.stop();
 	await startBalancer(example, withShortTimeouts(text), host);
 	const socket = await openWebSocket(host);
 	received.length = 0;
-	// This request ends at the time-out, which the quiet WebSocket must survive.
+	// This request runs into the timeout, which the idle WebSocket must survive.
 	expect((await ask(host, "POST", "/hang")).status).toBe(504);
 	await eventually("the request at a server", () => received.length > 0);
 	expect(received).toEqual(["POST /hang amount=5"]);

@@ -6,7 +6,10 @@ import { type Background, background, eventually, outcome } from "../support/pro
 
 const program = "dist/disco-template.js";
 
-/** Gives each test a folder and functions that start programs. Both end with the test. */
+/**
+ * Gives each test a directory and functions that start programs. The directory and the programs are cleaned up after
+ * the test.
+ */
 export function useDir() {
 	let dir = "";
 	const running: Background[] = [];
@@ -24,7 +27,7 @@ export function useDir() {
 		content,
 		file: (name: string, text: string) => writeFileSync(path(name), text),
 		shows: (name: string, text: string) => eventually(`${name}: ${text}`, () => content(name) === text),
-		/** Runs the program and waits for its end. */
+		/** Runs the program and waits for it to exit. */
 		run: (...args: readonly string[]) => outcome(process.execPath, [program, ...args]),
 		/** Runs the program in the background. */
 		daemon(...args: readonly string[]): Background {

@@ -59,7 +59,7 @@ describe("keys of etcd", () => {
 		expect(stderr).toBe("");
 		expect(stdout.split("\n").slice(1)).toEqual([
 			"shop é none true",
-			// As with an agent, the prefix is plain text and not a folder.
+			// As with an agent, the prefix is a plain string and not a directory.
 			"a=é;name=shop;lication=another;",
 			"a=é;b/deep=2;name=shop;lication=another;",
 			"a@app/a;name@app/name;",
@@ -69,7 +69,7 @@ describe("keys of etcd", () => {
 	test("changes, new keys, removals and expired leases reach the file", async () => {
 		await put("/hosts/a", "1");
 		file("t", '{{ range ls "hosts" }}{{ .Key }}={{ .Value }};{{ end }}{{ key "go" }}');
-		// This runs next to the other steps, so that its time limit can be long enough for a busy machine.
+		// This runs in parallel with the other steps, so that its timeout can be long enough for a busy machine.
 		const waiting = once('{{ key "never" }}', "-timeout", "3s");
 		daemon("-source", source, "-template", `${path("t")}:${path("out")}`);
 		await put("/go", "!");
@@ -80,7 +80,7 @@ describe("keys of etcd", () => {
 		await shows("out", "a=2;b=3;!");
 		await remove("/hosts/a");
 		await shows("out", "b=3;!");
-		// The key gets its lease after it has reached the file, because the lease could expire before that.
+		// Attach the lease only after the key has reached the file, because the lease could otherwise expire first.
 		await put("/hosts/c", "4");
 		await shows("out", "b=3;c=4;!");
 		const lease = "7587";

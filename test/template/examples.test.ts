@@ -8,7 +8,7 @@ import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agen
 import { type Background, eventually } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
-/** Tests the ready templates: with their own tests, which need no server, and two of them with real servers. */
+/** Tests the ready-made templates with their own tests, which need no server, and two of them with real servers. */
 const { path, file, content, run, daemon } = useDir();
 
 describe("the examples' own tests pass without a server", () => {
@@ -27,7 +27,7 @@ describe("the examples' own tests pass without a server", () => {
 
 const host = newHost();
 
-/** A zombie has ended, too. */
+/** A zombie also counts as exited. */
 function hasEnded(pid: number): boolean {
 	try {
 		return /^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
@@ -101,7 +101,7 @@ describe("in front of real servers", () => {
 
 	async function inFront(name: keyof typeof commands): Promise<void> {
 		const { template, check, command } = commands[name];
-		// The load balancer of the last test may still have its address.
+		// The previous test's load balancer may still hold its address.
 		const front = newHost();
 		const site = `${front}:8080`;
 		const ask = () => askAt(front);

@@ -5,7 +5,7 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import { eventually } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
-/** Tests `-exec` with commands that end and with programs that keep running. */
+/** Tests `-exec` with commands that exit and with programs that keep running. */
 const { path, file, content, run, shows, daemon } = useDir();
 let agent: DevAgent;
 beforeAll(async () => {

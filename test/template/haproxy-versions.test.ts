@@ -7,7 +7,10 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import { eventually, succeed } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
-/** Tests the `haproxy` block with the oldest and the newest HAProxy, and with DISCO_LONG with every version. If one version refuses a command, the rest must still work. */
+/**
+ * Tests the `haproxy` block with the oldest and the newest HAProxy, or with every version if DISCO_LONG is set. If a
+ * version rejects a command, the rest must still work.
+ */
 const network = newNetwork();
 const host = `${network}.2`;
 const upstreamHost = `${network}.4`;
@@ -153,7 +156,7 @@ describe.each(programs)("%s", (program) => {
 			await maintenance("n2", true);
 			await serves(balancer, [one]);
 			await fileHas(balancer, await balancer.servers());
-			// The new process starts with the file, in which a draining server has the weight 0, and refuses all other weights.
+			// The new process starts from the file, in which a draining server has weight 0, and rejects all other weights.
 			await balancer.kill();
 			await balancer.start();
 			const before = balancer.reloads();
@@ -194,7 +197,7 @@ describe.each(programs)("%s", (program) => {
 			await agent.client.catalog.deregister({ Node: "n1" });
 			await serves(balancer, [two]);
 			asked.length = 0;
-			// HAProxy must report the same state after a start with the file.
+			// HAProxy must report the same state after starting from the file.
 			await balancer.kill();
 			await balancer.start();
 			await eventually("the agent is asked", () => asked.includes('second "is" well?'));
@@ -251,7 +254,7 @@ describe.each(programs)("%s", (program) => {
 		for (const id of ["typo", "line\\nserver evil 127.0.0.1:1", "name", "none"]) {
 			expect(renderer.output().split(`service "${id}" on node`)).toHaveLength(2);
 		}
-		// The names do not change if the instances arrive in another order.
+		// The names do not change if the instances arrive in a different order.
 		await renderer.stop("SIGKILL");
 		await agent.client.catalog.deregister({ Node: "n3" });
 		daemon("-config", path("template.hcl"), "-http", http);

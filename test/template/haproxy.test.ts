@@ -9,14 +9,14 @@ import { eventually } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
 /**
- * Tests the `haproxy` block with the real HAProxy and the real Consul: there must be no reload and no failed request, and kills
- * must not lose any state.
+ * Tests the `haproxy` block with the real HAProxy and the real Consul: there must be no reload and no failed request,
+ * and kills must not lose any state.
  */
 const network = newNetwork();
 const host = `${network}.4`;
 const bind = `${network}.3:8080`;
 const http = `${network}.3:9480`;
-/** Selects another version of HAProxy than the installed one. */
+/** Selects an HAProxy version other than the installed one. */
 const program = process.env["DISCO_HAPROXY"] ?? "haproxy";
 const isExploring = process.env["DISCO_EXPLORE"] !== undefined;
 const { path, file, daemon, run } = useDir();
@@ -116,7 +116,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 			expect(balancer.serversInFile()).toEqual(await balancer.servers());
 			return true;
 		});
-	// This must run before the cleanup of `useDir`, which removes the folder that HAProxy's master uses.
+	// This must run before the cleanup of `useDir`, which removes the directory that HAProxy's master uses.
 	afterEach(() => Promise.all(open.splice(0).map((balancer) => balancer.kill())));
 
 	test.each([

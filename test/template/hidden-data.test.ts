@@ -81,7 +81,7 @@ describe("without a token", () => {
 });
 
 describe("with a token", () => {
-	test("lists that are really empty are rendered, also with narrow rights", async () => {
+	test("lists that are really empty are rendered, even with narrow permissions", async () => {
 		const { secret } = await tokenWith(`service "new" { policy = "read" } key_prefix "none/" { policy = "read" }
 			key "one/a" { policy = "read" }`);
 		await admin.kv.put("one/a", "1");

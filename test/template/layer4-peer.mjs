@@ -1,9 +1,8 @@
 // The two ends of the connections in test/template/layer4.test.ts, each in a network namespace.
-//   serve ADDRESS:PORT...        answers each connection with its own ADDRESS:PORT and a newline, then returns all data
-//   count ADDRESS:PORT NUMBER    opens this number of connections one after the other, until one gets no answer; prints how
-// often
-//                                each answer or error occurred
-//   keep ADDRESS:PORT            opens one connection, prints the answer, then sends a line for each line on standard input
+//   serve ADDRESS:PORT...        greets each connection with its own ADDRESS:PORT and a newline, then echoes all data
+//   count ADDRESS:PORT NUMBER    opens this many connections one after the other, until one gets no reply; prints
+//                                how often each reply or error occurred
+//   keep ADDRESS:PORT            opens one connection, prints the reply, then sends a line for each input line
 import { connect, createServer } from "node:net";
 import { createInterface } from "node:readline";
 

@@ -3,8 +3,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
-// Tests examples/layer4 with real connections: a client, a router that balances, and servers, each in a network namespace that
-// cannot be reached from outside. The agent and disco-template run on the router.
+// Tests examples/layer4 with real connections: a client, a router that balances, and servers, each in a network
+// namespace that cannot be reached from outside. The agent and disco-template run on the router.
 
 const { path, file, content } = useDir();
 const vip = "192.0.2.10:80";
@@ -19,7 +19,7 @@ const run = (place: Place, ...words: readonly string[]) => succeed(...inside(pla
 const start = (place: Place, ...words: readonly string[]) => background(...inside(place, ...words));
 const places: readonly Place[] = ["client", "router", "server"];
 
-/** Connects the router with another machine by a veth pair, in which the router has the address .1. */
+/** Connects the router to another machine with a veth pair, on which the router has the address .1. */
 async function connectRouter(place: Place, network: string, addresses: readonly string[]): Promise<void> {
 	const device = `l4${place}`;
 	await succeed("ip", [
@@ -59,7 +59,7 @@ const reached = (wanted: readonly string[]) =>
 		return found.sort().join() === [...wanted].sort().join();
 	});
 
-/** Opens a connection that stays open; `says` sends a line and waits until it returns. */
+/** Opens a connection that stays open. `says` sends a line and waits for its echo. */
 function keepOpen() {
 	const [program, args] = inside("client", ...peer, "keep", vip);
 	const child = spawn(program, [...args], { stdio: ["pipe", "pipe", "inherit"] });
@@ -119,7 +119,7 @@ describe("examples/layer4", () => {
 	}
 
 	async function balances(): Promise<void> {
-		// Without rules no server answers.
+		// Without rules, no server responds.
 		await eventually("the rules", () => {
 			if (renderer?.child.exitCode !== null) throw new Error(`disco-template ended: ${renderer?.output()}`);
 			return content("rules");

@@ -6,7 +6,10 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import { outcome } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
-/** Tests that unusual destinations and first mistakes damage no file, and get a message with their cause. */
+/**
+ * Tests that unusual destinations and beginners' mistakes damage no files, and produce a message that explains the
+ * cause.
+ */
 const { path, file, content } = useDir();
 let agent: DevAgent;
 beforeAll(async () => {

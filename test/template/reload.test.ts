@@ -5,7 +5,7 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import { eventually } from "../support/programs.ts";
 import { useDir } from "./directory.ts";
 
-/** Tests the functions for authors of templates: hot reload, recording data, and tests with recorded data. */
+/** Tests the features for template authors: hot reload, recording data, and tests with recorded data. */
 const host = newHost();
 const { path, file, content, shows, run, daemon } = useDir();
 

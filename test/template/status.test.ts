@@ -7,7 +7,10 @@ import { useDir } from "./directory.ts";
 
 const network = newNetwork();
 
-/** Tests how disco-template shows what it is waiting for (status, -http, -once -timeout) and what it would change (plan). */
+/**
+ * Tests how disco-template shows what it is waiting for (status, -http, -once -timeout) and what it would change
+ * (plan).
+ */
 const host = `${network}.2`;
 const { path, file, content, shows, run, daemon } = useDir();
 const http = `${network}.12:9480`;
@@ -33,7 +36,7 @@ describe("what disco-template is waiting for", () => {
 			expect(exitCode, stderr).toBe(3);
 			return stderr;
 		};
-		// They run at the same time, so that the limit can be long enough for an answer on a busy machine.
+		// These run concurrently, so that the timeout can be long enough for a response on a busy machine.
 		const [missing, datacenter, dead, denied] = await Promise.all([
 			render("missing", 'first line\n{{ key "status/none" }}'),
 			render("datacenter", 'first line\n{{ service "web@mars" }}'),

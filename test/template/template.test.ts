@@ -9,7 +9,7 @@ import { agentKinds } from "./agents.ts";
 
 const network = newNetwork();
 
-/** Tests disco-template like users run it, and its better defaults, with Consul and with disco. */
+/** Tests disco-template the way users run it, including its improved defaults, with Consul and with disco. */
 const program = "dist/disco-template.js";
 if (!existsSync(program)) throw new Error(`${program} is missing: npm run build makes it`);
 
@@ -107,7 +107,7 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 		expect(await supervisor.exited).toEqual({ code: 9, signal: null });
 	});
 
-	test("passes SIGTERM on to the program, and kills it after the time-out if it ignores the signal", async () => {
+	test("passes SIGTERM on to the program, and kills it after the timeout if it ignores the signal", async () => {
 		file("t", "static");
 		file("deaf.sh", `trap 'echo TERM >> ${path("log")}' TERM; echo up >> ${path("log")}; while :; do sleep 0.1; done`);
 		const supervisor = daemon(

@@ -141,7 +141,7 @@ describe("events, queries and access in Chromium", () => {
 		await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
 		await page.getByRole("button", { name: "Undo" }).click();
 		await page.getByRole("row", { name: /^old web/ }).waitFor();
-		// The refused definition.
+		// The one problem is the rejected definition.
 		expect(ui.problems.splice(0)).toHaveLength(1);
 		await ui.leave();
 	});
@@ -170,7 +170,7 @@ describe("events, queries and access in Chromium", () => {
 		await savePicture(page, "cluster with one server");
 		await page.goto(`${ui.root}ui/dc1/queries/none`);
 		await page.getByText("This query does not exist.").waitFor();
-		// Like Consul, the agent answers with 500 if gossip has no keys.
+		// Like Consul, the agent returns 500 if gossip has no keys.
 		await ui.leave("500");
 	});
 

@@ -7,8 +7,8 @@ import { pipeline } from "node:stream";
 import { chromium, type Page } from "playwright-core";
 import { expect, it } from "vitest";
 
-// Opens the web UI in a real browser, through a reverse proxy with one rule. Tests find elements by role and name only, as a screen reader
-// finds them.
+// Opens the web UI in a real browser, through a reverse proxy with one rule. Tests find elements by role and name only,
+// as a screen reader finds them.
 
 const require = createRequire(import.meta.url);
 const axe = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
@@ -25,23 +25,26 @@ const allViews = [
 ] as const;
 
 const isExploring = process.env["DISCO_EXPLORE"] !== undefined;
-/** The colours and widths of the tests. `npm run explore` also does the other combinations. */
+/** The colour schemes and widths to test. `npm run explore` also tests the other combinations. */
 const views = isExploring ? allViews : allViews.slice(0, 2);
 
 export type View = (typeof allViews)[number];
 
 export interface UiBrowser {
-	/** URL of the agent behind the proxy, with a slash at the end. */
+	/** The agent's URL behind the proxy, with a trailing slash. */
 	readonly root: string;
 	readonly page: Page;
-	/** Errors in the console, violations of the content security policy, and requests outside of the prefix. */
+	/** Console errors, content security policy violations, and requests outside the prefix. */
 	readonly problems: string[];
 	/**
-	 * Opens a path below the pages, such as `dc1/services/web`. All tests of a file share one tab, because a new one needs a new process. `from` is a loopback address from which the page's requests reach
-	 * the agent.
+	 * Opens a UI path, such as `dc1/services/web`. All tests in a file share one tab, because a new tab needs a new
+	 * process. `from` is the loopback address from which the page's requests reach the agent.
 	 */
 	open(path: string, view?: View, from?: string): Promise<Page>;
-	/** Ends a test: empties the tab, and fails if it had problems. The browser reports failed requests, so name the `expected` ones. */
+	/**
+	 * Ends a test: clears the tab, and fails if it had problems. The browser reports failed requests, so list the
+	 * `expected` ones.
+	 */
 	leave(...expected: readonly string[]): Promise<void>;
 	close(): Promise<void>;
 }
@@ -58,7 +61,7 @@ export async function openBrowser(host: string): Promise<UiBrowser> {
 		const target = { host, port: 8500, path: path ?? "/outside", localAddress: String(from) };
 		const sent = request({ ...target, method, headers }, (received) => {
 			response.writeHead(received.statusCode ?? 502, received.headers);
-			// If the agent ends in the middle of an answer, so does the browser's connection.
+			// If the agent exits in the middle of a response, close the browser's connection too.
 			pipeline(received, response, () => {});
 		});
 		sent.on("error", () => response.destroy());
@@ -69,7 +72,7 @@ export async function openBrowser(host: string): Promise<UiBrowser> {
 	const root = `http://${host}:${(proxy.address() as AddressInfo).port}${prefix}/`;
 	const browser = await chromium.launch({ executablePath: "/usr/bin/chromium-headless-shell", args: ["--no-sandbox"] });
 	const page = await browser.newPage({ reducedMotion: "reduce" });
-	// Against hanging: a missing element fails with its name instead of the test's time-out.
+	// With this timeout, a missing element fails with its name instead of running into the test's timeout.
 	page.setDefaultTimeout(30_000);
 	page.on("console", (message) => {
 		if (message.type() === "error") problems.push(message.text());
@@ -106,8 +109,9 @@ export async function openBrowser(host: string): Promise<UiBrowser> {
 }
 
 /**
- * Defines a test for each view in `npm run explore`, and otherwise for one that its name determines. It opens `path` and does the task with `run`. Afterwards the page must be accessible, and there must be no
- * problems. With DISCO_SCREENSHOTS=FOLDER, it saves a picture of the last state.
+ * Defines a test that opens `path` and performs the task with `run`. `npm run explore` runs it in every view; otherwise
+ * its name determines a single view. Afterwards the page must be accessible, and there must be no problems. With
+ * DISCO_SCREENSHOTS=DIR, it saves a screenshot of the final state.
  */
 export function inEachView(
 	task: string,
@@ -125,13 +129,16 @@ export function inEachView(
 	});
 }
 
-/** Waits for the tab's title, which a page sets only after it was painted. */
+/** Waits for the tab's title, which a page sets only after it has been painted. */
 export async function expectTitle(page: Page, title: string | RegExp): Promise<void> {
 	const expected: unknown = typeof title === "string" ? title : expect.stringMatching(title);
 	await expect.poll(() => page.title(), { timeout: 30_000 }).toEqual(expected);
 }
 
-/** Presses `g` and the key of a section. The second key must follow within 1.5 s, so it does not wait until a busy page has handled the first. */
+/**
+ * Presses `g` and a section's key. The second key must follow within 1.5 s, so this does not wait for a busy page to
+ * handle the first.
+ */
 export async function goWithKeys(page: Page, key: string): Promise<void> {
 	await Promise.all([page.keyboard.press("g"), page.keyboard.press(key)]);
 }
@@ -142,7 +149,9 @@ interface Violation {
 	readonly nodes: readonly { readonly html: string }[];
 }
 
-/** Fails if axe finds a violation of WCAG 2.2 AA on the page in its present state, or if the page can be scrolled sideways. */
+/**
+ * Fails if axe finds a WCAG 2.2 AA violation on the page in its current state, or if the page can be scrolled sideways.
+ */
 export async function expectAccessible(page: Page): Promise<void> {
 	if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe);
 	const violations = (await page.evaluate(`axe.run({ resultTypes: ["violations"], runOnly: [
@@ -154,12 +163,15 @@ export async function expectAccessible(page: Page): Promise<void> {
 	expect(await page.evaluate("document.documentElement.scrollWidth - innerWidth")).toBeLessThanOrEqual(0);
 }
 
-/** Checks a further state of a page in `npm run explore`. The short one checks each page once, because axe needs most of a test's time. */
+/**
+ * Checks an additional page state, but only in `npm run explore`. The short run checks each page once, because axe
+ * takes most of a test's time.
+ */
 export async function expectAccessibleIfLong(page: Page): Promise<void> {
 	if (isExploring) await expectAccessible(page);
 }
 
-/** With DISCO_SCREENSHOTS=FOLDER, saves a picture of the page there. */
+/** With DISCO_SCREENSHOTS=DIR, saves a screenshot of the page in that directory. */
 export async function savePicture(page: Page, name: string): Promise<void> {
 	const dir = process.env["DISCO_SCREENSHOTS"];
 	if (dir === undefined) return;

@@ -26,7 +26,7 @@ describe("what changed, in Chromium", () => {
 		const { client } = agent;
 		for (const id of ["web-1", "web-2", "web-3"]) await register(id, "passing", "200 OK");
 		await client.kv.put("app/port", "8080");
-		// One of each: a check, a key, and a maintenance.
+		// Make one change of each kind: a check, a key and maintenance mode.
 		await register("web-3", "critical", "503 <img src=x onerror=alert(1)>");
 		await client.kv.put("app/port", "9090");
 		await client.agent.registerService({ Name: "api", Port: 9000 });
@@ -118,14 +118,14 @@ describe("what changed, in Chromium", () => {
 		const row = (name: RegExp) => page.getByRole("row", { name });
 		await agent.client.kv.put("app/color", "red\nblue\n".repeat(20));
 		await row(/app\/color Created/).waitFor();
-		// Changes that arrive between the keys must not reset the field.
+		// Changes that arrive between keystrokes must not reset the field.
 		const filter = page.getByRole("searchbox");
 		for (const key of "app/port") {
 			await filter.press(key, { delay: 50 });
 			await agent.client.kv.put("typed", key);
 		}
 		expect(await filter.inputValue()).toBe("app/port");
-		// On a busy machine a part of the text is applied first, and the whole text then draws the list again.
+		// On a busy machine, part of the text is applied first, and the full text then redraws the list.
 		await page.waitForURL(/filter=app%2Fport$/);
 		await row(/app\/color/).waitFor({ state: "detached" });
 		await row(/web-3/).first().waitFor({ state: "detached" });

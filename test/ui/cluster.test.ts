@@ -16,18 +16,19 @@ const servers = hosts.map((host, at) => {
 	const options =
 		'autopilot { cleanup_dead_servers = false server_stabilization_time = "1ms" } encrypt = "ZGlzY28gdGVzdCBrZXkgMQ=="';
 	const joined = hosts.map((each) => `-retry-join=${each}`);
-	// The first server leads immediately. With -bootstrap-expect, the first election would wait for Raft's default time-out.
+	// The first server becomes leader immediately. With -bootstrap-expect, the first election would wait for Raft's
+	// default timeout.
 	const role = at === 0 ? ["-server", "-bootstrap"] : ["-server"];
 	const args = [...role, `-data-dir=${join(dir, name)}`, "-ui", "-retry-interval=500ms"];
 	return new ClusterAgent(name, host, [...args, ...joined, "-hcl", options]);
 });
 
 let ui: UiBrowser;
-/** The servers that still run; the leader is the first one. */
+/** The servers that are still running, leader first. */
 let alive: readonly ClusterAgent[];
 let stopped: ClusterAgent;
 
-/** Returns the health of the servers as the agent that serves the pages sees it. */
+/** Returns the servers' health, as seen by the agent that serves the UI. */
 const health = () => (alive[0] as ClusterAgent).client.operator.autopilotHealth();
 
 describe("the page of a cluster in Chromium", () => {
@@ -79,7 +80,7 @@ describe("the page of a cluster in Chromium", () => {
 		},
 	);
 
-	it("checks which members answer, and shows a gossip key only on request", async () => {
+	it("checks which members respond, and shows a gossip key only on request", async () => {
 		const page = await ui.open("dc1/cluster");
 		await page.getByRole("button", { name: "Check reachability" }).click();
 		await page.getByRole("row", { name: new RegExp(`${stopped.name}.*Failed.*disco \\d.*No response`) }).waitFor();

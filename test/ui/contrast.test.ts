@@ -9,7 +9,7 @@ const variables = new Map(
 	]),
 );
 
-/** WCAG 2.2 requires these ratios of text, and of borders and shapes. */
+/** The contrast ratios that WCAG 2.2 requires for text, and for borders and shapes. */
 const ofText = 4.5;
 const ofShapes = 3;
 

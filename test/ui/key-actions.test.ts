@@ -25,7 +25,7 @@ const editor = (page: Page) => page.getByRole("textbox", { name: /^Value of/ });
 const textOf = async (key: string) => (await agent.client.kv.raw(key)).value?.toString();
 const flagsOf = async (key: string) => (await agent.client.kv.get(key)).value?.Flags;
 
-/** Chooses an action of the menu. */
+/** Chooses an action from the menu. */
 async function choose(page: Page, action: string): Promise<void> {
 	await button(page, "More").click();
 	await button(page, action).click();
@@ -73,7 +73,7 @@ describe("actions for keys in Chromium", () => {
 		},
 	);
 
-	it("moves a key into another folder, and takes it back", async () => {
+	it("moves a key into another folder, and undoes the move", async () => {
 		const page = await ui.open("dc1/kv/app/web.json");
 		await choose(page, "Move to…");
 		await dialog(page, "Move app/web.json").getByLabel("New name").fill("archive/");
@@ -192,13 +192,13 @@ describe("actions for keys in Chromium", () => {
 		await ui.leave("404");
 	});
 
-	it("keeps the later names of a long folder current", async () => {
+	it("keeps the names further down a long folder up to date", async () => {
 		const name = (number: number) => `key-${String(number).padStart(4, "0")}`;
 		const entries = Array.from({ length: 1_200 }, (_, number) => ({ Key: name(number + 1), Value: "", Flags: 0 }));
 		await agent.client.kv.import(entries, { prefix: "long/" });
 		const page = await ui.open("dc1/kv/long/");
 		await page.getByText("The first 1,000 names are shown.").waitFor();
-		// The key End scrolls with an animation, to the end that the page had when it was last painted.
+		// The End key scrolls with an animation, and only as far as the page reached when it was last painted.
 		const scrollToEnd = () => page.evaluate("scrollTo(0, document.documentElement.scrollHeight)");
 		await scrollToEnd();
 		await page.getByText("The first 1,000 names are shown.").waitFor({ state: "detached" });
@@ -211,7 +211,7 @@ describe("actions for keys in Chromium", () => {
 		await ui.leave();
 	});
 
-	it("says before it deletes a folder that is too large to restore", async () => {
+	it("warns before it deletes a folder that is too large to restore", async () => {
 		const entries = Array.from({ length: 2_100 }, (_, number) => ({ Key: `${number}`, Value: "", Flags: 0 }));
 		for (const prefix of ["large/1/", "large/2/"]) await agent.client.kv.import(entries, { prefix });
 		const page = await ui.open("dc1/kv/large/");
@@ -226,7 +226,7 @@ describe("actions for keys in Chromium", () => {
 		await ui.leave();
 	});
 
-	it("saves a text although somebody locked the key meanwhile", async () => {
+	it("saves a value even if another client has locked the key in the meantime", async () => {
 		const page = await ui.open("dc1/kv/app/worker.yaml");
 		await button(page, "Edit").click();
 		await editor(page).waitFor();
@@ -248,7 +248,8 @@ describe("actions for keys in Chromium", () => {
 		const { SecretID: secret } = await agent.client.acl.createToken({ Policies: [{ Name: "read" }] }, root);
 		const page = await ui.open(`dc1/kv/app/web.json#token=${secret}`);
 		const refused = (name: string) => page.getByRole("button", { name, exact: true, disabled: true });
-		// This button moves "Edit" when the history arrives, and a forced click does not check what it hits.
+		// Wait for this button, because it shifts "Edit" when the history arrives, and a forced click does not check what
+		// it hits.
 		await refused("Undo last change…").waitFor();
 		await refused("Edit").click({ force: true });
 		await page.getByText('This token needs key:write for "app/web.json".').waitFor();

@@ -14,7 +14,7 @@ import {
 
 const host = newHost();
 
-/** Its spaces, line breaks and missing last line break must stay. */
+/** The spaces, the line breaks and the missing final newline must be preserved. */
 const original = '{\r\n  "port" :80,\r\n\t"workers":   4\r\n}';
 const flags = 18446744073709551615n;
 
@@ -33,7 +33,7 @@ async function replaceWord(page: Page, from: string, to: string): Promise<void> 
 	await page.keyboard.type(to);
 }
 
-/** The browser reports each answer for a key that does not exist. */
+/** Ignores the errors that the browser reports for keys that do not exist. */
 function ignoreMissing(): void {
 	ui.problems.splice(0, Infinity, ...ui.problems.filter((each) => !each.includes("404")));
 }
@@ -44,7 +44,7 @@ async function submit(page: Page, title: string, verb: string): Promise<void> {
 	await dialog(page, title).waitFor({ state: "detached" });
 }
 
-/** Keys with flags, folder marks, and an index that tells whether they were written together. */
+/** Lists the keys in a folder, including folder markers, with their values and flags. */
 const listOf = async (folder: string) =>
 	(await agent.client.kv.list(folder)).value.map(({ Key: key, Value: value, Flags: itsFlags }) =>
 		[key.slice(folder.length), value, itsFlags].join(" "),
@@ -54,7 +54,7 @@ describe("keys in Chromium", () => {
 	beforeAll(async () => {
 		agent = await startDevAgent(discoWords, host);
 		await agent.client.kv.put("logo", new Uint8Array([0xff, 0xd8, 0x41]));
-		// The client would write `odd/name`.
+		// Use fetch, because the client would normalize the key to `odd/name`.
 		await fetch(`http://${host}:8500/v1/kv/odd%2F%2Fname`, { method: "PUT", body: "an odd name" });
 		await put("prod/", 300, (number) => (number === 0 ? "empty/" : `key-${number}`));
 		for (let part = 0; part < 25; part++) await put(`many/${part}/`, 4_000, (number) => `setting-${number}`);

@@ -67,7 +67,7 @@ describe("services and nodes in Chromium", () => {
 			const heights = await Promise.all(
 				(await page.getByRole("row").all()).map(async (each) => (await each.boundingBox())?.height ?? 0),
 			);
-			// An open instance leaves room for the others.
+			// An expanded instance leaves room for the others.
 			expect(Math.max(...heights)).toBeLessThan(200);
 		},
 	);
@@ -104,7 +104,7 @@ describe("services and nodes in Chromium", () => {
 		await page.getByText("for good").waitFor();
 		await register("web-3", "passing", "200 OK");
 		await row(page, /^Healthy web-3/).waitFor();
-		// The whole row opens, also at its address.
+		// Clicking anywhere on the row expands it, even on its address.
 		await row(page, /^Healthy web-4/)
 			.getByText("10.0.0.7:8080")
 			.click();
@@ -208,7 +208,7 @@ describe("services and nodes in Chromium", () => {
 		await row(page, /^Select many-1 /).waitFor();
 		expect(Number(await table.getAttribute("aria-rowcount"))).toBeGreaterThan(5_000);
 		const drawnMax = 100;
-		// The table has 100 rows until it was painted and measured.
+		// The table has 100 rows until it has been painted and measured.
 		await eventually("only the rows near the window", async () => (await page.getByRole("row").count()) < drawnMax);
 		await page.evaluate("scrollTo(0, document.documentElement.scrollHeight)");
 		await row(page, /^Select web /).waitFor();

@@ -30,7 +30,7 @@ let other: Background;
 let dying: Background;
 let ui: UiBrowser;
 
-/** Starts a client agent, and registers services at it. */
+/** Starts a client agent, and registers services with it. */
 async function startClient(node: string, address: string, services: readonly object[]): Promise<Background> {
 	const [program, ...words] = discoWords;
 	const options = ["-node", node, "-bind", address, "-client", address, "-data-dir", join(dir, node)];
@@ -201,7 +201,7 @@ describe("actions for other nodes in Chromium", () => {
 	);
 
 	it("drains an instance, and deregisters it", async () => {
-		// As if a search had led here.
+		// Open the page as if a search had led here.
 		const page = await ui.open("dc1/services/web?filter=web-2");
 		expect(await page.getByRole("searchbox").inputValue()).toBe("web-2");
 		await button(page, "Details of web-2@node-7").click();

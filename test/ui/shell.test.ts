@@ -32,7 +32,7 @@ const prepare = async () => {
 const match = (page: Page, name: string | RegExp) =>
 	page.getByRole("listbox", { name: "Matches" }).getByRole("option", { name });
 
-/** Presses keys one after the other. After each of them, the element with the focus must be recognisable. */
+/** Presses keys one after the other. After each key, the focused element must be visibly marked. */
 async function press(page: Page, ...keys: readonly string[]): Promise<void> {
 	for (const key of keys) {
 		await page.keyboard.press(key);
@@ -154,7 +154,7 @@ describe("the frame of the web UI in Chromium", () => {
 	it("loads newer pages once the tab is hidden", async () => {
 		const page = await ui.open("dc1/services");
 		await page.getByRole("row", { name: "web" }).waitFor();
-		// As if the agent had been updated while it was away.
+		// Pretend that the agent was upgraded while it was unavailable.
 		await page.route(/\/ui\/dc1\/$/, (route) => route.fulfill({ body: "newer" }));
 		await agent.stop();
 		agent = await startDevAgent(discoWords, host, options);
@@ -225,7 +225,7 @@ describe("the frame of the web UI in Chromium", () => {
 		await ui.leave();
 	});
 
-	it("opens the first match even if Enter was pressed before the answer", async () => {
+	it("opens the first match even if Enter was pressed before the response arrives", async () => {
 		const page = await ui.open("dc1/services");
 		await page.getByRole("heading", { name: "Services" }).waitFor();
 		await page.keyboard.press("Control+k");

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
-// The budgets are not a part of the build, because a user's Node may compress a little worse than ours.
+// The budgets are not enforced by the build, because a user's Node may compress slightly worse than ours.
 
 const directory = "dist/ui/assets";
 const assets = readdirSync(directory).filter((name) => !/\.(gz|br)$/.test(name));

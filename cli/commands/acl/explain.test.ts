@@ -30,7 +30,7 @@ service "web" { policy = "write" }
 };
 for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
 
-/** Runs `disco acl explain`. `+web` stands for `-rules FOLDER/web`, and FOLDER is removed from the output, too. */
+/** Runs `disco acl explain`. `+web` is short for `-rules DIR/web`, and DIR is stripped from the output. */
 async function explain(line: string, stdin = "", env: Readonly<Record<string, string>> = {}) {
 	const args = line
 		.split(" ")
@@ -83,7 +83,7 @@ Allowed with
 		expect(stdout).toContain('Does not match\n  key "config/" { policy = "write" }\n    web, line 6: key covers only');
 	});
 
-	it("answers several questions in one go", async () => {
+	it("explains several requests in one call", async () => {
 		const { exitCode, stdout } = await explain("-format=json +web key:read app/a operator:read key:write-prefix app/");
 		expect(exitCode).toBe(2);
 		const plain = { Overruled: [], Blocking: [], Missing: "", TooNarrow: null };
@@ -192,7 +192,10 @@ Allowed with
 });
 
 describe("disco acl explain with an agent", () => {
-	/** Explains a line with an agent that gives these answers, by method and path, and returns the bodies that it received, too. */
+	/**
+	 * Runs the command against a fake agent with these responses, keyed by method and path. Also returns the request
+	 * bodies that the agent received.
+	 */
 	async function ask(line: string, responses: Readonly<Record<string, unknown>>) {
 		const bodies: unknown[] = [];
 		const server = createServer((request, response) => {
@@ -215,7 +218,7 @@ describe("disco acl explain with an agent", () => {
 		}
 	}
 
-	it("explains the request of another token, and lists what its answer hides", async () => {
+	it("explains the request of another token, and lists what its response hides", async () => {
 		const response = {
 			Allowed: true,
 			Smallest: "",

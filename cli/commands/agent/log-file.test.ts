@@ -78,7 +78,7 @@ it("begins a new file when another program has moved or removed it", () => {
 	]);
 });
 
-it("says which folder is missing", () => {
+it("says which directory is missing", () => {
 	const settings = { path: join(dir, "none", "agent.log"), sizeBytesMax: 0, ageMsMax: 1000, filesMax: 0 };
 	expect(() => openLogFile(settings, parts(new FakeClock()))).toThrow(/log_file .*none.* cannot be written/);
 });

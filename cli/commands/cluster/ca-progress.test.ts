@@ -12,7 +12,7 @@ it("says nothing if no replacement is in progress", () => {
 	expect(progressText({ ...status, Step: "none", Waiting: [] })).toBe("");
 });
 
-it("names the agents that still need the old authority, and what to do about each kind", () => {
+it("lists the agents that still need the old CA, and what to do about each kind", () => {
 	const waiting = [agent("s1", { Reachable: true }), agent("web7"), agent("old1", { Consul: true })];
 	const text = progressText({ ...status, Step: "renew", Waiting: waiting });
 	expect(text).toMatch(/^Not ready yet: s1$/m);

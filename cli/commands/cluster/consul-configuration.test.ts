@@ -22,7 +22,7 @@ const admission = {
 	Tokens: { Agent: "agent-token", DNS: "dns-token" },
 };
 
-it("writes the files into any folder, readable only for its owner, and keeps an existing data folder", () => {
+it("writes the files to any directory, readable only by the owner, and keeps an existing data directory", () => {
 	const dir = join(base, `it's $HOME "here"`);
 	const script = installScript(consulFiles(admission, { dir, privateKey: "private\n" }), { dir, node: "web1" });
 	const run = () => spawnSync("sh", ["-c", script], { encoding: "utf8" });
@@ -44,7 +44,8 @@ it("uses other ports and domains, and lets plain gossip in while the cluster is 
 	const settings = JSON.stringify(settingsOf({}));
 	for (const part of ["example.org", "8305", "auto_encrypt"]) expect(settings).toContain(part);
 	expect(settings).not.toMatch(/cert_file|encrypt_verify/);
-	// It must encrypt from the start: nobody restarts it again before the others refuse plain gossip.
+	// The agent must encrypt from the start, because it is not restarted before the others begin to reject plaintext
+	// gossip.
 	for (const Stage of ["joined", "used"])
 		expect(JSON.stringify(settingsOf({ Stage })).match(/encrypt_verify_\w+/g)).toEqual(["encrypt_verify_incoming"]);
 	expect(JSON.stringify(settingsOf({ Stage: "required" }))).not.toContain("encrypt_verify");

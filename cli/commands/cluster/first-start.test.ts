@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { Client } from "../../../client/index.ts";
 import { joinLines } from "./first-start.ts";
 
-it("prints lines that work on both further servers, and on several clients", async () => {
+it("prints lines that work on both additional servers, and on several clients", async () => {
 	const createJoinToken = async ({ Kind: kind, Uses: uses }: { Kind: string; Uses?: number }) => ({
 		Token: `${kind}-${uses}`,
 	});

@@ -27,7 +27,10 @@ function step(): void {
 	if (--stepsLeft === 0) throw new Error("killed");
 }
 
-/** Every write of these commands ends by renaming or removing a file. The command can be killed before and after that. */
+/**
+ * Every write by these commands ends with renaming or removing a file. This wrapper lets the test kill the command
+ * before or after that step.
+ */
 function interruptible<Given extends readonly unknown[], Result>(act: (...given: Given) => Promise<Result>) {
 	return async (...given: Given): Promise<Result> => {
 		step();
@@ -37,7 +40,7 @@ function interruptible<Given extends readonly unknown[], Result>(act: (...given:
 	};
 }
 
-/** Starts a server that admits only the first agent that asks, however often it does. */
+/** Starts a server that admits only the first agent to ask, and accepts any number of retries from that agent. */
 async function startAdmitting() {
 	const validity = { days: 90, nowMs: Date.now() };
 	const ca = createCa({ commonName: "disco dc1" }, validity);
@@ -94,7 +97,10 @@ afterAll(() => {
 	rmSync(dir, { recursive: true });
 });
 
-/** Runs a command with `-prepare`, interrupts it at every step in turn, and then runs it again. `check` looks at the result. */
+/**
+ * Runs a command with `-prepare`, interrupts it at each step in turn, and then runs it again. `check` verifies the
+ * result.
+ */
 async function interrupted(command: Command, words: readonly string[], check: (place: Place) => Promise<void> | void) {
 	for (let steps = 1; ; steps++) {
 		const name = `${words[0]?.replaceAll(/\W/g, "").slice(0, 8)}-${steps}`;

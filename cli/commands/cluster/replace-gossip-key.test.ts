@@ -8,7 +8,10 @@ afterEach(() => void vi.useRealTimers());
 const member = (Name: string, build: string, Status = 1) => ({ Name, Status, Tags: { id: Name, build, role: "node" } });
 const present = member("a", "1.14.4:0.2.0:disco");
 
-/** Replaces the key in a pool whose first attempts to install one fail with these errors. Returns the keys that were sent by gossip. */
+/**
+ * Replaces the key in a pool where the first install attempts fail with `errors`. Returns the keys that were sent by
+ * gossip.
+ */
 async function replaced({
 	members = [present],
 	errors = [] as Error[],

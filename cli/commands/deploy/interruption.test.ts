@@ -5,7 +5,10 @@ import { watchInterruption } from "./interruption.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** Returns an interruption, and a function that calls its listener, so that no other listener of this process runs. */
+/**
+ * Returns an interruption and a function that calls its listener directly, so that the process's other listeners do not
+ * run.
+ */
 function watch(io = processIo) {
 	const on = vi.spyOn(process, "on").mockReturnThis();
 	const kill = vi.spyOn(process, "kill").mockReturnValue(true);

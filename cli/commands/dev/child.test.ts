@@ -9,7 +9,10 @@ import { startGuard } from "./guard.ts";
 const dir = () => join(mkdtempSync(join(tmpdir(), "disco-dev-")), ".disco");
 const guardOf = (path: string) => startGuard({ data: join(path, "data"), removable: [path] });
 
-/** Returns the state of a process: `Z` if it has ended but its parent has not noticed, and an empty text if it does not exist. */
+/**
+ * Returns the state of a process: `Z` if it has exited but has not been reaped, or an empty string if it does not
+ * exist.
+ */
 function state(pid: number): string {
 	try {
 		const stat = readFileSync(`/proc/${pid}/stat`, "utf8");

@@ -13,7 +13,7 @@ afterEach(() => {
 	rmSync(root, { recursive: true });
 });
 
-it("puts the balancer's data into a private temporary folder, and leaves nothing behind", () => {
+it("puts the balancer's data into a private temporary directory, and leaves nothing behind", () => {
 	vi.stubEnv("TMPDIR", root);
 	const { data, release } = takeDir(join(root, "a", "b"));
 	expect(dirname(data)).toBe(root);
@@ -22,7 +22,7 @@ it("puts the balancer's data into a private temporary folder, and leaves nothing
 	expect(readdirSync(root)).toEqual([]);
 });
 
-it("puts the balancer's data next to the rendered file if there is no temporary folder", () => {
+it("puts the balancer's data next to the rendered file if there is no temporary directory", () => {
 	vi.stubEnv("TMPDIR", join(root, "missing"));
 	const dir = join(root, "a");
 	const { data, release } = takeDir(dir);
@@ -31,9 +31,12 @@ it("puts the balancer's data next to the rendered file if there is no temporary 
 	expect(existsSync(dir)).toBe(false);
 });
 
-it.each(["x".repeat(100), "a,b c"])("avoids the temporary folder %s, in which HAProxy cannot have a socket", (name) => {
-	vi.stubEnv("TMPDIR", join(root, name));
-	const { data, release } = takeDir(join(root, "a"));
-	release();
-	expect(dirname(data)).toBe("/tmp");
-});
+it.each(["x".repeat(100), "a,b c"])(
+	"avoids the temporary directory %s, in which HAProxy cannot create a socket",
+	(name) => {
+		vi.stubEnv("TMPDIR", join(root, name));
+		const { data, release } = takeDir(join(root, "a"));
+		release();
+		expect(dirname(data)).toBe("/tmp");
+	},
+);

@@ -40,7 +40,7 @@ const check = (change: Partial<HealthCheck>) => ({
 		},
 	] as Facts["unhealthy"],
 });
-/** Returns the facts of a cluster of these servers, of which those in `lost` have failed. */
+/** Returns the facts for a cluster of these servers, in which the servers in `lost` have failed. */
 function cluster(names: readonly string[], lost: readonly string[] = []): Partial<Facts> {
 	return {
 		leader: names.length - lost.length > names.length / 2 ? `${names[0]}:8300` : "",
@@ -176,7 +176,7 @@ it.each([
 	expect(advice).toContain("keep the data directories of n1");
 	expect(advice).toContain("/data/raft/peers.json");
 	expect(advice).toContain('[{"id":"n1","address":"n1:8300","non_voter":false}]');
-	// The text names these only to say that they must not be used.
+	// The advice mentions these only to warn against using them.
 	expect(advice.match(/force-leave|remove-peer|-bootstrap/g)).toHaveLength(3);
 });
 

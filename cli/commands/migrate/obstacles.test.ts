@@ -70,7 +70,7 @@ describe("obstacles of a move", () => {
 		expect(codes(changed)).toEqual(expected);
 	});
 
-	it("name content that would be lost, but not former values of keys", () => {
+	it("include content that would be lost, but not previous values of keys", () => {
 		expect(codes({}, [["Peering", 2]])).toEqual(["CONTENT_LEFT_OUT?"]);
 		expect(codes({}, [["kv-revision", 1]])).toEqual([]);
 	});

@@ -11,7 +11,7 @@ const server = (Node: string, Address: string, Leader = false): RaftServer => {
 	return { ID: Node, Node, Address, Leader, ProtocolVersion: "3", Voter: true };
 };
 const servers = [server("old-1", "[fd00::1]:8300", true), server("old-2", "[fd00::2]:8300")];
-/** The answer of the old leader while it leads. */
+/** The old leader's response while it is still the leader. */
 const led = "[fd00::1]:8300";
 const member = (Name: string, Addr: string, Port: number) => ({ Name, Addr, Port, Status: 1, Tags: {} });
 const side = {
@@ -26,7 +26,7 @@ const side = {
 	joinAddresses: ["[fd00::8]:8301"],
 } as unknown as Side;
 
-/** Moves between servers that only note what they are asked. */
+/** Runs a migration between fake servers that only record the calls they receive. */
 async function tried({
 	leaders,
 	stopCommand,
@@ -37,13 +37,13 @@ async function tried({
 }: {
 	readonly leaders: readonly string[];
 	readonly stopCommand: string;
-	/** Members of the new servers' pool before the move. */
+	/** Members of the new servers' pool before the migration. */
 	readonly strangers?: readonly object[];
-	/** Whether the first server still runs after its stop command. */
+	/** Whether the first server keeps running for a while after its stop command. */
 	readonly isStopping?: boolean;
-	/** Terms of the newest entry in the old leader's log, until it stays the same. */
+	/** Successive terms of the newest entry in the old leader's log, until the term settles. */
 	readonly terms?: string[];
-	/** Indexes of the first snapshots; later ones have everything. */
+	/** Indexes of the first snapshots. Later snapshots are up to date. */
 	readonly savedIndexes?: string[];
 }) {
 	const done: string[] = [];

@@ -46,7 +46,7 @@ test("says why other routes lose", () => {
 	]);
 });
 
-test("sums the balancers, names those that disagree, and ignores a balancer's former process", () => {
+test("sums the balancers, names those that disagree, and ignores a balancer's previous process", () => {
 	const failing = route("a.test", { State: "down", Problems: ["no answer"] });
 	const tools = [
 		balancer("one", [route("a.test"), route("b.test")], "2"),

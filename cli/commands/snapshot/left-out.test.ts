@@ -8,7 +8,7 @@ function bytes(...values: readonly Value[]): Uint8Array {
 	return writer.finish();
 }
 
-/** Returns the state of a snapshot of Consul with these records, each with its type. */
+/** Encodes the state of a Consul snapshot from these pairs of type and record. */
 function stateOf(...records: readonly (readonly [number, Value])[]): Uint8Array {
 	const head = encode(struct({ LastIndex: u64 }), { LastIndex: 9 });
 	return Buffer.concat([head, ...records.flatMap(([type, value]) => [Uint8Array.of(type), bytes(value)])]);

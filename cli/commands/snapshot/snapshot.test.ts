@@ -19,7 +19,7 @@ it("reads keys and sizes of a state, and tells one that is cut short", () => {
 	expect(isDiscoState(state)).toBe(true);
 	const records = [...stateRecords(state)];
 	expect(records.map(({ name, content }) => `${name} ${keyOf(content)}`)).toEqual(["kv a/b", `kv ${long}`]);
-	// The other two bytes are the version at the beginning and the end mark.
+	// The other two bytes are the leading version and the end marker.
 	expect(records.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)).toBe(state.length - 2);
 	expect(() => [...stateRecords(state.subarray(0, -10))]).toThrow(/truncated/);
 });

@@ -14,7 +14,7 @@ it.each([
 	expect(hideSecrets(text)).toBe(shown);
 });
 
-it("hides the secrets of an answer and keeps everything else", () => {
+it("hides the secrets in a response and keeps everything else", () => {
 	const check = {
 		CheckID: "c",
 		Output: "http://u:SECRET@h/",

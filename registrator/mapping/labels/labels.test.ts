@@ -7,7 +7,7 @@ import { parseDialects, traefikSettings } from "./index.ts";
 import { rowOf } from "./rows.ts";
 import { table } from "./table.ts";
 
-/** The Meta that only balancers read is left out. */
+/** Maps a container to services, omitting the Meta that only balancers read. */
 function map(draft: ContainerDraft, dialects = "nginx-proxy, Traefik", more: Partial<MappingOptions> = {}) {
 	const options = { ...plainMapping, internal: true, explicit: true, dialects: parseDialects(dialects), ...more };
 	const { services, warnings } = servicesFromContainer(parseContainer(inspectResponse(draft)), undefined, "", options);
@@ -486,7 +486,7 @@ describe("Traefik", () => {
 		expect(map({ labels }, "traefik", { traefik }).services).toMatchObject([{ meta }]);
 	});
 
-	test("variables name further entry points and login services", () => {
+	test("variables define additional entry points and forward auth services", () => {
 		const traefik = traefikSettings({
 			DISCO_TRAEFIK_ENTRY_POINTS: "Public=websecure",
 			DISCO_TRAEFIK_LOGINS: "sso=web:4181",

@@ -10,7 +10,7 @@ const inspect = inspectResponse({
 });
 const nowhere = () => Promise.reject(new Error("no documents here"));
 
-describe("a template over Docker's answer", () => {
+describe("a template over Docker's response", () => {
 	test.each([
 		["prod,x", "prod,x"],
 		["{{.Name}},{{.Config.Image}}", "/rg-a,acme/foobar:1.2"],

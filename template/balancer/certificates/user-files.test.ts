@@ -72,7 +72,7 @@ test.each<[string, Record<string, string | Buffer>]>([
 	expect([served(), dir.problem]).toEqual([pem, undefined]);
 });
 
-test("chooses the newest certificate in certbot's folder", async () => {
+test("chooses the newest certificate in certbot's directory", async () => {
 	const old = issue(["shop.example.com"], 5);
 	mkdirSync(join(path, "live/shop"), { recursive: true });
 	symlinkSync("../../archive/shop/fullchain2.pem", join(path, "live/shop/fullchain.pem"));
@@ -94,7 +94,7 @@ test("a wildcard matches one label, and loses against a valid exact name", async
 	expect(dir.find("shop.example.com", nowMs + 20 * 86_400_000).pair?.certificate.pem).toBe(wildcard.pem);
 });
 
-test("keeps a pair while it is half replaced or the folder is gone, and forgets a removed one", async () => {
+test("keeps a pair while it is half replaced or the directory is gone, and forgets a removed one", async () => {
 	await save({ "a.crt": chain, "a.key": key });
 	const next = issue(["shop.example.com"], 20);
 	await save({ "a.crt": next.cert + middle.certificate });

@@ -29,7 +29,7 @@ test("a machine that was linked across the internet gets no clear text after the
 	await files.write(await files.read(silentLogger));
 	rmSync(join(dir, "link.json"));
 
-	// Without peers, the link uses neither the network nor HAProxy.
+	// Without peers, the mTLS link uses neither the network nor HAProxy.
 	const world = { log: silentLogger, runDir: dir, node: () => "own", onChange() {} };
 	const link = new Link(routesConfig({ config: "file", "data-dir": dir }), world as never);
 	await link.start();

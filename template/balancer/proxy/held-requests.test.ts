@@ -3,7 +3,10 @@ import { nodeClock } from "../../../lib/node/index.ts";
 import { heldRequestsEnded } from "./held-requests.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-/** Returns whether a reload waits for one request of a route whose only instance is reached in this way, and takes no requests. */
+/**
+ * Returns whether a reload waits for a single request on a route whose only instance is reached via `way` and accepts
+ * no requests.
+ */
 function waits(way: string) {
 	const route = { isAvailable: true, claims: [{ instance: { Link: { way } } }] };
 	const snapshot = { backends: new Map([[1, { route, backend: { name: "route_1_a0", servers: [] } }]]) };

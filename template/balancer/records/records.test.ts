@@ -47,7 +47,7 @@ test("a wildcard covers the hosts that do not hide it", () => {
 	]);
 });
 
-/** `#NAME` is the mark of a cluster. Ours has used the addresses `old` and `new`. */
+/** `#NAME` is a cluster's ownership marker. Our cluster has used the addresses `old` and `new`. */
 function plan(present: string, need: Need, adopts = false, name = "a.org") {
 	const records = words(present).map(
 		(word): StoredRecord => ({ name, type: word.startsWith("#") ? "TXT" : "A", value: word.replace("#", markPrefix) }),

@@ -24,7 +24,7 @@ const step = fc.record({
 	stored: fc.constantFrom("nothing", "nothing", "owners", "owners", "other owner", "reservation"),
 });
 
-/** Leaves out what depends on the order in which the hosts are built. */
+/** Strips everything that depends on the order in which the hosts are built. */
 function essence({ routes, refused, authServices, owners, ...rest }: RouteTable) {
 	return {
 		...rest,
@@ -82,7 +82,7 @@ test("an updated table equals one that is built from all claims", () => {
 			updated = updateTable(input, updated);
 			last = updated.table;
 			expect(essence(last)).toEqual(essence(wanted));
-			// Each key keeps its number, and a new key gets one that the last table did not use.
+			// Each key keeps its number, and a new key gets a number that the previous table did not use.
 			const both = new Map([...numbers, ...numbersOf(last)]);
 			expect([...numbers].filter(([key, number]) => both.get(key) !== number)).toEqual([]);
 			expect(new Set(both.values()).size).toBe(both.size);

@@ -3,7 +3,7 @@ import type { Client, WatchQuery } from "../../../client/index.ts";
 import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import { responses } from "./following.ts";
 
-it("a failed read is no longer reported soon after the agent answers again, although nothing has changed", async () => {
+it("stops reporting a failed read soon after the agent recovers, even if nothing has changed", async () => {
 	const [clock, ended] = [new FakeClock(), new AbortController()];
 	const waits: number[] = [];
 	let problem: string | undefined;

@@ -12,7 +12,7 @@ const [works, fails, hangs]: readonly [Outcome, Outcome, Outcome] = [
 	{ Waiting: 1 },
 ];
 
-/** Simulates a route with round robin, which gets some requests between two readings. */
+/** Simulates a round-robin route that receives a few requests between counter readings. */
 function simulate(size: number, { perReading = 6, readingMs = 100 } = {}) {
 	const ejector = new Ejector();
 	const instances = Array.from({ length: size }, (_, at) => ({
@@ -29,7 +29,7 @@ function simulate(size: number, { perReading = 6, readingMs = 100 } = {}) {
 		nowMs,
 	);
 
-	/** Returns each change of the ejected instances, with its time in seconds. */
+	/** Returns each change to the set of ejected instances, with its time in seconds. */
 	function run(seconds: number, outcome: (id: string, request: number) => Outcome) {
 		const changes: [ids: string, second: number][] = [];
 		for (const endMs = nowMs + 1_000 * seconds; nowMs < endMs; ) {
@@ -76,7 +76,7 @@ it("ejects for a backlog only if it lasts", () => {
 	expect(run(0.3, only("a", hangs))).toEqual([["a", 0]]);
 });
 
-it.each([fails, hangs])("readmits at once when the others have this outcome: %o", (outcome) => {
+it.each([fails, hangs])("readmits immediately when the others have this outcome: %o", (outcome) => {
 	const { run } = simulate(3);
 	run(3, only("a", fails));
 	expect(run(1, only("bc", outcome))[0]).toEqual(["", 3]);

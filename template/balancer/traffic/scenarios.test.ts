@@ -5,7 +5,7 @@ import { type Application, type Reply, SimulatedSite } from "./testing/simulated
 const [ok, notFound, error]: readonly [Reply, Reply, Reply] = [{ status: 200 }, { status: 404 }, { status: 500 }];
 const hang: Reply = { status: 200, ms: Infinity };
 
-/** Returns an application from the replies to paths with these beginnings, and the reply to all others. */
+/** Returns an application that picks its reply by path prefix, and returns `other` for all other paths. */
 function app(other: Reply, byPrefix: Readonly<Record<string, Reply>> = {}): Application {
 	return (path) => Object.entries(byPrefix).find(([prefix]) => path.startsWith(prefix))?.[1] ?? other;
 }
@@ -27,7 +27,7 @@ type Verdict = SimulatedSite["verdict"];
 interface Scenario {
 	readonly visitors: readonly Visitors[];
 	readonly healthy: Application;
-	/** The twin, and the verdict that a person would give. */
+	/** The broken twin of the application, and the verdict that a person would give it. */
 	readonly broken: readonly [Application, Verdict];
 	readonly replicas?: number;
 	readonly options?: RouteOptions;
@@ -153,7 +153,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
 	},
 };
 
-/** Returns a function that sends the visitors home. */
+/** Starts the visitors and returns a function that stops them. */
 function startVisitors(site: SimulatedSite, groups: readonly Visitors[]): () => void {
 	const stops = groups.map(([clients, everyMs, ...paths], group) =>
 		site.every(everyMs, (round) => {

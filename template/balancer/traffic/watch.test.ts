@@ -7,7 +7,10 @@ import type { RouteDriver } from "../proxy/driver.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import { TrafficWatch } from "./watch.ts";
 
-/** Runs a watch over routes with two instances for ten seconds, in which each logs a line every 50 ms. Returns its commands. */
+/**
+ * Watches routes of two instances for ten seconds, during which each logs a line every 50 ms. Returns the commands
+ * sent.
+ */
 async function commandsFor(routeCount: number, hasFailed: boolean): Promise<readonly string[]> {
 	const claims = ["a", "b"].map((ID) => ({ instance: { ID, Node: "m1" } }));
 	const routes = Array.from({ length: routeCount }, (_, at) => ({

@@ -43,7 +43,7 @@ describe("passwords", () => {
 });
 
 describe("keys and certificates", () => {
-	it("an authority signs a certificate for names and addresses", () => {
+	it("a CA signs a certificate for names and addresses", () => {
 		const text = render(
 			'{{ $ca := sprig_genCA "my-ca" 10 }}{{ $c := sprig_genSignedCert "web" (sprig_list "10.0.0.1" "::1") (sprig_list "web.local") 5 $ca }}' +
 				"{{ $ca.Cert }}|{{ $c.Cert }}|{{ $c.Key }}",

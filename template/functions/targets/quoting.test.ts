@@ -29,7 +29,7 @@ const texts = [
 	],
 ];
 
-/** Reads the quoted text with the target's own parser, which must return the original text. */
+/** Parses the quoted text with the target's own parser, which must return the original text. */
 const readers: Readonly<Record<string, (quoted: string) => unknown>> = {
 	json: JSON.parse,
 	yaml: (quoted) => (parseYaml(`a: ${quoted}\nb: 1`) as { readonly a: unknown }).a,

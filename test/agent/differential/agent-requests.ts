@@ -16,7 +16,9 @@ import {
 	weights,
 } from "./words.ts";
 
-/** Each agent runs the first probe at a random moment of the interval, and its result would be a difference. */
+/**
+ * Each agent runs the first probe at a random point in the interval, so a probe result would show up as a difference.
+ */
 const rarely = "500h";
 
 function agentCheck(dice: Dice, withName: boolean) {
@@ -57,7 +59,10 @@ function agentCheck(dice: Dice, withName: boolean) {
 	};
 }
 
-/** Each ID always has the same name and tags, because disco updates the checks of a changed service, and Consul does not. */
+/**
+ * Each ID always has the same name and tags, because disco updates the checks of a changed service, and Consul does
+ * not.
+ */
 const instances = [
 	{ Name: "web" },
 	{ Name: "web-db", Tags: null },

@@ -12,8 +12,8 @@ export interface Pair {
 }
 
 /**
- * Starts the real Consul at `NETWORK.1` and disco at `NETWORK.2`. Both are servers with the name `n1`. With `managementToken`, they deny
- * everything by default, and requests without a token have this one.
+ * Starts the real Consul at `NETWORK.1` and disco at `NETWORK.2`. Both are servers named `n1`. With `managementToken`,
+ * they deny everything by default, and that token is sent with requests that have none.
  */
 export async function startPair(
 	network: string,
@@ -59,8 +59,8 @@ export async function startPair(
 }
 
 /**
- * Changes the agent's node and changes it back, so that its `ModifyIndex` is a new one. Consul has created the node with one write or with two,
- * depending on whether its leader or its agent was faster.
+ * Changes the agent's node and changes it back, so that it gets a new `ModifyIndex`. This is needed because Consul
+ * creates the node in one write or two, depending on whether its leader or its agent is faster.
  */
 async function rewriteOwnNode(side: Sides[number]): Promise<void> {
 	const ownNode = async () => JSON.parse((await side.send({ method: "GET", path: "/v1/catalog/nodes" })).body)[0];

@@ -1,6 +1,6 @@
 import type { WireReply } from "./sides.ts";
 
-/** A difference between two answers to the same request. */
+/** A difference between two responses to the same request. */
 export interface Difference {
 	readonly kind: "status" | "header" | "body" | "text" | "index";
 	readonly where: string;
@@ -23,9 +23,9 @@ const headersLeftOut = new Set([
 const indexHeader = "X-Consul-Index";
 const isIndexField = /(?:^|\.)(?:CreateIndex|ModifyIndex|Index)$/;
 
-/** Compares the answers of two agents that get the same sequence of requests. */
+/** Compares the responses of two agents that receive the same sequence of requests. */
 export class Comparer {
-	/** The common name, such as `{s0}`, of each ID, for both sides. */
+	/** Maps each ID to its shared name, such as `{s0}`. There is one map per side. */
 	readonly #names: readonly [Map<string, string>, Map<string, string>] = [new Map(), new Map()];
 	/** Our index for each index of the reference. */
 	readonly #indexes = new Map<number, number>();
@@ -42,7 +42,7 @@ export class Comparer {
 		this.#names[1].set(name, ours);
 	}
 
-	/** Returns a request's text with the IDs of one side instead of the common names. */
+	/** Replaces the shared names in a request's text with the IDs of one side. */
 	fill(text: string, side: 0 | 1): string {
 		return text.replaceAll(/\{\w+\}/g, (name) => this.#names[side].get(name) ?? name);
 	}
@@ -51,7 +51,7 @@ export class Comparer {
 		return this.#names[0].has(name);
 	}
 
-	/** Compares two answers. `unordered` means that the order of lists in them is not defined. */
+	/** Compares two responses. `unordered` means that the order of their lists is undefined. */
 	compare(reference: WireReply, ours: WireReply, unordered = false): readonly Difference[] {
 		const differences: Difference[] = [];
 		if (reference.status !== ours.status) {
@@ -93,7 +93,7 @@ export class Comparer {
 				reference.status !== 404 &&
 				/^X-(?:Cache|Consul-(?:Index|Knownleader|Effective))/.test(name);
 			if (name === indexHeader) {
-				// Only check this index. The records in the answer show to which write it belongs.
+				// Only check this index. The records in the response show which write it belongs to.
 				if (a !== undefined && b !== undefined) this.#knownIndex(Number(a), Number(b), name, differences);
 				else if (!optional) differences.push({ kind: "header", where: name, reference: a, ours: b });
 			} else if (a !== b && !optional) {
@@ -168,7 +168,7 @@ const meshFields = new Set([
 	"Peer",
 ]);
 
-/** Values that differ between agents, or hashes in another format. */
+/** Values that differ between agents, or hashes whose format differs. */
 const ownFields = new Set(["grpc_port", "grpc_tls_port", "ContentHash"]);
 
 function parse(text: string): unknown {
@@ -184,7 +184,7 @@ function isObject(value: unknown): value is Record<string, unknown> {
 	return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Sorts every list: by the creation of its elements if they have an index, otherwise by text. */
+/** Sorts every list, by creation index if its elements have one, and otherwise as text. */
 function sorted(value: unknown): unknown {
 	if (Array.isArray(value)) {
 		return value.map(sorted).sort((a, b) => (rank(a) < rank(b) ? -1 : rank(a) > rank(b) ? 1 : 0));
@@ -200,7 +200,7 @@ function rank(value: unknown): string {
 	return JSON.stringify(value);
 }
 
-/** Returns the names of all fields in their order, without those that can be missing. */
+/** Returns all field names in order, except those that can be missing. */
 function orderOf(value: unknown): string {
 	if (Array.isArray(value)) return value.map(orderOf).join("");
 	if (!isObject(value)) return "";

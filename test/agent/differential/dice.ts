@@ -1,6 +1,8 @@
 import type { WireRequest } from "./sides.ts";
 
-/** A request in which `{s0}` or `{q1}` stand for IDs from earlier answers. `gives` is the name for the ID in its own answer. */
+/**
+ * A request in which `{s0}` or `{q1}` stand for IDs from earlier responses. `gives` names the ID in its own response.
+ */
 export interface Step extends WireRequest {
 	readonly gives?: string;
 	/** Whether the reference's anti-entropy must run before the catalog can be compared again. */

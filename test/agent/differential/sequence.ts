@@ -8,7 +8,7 @@ import type { Side, WireReply } from "./sides.ts";
 /** The reference, and then disco. */
 export type Sides = readonly [Side, Side];
 
-/** Requests that show the state after each write. */
+/** Requests that read the state after each write. */
 const state = [
 	"/v1/health/state/any",
 	"/v1/catalog/nodes",
@@ -21,7 +21,7 @@ const state = [
 	...["alpha", "Beta", "ga.mma", "de%20lta", "n1"].map((node) => `/v1/catalog/node-services/${node}`),
 ];
 
-/** Answers whose lists have no defined order, because the IDs are random or the lists come from a map in Go. */
+/** Paths whose responses have lists in no defined order, because the IDs are random or the lists come from a Go map. */
 const unordered = /catalog\/services|session\/|\/query|agent\/health|agent\/checks/;
 
 /** Creates a comparer that ignores what each agent says about itself. */
@@ -30,8 +30,8 @@ export function comparerOf(sides: Sides): Comparer {
 }
 
 /**
- * Sends random requests and returns the first difference; undefined if there is none. With `tokens`, each request has one of them, and the
- * texts of refusals are compared, too.
+ * Sends random requests and returns the first difference, or undefined if there is none. With `tokens`, each request
+ * uses one of them, and denial messages are compared too.
  */
 export async function compareSequence(
 	sides: Sides,
@@ -56,7 +56,7 @@ export async function compareSequence(
 		if (step.gives !== undefined && theirs.status === 200 && own.status === 200) {
 			comparer.learn(step.gives, JSON.parse(theirs.body).ID, JSON.parse(own.body).ID);
 		}
-		// An invalid request of a token without permission may fail for either reason.
+		// A request that is both invalid and unauthorized may fail for either reason.
 		if (token !== undefined && isRefusal(theirs) && isRefusal(own) && theirs.status !== own.status) continue;
 		const compared = comparer.compare(theirs, own, unordered.test(step.path));
 		const differences = theirs.status === 403 ? compared : telling(compared, step);
@@ -73,8 +73,8 @@ function isRefusal({ status }: WireReply): boolean {
 }
 
 /**
- * Compares the answers that together show the whole state, and returns the first difference. `waits` means that the reference
- * needs a moment before it is up to date.
+ * Compares the responses that together cover the whole state, and returns the first difference. `waits` means that the
+ * reference needs a moment to catch up.
  */
 export async function compareState(sides: Sides, comparer: Comparer, waits: boolean) {
 	for (const path of state) {
@@ -84,7 +84,7 @@ export async function compareState(sides: Sides, comparer: Comparer, waits: bool
 	return undefined;
 }
 
-/** Returns the differences between the answers to one request, and the answers. */
+/** Sends one request to both sides, and returns the responses and their differences. */
 export async function compareResponses(sides: Sides, step: Step, comparer: Comparer) {
 	const [theirs, own] = await sendBoth(sides, step, comparer);
 	if (theirs === undefined) throw new Error(`the reference does not answer ${step.method} ${step.path}`);
@@ -105,7 +105,10 @@ async function sendBoth(
 	return Promise.all([sides[0].send(filled(0)).catch(() => undefined), sides[1].send(filled(1))]);
 }
 
-/** Repeats a read until the answers are equal, because the reference needs a moment to write an agent's registrations to its catalog. */
+/**
+ * Retries a read until the responses match, because the reference needs a moment to write an agent's registrations to
+ * its catalog.
+ */
 async function settled(sides: Sides, path: string, comparer: Comparer, waits: boolean) {
 	const step: Step = { method: "GET", path };
 	let differences: readonly Difference[] = [];

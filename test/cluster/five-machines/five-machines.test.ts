@@ -8,9 +8,11 @@ import { MachineCluster } from "./machine-cluster.ts";
 import { Programs } from "./programs.ts";
 import { replayOpenWithToken, replayWithToken } from "./recorded-suite.ts";
 
-// The life of a secure cluster, from two commands on machines without any file of disco to the replacement of every part, while each machine
-// runs a program that uses the cluster. No request of these programs may fail, although they repeat only what the documentation says.
-// It runs in the release suite. ../secure-cluster.test.ts and ../upgrade.test.ts are its short forms.
+// Tests the life cycle of a secure cluster, from two commands on fresh machines to the replacement of every part.
+// Meanwhile, each machine runs a program that uses the cluster. None of their requests may fail, even though they retry
+// only as the documentation recommends.
+//
+// This file runs in the release suite. ../secure-cluster.test.ts and ../upgrade.test.ts are its short versions.
 
 /** The first build with `disco cluster init`. */
 const firstCommit = "269bb5b";
@@ -20,7 +22,10 @@ const asRecorded = [...["-compat", "-enable-script-checks", "-hcl", 'telemetry {
 
 type Machines = readonly [Machine, Machine, Machine, Machine, Machine, Machine];
 
-/** Starts the cluster with `disco cluster init` on the first machine, and with the line that it offers on the four others. */
+/**
+ * Starts the cluster with `disco cluster init` on the first machine, and with the command that it prints on the other
+ * four.
+ */
 async function begin(cluster: MachineCluster, build: string): Promise<void> {
 	const [m1, m2, m3, m4, m5] = cluster.machines as Machines;
 	await cluster.found(m1, build);
@@ -54,7 +59,7 @@ async function live(cluster: MachineCluster, programs: Programs): Promise<void> 
 	await cluster.stop(m4);
 	cluster.start(m4, program, [...cluster.lineOf(m4), ...(isLong ? asRecorded : [])]);
 	await programs.progress();
-	// The recorded answers describe a cluster whose members do not change meanwhile.
+	// The recorded responses assume that the cluster's membership does not change.
 	await cluster.isWhole(m4);
 	expect(await replayWithToken(cluster, m4)).toEqual([]);
 	await programs.start(m6);
@@ -62,7 +67,7 @@ async function live(cluster: MachineCluster, programs: Programs): Promise<void> 
 	// Commands work on every machine.
 	expect(await m4.run([process.execPath, program, "members"])).toMatch(/^m6 .* alive /m);
 
-	// Nobody notices that the keys are replaced, and an agent that was off meanwhile gets them when it returns.
+	// Replacing the keys disturbs no program, and an agent that was down at the time gets them when it returns.
 	await programs.finish([m5]);
 	await cluster.stop(m5);
 	const repeated = programs.repeated().length;

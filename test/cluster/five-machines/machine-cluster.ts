@@ -6,7 +6,7 @@ import { SeparateNetworks } from "../separate-networks.ts";
 import { Machine } from "./machine.ts";
 
 const votersWanted = 3;
-/** Pause between questions that start a process each. */
+/** The pause between polls, each of which starts a process. */
 const pauseMs = 500;
 
 interface Health {
@@ -42,18 +42,18 @@ export class MachineCluster {
 		this.token = (await eventually("the profile", read)).token;
 	}
 
-	/** Returns the words after `disco` of the line that `disco cluster token create` prints for another machine. */
+	/** Returns the arguments of the `disco` command that `disco cluster token create` prints for another machine. */
 	async joinLine(machine: Machine, program: string, ...words: readonly string[]): Promise<readonly string[]> {
 		const line = await machine.run([process.execPath, program, "cluster", "token", "create", ...words]);
 		return line.trim().split(" ").slice(1);
 	}
 
-	/** Returns the words after `disco` with which the agent of a machine was started. */
+	/** Returns the `disco` arguments with which a machine's agent was started. */
 	lineOf(machine: Machine): readonly string[] {
 		return this.#lines.get(machine) ?? [];
 	}
 
-	/** Starts the agent of a machine, with the same line as before unless another one is given. */
+	/** Starts a machine's agent, by default with the same arguments as before. */
 	start(machine: Machine, program: string, line = this.lineOf(machine)): void {
 		this.#lines.set(machine, line);
 		const agent = machine.start([process.execPath, program, ...line]);
@@ -61,13 +61,13 @@ export class MachineCluster {
 		this.#all.push({ machine, agent });
 	}
 
-	/** Ends the agent as a service manager does. */
+	/** Stops the agent as a service manager does. */
 	async stop(machine: Machine): Promise<void> {
 		await this.#agents.get(machine)?.stop();
 		this.#agents.delete(machine);
 	}
 
-	/** Ends everything on a machine without a warning. */
+	/** Kills everything on a machine without warning. */
 	async lose(machine: Machine): Promise<void> {
 		this.#agents.delete(machine);
 		await machine.close();
@@ -79,7 +79,7 @@ export class MachineCluster {
 		await copyFile(profileOf(from), profileOf(to));
 	}
 
-	/** Waits until this machine's agent sees exactly the running agents, and all servers vote. */
+	/** Waits until this machine's agent sees exactly the running agents, and all servers are voters. */
 	async isWhole(machine: Machine): Promise<void> {
 		const names = [...this.#agents.keys()].map(({ name }) => name).toSorted();
 		const check = async () => {

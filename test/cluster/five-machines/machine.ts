@@ -4,12 +4,15 @@ import { type Background, background, type Outcome, outcome, succeed } from "../
 
 type Environment = Readonly<Record<string, string>>;
 
-/** Sets the host name and `/var/lib` of the new namespaces, and becomes the command. Arguments: host name, folder, command. */
+/**
+ * Sets the host name and `/var/lib` of the new namespaces, and execs the command. Arguments: host name, directory,
+ * command.
+ */
 const settle = 'echo "$1" >/proc/sys/kernel/hostname; mount --bind "$2/lib" /var/lib; shift 2; exec "$@"';
 
 /**
- * A machine with its own network, host name, data and home folder, so that several agents can run here with their defaults. Programs on it see
- * no environment variables of this process.
+ * A machine with its own network, host name, data directory and home directory, so that several agents can run here
+ * with their defaults. Its programs inherit no environment variables from this process.
  */
 export class Machine {
 	readonly name: string;
@@ -18,7 +21,7 @@ export class Machine {
 	readonly #prefix: readonly string[];
 	readonly #running = new Set<Background>();
 
-	/** `inside` is the beginning of a command that runs in the machine's network (`SeparateNetworks.inside`). */
+	/** `inside` is the prefix that runs a command in the machine's network (`SeparateNetworks.inside`). */
 	constructor(name: string, dir: string, inside: readonly string[]) {
 		const own = join(dir, name);
 		this.name = name;
@@ -29,7 +32,7 @@ export class Machine {
 		this.#prefix = [...inside, "unshare", "--mount", "--uts", ...clean, "sh", "-ec", settle, "sh", name, own];
 	}
 
-	/** Starts a program that runs until it is stopped, at the latest by `close`. */
+	/** Starts a program that runs until it is stopped or `close` is called. */
 	start(command: readonly string[], environment: Environment = {}): Background {
 		const [program = "", ...args] = this.#words(command, environment);
 		const started = background(program, args);
@@ -43,7 +46,7 @@ export class Machine {
 		return succeed(program, args);
 	}
 
-	/** Runs a command whose exit code may be any. */
+	/** Runs a command and accepts any exit code. */
 	outcome(command: readonly string[]): Promise<Outcome> {
 		const [program = "", ...args] = this.#words(command);
 		return outcome(program, args, { timeoutMs: 120_000 });
@@ -56,7 +59,7 @@ export class Machine {
 		return JSON.parse(await succeed(program, [...args, "-H", `X-Consul-Token: ${token}`, url])) as Response;
 	}
 
-	/** Ends all programs without a warning, like a power cut. */
+	/** Kills all programs without warning, like a power cut. */
 	async close(): Promise<void> {
 		await Promise.all([...this.#running].map((each) => each.stop("SIGKILL")));
 	}

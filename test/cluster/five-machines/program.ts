@@ -2,20 +2,21 @@ import { Resolver } from "node:dns/promises";
 import { clientOptionsFromEnvironment, createClient, kvText, retry } from "../../../client/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 
-// A program that uses a cluster. It asks only the agent of its own machine, and repeats requests that fail, as docs/reference/client.md recommends. It
-// prints reports, one JSON object per line, until it gets SIGTERM. Argument: the name of its machine.
+// A program that uses a cluster. It talks only to its own machine's agent, and retries failed requests as
+// docs/reference/client.md recommends. It prints reports, one JSON object per line, until it receives SIGTERM. Its
+// argument is the name of its machine.
 
 export type Report =
 	/** The number of successful requests so far. */
 	| { readonly succeeded: number }
-	/** Why an attempt failed that is repeated. */
+	/** Why an attempt failed and is being retried. */
 	| { readonly repeated: string }
-	/** Why a request failed after all attempts, or what was wrong with its answer. */
+	/** Why a request failed after all attempts, or what was wrong with its response. */
 	| { readonly failed: string };
 
-/** Each kind of request is sent this often, or directly after the answer if that takes longer. */
+/** Each kind of request is sent at this interval, or right after the response if that takes longer. */
 const everyMs = 700;
-/** Together with the pauses, these cover the restart of the machine's own agent. */
+/** With the pauses between them, this many attempts outlast a restart of the machine's own agent. */
 const attemptsMax = 12;
 const backoff = { firstMs: 100, maxMs: 5_000 };
 const service = "web";
@@ -82,7 +83,7 @@ async function findByDns(): Promise<void> {
 	});
 }
 
-/** Follows the key with blocking queries until its last change. */
+/** Watches the key with blocking queries until its last change. */
 async function follow(): Promise<void> {
 	for await (const { value } of client.changes.key(key)) {
 		if (value !== undefined && kvText(value) === lastValue) return;

@@ -4,10 +4,10 @@ import { type Background, eventually } from "../../support/programs.ts";
 import type { Machine } from "./machine.ts";
 import type { Report } from "./program.ts";
 
-/** Successful requests that show that a program works. */
+/** How many successful requests prove that a program works. */
 const enough = 6;
 
-/** The programs that use the cluster all the time (program.ts), one on each machine. */
+/** The programs that continuously use the cluster (program.ts), one on each machine. */
 export class Programs {
 	readonly #file: string;
 	readonly #token: string;
@@ -51,7 +51,7 @@ export class Programs {
 		);
 	}
 
-	/** Lets programs end after their last request: those of these machines, or all. */
+	/** Lets the programs on these machines (default: all) exit after their last request. */
 	async finish(machines: readonly Machine[] = [...this.#running.keys()]): Promise<void> {
 		const ending = machines.flatMap((machine) => this.#running.get(machine) ?? []);
 		this.forget(machines);
@@ -59,17 +59,17 @@ export class Programs {
 		await Promise.all(ending.map(({ exited }) => exited));
 	}
 
-	/** Expects nothing more from the programs of lost machines. */
+	/** Stops tracking the programs on lost machines. */
 	forget(machines: readonly Machine[]): void {
 		for (const machine of machines) this.#running.delete(machine);
 	}
 
-	/** Returns why attempts failed that were repeated. */
+	/** Returns the errors of attempts that were retried. */
 	repeated(): readonly string[] {
 		return this.#all.flatMap(reports).flatMap((report) => ("repeated" in report ? [report.repeated] : []));
 	}
 
-	/** Returns why requests failed although they were repeated. */
+	/** Returns the errors of requests that failed despite retries. */
 	failed(): readonly string[] {
 		return this.#all.flatMap(reports).flatMap((report) => ("failed" in report ? [report.failed] : []));
 	}

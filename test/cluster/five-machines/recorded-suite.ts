@@ -6,7 +6,7 @@ import type { MachineCluster } from "./machine-cluster.ts";
 const scenarios = resolve("test/conformance/http/scenarios");
 const replay = resolve("test/conformance/http/replay.mjs");
 
-/** The answer depends on the number of agents, and the recorded cluster had one. */
+/** The response depends on the number of agents, and the recorded cluster had only one. */
 const countsAgents = /^status\/operator-keyring, listed: /;
 /** These cases describe a cluster that is not secure: its access control and its gossip encryption are off. */
 const needOpenCluster = /^(?:acl\/acl-disabled|status\/operator-keyring-off), /;
@@ -24,8 +24,8 @@ export async function replayWithToken(cluster: MachineCluster, machine: Machine)
 }
 
 /**
- * Replays the requests that were recorded without access control, and returns the failed ones. Answers name the default policy in a header,
- * which is another one here.
+ * Replays the requests that were recorded without access control, and returns the failed ones. Responses include the
+ * default policy in a header, and that policy is different here.
  */
 export async function replayOpenWithToken(cluster: MachineCluster, machine: Machine): Promise<readonly string[]> {
 	const dir = join(cluster.dir, "scenarios");
@@ -35,7 +35,8 @@ export async function replayOpenWithToken(cluster: MachineCluster, machine: Mach
 		await writeFile(join(dir, name), text.replaceAll(/("X-Consul-Default-ACL-Policy": *)"allow"/g, '$1"deny"'));
 	}
 
-	// `block-kv-missing` fails next to other writes, also with the real Consul, so its file runs one scenario at a time.
+	// `block-kv-missing` fails with concurrent writes, even with the real Consul, so its file runs one scenario at a
+	// time.
 	const serial = join(cluster.dir, "serial-scenarios");
 	await mkdir(serial);
 	await rename(join(dir, "blocking.json"), join(serial, "blocking.json"));

@@ -9,7 +9,7 @@ import { logged } from "../edge-upgrade.ts";
 
 const processes = { balancer: /disco-template\.js balancer/, agent: /disco\.js cluster/, HAProxy: /haproxy.* -W / };
 
-/** The container of disco-edge on one machine. Its volume is a file system of its own, so that it can be full. */
+/** The disco-edge container on one machine. Its volume is a separate file system, so that tests can fill it up. */
 export class Edge {
 	readonly machine: EdgeMachine;
 	readonly volume = mkdtempSync(join(tmpdir(), "disco-volume-"));
@@ -48,7 +48,7 @@ export class Edge {
 		await outcome("kill", ["-s", signal, ...pids]);
 	}
 
-	/** Runs `work`, and waits until a new HAProxy serves. */
+	/** Runs `work`, and waits until a new HAProxy is serving. */
 	async restarting(work: () => Promise<unknown>): Promise<void> {
 		const count = (await this.machine.logs()).split("serving HTTP").length;
 		await work();

@@ -6,7 +6,10 @@ import type { ThreeMachines } from "../edge-cluster.ts";
 import type { Replica } from "./model.ts";
 import { image, type System } from "./system.ts";
 
-/** Does something to a replica or its machine. `machine` is a random one. Afterwards, each site has a running replica. */
+/**
+ * Does something to a replica or its machine. `machine` is chosen at random. Afterwards, each site has a running
+ * replica.
+ */
 export type Event = (system: System, replica: Replica, machine: number) => Promise<void>;
 
 const replicasMax = 3;
@@ -19,7 +22,9 @@ const interruption =
 		await system.up(replica, how === "pause" ? "unpause" : "start");
 	};
 
-/** Runs a protected container without a route. Docker gives it the lowest free address, usually the one just released. */
+/**
+ * Runs a protected container without a route. Docker gives it the lowest free address, usually the one just released.
+ */
 async function withStranger(system: System, { site, machine }: Replica, work: () => Promise<void>): Promise<void> {
 	const stranger = { name: "stranger", site: "none", machine, isProtected: true };
 	const { docker, command } = system.edgeOf(stranger).machine;
@@ -40,7 +45,7 @@ async function loseAddress(system: System, replica: Replica): Promise<void> {
 	await withStranger(system, replica, () => system.up(replica));
 }
 
-/** HAProxy needs a reload for the rules of this site. */
+/** Adds a site whose rules need an HAProxy reload. */
 function addProtectedSite(system: System, machine: number): Promise<Replica> {
 	const site = `new${Number.parseInt(system.event, 10)}`;
 	system.model.disrupted.add(site);
@@ -192,7 +197,7 @@ export const edgeEvents = {
 	handover: (system, replica) => system.edgeOf(replica).handOver(image),
 } satisfies Record<string, Event>;
 
-/** Cuts the power of a machine. It returns with its containers in the reverse order, so that they exchange addresses. */
+/** Cuts a machine's power. Its containers come back in reverse order, so that they swap addresses. */
 export function powerCut(cluster: ThreeMachines): Event {
 	return async (system, _replica, machine) => {
 		const edge = system.edgeOf({ machine });

@@ -1,6 +1,6 @@
-// The model of the test of invariants. It shares no code with the product.
+// The model for the invariant tests. It shares no code with the product.
 
-/** A running container with a route. It returns this record to each request. */
+/** A running container with a route. It responds to each request with this record. */
 export interface Replica {
 	readonly name: string;
 	readonly site: string;
@@ -11,21 +11,21 @@ export interface Replica {
 
 export interface Visit {
 	readonly site: string;
-	/** The machine that gets the request. */
+	/** The machine that receives the request. */
 	readonly entrance: number;
 	readonly client: "insider" | "outsider";
 }
 
 export interface Outcome {
-	/** The HTTP status, or the error of the connection. */
+	/** The HTTP status, or the connection error. */
 	readonly status: number | string;
 	readonly replica?: Replica;
 }
 
 export class Model {
-	/** The replicas that run and are healthy. */
+	/** The replicas that are running and healthy. */
 	replicas: readonly Replica[] = [];
-	/** Sites and entrances at which the current event may fail requests, because it kills something that has them. */
+	/** Sites and entrances where requests may fail, because the current event kills something that is handling them. */
 	readonly disrupted = new Set<string | number>();
 	/** Sites with a replica that is closing its port, which can reset a connection that it had not yet accepted. */
 	readonly closing = new Set<string>();
@@ -45,7 +45,7 @@ export class Model {
 		return isServed || isExcused ? undefined : "available";
 	}
 
-	/** Returns whether a series of requests got what the running replicas ask for. */
+	/** Returns whether a series of requests got the results that the running replicas' labels call for. */
 	isConverged({ site, client }: Visit, outcomes: readonly Outcome[]): boolean {
 		const replicas = this.of(site);
 		const responders = new Set(outcomes.map(({ status, replica }) => replica?.name ?? status));
@@ -53,7 +53,7 @@ export class Model {
 		const allowed = new Set<string | number>(admitting.map(({ name }) => name));
 		if (admitting.length < replicas.length) allowed.add(403);
 
-		// While replicas disagree about their protection, the outsider may be refused for all of them.
+		// While replicas disagree about their protection, the outsider may be denied access to all of them.
 		const agree = new Set(replicas.map(({ isProtected }) => isProtected)).size === 1;
 		const mayMissSome = !agree && client === "outsider";
 		return [...responders].every((each) => allowed.has(each)) && (mayMissSome || responders.size === allowed.size);

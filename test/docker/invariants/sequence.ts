@@ -14,7 +14,9 @@ export async function releasedImage(): Promise<string> {
 	return name;
 }
 
-/** Starts a public site with two replicas, a protected one with two, and one with a single replica and a health check. */
+/**
+ * Starts a public site with two replicas, a protected one with two, and one with a single replica and a health check.
+ */
 export async function startSites(system: System): Promise<void> {
 	for (const [at, site] of ["shop", "shop", "admin", "admin", "blog"].entries()) {
 		system.model.disrupted.add(site);
@@ -52,7 +54,10 @@ export async function restartDocker(system: System): Promise<void> {
 		await observe(system, name, () => edgeEvents[name](system, system.model.of("shop")[0] as Replica));
 }
 
-/** Runs a random sequence of events. A run takes too long to be shrunk, so `DISCO_EVENT_NAMES` narrows it by hand. */
+/**
+ * Runs a random sequence of events. A run is too slow for automatic shrinking, so use `DISCO_EVENT_NAMES` to narrow it
+ * down.
+ */
 export async function runSequence(
 	system: System,
 	events: readonly (readonly [name: string, event: Event])[],
@@ -81,7 +86,7 @@ export async function runSequence(
 	expect([...system.violations]).toEqual([]);
 }
 
-/** Expects that a fresh start gives each HAProxy the state that the events have left it in. */
+/** Asserts that a fresh start puts each HAProxy in the same state that the events left it in. */
 export async function expectStateOfFreshStart(system: System): Promise<void> {
 	const states = await Promise.all(system.edges.map((edge) => edge.loadedState()));
 

@@ -3,7 +3,7 @@ import type { Edge } from "./edge.ts";
 import { Model, type Outcome, type Replica, type Visit } from "./model.ts";
 import { type Addresses, Visitors } from "./visitors.ts";
 
-/** The image under test. With that of an earlier release, the test shows which bugs it can find. */
+/** The image under test. Running against an earlier release's image shows which bugs the test can find. */
 export const image = process.env["DISCO_TESTED_IMAGE"] ?? "disco-edge";
 
 const application = `const { REPLICA, DELAY = 0 } = process.env;
@@ -38,7 +38,7 @@ export class System {
 		return this.edges[machine] as Edge;
 	}
 
-	/** Starts a replica. Without a name, it gets a new one. */
+	/** Starts a replica, generating a name if none is given. */
 	async run(wanted: Omit<Replica, "name"> & { name?: string | undefined }, ...options: string[]): Promise<Replica> {
 		const replica = { ...wanted, name: wanted.name ?? `${wanted.site}-${++this.#created}` };
 		const variables = [
@@ -86,7 +86,7 @@ export class System {
 		);
 	}
 
-	/** Waits until visitors get what the model says. */
+	/** Waits until visitors get what the model predicts. */
 	async settled(): Promise<void> {
 		const isConverged = async (visit: Visit) => {
 			const outcomes: Outcome[] = [];
@@ -99,7 +99,7 @@ export class System {
 			throw new Error(outcomes.map(({ replica, status }) => replica?.name ?? status).join());
 		};
 
-		// Two clients in step with each other would each see only half of a round robin.
+		// Two clients in lockstep would each see only half of a round robin.
 		for (const client of ["insider", "outsider"]) {
 			const visits = this.visitors.visits().filter((visit) => visit.client === client);
 			await Promise.all(visits.map((visit) => this.converges(JSON.stringify(visit), () => isConverged(visit))));

@@ -29,7 +29,7 @@ export class Visitors {
 		this.#report = report;
 	}
 
-	/** Returns all combinations of a site, an entrance that works, and a client. */
+	/** Returns all combinations of a site, a working entrance and a client. */
 	visits(): readonly Visit[] {
 		const sites = new Set(this.#model.replicas.map(({ site }) => site));
 		const entrances = [...this.#addresses.entrances.keys()].filter((at) => !this.#model.disrupted.has(at));
@@ -61,7 +61,7 @@ export class Visitors {
 		await Promise.all([work().finally(() => done.abort()), ...loops]);
 	}
 
-	/** Visits all sites on connections that were opened some events ago, and that a previous HAProxy may still have. */
+	/** Visits all sites on connections that were opened a few events ago, which a previous HAProxy may still hold. */
 	async returnToKeptConnections(eventNumber: number): Promise<void> {
 		const visits = this.visits().map((visit) => {
 			const key = JSON.stringify([visit, eventNumber % browsers]);

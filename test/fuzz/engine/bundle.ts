@@ -12,8 +12,8 @@ const require = $createRequire(${JSON.stringify(import.meta.url)});
 `;
 
 /**
- * Counts how often each pair of successive branches was reached, as AFL does. `$reached` lists the pairs whose count is not
- * zero.
+ * Counts how often each pair of successive branches was reached, as AFL does. `$reached` lists the pairs whose count is
+ * not zero.
  */
 const edgeLines = `
 const $counts = new Uint32Array(65536), $reached = [];
@@ -25,7 +25,7 @@ function $edge(n) {
 }
 `;
 
-/** Paths of the program that looks for new inputs, and of a module with the target as users run it. */
+/** Paths of the instrumented program that looks for new inputs, and of a module with the uninstrumented target. */
 export interface Bundles {
 	readonly loop: string;
 	readonly plain: string;
@@ -61,7 +61,7 @@ async function bundled(entry: string, plugins: Plugin[]): Promise<string> {
 	return outputFiles[0]?.text ?? "";
 }
 
-/** Instruments everything except the tests, and collects the words of our own code. */
+/** Instruments everything except the tests, and collects a dictionary of words from our own code. */
 function instrumentation(words: Set<string>): Plugin {
 	let edges = 0;
 	return {
@@ -69,7 +69,7 @@ function instrumentation(words: Set<string>): Plugin {
 		setup(bundle) {
 			bundle.onLoad({ filter: /\.[cm]?[jt]s$/ }, ({ path }) => {
 				if (path.startsWith(resolve("test"))) return undefined;
-				// The numbers are spread, so that few pairs of branches have the same place in the table.
+				// Spread out the numbers, so that few pairs of branches collide in the table.
 				const result = instrument(path, readFileSync(path, "utf8"), () => Math.imul(++edges, 0x9e3779b1) >>> 16);
 				if (!path.includes("node_modules")) for (const word of result.words) words.add(word.toString("latin1"));
 				return { contents: result.code, loader: extname(path).replace(/^\.[cm]?/, "") as Loader };

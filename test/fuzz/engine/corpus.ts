@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 
 /**
- * The inputs that earlier runs found for a target, one JSON string a line. Each character is one byte, so that texts stay
- * readable.
+ * Returns the path of the inputs that earlier runs found for a target. The file has one JSON string per line. Each
+ * character stands for one byte, so that text stays readable.
  */
 const pathOf = (name: string) => `test/fuzz/corpus/${name}.jsonl`;
 

@@ -1,16 +1,16 @@
 import type { NextPass, Target } from "../target.ts";
 
-/** Longest time for one pass of the agent over an input, in milliseconds. */
+/** The longest that the agent may spend on one pass over an input, in milliseconds. */
 export const waitMax = 250;
 
-/** Returns the longest time for one pass over an input. A parser whose time grows faster than its input exceeds it with large inputs. */
+/** Returns the time limit for one pass over an input. A superlinear parser exceeds it on large inputs. */
 export function allowedMs({ linear }: Target, input: Uint8Array, waitMs: number): number {
 	return waitMs + ((linear?.msPerKiB ?? 0) * input.length) / 1024;
 }
 
 /**
- * Returns the time of the longest pass of `run`, in milliseconds. A pass ends when `run` calls its argument or ends. Times in which other programs had the
- * processor do not count.
+ * Returns the duration of the longest pass of `run`, in milliseconds. A pass ends when `run` calls its argument or
+ * returns. Time during which other programs had the CPU is not counted.
  */
 export async function longestPassMs(run: (nextPass: NextPass) => unknown): Promise<number> {
 	let longestMs = 0;

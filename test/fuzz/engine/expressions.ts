@@ -6,13 +6,16 @@ import type { Random } from "../../../lib/env/index.ts";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
 import { longestPassMs } from "./duration.ts";
 
-/** Programs whose expressions are checked. Those of `cli` and `agent/config` read only what the operator writes. */
+/**
+ * The directories whose expressions are checked. Expressions in `cli` and `agent/config` see only the operator's own
+ * input.
+ */
 const dirs = ["agent", "lib", "registrator", "template"];
 const left = /\.(?:test|sim|bench)\.ts$|\/testing\/|^agent\/(?:config|sim|ui)\/|^lib\/address-templates\//;
 
-/** Expressions that are slow only for longer texts than they get. */
+/** Expressions that are slow only on inputs longer than any that they receive. */
 const shortInputs: ReadonlySet<string> = new Set([
-	// Texts that disco itself has written.
+	// Text that disco itself has written.
 	String.raw`/ \{ (.*) \}$/`,
 	String.raw`/\{\{-?\s*(.*?)\s*-?\}\}/`,
 	String.raw`/\.?0+Z$/`,
@@ -21,15 +24,15 @@ const shortInputs: ReadonlySet<string> = new Set([
 	// Serial numbers and addresses.
 	String.raw`/(?<=\w)(?=(?:\w\w)+$)/g`,
 	"/(?<=.)(?=(?:.{4})+$)/g",
-	// Texts that another expression has checked.
+	// Text that another expression has already validated.
 	String.raw`/(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g`,
 	// Patterns, addresses and paths in the configuration.
 	String.raw`/\[\^?(?:\\.|[^\]\\])+\]|[\s\S]/g`,
 	String.raw`/(?:\/v1\/(?:metrics|traces))?\/*$/`,
 	String.raw`/^\/+|\/+$/g`,
-	// Names of systemd's units.
+	// Names of systemd units.
 	"/@.*$/",
-	// Keys of a node's metadata have at most 128 characters, host names 255, and options of a command line are short.
+	// Node metadata keys have at most 128 characters, host names at most 255, and command-line options are short.
 	String.raw`/^[ \t]+|[ \t]+$/g`,
 	String.raw`/^[\d.]+\.[\d.]*$/`,
 	String.raw`/\/+$/`,
@@ -40,12 +43,12 @@ const textLength = 16 * 1024;
 const attemptsMax = 40;
 const stopMs = 1000;
 
-/** An expression that needs longer for 16 KiB is not linear. */
+/** An expression that takes longer than this on 16 KiB is not linear. */
 const expressionMsMax = 50;
 
 /**
- * Looks for regular expressions that need more than 50 ms for 16 KiB, because they try the same characters again and again. Returns the
- * number of such expressions.
+ * Looks for regular expressions that backtrack so much that they take more than 50 ms on 16 KiB. Returns how many it
+ * found.
  */
 export async function checkExpressions(seed: number, say: (line: string) => void): Promise<number> {
 	const expressions = expressionsInSources();
@@ -63,7 +66,7 @@ export async function checkExpressions(seed: number, say: (line: string) => void
 	return slow;
 }
 
-/** Returns all regular expressions that repeat something, each with the first place where it is written. */
+/** Returns all regular expressions that contain a repetition, each with the location of its first occurrence. */
 function expressionsInSources(): Map<string, string> {
 	const found = new Map<string, string>();
 	for (const dir of dirs) {
@@ -84,7 +87,7 @@ function expressionsInSources(): Map<string, string> {
 	return found;
 }
 
-/** Repeats parts of texts that the expression matches, and adds an end that it does not. */
+/** Repeats parts of strings that the expression matches, and appends a suffix that it does not match. */
 async function slowText(expression: RegExp, seed: number, random: Random) {
 	const below = (limit: number) => Math.floor(random.next() * limit);
 	const samples = matchingTexts(expression, seed);
@@ -118,7 +121,7 @@ function tryExpression(expression: RegExp, text: string): void {
 }
 
 function matchingTexts({ source, flags }: RegExp, seed: number): readonly string[] {
-	// fast-check does not know all conditions about neighbours.
+	// Strip lookarounds, because fast-check does not support all of them.
 	const plain = source.replace(/\(\?<?[=!](?:[^()]|\([^()]*\))*\)/g, "");
 	try {
 		return fc.sample(fc.stringMatching(new RegExp(plain, flags.replace(/[gy]/g, ""))), { numRuns: 12, seed });

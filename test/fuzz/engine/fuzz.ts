@@ -5,9 +5,9 @@ import { lineOf, readCorpus, writeCorpus } from "./corpus.ts";
 import { type Finding, headerBytes, type LoopData, type LoopMessage } from "./loop-messages.ts";
 
 export interface FuzzOptions {
-	/** Time for random inputs. It begins after the samples, some of which are as large as allowed. */
+	/** The time to spend on random inputs. It starts after the samples, some of which have the maximum size. */
 	readonly timeMs: number;
-	/** Longer passes are reported. */
+	/** Passes that take longer than this are reported. */
 	readonly waitMs: number;
 	readonly seed: number;
 	/** Whether inputs that reach new code are added to the corpus. */
@@ -15,19 +15,19 @@ export interface FuzzOptions {
 	say(line: string): void;
 }
 
-/** An input that takes longer than this is an endless loop. */
+/** An input that takes longer than this is treated as an infinite loop. */
 const hangMs = 20_000;
 const hangAtEndMs = 2000;
 const heapMiB = 512;
 const inputBytesMax = 4 * 1024 * 1024;
 const shownMax = 500;
-/** Start of the keys of exceptions that the parser has thrown later, where its caller cannot catch them. */
+/** The key prefix for exceptions that the parser throws asynchronously, where its caller cannot catch them. */
 const uncaught = "uncaught";
-/** Larger inputs are not kept, because the corpus is a part of the repository. */
+/** Larger inputs are not kept, because the corpus is part of the repository. */
 const keptBytesMax = 200;
 const keptMax = 150;
 
-/** Tries a parser with random inputs, and returns the number of different bugs that it found. */
+/** Fuzzes a parser, and returns the number of distinct bugs found. */
 export async function fuzz(name: string, { timeMs, waitMs, seed, isKept, say }: FuzzOptions): Promise<number> {
 	const bundles = await bundleTarget(name);
 	const corpus = readCorpus(name);
@@ -70,7 +70,7 @@ export async function fuzz(name: string, { timeMs, waitMs, seed, isKept, say }: 
 				else edges = Math.max(edges, message.edges);
 			},
 		);
-		// A sample that ends the thread would do so in every round.
+		// A sample that crashes the thread would do so in every round.
 		begin();
 		inputs += new Uint32Array(shared)[0] ?? 0;
 		const isKnown = finding?.key.startsWith(uncaught) && findings.some(({ key }) => key === finding.key);
@@ -85,7 +85,7 @@ export async function fuzz(name: string, { timeMs, waitMs, seed, isKept, say }: 
 	return findings.length;
 }
 
-/** Runs the loop until the time is over. Returns a finding if an input made the thread hang, or use too much memory. */
+/** Runs the loop until the time is up. Returns a finding if an input made the thread hang or use too much memory. */
 async function runLoop(
 	path: string,
 	data: LoopData,
@@ -109,7 +109,7 @@ async function runLoop(
 			let changedAt = performance.now();
 			timer = setInterval(() => {
 				const now = performance.now();
-				// Before the first input, the thread loads the parser, which takes long on a busy machine.
+				// Before the first input, the thread loads the parser, which is slow on a busy machine.
 				if (header[2] !== calls || calls === 0) changedAt = now;
 				calls = header[2] ?? 0;
 				const waitedMs = now - changedAt;

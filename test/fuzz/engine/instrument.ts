@@ -2,7 +2,7 @@ import ts from "typescript";
 
 export interface Instrumented {
 	readonly code: string;
-	/** The strings and numbers in the code, as bytes: many are words of the format that it parses. */
+	/** The string and number literals in the code, as bytes. Many are tokens of the format that the code parses. */
 	readonly words: readonly Buffer[];
 }
 
@@ -81,7 +81,7 @@ interface Insertion {
 	readonly text: string;
 }
 
-/** Inserts the texts. Those at the same position keep their order. */
+/** Applies the insertions. Insertions at the same position keep their order. */
 function inserted(text: string, insertions: readonly Insertion[]): string {
 	let code = "";
 	let from = 0;

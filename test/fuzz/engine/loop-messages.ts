@@ -3,16 +3,16 @@ export const headerBytes = 12;
 
 export interface LoopData {
 	readonly seed: number;
-	/** Longer passes are reported. */
+	/** Passes that take longer than this are reported. */
 	readonly waitMs: number;
 	readonly corpus: readonly Uint8Array[];
 	/** Findings that are already known, so that they are not reported again. */
 	readonly known: readonly string[];
-	/** Module with the target without instrumentation. */
+	/** The module with the uninstrumented target. */
 	readonly plain: string;
 	/**
-	 * Number of inputs so far, size of the current one, number of calls of the parser (32 bits each), and the current input. The main thread
-	 * reads it if the loop hangs.
+	 * Holds the number of inputs so far, the current input's size and the number of parser calls (32 bits each), followed
+	 * by the current input. The main thread reads it if the loop hangs.
 	 */
 	readonly shared: SharedArrayBuffer;
 }
@@ -25,7 +25,7 @@ export interface Finding {
 }
 
 export type LoopMessage =
-	/** The samples and the saved inputs were tried, and random ones follow. */
+	/** The samples and the saved inputs have been tried, and random inputs follow. */
 	| { readonly kind: "ready" }
 	| { readonly kind: "progress"; readonly inputs: number; readonly edges: number; readonly corpus: number }
 	| { readonly kind: "finding"; readonly finding: Finding }

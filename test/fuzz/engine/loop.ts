@@ -15,14 +15,17 @@ export interface Edges {
 }
 
 const progressEveryMs = 1000;
-/** After this time, the passes over one input no longer count as progress, so that a parser that pauses for ever is reported as hanging. */
+/**
+ * After this time, passes over the same input no longer count as progress, so that a parser that keeps pausing forever
+ * is reported as hanging.
+ */
 const inputMsMax = 15_000;
 const untimed: NextPass = () => undefined;
 
-/** Runs in a thread of its own until the main thread ends it. Looks for inputs that reach new branches, and for bugs. */
+/** Looks for bugs and for inputs that reach new branches. Runs in its own thread until the main thread stops it. */
 export function startLoop(target: Target, edges: Edges, words: readonly string[]): void {
 	loop(target, edges, words).catch((error: unknown) => {
-		// An error here is one of the fuzzer itself, which the main thread reports.
+		// An error here is a bug in the fuzzer itself, and the main thread reports it.
 		setImmediate(() => {
 			throw error;
 		});
@@ -98,7 +101,7 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 		bytesMax: target.bytesMax,
 	});
 	for (let next = performance.now(); ; ) {
-		// Half of the inputs are made from the newest ones, which reach code that is not explored yet.
+		// Half of the inputs are derived from the newest ones, which reach code that has not been explored yet.
 		const from = random.next() < 0.5 ? Math.max(0, corpus.length - 50) : 0;
 		const input = mutator.mutate(corpus[from + Math.floor(random.next() * (corpus.length - from))] as Buffer);
 		const news = await tryInput(input);
@@ -118,7 +121,7 @@ async function outcomeOf(
 ): Promise<Omit<Finding, "input"> | undefined> {
 	try {
 		const result = target.run(input, nextPass);
-		// Waiting costs more time than most parsers need.
+		// An `await` takes longer than most parsers do.
 		if (result instanceof Promise) await result;
 		return undefined;
 	} catch (error) {
@@ -143,7 +146,7 @@ async function slownessOf(
 	return { key: `slow: ${place}`, text: `${least.toFixed(0)} ms, most of them in ${place}` };
 }
 
-/** The branches that were reached so far, and about how often a single input reached each. */
+/** The branches reached so far, and roughly how often a single input reached each. */
 class Coverage {
 	readonly #edges: Edges;
 	readonly #seen = new Uint32Array(65536);
@@ -153,7 +156,7 @@ class Coverage {
 		this.#edges = edges;
 	}
 
-	/** Adds the branches of the last input. Returns whether one is new, or was never reached so often. */
+	/** Adds the branches of the last input. Returns whether a branch or a hit count is new. */
 	add(): "branch" | "count" | undefined {
 		const { counts, reached } = this.#edges;
 		const before = this.size;

@@ -1,6 +1,6 @@
 import type { Random } from "../../../lib/env/index.ts";
 
-/** Makes new inputs from known ones. */
+/** Derives new inputs from known ones. */
 export interface Mutator {
 	mutate(input: Buffer): Buffer;
 }
@@ -9,12 +9,12 @@ export interface MutatorDependencies {
 	readonly random: Random;
 	/** Known inputs, from which parts are taken. */
 	readonly corpus: readonly Buffer[];
-	/** Words that the parser knows. */
+	/** Tokens that the parser recognizes. */
 	readonly words: readonly Buffer[];
 	readonly bytesMax: number;
 }
 
-/** Size of most inputs. Only repeated parts make larger ones. */
+/** The size limit for most inputs. Only repeating a part produces larger ones. */
 const usualBytesMax = 4096;
 const repeatRate = 1 / 50;
 const numbers = [0, 1, 0x7f, 0x80, 0xff, 0x7fff, 0x8000, 0xffff, 0x7fffffff, 0x80000000, 0xffffffff];
@@ -68,7 +68,9 @@ export function createMutator({ random, corpus, words, bytesMax }: MutatorDepend
 			return replaced(input, at, word.length, word);
 		},
 	];
-	/** Repeats a part until the input is as large as allowed. This finds work and nesting that grow faster than the input. */
+	/**
+	 * Repeats a part until the input is as large as allowed. This finds work and nesting that grow faster than the input.
+	 */
 	const repeat = (input: Buffer) => {
 		const repeated = input.length === 0 ? Buffer.from("[") : below(3) === 0 ? oneOf([...words, input]) : part(input);
 		const at = below(input.length + 1);

@@ -3,7 +3,9 @@ import type { Target } from "../target.ts";
 import { bundleTarget } from "./bundle.ts";
 import { allowedMs, longestPassMs, waitMax } from "./duration.ts";
 
-/** Parses the input in a file, and prints the time and the error. Returns whether the parser behaves as it must. */
+/**
+ * Parses the input in a file, and prints the time taken and any error. Returns whether the parser behaved correctly.
+ */
 export async function repeat(name: string, path: string, say: (line: string) => void): Promise<boolean> {
 	const { plain } = await bundleTarget(name);
 	const { target } = (await import(plain)) as { readonly target: Target };

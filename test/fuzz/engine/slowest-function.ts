@@ -1,6 +1,6 @@
 import { type Profiler, Session } from "node:inspector/promises";
 
-/** Runs a function and returns the name of the function in it that used most of the time. */
+/** Runs `run` and returns the name of the function that took the most time. */
 export async function slowestFunction(run: () => Promise<unknown>): Promise<string> {
 	const session = new Session();
 	session.connect();

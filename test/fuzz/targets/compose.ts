@@ -12,7 +12,9 @@ const isExpected = withCode("SOURCE_INVALID", "SOURCE_UNREADABLE");
 const pathBytesMax = 4096;
 const lookup = (name: string) => (name.length > 3 ? undefined : name);
 
-/** Files of Docker Compose: variables (`.env`), and projects, in which every file that is named has the same text. */
+/**
+ * Fuzzes Docker Compose files: variables (`.env`), and projects in which every referenced file has the same content.
+ */
 export const target: Target = {
 	bytesMax: 16 * 1024,
 	linear: { msPerKiB: 2 },
@@ -24,7 +26,7 @@ export const target: Target = {
 		const text = input.toString();
 		refused(() => parseEnvFile(text, lookup, new Map()), isExpected);
 		refused(() => fillIn(text, lookup), isExpected);
-		/** Like a real file, this one cannot have a longer path than the system allows. */
+		/** As with a real file, the path cannot be longer than the system allows. */
 		const read = async (path: string, content: string) => {
 			if (path.length > pathBytesMax) throw new DiscoError("SOURCE_UNREADABLE", "name too long");
 			return content;

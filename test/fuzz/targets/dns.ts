@@ -8,7 +8,7 @@ import { addressOfReverseName } from "../../../agent/dns/reverse.ts";
 import { recorded } from "../samples.ts";
 import { refused, type Target } from "../target.ts";
 
-/** Questions of clients, and replies of recursors. The package dns-packet is the reference. */
+/** Fuzzes client questions and recursor replies. The dns-packet package is the reference. */
 export const target: Target = {
 	bytesMax: 65_535,
 	*samples() {
@@ -85,7 +85,7 @@ function checkReply(input: Buffer, addresses: ReturnType<typeof decodeAddresses>
 	if (compressed.length > input.length) throw new Error("compression makes the reply larger");
 	if (before === undefined) return;
 	const expected = before.answers?.filter(({ type }) => type === "A" || type === "AAAA" || type === "CNAME");
-	// The reference ignores the length of the content of most records, so it can find other ones after them.
+	// The reference ignores the data length of most records, so it can find different records after them.
 	const isComparable = addresses !== undefined && expected?.length === before.answers?.length;
 	if (isComparable && JSON.stringify(addresses) !== JSON.stringify(expected)) throw new Error("the addresses differ");
 	const after = decode(compressed);

@@ -20,7 +20,7 @@ const options = {
 	dialects: ["nginx-proxy", "traefik"],
 } as never;
 
-/** Docker's answers and events, with the labels and variables of services, and the units of systemd. */
+/** Fuzzes Docker's responses and events, including service labels and variables, and systemd units. */
 export const target: Target = {
 	bytesMax: 64 * 1024,
 	linear: { msPerKiB: 2 },

@@ -11,14 +11,14 @@ const service: Encodable = {
 	ServiceTaggedAddresses: new Map([["lan", { Address: "10.0.0.1", Port: 80 }]]),
 };
 
-/** Its texts are as long as the output of a check. */
+/** The strings in this value are as long as a check's output. */
 const longTexts: Encodable = {
 	ServiceID: "ab".repeat(2048),
 	ServiceTags: Array(1000).fill("red"),
 	Node: "é".repeat(4096),
 };
 
-/** Filter expressions (`?filter=`), which are also applied to services. */
+/** Fuzzes filter expressions (`?filter=`), and applies them to services. */
 export const target: Target = {
 	bytesMax: 20 * 1024,
 	*samples() {

@@ -16,7 +16,7 @@ const framing: Framing = {
 };
 const isRefusal = withCode("GOSSIP_PACKET", "GOSSIP_LABEL", "LZW_INVALID", "MSGPACK_INVALID", "MSGPACK_TRUNCATED");
 
-/** Packets and streams between members, without encryption, which would reject everything that is not real. */
+/** Fuzzes packets and streams between members. Encryption is off, because it would reject every mutated input. */
 export const target: Target = {
 	bytesMax: 64 * 1024,
 	samples: () => [...vectors("memberlist", "messages", "wrappers", "streams"), ...vectors("serf", "messages", "tags")],

@@ -11,7 +11,7 @@ const isRefusal = (error: Error) =>
 	error instanceof RangeError ||
 	/^(?:invalid (?:varint|wire type)|invalid end group|missing required|illegal|maximum)/i.test(error.message);
 
-/** The messages of gRPC calls: requests of Consul's clients, and replies of etcd. */
+/** Fuzzes gRPC messages: requests from Consul clients, and replies from etcd. */
 export const target: Target = {
 	bytesMax: 64 * 1024,
 	samples: () => [
@@ -21,7 +21,7 @@ export const target: Target = {
 			Index: 5,
 			ServiceHealth: { Op: 1, CheckServiceNode: { Node: { Node: "n1", Address: "10.0.0.1" } } },
 		}),
-		// A transaction that has succeeded, with one key, and a change of that key.
+		// A successful transaction with one key, and a change to that key.
 		Buffer.from("0a021805100112160a020a00120e12120a0161100118012001 2a0162".replaceAll(" ", ""), "hex"),
 		Buffer.from("5a0d0801120908011203616263100118022a0162", "hex"),
 	],

@@ -22,7 +22,7 @@ const data: Readonly<Record<string, unknown>> = {
 };
 const pacer = { due: () => false, rest: async () => undefined };
 
-/** Templates in Handlebars, which are also rendered. */
+/** Fuzzes Handlebars templates, and renders them. */
 export const target: Target = {
 	bytesMax: 8 * 1024,
 	linear: { msPerKiB: 50 },

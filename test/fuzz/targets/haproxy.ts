@@ -8,7 +8,7 @@ const columns =
 const more =
 	"srv_check_status srv_check_result srv_check_health srv_check_state srv_agent_state bk_f_forced_id srv_f_forced_id srv_fqdn srv_port";
 
-/** Answers of HAProxy's Runtime API, and the server lines in its configuration. */
+/** Fuzzes replies from HAProxy's Runtime API, and the server lines in its configuration. */
 export const target: Target = {
 	bytesMax: 64 * 1024,
 	linear: { msPerKiB: 2 },

@@ -5,7 +5,7 @@ import { inPasses, refused, type Target } from "../target.ts";
 
 const bytesMax = 512 * 1024;
 
-/** Configuration files and policies, in HCL and JSON. Every line of an error must begin with a position. */
+/** Fuzzes configuration files and policies in HCL and JSON. Every line of an error must begin with a position. */
 export const target: Target = {
 	bytesMax,
 	samples: () => [

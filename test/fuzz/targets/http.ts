@@ -10,7 +10,7 @@ import { refused, type Target, withCode } from "../target.ts";
 const comparedMax = 4096;
 const request = (line: string, headers = "") => `${line} HTTP/1.1\r\nHost: x\r\n${headers}\r\n`;
 
-/** The request line, headers, path and parameters of a request to the HTTP API. */
+/** Fuzzes the request line, headers, path and parameters of a request to the HTTP API. */
 export const target: Target = {
 	bytesMax: 128 * 1024,
 	*samples() {
@@ -44,7 +44,7 @@ export const target: Target = {
 	},
 };
 
-/** Compares the parameters with those of the URL standard, which differs from Go only in what we refuse. */
+/** Compares the parameters with those from the URL standard, which differs from Go only on inputs that we reject. */
 function checkQuery(query: Query, search: string): void {
 	if (/[^!-~]/.test(search)) return;
 	const standard = new URLSearchParams(search);

@@ -8,7 +8,10 @@ const frameTypes = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, window
 const preface = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 const address = { host: "127.0.0.1", port: 1 };
 
-/** Connections of Consul's clients to the server port: HTTP/2 with calls of gRPC. The server must end each one with its input. */
+/**
+ * Fuzzes connections from Consul clients to the server port, which carry gRPC over HTTP/2. The server must close each
+ * one when its input ends.
+ */
 export const target: Target = {
 	bytesMax: 64 * 1024,
 	samples: () => [

@@ -9,7 +9,7 @@ import { refused, type Target, withCode } from "../target.ts";
 const begin = "-----BEGIN CERTIFICATE REQUEST-----\n";
 const end = "\n-----END CERTIFICATE REQUEST-----\n";
 
-/** Signing requests (as DER), join tokens, requests to join, and JSON Web Tokens. */
+/** Fuzzes signing requests (as DER), join tokens, join requests and JSON Web Tokens. */
 export const target: Target = {
 	bytesMax: 16 * 1024,
 	*samples() {

@@ -9,7 +9,7 @@ const comparedMax = 64 * 1024;
 
 const bytesMax = 4 * 1024 * 1024;
 
-/** Bodies of requests, and exports of keys. `JSON.parse` is the reference. */
+/** Fuzzes request bodies and key exports. `JSON.parse` is the reference. */
 export const target: Target = {
 	bytesMax,
 	samples: () => [

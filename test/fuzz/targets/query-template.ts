@@ -3,7 +3,9 @@ import { assertTemplate, renderTemplate } from "../../../agent/datacenter/query-
 import type { PreparedQueryRecord } from "../../../agent/state/index.ts";
 import { refused, type Target, withCode } from "../target.ts";
 
-/** Templates of prepared queries: a regular expression, a name and a text with expressions, in three lines. */
+/**
+ * Fuzzes prepared query templates. An input has three lines: a regular expression, a name and a text with expressions.
+ */
 export const target: Target = {
 	bytesMax: 64 * 1024,
 

@@ -23,7 +23,7 @@ const commands = [
 	encodeCommand({ kind: "session-destroy", id: "x" }),
 ];
 
-/** Messages between servers, and the log on disk. */
+/** Fuzzes messages between servers, and the log on disk. */
 export const target: Target = {
 	bytesMax: 256 * 1024,
 	*samples() {
@@ -44,7 +44,7 @@ export const target: Target = {
 		nextPass();
 		await checkDamaged(input, nextPass);
 		nextPass();
-		// Checksums protect commands from damage, so that texts in them are always JSON.
+		// Checksums protect commands from corruption, so the strings in them are always valid JSON.
 		const isBroken = withCode("DATA_NEWER", "BYTES_CUT_SHORT", "BYTES_INVALID");
 		refused(
 			() => decodeCommand(input),
@@ -58,7 +58,7 @@ export const target: Target = {
 	},
 };
 
-/** Reads a segment with the pauses of a server. Returns undefined if it is refused. */
+/** Reads a segment, pausing as a server does. Returns undefined if the segment is rejected. */
 async function scanned(file: Buffer, nextPass: () => void, isExpected: (error: Error) => boolean) {
 	return scanSegmentInParts(file, segment, async () => nextPass()).catch((error: Error) => {
 		if (!isExpected(error)) throw error;
@@ -66,7 +66,7 @@ async function scanned(file: Buffer, nextPass: () => void, isExpected: (error: E
 	});
 }
 
-/** Puts the input behind a whole entry, which must then still be found. */
+/** Appends the input to a complete entry, which must still be found. */
 async function checkDamaged(input: Buffer, nextPass: () => void): Promise<void> {
 	const whole = encodeBatch([{ type: "command", term: 1, index: 5, command: commands[0] as Uint8Array }], 9);
 	const file = Buffer.concat([encodeSegmentHeader({ firstIndex: 5, salt: 9 }), whole, input]);

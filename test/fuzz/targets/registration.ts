@@ -12,7 +12,7 @@ const isRefusal = withCode(
 	...["JSON_INVALID", "JSON_FIELD_INVALID", "SERVICE_INVALID", "CHECK_INVALID", "CATALOG_INVALID", "HTTP_BAD_REQUEST"],
 );
 
-/** Bodies that register services, checks and nodes, and transactions. */
+/** Fuzzes transactions, and the request bodies that register services, checks and nodes. */
 export const target: Target = {
 	bytesMax,
 	*samples() {

@@ -15,7 +15,7 @@ import {
 import { vectors } from "../samples.ts";
 import { inPasses, refused, type Target, withCode } from "../target.ts";
 
-/** Requests have even positions, and replies odd ones. */
+/** Request codecs are at even positions, and reply codecs at odd ones. */
 const codecs = Object.values(methods).flatMap(({ argument, reply }) => [argument, reply]) as Codec<unknown>[];
 const isRefusal = withCode("MSGPACK_INVALID", "MSGPACK_TRUNCATED", "MESSAGE_TOO_LARGE");
 /** Larger messages are only read. */
@@ -31,7 +31,7 @@ function sample(codec: unknown, value: Value): Buffer {
 
 const many = (count: number, value: Value) => Array<Value>(count).fill(value);
 
-/** Registrations that have nearly all values that are allowed in one place. */
+/** Registrations that put nearly the maximum number of values into a single field. */
 const longParts: readonly Value[] = [
 	{ Service: { Tags: many(260_000, "a") } },
 	{ Service: { Proxy: { Config: { a: [many(260_000, "a")] } } } },
@@ -40,7 +40,7 @@ const longParts: readonly Value[] = [
 	{ Unknown: many(260_000, []) },
 ];
 
-/** Messages of the datacenter's endpoints (the first byte selects the type), and the frames around them. */
+/** Fuzzes the messages of the datacenter's endpoints (the first byte selects the type), and the frames around them. */
 export const target: Target = {
 	bytesMax: 2 * 1024 * 1024,
 	*samples() {

@@ -10,7 +10,7 @@ import { inPasses, refused, type Target, withCode } from "../target.ts";
 
 const isRefusal = withCode("SNAPSHOT_INVALID", "DATA_NEWER");
 
-/** Snapshots of disco and Consul, unpacked: the archive, and the state in it. */
+/** Fuzzes uncompressed disco and Consul snapshots: the archive, and the state inside it. */
 export const target: Target = {
 	bytesMax: 256 * 1024,
 	*samples() {

@@ -3,7 +3,7 @@ import { decodeText } from "../../../lib/text/index.ts";
 import { filesIn } from "../samples.ts";
 import { inPasses, refused, type Target, withCode } from "../target.ts";
 
-/** Texts whose mistakes the web UI shows, in any encoding. The first byte selects JSON, YAML, HCL or TOML. */
+/** Fuzzes the web UI's syntax check, with text in any encoding. The first byte selects JSON, YAML, HCL or TOML. */
 export const target: Target = {
 	bytesMax: 24 * 1024,
 	*samples() {

@@ -6,7 +6,7 @@ import type { Renderer } from "../../../template/render/renderer.ts";
 import { filled } from "../samples.ts";
 import type { Target } from "../target.ts";
 
-/** The largest value of a key. */
+/** The maximum size of a key's value. */
 const bytesMax = 512 * 1024;
 const config = {
 	destination: "",
@@ -29,7 +29,7 @@ function loadTemplates(): Promise<Renderer[]> {
 	);
 }
 
-/** Values of keys that templates parse. The first byte selects JSON or YAML, and the template's language. */
+/** Fuzzes the KV values that templates parse. The first byte selects JSON or YAML, and the template language. */
 export const target: Target = {
 	bytesMax,
 	linear: { msPerKiB: 2 },

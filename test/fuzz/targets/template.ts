@@ -5,12 +5,12 @@ import { refused, type Target, withCode } from "../target.ts";
 
 const isExpected = withCode("TEMPLATE_PARSE", "TEMPLATE_EXECUTE");
 
-/** A width in a format can ask for megabytes. The time of a call grows with its output. */
+/** A width in a format string can produce megabytes, and a call's duration grows with its output. */
 const asksForLongOutput = (text: string) => text.includes("printf") && /\d{5}/.test(text);
 
 const bytesMax = 64 * 1024;
 
-/** Go templates: a template that is printed and parsed again must be the same. */
+/** Fuzzes Go templates. A template must be unchanged after it is printed and parsed again. */
 export const target: Target = {
 	bytesMax,
 	linear: { msPerKiB: 10 },

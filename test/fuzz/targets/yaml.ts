@@ -7,14 +7,20 @@ const bytesMax = 512 * 1024;
 /** Larger inputs are not compared, because the package is slow. */
 const comparedMax = 2048;
 /**
- * Anchors, tags, directives, and the places where the package differs from YAML's rules and from Go's yaml. One is a text after `|` or `>`
- * without a line end, to which the package adds one. Another is a line with only blanks and tabs there, which Go refuses and disco treats as empty.
- * The package also makes an empty document of each `...` that ends none.
+ * Matches anchors, tags, directives, and the cases in which the package differs from the YAML specification and from
+ * Go's yaml:
+ *
+ * - Text after `|` or `>` has no final newline. The package adds one.
+ * - A line in such text has only spaces and tabs. Go rejects it, and disco treats it as empty.
+ * - A `...` ends no document. The package creates an empty one.
  */
 const differs =
 	/[&!%\uFEFF]|(?:^|\n\.\.\.)(?:\s|#[^\n]*\n)*\.\.\.|\\\r?\n\s*\n|\r(?!\n)|[|>][\s\S]*[^\n]$|[|>][\s\S]*\n *\t[ \t]*\r?\n/;
 
-/** YAML files of users. Every error must name a line. The package yaml is the reference for texts that both accept. */
+/**
+ * Fuzzes users' YAML files. Every error must include a line number. The yaml package is the reference for inputs that
+ * both accept.
+ */
 export const target: Target = {
 	bytesMax,
 	linear: { msPerKiB: 2 },
@@ -63,7 +69,10 @@ function hasTwoNullKeys(document: Document): boolean {
 	return found;
 }
 
-/** A list is an array that begins with `list`, and a map one that begins with `map` and has its keys and values in turn. */
+/**
+ * A list is an array that begins with `list`. A map is an array that begins with `map`, followed by alternating keys
+ * and values.
+ */
 type Shape = string | null | readonly Shape[];
 
 function shapeOf(value: YamlValue): Shape {

@@ -9,7 +9,7 @@ const session = frame(number(0), number(10_000), Buffer.alloc(8), text("01234567
 const position = Buffer.alloc(8);
 const stat = Buffer.alloc(68);
 
-/** ZooKeeper's replies to the requests of disco-registrator, with a new session before them or without it. */
+/** Fuzzes ZooKeeper's replies to disco-registrator's requests, with or without a new session before them. */
 export const target: Target = {
 	bytesMax: 256 * 1024,
 	linear: { msPerKiB: 2 },
@@ -54,7 +54,10 @@ function receive(chunks: readonly Buffer[]): void {
 	if (wrong.length > 0) throw new Error(`the result of ${wrong.join()} has another type`);
 }
 
-/** Sends the requests. Returns the names of those with a result of another type than expected, which it adds later. */
+/**
+ * Sends the requests. Returns a list that is later filled with the names of the requests whose result has an unexpected
+ * type.
+ */
 function send(client: Client): readonly string[] {
 	const wrong: string[] = [];
 	const check = (name: string, isValid: boolean) => {

@@ -1,6 +1,6 @@
 import type { Disk } from "./disk.ts";
 
-/** The certificates of a worker, and the commands of the Runtime API for them. */
+/** A worker's certificates, and the Runtime API commands that manage them. */
 export class CertificateStore {
 	readonly #listPath: string;
 	/** The content of each file that HAProxy knows. It is empty until the first commit. */

@@ -2,7 +2,7 @@
 export interface Disk {
 	config: string;
 	map: ReadonlyMap<string, string>;
-	/** The lines of the `crt-list`, by the path of each certificate. */
+	/** The `crt-list` entries, keyed by certificate path. */
 	certificates: ReadonlyMap<string, { readonly filter: string; readonly pem: string }>;
 }
 

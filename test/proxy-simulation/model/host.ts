@@ -30,7 +30,7 @@ export class Host implements HaproxySystem {
 		for (const master of this.#masters) master.reap();
 	}
 
-	/** Executes a request without delay. Its receiver can be called synchronously, so the client needs a delay around it. */
+	/** Executes a request without delay. The callbacks can run synchronously, so the client must add its own delay. */
 	readonly deliver = (...[address, request, { onEnd, onError }]: Parameters<Transport>): void => {
 		const socket = "path" in address ? this.#sockets.get(address.path) : undefined;
 		if (!request.startsWith("show ")) this.changeCount++;

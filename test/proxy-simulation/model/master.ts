@@ -19,7 +19,7 @@ export interface MasterDependencies {
 	readonly refusesFile: () => boolean;
 }
 
-/** The master process of HAProxy 3.2. It replies while its worker loads, but not while it executes itself again. */
+/** The master process of HAProxy 3.2. It replies while its worker loads, but not while it re-executes itself. */
 export class Master {
 	readonly pid: number;
 	readonly #dependencies: MasterDependencies;
@@ -59,7 +59,7 @@ export class Master {
 		return this.#state === "executing" || this.#state === "loading";
 	}
 
-	/** Starts a worker with the files on disk. Resolves with whether it runs. */
+	/** Starts a worker with the files on disk. Resolves to whether it started. */
 	async #load(): Promise<boolean> {
 		const { clock, disk, paths, sockets, nextPid, refusesFile } = this.#dependencies;
 		this.#state = "executing";
@@ -91,7 +91,7 @@ export class Master {
 		return true;
 	}
 
-	/** Waits for a step, and returns whether the master still runs. */
+	/** Waits for a step, and returns whether the master is still running. */
 	#survives(step: "exec" | "read" | "load"): Promise<boolean> {
 		const { clock, durationMs } = this.#dependencies;
 		return new Promise((resolve) => clock.after(durationMs(step), () => resolve(this.#state !== "exited")));

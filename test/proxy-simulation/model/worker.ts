@@ -5,7 +5,7 @@ import type { Disk, Paths } from "./disk.ts";
 
 export const version = "3.2.0";
 
-/** A request that a worker has accepted and not yet answered. */
+/** A request that a worker has accepted but not yet responded to. */
 export interface Stream {
 	readonly backend: string;
 }
@@ -16,12 +16,12 @@ export class Worker {
 	readonly map: Map<string, string>;
 	readonly certificates: CertificateStore;
 	readonly streams = new Set<Stream>();
-	/** The backends that refuse strangers. */
+	/** The backends that deny access to strangers. */
 	readonly protectedBackends = new Set<string>();
 	readonly #servers = createModel(version);
 	readonly #clock: Clock;
 	readonly #startedMs: number;
-	/** When its listeners were opened, and when the reload that replaces it has begun. */
+	/** When its listeners were opened, and when the reload that replaces it began. */
 	listeningSinceMs: number | undefined;
 	replacedSinceMs: number | undefined;
 
@@ -66,7 +66,7 @@ export class Worker {
 		return this.listeningSinceMs !== undefined && !this.#servers.stopping;
 	}
 
-	/** It exits when its last request has ended. */
+	/** A worker exits when its last request has ended. */
 	get hasExited(): boolean {
 		return this.#servers.stopping && this.streams.size === 0;
 	}
@@ -75,7 +75,7 @@ export class Worker {
 		this.#servers.stopping = true;
 	}
 
-	/** Returns the value of the longest key with which the URL begins. */
+	/** Returns the value of the longest key that is a prefix of the URL. */
 	lookUp(url: string): string | undefined {
 		let longest = "";
 		for (const key of this.map.keys()) if (key.length > longest.length && url.startsWith(key)) longest = key;

@@ -13,7 +13,7 @@ const lacksHeader = (name: string, { fact, ours }: Difference) =>
 	fact === `request header ${name}` && ours === undefined;
 const isUrl = (fact: string) => fact === "url" || fact === "request header :path";
 
-/** The differences that the manual lists, by the first cell of their row. */
+/** The differences that the manual lists, keyed by the first cell of their row. */
 export const documented: Readonly<Record<string, (difference: Difference) => boolean>> = {
 	"`X-Forwarded-Server`": (each) => lacksHeader("x-forwarded-server", each),
 	"`X-Forwarded-Proto` of a WebSocket": ({ fact, ours, theirs }) =>

@@ -4,7 +4,7 @@ import { gzipSync } from "node:zlib";
 
 interface Message {
 	readonly headers?: OutgoingHttpHeaders;
-	/** It has a `Content-Length`, unless `isStreamed` is set. */
+	/** The body is sent with a `Content-Length`, unless `isStreamed` is set. */
 	readonly body?: string | Buffer;
 	readonly isStreamed?: true;
 	readonly trailers?: Readonly<Record<string, string>>;
@@ -16,7 +16,7 @@ export interface Exchange extends Message {
 	readonly response?: Message & { readonly status?: number; readonly hasEarlyHints?: true };
 	/** The side that closes its connection early, and when. */
 	readonly abort?: `${"client" | "application"} ${"before" | "during"} response` | "client during request";
-	/** The only version in which a client can send it. */
+	/** The only HTTP version in which a client can send this request. */
 	readonly client?: "HTTP/1.1" | "HTTP/2";
 }
 

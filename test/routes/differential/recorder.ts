@@ -1,4 +1,4 @@
-/** An application that responds as an exchange says, and records what it receives. */
+/** An application that responds as an exchange specifies, and records what it receives. */
 import { hash } from "node:crypto";
 import { EventEmitter } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -10,7 +10,7 @@ import type { Exchange } from "./exchanges.ts";
 
 export type Facts = Record<string, string | undefined>;
 
-/** One exchange through one proxy. Client and application write down facts, and wait for each other's events. */
+/** One exchange through one proxy. The client and the application record facts, and wait for each other's events. */
 export class Recording extends EventEmitter<Record<"request arrived" | "response arrived" | "application closed", []>> {
 	readonly facts: Facts = {};
 	readonly exchange: Exchange;
@@ -20,7 +20,7 @@ export class Recording extends EventEmitter<Record<"request arrived" | "response
 		this.exchange = exchange;
 	}
 
-	/** Records names and values that alternate. Repeated lines stay apart. */
+	/** Records a list of alternating names and values. Repeated fields are kept separate. */
 	addFields(kind: `${"request" | "response"} ${"header" | "trailer"}`, raw: readonly string[]): void {
 		for (let at = 0; at < raw.length; at += 2) {
 			const [name = "", value = ""] = raw.slice(at);

@@ -11,12 +11,12 @@ export interface Engine {
 	readonly address: string;
 	start(name: string, hostPort: number): Promise<void>;
 	die(name: string): Promise<void>;
-	/** Interrupts its connections, or does not answer for a while. */
+	/** Interrupts the engine's connections, or makes it stop responding for a while. */
 	disturb(forMs: number): Promise<void>;
 	close(): Promise<void>;
 }
 
-/** Simulates the engine's API, so that a container costs no processor time. */
+/** Simulates the engine's API, so that a container costs no CPU time. */
 export async function simulatedEngine(dir: string): Promise<Engine> {
 	const docker = await startDockerApi(join(dir, "docker.sock"));
 	return {
@@ -30,7 +30,7 @@ export async function simulatedEngine(dir: string): Promise<Engine> {
 
 const engineNumber = "42";
 
-/** Starts a real engine in a network namespace of its own. */
+/** Starts a real engine in its own network namespace. */
 export async function realEngine(dir: string): Promise<Engine> {
 	const home = join(dir, "engine");
 	const script = (...words: readonly string[]) => succeed("bash", ["scripts/docker-engine.sh", ...words]);
@@ -69,7 +69,10 @@ export async function realEngine(dir: string): Promise<Engine> {
 const portMin = 10_000;
 const portCount = 20_000;
 
-/** Containers, and the services that disco-registrator makes of them in the catalog. Their versions are their published ports. */
+/**
+ * Containers, and the services that disco-registrator registers for them in the catalog. The published port serves as
+ * the version.
+ */
 export function containerStore(engine: Engine, { client }: SoakAgent): Store {
 	const running = new Set<string>();
 	const versions = new Map<number, number>();

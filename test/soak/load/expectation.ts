@@ -1,28 +1,29 @@
 /**
- * The states in which things may be, after writes of which some have an unknown outcome. Versions are unique and 0 means that the thing does not
- * exist. Each thing has one writer.
+ * Tracks the states that items may be in after a series of writes, some with an unknown outcome. Versions are unique,
+ * and 0 means that the item does not exist. Each item has one writer.
  */
 export class Expectation {
 	readonly #known = new Map<string, number>();
 	/** Versions whose write was not acknowledged. An agent that was frozen can still apply them later. */
 	readonly #doubtful = new Map<string, Set<number>>();
 
-	/** Call it before a write. */
+	/** Call this before a write. */
 	begin(name: string, version: number): void {
 		const doubtful = this.#doubtful.get(name);
 		if (doubtful === undefined) this.#doubtful.set(name, new Set([version]));
 		else doubtful.add(version);
 	}
 
-	/** Call it when the write was acknowledged. */
+	/** Call this when the write is acknowledged. */
 	acknowledge(name: string, version: number): void {
 		this.#known.set(name, version);
 		const doubtful = this.#doubtful.get(name);
-		// Several removals have the same version, and an earlier one may still be in doubt, but this one has the same result.
+		// All removals share one version. An earlier removal may still be unacknowledged, but it would have the same result
+		// as this one.
 		doubtful?.delete(version);
 	}
 
-	/** Returns what contradicts the acknowledged writes. */
+	/** Returns the entries that contradict the acknowledged writes. */
 	wrong(actual: ReadonlyMap<string, number>): readonly string[] {
 		const names = new Set([...this.#known.keys(), ...this.#doubtful.keys(), ...actual.keys()]);
 		return [...names].flatMap((name) => {

@@ -5,7 +5,7 @@ import type { SoakProgram } from "../program.ts";
 import type { SoakAgent, World } from "../world.ts";
 import type { Load } from "./load.ts";
 
-/** disco-template and disco-env at an agent. Their files must have the newest state in the end. */
+/** Runs disco-template and disco-env against an agent. Their files must eventually reflect the latest state. */
 export class Files implements Load {
 	readonly name = "files";
 	readonly programs: readonly SoakProgram[];
@@ -16,7 +16,7 @@ export class Files implements Load {
 	/** Number of keys in the files when they were last compared. */
 	resultCount = 0;
 
-	/** `prefix` selects the keys for both, and `service` that of the template. */
+	/** `prefix` selects the keys for both programs, and `service` selects the template's service. */
 	constructor(world: World, agent: SoakAgent, prefix: string, service: string) {
 		this.#agent = agent;
 		this.#prefix = prefix;
@@ -32,7 +32,7 @@ export class Files implements Load {
 		for (const program of this.programs) program.start();
 	}
 
-	/** The programs continue, because the last changes must still reach them. */
+	/** The programs keep running, because the last changes must still reach them. */
 	async stop(): Promise<void> {}
 
 	async wrong(): Promise<readonly string[]> {

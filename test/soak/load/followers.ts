@@ -6,13 +6,13 @@ import { Worker } from "./worker.ts";
 
 type Changes = AsyncGenerator<Change<unknown>, void, undefined>;
 
-/** A program that follows data through an agent and must have its newest state in the end. */
+/** A program that watches data through an agent and must eventually have the latest state. */
 interface Follower {
 	readonly name: string;
 	readonly follow: (signal: AbortSignal) => Changes;
 	/** Reads the newest state. */
 	readonly read: () => Promise<unknown>;
-	/** Returns what is compared. */
+	/** Extracts the part of the value that is compared. */
 	readonly essence: (value: never) => string;
 }
 
@@ -23,7 +23,9 @@ const instancesOf = (entries: readonly ServiceEntry[]) =>
 		.sort()
 		.join(" ");
 
-/** Programs that follow keys and services through each agent. Whatever happens in between, they must see the last change. */
+/**
+ * Programs that watch keys and services through each agent. Whatever happens in between, they must see the last change.
+ */
 export class Followers implements Load {
 	readonly name = "followers";
 	readonly #ending = new AbortController();
@@ -50,7 +52,7 @@ export class Followers implements Load {
 		this.#ends = followers.map((follower) => this.#follow(follower));
 	}
 
-	/** The followers continue, because the last changes must still reach them. */
+	/** The followers keep running, because the last changes must still reach them. */
 	async stop(): Promise<void> {}
 
 	async wrong(): Promise<readonly string[]> {
@@ -92,7 +94,7 @@ export class Waiters implements Load {
 	readonly #ending = new AbortController();
 
 	constructor(agents: readonly SoakAgent[], countPerAgent: number, waitMs: number) {
-		// Each query listens to it.
+		// Every query listens to this signal.
 		setMaxListeners(0, this.#ending.signal);
 		this.#workers = agents.flatMap(({ name, client }) =>
 			Array.from({ length: countPerAgent }, (_, at) => {
@@ -101,7 +103,7 @@ export class Waiters implements Load {
 				return new Worker(1_000, async () => {
 					const response = await client.kv.get(key, { index, waitMs, signal: this.#ending.signal });
 					index = response.index;
-					// Queries for missing keys end with other changes.
+					// Create the key, because a query for a missing key also wakes up on unrelated changes.
 					if (response.value === undefined) await client.kv.put(key, "");
 				});
 			}),

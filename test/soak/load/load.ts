@@ -1,13 +1,13 @@
 /** Programs that use the agents during the whole run. */
 export interface Load {
 	readonly name: string;
-	/** Number of results that the load has got. A load without results has checked nothing. */
+	/** The number of results that the load has received. A load without results has checked nothing. */
 	readonly resultCount: number;
 	/** Resolves when nothing is in progress. */
 	stop(): Promise<void>;
-	/** Returns what is wrong after `stop`. It may take a moment until everything is right. */
+	/** Returns the problems found after `stop`. They may take a moment to clear. */
 	wrong(): Promise<readonly string[]>;
-	/** Ends what `stop` lets continue. */
+	/** Stops whatever `stop` leaves running. */
 	close?(): Promise<void>;
 	/** Returns figures for the report. */
 	toString(): string;

@@ -3,7 +3,10 @@ import { Histories } from "../../cluster/histories.ts";
 import { managementToken, type SoakAgent } from "../world.ts";
 import type { Load } from "./load.ts";
 
-/** Clients that read and write the same keys through all agents. Their history must be linearizable. `pause` lengthens their pauses. */
+/**
+ * Clients that read and write the same keys through all agents. Their history must be linearizable. `pause` lengthens
+ * their pauses.
+ */
 export function registers(agents: readonly SoakAgent[], pause: number): Load {
 	const histories = new Histories("history", agents, {
 		readPauseMs: 150 * pause,
@@ -22,7 +25,7 @@ export function registers(agents: readonly SoakAgent[], pause: number): Load {
 	};
 }
 
-/** Programs that compete for a lock, one at each agent. */
+/** Programs that compete for a lock, one per agent. */
 export function lock(agents: readonly SoakAgent[], pause: number): Load {
 	const contenders = new Contenders("lock", agents, 300 * pause);
 	return {

@@ -6,7 +6,7 @@ import { Worker } from "./worker.ts";
 
 const dnsPort = 8600;
 
-/** Asks the DNS server of each agent for a service. In the end, its answers must have only instances that exist. */
+/** Queries each agent's DNS server for a service. The answers must eventually contain only instances that exist. */
 export class Questions implements Load {
 	readonly name = "dns";
 	readonly #agents: readonly SoakAgent[];
@@ -31,7 +31,7 @@ export class Questions implements Load {
 					passing: true,
 				});
 				const [answered, ports] = [await portsAt(agent, this.#service), value.map(({ Service }) => Service.Port)];
-				// A UDP answer may have only some of many instances.
+				// A UDP answer may contain only some of the instances.
 				const isRight = answered.every((port) => ports.includes(port)) && answered.length > 0 === ports.length > 0;
 				return isRight
 					? []

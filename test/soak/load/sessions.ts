@@ -5,12 +5,15 @@ import type { SoakAgent } from "../world.ts";
 import type { Load } from "./load.ts";
 import { Worker } from "./worker.ts";
 
-/** The shortest time-to-live that is allowed. */
+/** The minimum allowed TTL. */
 const ttlMs = 10_000;
 const prefix = "ttl/";
 const sessionName = "soak-ttl";
 const heldMax = 5;
-/** Sessions end when their node leaves, and autopilot makes servers leave that fail for long. No agent belongs to this node. */
+/**
+ * The sessions use a node without an agent, because sessions end when their node leaves, and autopilot removes servers
+ * that are down for long.
+ */
 const node = { Node: "soak-sessions", Address: "198.51.100.1" };
 
 interface Held {
@@ -20,7 +23,7 @@ interface Held {
 	renewedMs: number;
 }
 
-/** Sessions with a time-to-live, each of which owns a key. Some are renewed, some are ended, and some are forgotten. */
+/** Sessions with a TTL, each of which owns a key. Some are renewed, some are destroyed, and some are abandoned. */
 export class Sessions implements Load {
 	readonly name = "sessions";
 	readonly #agents: readonly SoakAgent[];
@@ -41,7 +44,7 @@ export class Sessions implements Load {
 		return this.#worker.stop();
 	}
 
-	/** All sessions end with their time-to-live after the last renewal, and their keys are removed. */
+	/** Checks that all sessions expire one TTL after their last renewal, and that their keys are removed. */
 	async wrong(): Promise<readonly string[]> {
 		const [{ client }] = this.#agents as [SoakAgent];
 		const keys = (await client.kv.keys(prefix, { consistency: "consistent" })).value;
@@ -99,7 +102,7 @@ export class Sessions implements Load {
 				this.#early.push(`session ${held.id} ended ${Math.round(sinceMs)} ms after it was renewed`);
 			}
 		} catch (error) {
-			// It is renewed again with its next turn.
+			// The session is renewed again on its next turn.
 			if (error instanceof DiscoError) this.#held.push(held);
 			throw error;
 		}

@@ -4,7 +4,7 @@ import { Expectation } from "./expectation.ts";
 import type { Load } from "./load.ts";
 import { Worker } from "./worker.ts";
 
-/** A place with a fixed number of things that are written and removed: keys, services, or containers. */
+/** A store with a fixed number of slots whose items (keys, services or containers) are written and removed. */
 export interface Store {
 	readonly name: string;
 	readonly put: (slot: string, version: number) => Promise<unknown>;
@@ -15,7 +15,7 @@ export interface Store {
 
 const removedShare = 0.2;
 
-/** Writes and removes things all the time. Their number does not grow, so that memory and disk must not grow either. */
+/** Continuously writes and removes items. Their number does not grow, so memory and disk usage must not grow either. */
 export class Slots implements Load {
 	readonly name: string;
 	readonly #store: Store;

@@ -2,7 +2,7 @@ import { type Client, kvText } from "../../../client/index.ts";
 import type { SoakAgent } from "../world.ts";
 import type { Store } from "./slots.ts";
 
-/** Keys below `slots/NAME/`, written through an agent, maybe in another datacenter. */
+/** Keys under `slots/NAME/`, written through an agent, possibly in another datacenter. */
 export function keyStore(name: string, { kv }: Client, datacenter?: string): Store {
 	const prefix = `slots/${name}/`;
 	const elsewhere = datacenter === undefined ? {} : { datacenter };
@@ -19,7 +19,9 @@ export function keyStore(name: string, { kv }: Client, datacenter?: string): Sto
 
 const servicesPrefix = "churn-";
 
-/** Services of an agent, with their versions in their metadata. They must be the same at the agent and in the catalog. */
+/**
+ * An agent's services, with their versions in their metadata. They must be the same on the agent and in the catalog.
+ */
 export function serviceStore({ name, client, datacenter }: SoakAgent): Store {
 	const id = (slot: string) => `${servicesPrefix}${name}-${slot}`;
 	return {

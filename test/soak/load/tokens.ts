@@ -6,7 +6,7 @@ import type { SoakAgent } from "../world.ts";
 import type { Load } from "./load.ts";
 import { Worker } from "./worker.ts";
 
-/** Agents use what they know about a token for 30 s (`acl.token_ttl`); the rest is for slow requests. */
+/** Agents cache a token for 30 s (`acl.token_ttl`). The rest is a margin for slow requests. */
 const knownForMs = 35_000;
 const policyCount = 4;
 const liveMax = 8;
@@ -15,7 +15,7 @@ const revokedMax = 20;
 interface Token {
 	readonly accessor: string;
 	readonly secret: string;
-	/** It may write the keys below `tokens/POLICY/`. */
+	/** The token may write the keys under `tokens/POLICY/`. */
 	readonly policy: number;
 	/** When the creation or the revocation was acknowledged; undefined if the creation was not. */
 	readonly sinceMs: number | undefined;
@@ -24,7 +24,7 @@ interface Token {
 /** Whether all agents must know that the token was created or revoked. */
 const isSettled = ({ sinceMs }: Token) => performance.now() - (sinceMs ?? Number.POSITIVE_INFINITY) > knownForMs;
 
-/** Tokens that are created, used and revoked. A request must be allowed exactly if the token has the right. */
+/** Tokens that are created, used and revoked. A request must be allowed if and only if the token has the permission. */
 export class Tokens implements Load {
 	readonly name = "tokens";
 	readonly #agents: readonly SoakAgent[];
@@ -40,7 +40,10 @@ export class Tokens implements Load {
 	#allowed = 0;
 	#refused = 0;
 
-	/** All requests use `agents`. In the end, `everywhere` must have the same rights, also in other datacenters. */
+	/**
+	 * All requests use `agents`. The agents in `everywhere` must eventually enforce the same permissions, even in other
+	 * datacenters.
+	 */
 	constructor(agents: readonly SoakAgent[], everywhere: readonly SoakAgent[], random: Random) {
 		this.#agents = agents;
 		this.#everywhere = everywhere;
@@ -108,7 +111,7 @@ export class Tokens implements Load {
 			if (!isHttpStatus(error, 403) && !isHttpStatus(error, 404)) throw error;
 		}
 		this.#inDoubt.shift();
-		// A creation without an answer can still take effect after its revocation.
+		// A creation that got no response can still take effect after the revocation.
 		if (token.sinceMs === undefined) return;
 		this.#revoked.push({ ...token, sinceMs: performance.now() });
 		if (this.#revoked.length > revokedMax) this.#revoked.shift();
@@ -133,7 +136,7 @@ export class Tokens implements Load {
 			this.#wrong.push(`${agent.name} allowed token ${token.accessor} long after its revocation`);
 	}
 
-	/** Returns whether the token may write a key of the policy. */
+	/** Returns whether the token may write a key that the policy covers. */
 	async #isAllowed({ name, client }: SoakAgent, { secret }: Token, policy: number): Promise<boolean> {
 		try {
 			await client.kv.put(`tokens/${policy}/${name}`, "", { token: secret });

@@ -1,6 +1,9 @@
 import { DiscoError } from "../../../lib/errors.ts";
 
-/** Repeats an action with pauses until it is stopped. Errors of the client are expected while agents are disturbed; others end it. */
+/**
+ * Repeats an action with pauses until it is stopped. Client errors are expected while faults are injected; any other
+ * error stops the worker.
+ */
 export class Worker {
 	doneCount = 0;
 	failedCount = 0;

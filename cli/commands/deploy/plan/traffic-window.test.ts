@@ -12,7 +12,7 @@ const responses = (total: number, more: Partial<TrafficCounts> = {}): TrafficCou
 const usual = responses(200);
 const reports = responses(40, { ResponseMs: 40 * 20_000, SlowestMs: 20_000, Waiting: 40 });
 
-/** Watches for ten seconds, or longer while that is undecided. */
+/** Watches for ten seconds, or longer while the result is undecided. */
 function watch(before: TrafficCounts, countsAt: (second: number) => TrafficCounts, toleratesBurst = false): string {
 	const window = new TrafficWindow(before, toleratesBurst, 0);
 

@@ -11,7 +11,7 @@ interface Situation {
 	readonly build?: boolean;
 }
 
-/** Returns the pulls, builds and warnings, and the error at the end. Local images are for amd64. */
+/** Returns the pulls, builds and warnings, followed by the error, if any. Local images are for amd64. */
 async function fetchFor(services: object, { local = [], registry = [], pull = false, build = false }: Situation) {
 	const project = parseProject(JSON.stringify({ name: "shop", services }));
 	const images = new Set(local);

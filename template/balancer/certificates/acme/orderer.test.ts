@@ -14,13 +14,13 @@ import { Orderer } from "./orderer.ts";
 const shop = "shop.example.com";
 const wrong = "resolves to 203.0.113.9, where no balancer responds";
 
-/** Simulates the agent, DNS and an authority for one balancer, which can be restarted. */
+/** Simulates the agent, DNS and a CA for one balancer, which can be restarted. */
 class Dependencies {
 	readonly clock = new FakeClock();
 	readonly startMs = this.clock.nowMs();
 	readonly hosts: Set<string>;
 	readonly values = new Map<string, JsonObject>();
-	/** Times since the start. */
+	/** Times are relative to the start. */
 	readonly orders: { readonly host: string; readonly atMs: number; readonly replaces: string | undefined }[] = [];
 	readonly issued: { readonly host: string; readonly atMs: number }[] = [];
 	readonly asks: number[] = [];
@@ -252,7 +252,7 @@ test("hosts with wrong records do not delay a right one", async () => {
 	expect([world.issued.length, world.orders.length]).toEqual([1, 52]);
 });
 
-test("an authority that is down is asked with growing pauses for all hosts together", async () => {
+test("a CA that is down is retried with one backoff for all hosts", async () => {
 	const world = new Dependencies(Array.from({ length: 40 }, (_, index) => `site${index}.com`));
 	world.onOrder = failing("authority", "cannot reach the CA");
 	await world.run(20 * minuteMs);
@@ -297,7 +297,7 @@ test("an interrupted or slow order is continued instead of repeated", async () =
 	expect([world.orders.length, world.issued]).toEqual([1, [{ host: shop, atMs: 121_000 }]]);
 });
 
-test("follows the authority's renewal window, and a later change of it", async () => {
+test("follows the CA's renewal window, even if it changes later", async () => {
 	const world = new Dependencies([shop]);
 	const between = (from: number, to: number) => ({
 		startMs: world.startMs + from * dayMs,
@@ -313,7 +313,7 @@ test("follows the authority's renewal window, and a later change of it", async (
 		renewAtMs,
 		[0, 6, 12, 18, 24].map((hours) => hours * hourMs),
 	]);
-	// An authority that always wants a renewal gets five in a row, and then one every 34 hours.
+	// If the CA always asks for a renewal, it gets five orders in a row, and then one every 34 hours.
 	world.window = () => between(0, 1);
 	await world.run(3 * dayMs);
 	expect(world.orderTimes(hourMs)).toEqual([0, 30, 30, 30, 30, 34, 68]);

@@ -15,7 +15,7 @@ import { checkHost } from "./host-check.ts";
 import { readIssued } from "./issued.ts";
 import { AcmeCa, type ProtocolOptions } from "./protocol.ts";
 
-// These are the answers that Debian's Pebble never sends. test/routes has the tests with Pebble.
+// These tests cover the responses that Debian's Pebble never sends. The tests that use Pebble are in test/routes.
 
 type Response = readonly [status: number, body: unknown, headers?: OutgoingHttpHeaders];
 
@@ -115,7 +115,7 @@ test("names a wrong directory", async () => {
 	});
 });
 
-test("names the replaced certificate, and leaves it out if the authority objects", async () => {
+test("names the replaced certificate, and omits it if the CA objects", async () => {
 	const named: unknown[] = [];
 	reply = (_path, { replaces }) => {
 		named.push(replaces);
@@ -132,7 +132,7 @@ test("does not wait for an order whose Retry-After is long", async () => {
 	});
 });
 
-/** Finishes an order while the simulated time passes. */
+/** Finishes an order while advancing the simulated clock. */
 async function finish(privateKey: string) {
 	const ticking = setInterval(() => void clock.advanceAsync(250), 2);
 	return connect()

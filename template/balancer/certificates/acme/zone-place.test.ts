@@ -5,7 +5,7 @@ import { silentLogger } from "../../../../lib/log/index.ts";
 import type { DnsProvider } from "../../dns/provider.ts";
 import { zonePlace } from "./zone-place.ts";
 
-/** Returns the values that a name server has after a number of seconds; undefined if it does not answer with authority. */
+/** Returns the values that a name server serves after `seconds`, or undefined if it gives no authoritative answer. */
 type Server = (seconds: number) => readonly string[] | undefined;
 
 const name = "_acme-challenge.example.org";
