@@ -16,7 +16,7 @@ export interface GossipPoolOptions {
 	readonly nodeCount: number;
 	readonly swim: SwimSettings;
 	readonly serf?: SerfSettings;
-	/** Pause between the boots of two members. */
+	/** Delay between booting one member and the next. */
 	readonly bootIntervalMs?: number;
 }
 
@@ -29,22 +29,22 @@ export interface PoolMember {
 	readonly paused: boolean;
 	/** Time of the last boot. */
 	readonly bootedMs: number;
-	/** Payload of each event -> how often the member received it since its last boot. */
-	readonly heard: ReadonlyMap<string, number>;
+	/** Number of times the member has received each event since its last boot, keyed by payload. */
+	readonly receivedEvents: ReadonlyMap<string, number>;
 }
 
 type MutableMember = { -readonly [Field in keyof PoolMember]: PoolMember[Field] } & {
-	readonly heard: Map<string, number>;
+	readonly receivedEvents: Map<string, number>;
 };
 
-/** A member declared another one failed. */
+/** Records that one member (`by`) declared another (`of`) failed. */
 export interface Accusation {
 	readonly atMs: number;
 	readonly by: string;
 	readonly of: string;
 	/**
-	 * Whether the accused member was running and not paused, and had booted long enough ago that no suspicion from an earlier crash
-	 * could remain.
+	 * Whether this is a false positive: the accused member was running, was not paused, and had booted so long ago that
+	 * no suspicion from an earlier crash could remain.
 	 */
 	readonly isFalse: boolean;
 }
@@ -53,7 +53,7 @@ const gossipPort = 7946;
 /** Time after a restart during which members that saw the crash may still declare the member failed. */
 const suspicionMsMax = 30_000;
 
-/** A pool of members in one simulation. Boots, crashes, pauses and observes them. */
+/** Boots, crashes, pauses and observes the members of a simulated gossip pool. */
 export class GossipPool {
 	readonly accusations: Accusation[] = [];
 	readonly #options: GossipPoolOptions;
@@ -76,7 +76,7 @@ export class GossipPool {
 		return this.#members.filter(({ state }) => state === "running");
 	}
 
-	/** Boots all members. Each of them joins the first. */
+	/** Boots all members and joins each of them to the first one. */
 	async bootAll(): Promise<void> {
 		const { simulation, nodeCount, bootIntervalMs = 10 } = this.#options;
 		for (let index = 0; index < nodeCount; index++) {
@@ -87,42 +87,47 @@ export class GossipPool {
 	}
 
 	/**
-	 * Boots all members as if they had been a pool for a long time: each knows all others, and no broadcasts are waiting. The first
-	 * member learns of the others from a push/pull, and the others copy its state. If they joined one after the other, every member
-	 * would hear of every other, which takes n² messages.
+	 * Boots all members as if they had formed a pool long ago: each knows all the others, and no broadcasts are pending.
+	 * The first member learns about the others from a push/pull, and the others copy its state. Joining them one by one
+	 * would take n² messages, because every member would be announced to every other.
 	 */
 	async bootSettled(): Promise<void> {
 		const { nodeCount } = this.#options;
 		await this.boot(0);
 		const first = this.#at(0).serf;
+
 		// The members' states differ only in name and address.
 		const state = nodeStateOf(first.swim.members.self as PoolNode);
 		const others = Array.from({ length: nodeCount - 1 }, (_, at) => at + 1);
 		first.swim.members.merge(
 			others.map((index) => ({ ...state, Name: nameOf(index), Addr: addressBytes(addressOf(index)) })),
 		);
+
 		for (const index of others) this.#create(index).serf.adopt(first);
+
 		// Treat the members as booted long ago, so that none can be under suspicion because of an earlier crash.
 		for (const member of this.#members) member.bootedMs = Number.NEGATIVE_INFINITY;
+
 		for (const { serf } of this.#members) {
-			// Start it only now, when it knows the pool's size, because push/pulls are rarer in large pools.
+			// Start the member only after it knows the pool's size, because push/pulls are less frequent in large pools.
 			if (serf !== first) await serf.start();
 			const { broadcasts } = serf.swim.members;
 			while (broadcasts.size > 0) broadcasts.take(Number.POSITIVE_INFINITY, 0);
 		}
 	}
 
-	/** Boots a member, for the first time or again. It joins no other member. */
+	/** Boots or reboots a member without joining it to the pool. */
 	async boot(index: number): Promise<void> {
 		await this.#create(index).serf.start();
 	}
 
-	/** Creates a member that is not started yet. */
+	/** Creates a member without starting it. */
 	#create(index: number): MutableMember {
 		const { simulation, swim, serf: settings = serfSettings } = this.#options;
 		const address = addressOf(index);
 		const name = nameOf(index);
 		const { clock, random, network } = simulation.boot(address);
+
 		const serf = new Serf({
 			swim: {
 				name,
@@ -141,6 +146,7 @@ export class GossipPool {
 			matches: (expression, text) => new RegExp(expression).test(text),
 			onEvent: (event) => this.#onEvent(member, event),
 		});
+
 		const member: MutableMember = {
 			name,
 			address,
@@ -148,14 +154,15 @@ export class GossipPool {
 			state: "running",
 			paused: false,
 			bootedMs: simulation.clock.monotonicMs(),
-			heard: new Map(),
+			receivedEvents: new Map(),
 		};
+
 		this.#members[index] = member;
 		this.#indexes.set(name, index);
 		return member;
 	}
 
-	/** Returns the datagrams that all members sent, each since its last boot. */
+	/** Returns the total number and size of the datagrams that the members have sent since their last boot. */
 	sent(): { readonly packets: number; readonly bytes: number } {
 		let packets = 0;
 		let bytes = 0;
@@ -164,10 +171,11 @@ export class GossipPool {
 			packets += one.packetCount;
 			bytes += one.packetBytes;
 		}
+
 		return { packets, bytes };
 	}
 
-	/** Joins the member `to`. Resolves with whether this succeeded. */
+	/** Joins the member at `index` to the member at `to`. Resolves with whether the join succeeded. */
 	async join(index: number, to: number): Promise<boolean> {
 		const target = { host: addressOf(to), port: gossipPort };
 		return this.#at(index)
@@ -212,13 +220,13 @@ export class GossipPool {
 		this.#options.simulation.crash(addressOf(index));
 	}
 
-	/** Returns whether all running members know each other as alive. */
+	/** Returns whether all running members see each other as alive. */
 	isConverged(): boolean {
 		const running = this.running();
 		return running.every(({ serf }) => running.every(({ name }) => serf.statusOf(name) === "alive"));
 	}
 
-	/** Returns how many running members see the named member in each status. */
+	/** Counts, for each status, how many running members see the named member in that status. */
 	viewsOf(name: string): ReadonlyMap<Member["status"] | "unknown", number> {
 		const views = new Map<Member["status"] | "unknown", number>();
 		for (const { serf } of this.running()) {
@@ -230,7 +238,7 @@ export class GossipPool {
 
 	#at(index: number): MutableMember {
 		const member = this.#members[index];
-		if (member === undefined) throw new Error(`there is no node ${index}`);
+		if (member === undefined) throw new Error(`node ${index} does not exist`);
 		return member;
 	}
 
@@ -238,16 +246,19 @@ export class GossipPool {
 		const { simulation } = this.#options;
 		const about = "member" in event ? event.member.name : event.name;
 		simulation.trace(`${member.name} ${event.kind} ${about}`);
+
 		if (event.kind === "user") {
 			const key = new TextDecoder().decode(event.payload);
-			member.heard.set(key, (member.heard.get(key) ?? 0) + 1);
+			member.receivedEvents.set(key, (member.receivedEvents.get(key) ?? 0) + 1);
 		}
+
 		if (event.kind === "failed") {
 			const of = this.#members[this.#indexes.get(about) ?? -1];
 			const atMs = simulation.clock.monotonicMs();
 			const isFalse = of?.state === "running" && !of.paused && atMs - of.bootedMs > suspicionMsMax;
 			this.accusations.push({ atMs, by: member.name, of: about, isFalse });
 		}
+
 		this.onEvent(member, event);
 	}
 }

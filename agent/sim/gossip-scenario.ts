@@ -3,23 +3,24 @@ import { type SwimSettings, swimPresets } from "../gossip/index.ts";
 import { GossipPool } from "./gossip-pool.ts";
 import { Simulation } from "./simulation.ts";
 
-/** The faults of a scenario, in addition to the network's constant loss, duplication and delay. */
+/** The faults that a scenario can inject, in addition to the network's constant loss, duplication and delay. */
 export const gossipFaults = ["crash", "pause", "partition", "oneway", "clock", "leave"] as const;
 export type GossipFault = (typeof gossipFaults)[number];
 
 export interface GossipScenario {
 	readonly seed: number;
 	readonly nodeCount: number;
-	/** Rate from 0 to 1. */
+	/** Packet loss rate, from 0 to 1. */
 	readonly lossRate: number;
 	readonly duplicateRate: number;
 	readonly delayMsMax: number;
 	readonly faults: readonly GossipFault[];
 	/**
-	 * Starts with a pool in which all members know each other (`GossipPool.bootSettled`), instead of forming one. For large pools.
+	 * Whether to start with a pool whose members already know each other (`GossipPool.bootSettled`) instead of forming
+	 * one. Use this for large pools.
 	 */
 	readonly formed?: boolean;
-	/** Duration of the faults. */
+	/** How long faults are injected. */
 	readonly troubleSeconds: number;
 	readonly swim?: SwimSettings;
 }
@@ -36,14 +37,14 @@ export interface GossipReport {
 }
 
 /**
- * Time after the faults in which the pool must recover. It is enough for the longest suspicion, for reconnects, and for several
- * push/pulls of every member.
+ * Time that the pool has to recover after the faults end. It covers the longest suspicion timeout, reconnects, and
+ * several push/pulls by every member.
  */
 const settleSecondsMax = 300;
 
 /**
- * Boots a pool, causes faults, repairs everything, and checks whether the pool recovers. The same scenario always returns the same
- * report.
+ * Boots a pool, injects faults, repairs everything, and checks that the pool recovers. The same scenario always returns
+ * the same report.
  */
 export async function runGossipScenario(scenario: GossipScenario): Promise<GossipReport> {
 	const run = new ScenarioRun(scenario);
@@ -58,7 +59,7 @@ class ScenarioRun {
 	readonly #fired: { readonly name: string; readonly by: number }[] = [];
 	/** When each fault ends, and the function that ends it. */
 	readonly #repairs: { readonly atMs: number; readonly repair: () => Promise<void> | void }[] = [];
-	/** Nodes that ran the whole time. */
+	/** Nodes that have never crashed or left. */
 	readonly #steady: Set<number>;
 	readonly #left = new Set<number>();
 
@@ -74,18 +75,22 @@ class ScenarioRun {
 	async run(): Promise<GossipReport> {
 		const { seed, troubleSeconds, nodeCount, faults } = this.#scenario;
 		await (this.#scenario.formed === true ? this.#pool.bootSettled() : this.#pool.bootAll());
-		await this.#until(() => this.#pool.isConverged(), 60, "the pool does not form");
+		await this.#until(() => this.#pool.isConverged(), 60, "the pool did not form");
+
 		for (let second = 0; second < troubleSeconds; second++) {
 			await this.#second(second);
 			await this.#simulation.run(1000);
 		}
+
 		for (const { repair } of this.#repairs.splice(0)) await repair();
 		this.#simulation.weather.heal();
-		await this.#until(() => this.#isWhole(), settleSecondsMax, "the pool does not come together again");
+		await this.#until(() => this.#isWhole(), settleSecondsMax, "the pool did not recover");
+
 		this.#checkEvents();
 		const falseDeaths = this.#pool.accusations.filter(({ isFalse }) => isFalse).length;
 		const isCalm = faults.every((fault) => fault === "clock" || fault === "leave" || fault === "crash");
-		if (isCalm && falseDeaths > 0) this.#violations.push(`${falseDeaths} members were taken for failed and were not`);
+		if (isCalm && falseDeaths > 0) this.#violations.push(`${falseDeaths} healthy members were declared failed`);
+
 		const simulatedSeconds = this.#simulation.clock.monotonicMs() / 1000;
 		const { packets, bytes } = this.#pool.sent();
 		return {
@@ -106,7 +111,9 @@ class ScenarioRun {
 			this.#repairs.splice(this.#repairs.indexOf(entry), 1);
 			await entry.repair();
 		}
+
 		if (second % 5 === 0) this.#fire(second);
+
 		const { faults } = this.#scenario;
 		const { random } = this.#simulation;
 		if (faults.length > 0 && random.next() < 0.4)
@@ -116,6 +123,7 @@ class ScenarioRun {
 	#fire(second: number): void {
 		const index = this.#pick();
 		if (index === undefined) return;
+
 		const name = `event-${second}`;
 		this.#fired.push({ name, by: index });
 		this.#pool.members[index]?.serf.fire("test", new TextEncoder().encode(name));
@@ -126,9 +134,11 @@ class ScenarioRun {
 		const other = this.#pick();
 		// Spare the first node, because the others join it.
 		if (index === undefined || other === undefined || index === 0 || index === other) return;
+
 		const { weather, random } = this.#simulation;
 		const address = this.#pool.members[index]?.address ?? "";
 		const forMs = between(random, 500, 12_000);
+
 		if (fault === "crash") {
 			this.#steady.delete(index);
 			this.#pool.crash(index);
@@ -155,7 +165,10 @@ class ScenarioRun {
 		}
 	}
 
-	/** Returns whether the node's leave will be heard. A member that leaves during a partition is later reported as failed. */
+	/**
+	 * Returns whether the node can reach enough members to announce that it is leaving. A member that leaves during a
+	 * partition is later reported as failed.
+	 */
 	#seesMost(index: number): boolean {
 		if (!this.#simulation.weather.isWhole) return false;
 		const alive = this.#pool.members[index]?.serf.count("alive") ?? 0;
@@ -174,7 +187,7 @@ class ScenarioRun {
 		});
 	}
 
-	/** Returns a random node, or undefined if it does not run or is paused. */
+	/** Picks a random node. Returns undefined if that node is not running or is paused. */
 	#pick(): number | undefined {
 		const index = between(this.#simulation.random, 0, this.#scenario.nodeCount - 1);
 		const member = this.#pool.members[index];
@@ -183,28 +196,31 @@ class ScenarioRun {
 
 	#isWhole(): boolean {
 		if (!this.#pool.isConverged()) return false;
+
 		for (const index of this.#left) {
 			const views = this.#pool.viewsOf(`node-${index}`);
-			// A member that was down at that time may never have heard of the node.
+			// A member that was down when the node left may never have learned about it.
 			if ([...views.keys()].some((status) => status !== "left" && status !== "unknown")) return false;
 		}
+
 		return this.#missing().length === 0;
 	}
 
 	#missing(): readonly string[] {
-		// An event can be lost if its sender crashed or left right afterwards, so count only events of steady nodes.
+		// An event can be lost if its sender crashed or left right afterwards, so count only the events from stable nodes.
 		const fired = this.#fired.filter(({ by }) => this.#steady.has(by));
 		return [...this.#steady].flatMap((index) => {
-			const heard = this.#pool.members[index]?.heard;
-			return fired.flatMap(({ name }) => (heard?.has(name) === true ? [] : [`node-${index} missed ${name}`]));
+			const received = this.#pool.members[index]?.receivedEvents;
+			return fired.flatMap(({ name }) => (received?.has(name) === true ? [] : [`node-${index} missed ${name}`]));
 		});
 	}
 
-	/** Checks that every steady node received every event, and that no member received one twice. */
+	/** Checks that every stable node received every event, and that no member received an event twice. */
 	#checkEvents(): void {
 		this.#violations.push(...this.#missing().slice(0, 5));
-		for (const { name, heard } of this.#pool.members)
-			for (const [event, count] of heard) if (count > 1) this.#violations.push(`${name} heard ${event} ${count} times`);
+		for (const { name, receivedEvents } of this.#pool.members)
+			for (const [event, count] of receivedEvents)
+				if (count > 1) this.#violations.push(`${name} received ${event} ${count} times`);
 	}
 
 	async #until(condition: () => boolean, secondsMax: number, otherwise: string): Promise<void> {

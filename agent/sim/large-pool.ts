@@ -7,7 +7,7 @@ import { type Spread, watchSpread } from "./spread.ts";
 interface LargePoolScenario {
 	readonly seed: number;
 	readonly nodeCount: number;
-	/** Rate from 0 to 1. */
+	/** Packet loss rate, from 0 to 1. */
 	readonly lossRate: number;
 	/** The steps to run, in this order (default: all). */
 	readonly steps?: readonly LargePoolStep[];
@@ -29,16 +29,18 @@ export interface LargePoolReport {
 
 const newcomerCount = 3;
 /**
- * Time limit for detecting a failure: the longest suspicion with 10,000 members and LAN settings (6 times 16 s), and the time to
- * start it and to broadcast the result.
+ * Time limit for detecting a failure. It covers the longest suspicion timeout with 10,000 members and LAN settings (6 ×
+ * 16 s), plus the time to raise the suspicion and to broadcast the result.
  */
 const deathLimitMs = 130_000;
 
 /**
- * Runs a scenario in a pool that is too large to let its members join one after the other, and therefore starts formed
- * (`GossipPool.bootSettled`). An event is fired, one of every hundred members is killed, one leaves, and new ones join with real
- * push/pulls. Each step waits until all other members know of it. No other member may be declared failed, and every event must
- * arrive everywhere exactly once. The same scenario always returns the same report.
+ * Runs a scenario in a pool that is too large for its members to join one by one, so it starts fully formed
+ * (`GossipPool.bootSettled`). The steps fire an event, kill 1% of the members, make one member leave, and join new
+ * members with real push/pulls. Each step waits until all other members know about it.
+ *
+ * No healthy member may be declared failed, and every event must arrive everywhere exactly once. The same scenario
+ * always returns the same report.
  */
 export async function runLargePool(scenario: LargePoolScenario): Promise<LargePoolReport> {
 	return new LargePoolRun(scenario).run();
@@ -50,11 +52,11 @@ class LargePoolRun {
 	readonly #pool: GossipPool;
 	readonly #violations: string[] = [];
 	readonly #spreads: Spread[] = [];
-	/** Event kind and subject -> number of members that reported it. */
+	/** Number of members that reported each event, keyed by the event's kind and subject. */
 	readonly #seen = new Map<string, number>();
 	/**
-	 * Members that were killed or left. A member that left may be seen as failed for a moment, because SWIM's dead message can
-	 * arrive before Serf's leave intent.
+	 * Members that were killed or left. A member that left may be seen as failed for a moment, because SWIM's dead
+	 * message can arrive before Serf's leave intent.
 	 */
 	readonly #gone = new Set<string>();
 
@@ -71,20 +73,26 @@ class LargePoolRun {
 		const { steps = largePoolSteps, seed, nodeCount } = this.#scenario;
 		await this.#pool.bootSettled();
 		await this.#simulation.run(3_000);
+
 		for (const step of steps) {
 			if (step === "event") await this.#event("first");
 			else if (step === "kill") await this.#kill(Math.ceil(nodeCount / 100));
 			else if (step === "leave") await this.#leave(nodeCount - 1);
 			else await this.#join();
 		}
+
 		// Check that events still reach every member after all these steps.
 		if (steps.length > 1) await this.#event("last");
-		for (const { name, heard } of this.#pool.members)
-			for (const [event, count] of heard) if (count > 1) this.#violations.push(`${name} heard ${event} ${count} times`);
+
+		for (const { name, receivedEvents } of this.#pool.members)
+			for (const [event, count] of receivedEvents)
+				if (count > 1) this.#violations.push(`${name} received ${event} ${count} times`);
+
 		const alive = this.#pool.running().length;
 		for (const { name, serf } of this.#pool.running())
 			if (serf.count("alive") !== alive)
-				this.#violations.push(`${name} knows ${serf.count("alive")} of ${alive} members`);
+				this.#violations.push(`${name} sees ${serf.count("alive")} of ${alive} members as alive`);
+
 		const { packets, bytes } = this.#pool.sent();
 		const simulatedSeconds = this.#simulation.clock.monotonicMs() / 1000;
 		return {
@@ -109,42 +117,48 @@ class LargePoolRun {
 		const indexes = Array.from({ length: this.#scenario.nodeCount - 2 }, (_, at) => at + 1);
 		const killed = shuffle(indexes, this.#simulation.random).slice(0, count);
 		const names = killed.map((index) => this.#pool.members[index]?.name ?? "");
+
 		for (const name of names) this.#gone.add(name);
 		for (const index of killed) this.#pool.crash(index);
+
 		const known = this.#counting(names.map((name) => `failed ${name}`));
 		const wanted = count * this.#pool.running().length;
 		await this.#watch(`${count} killed members`, known, wanted, { stepMs: 250, limitMs: deathLimitMs });
 	}
 
 	/**
-	 * Lets a member leave. A leave is sent twice: as Serf's leave intent, then as SWIM's dead message. The few members that receive
-	 * only the second treat it as a failure until their next push/pull, which can take 5 minutes with 10,000 members. Serf's own
-	 * members do the same.
+	 * Makes a member leave. A leave is announced twice: first as Serf's leave intent, then as SWIM's dead message. The
+	 * few members that receive only the dead message treat it as a failure until their next push/pull, which can take 5
+	 * minutes with 10,000 members. The original Serf behaves the same way.
 	 */
 	async #leave(index: number): Promise<void> {
 		const name = this.#pool.members[index]?.name ?? "";
 		this.#gone.add(name);
 		void this.#pool.leave(index);
+
 		const members = this.#pool.running();
 		const countOf = (...statuses: readonly MemberStatus[]) =>
 			members.filter(({ serf }) => statuses.includes(serf.statusOf(name) ?? "alive")).length;
 		const known = () => countOf("left", "failed");
 		await this.#watch("a leave", known, members.length, { stepMs: 50, limitMs: 30_000 });
+
 		const failed = countOf("failed");
-		if (failed > 2 + members.length / 100) this.#violations.push(`${failed} members took a leave for a failure`);
+		if (failed > 2 + members.length / 100) this.#violations.push(`${failed} members mistook a leave for a failure`);
 	}
 
 	async #join(): Promise<void> {
 		const { nodeCount } = this.#scenario;
 		const others = this.#pool.running().length;
+
 		const names: string[] = [];
 		for (let index = nodeCount; index < nodeCount + newcomerCount; index++) {
 			await this.#pool.boot(index);
 			names.push(this.#pool.members[index]?.name ?? "");
 			void this.#pool.join(index, 0).then((joined) => {
-				if (!joined) this.#violations.push(`node-${index} cannot join`);
+				if (!joined) this.#violations.push(`node-${index} failed to join`);
 			});
 		}
+
 		const known = this.#counting(names.map((name) => `join ${name}`));
 		const wanted = newcomerCount * (others + newcomerCount);
 		await this.#watch(`${newcomerCount} new members`, known, wanted, { stepMs: 50, limitMs: 60_000 });
@@ -171,7 +185,8 @@ class LargePoolRun {
 	#onEvent(member: PoolMember, event: SerfEvent): void {
 		const about = "member" in event ? event.member.name : event.name;
 		if (event.kind === "failed" && !this.#gone.has(about))
-			this.#violations.push(`${member.name} took ${about} for failed`);
+			this.#violations.push(`${member.name} wrongly declared ${about} failed`);
+
 		// A member that leaves still receives messages for a while.
 		if (member.state !== "running") return;
 		const key = `${event.kind} ${about}`;

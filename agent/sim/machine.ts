@@ -8,14 +8,21 @@ export interface Surroundings {
 	readonly disk: Disk;
 }
 
-/** Bytes of datagrams that a paused machine's kernel buffers (Linux's default receive buffer); further ones are lost. */
+/**
+ * How many bytes of datagrams the kernel of a paused machine buffers (Linux's default receive buffer). Any more are
+ * dropped.
+ */
 const heldPacketBytesMax = 212_992;
 
 /**
- * A machine between boot and crash. While it is paused (like a stopped or swapping virtual machine, or during a long garbage
- * collection), its program does not run: due timers and streams wait, and so do datagrams up to the size of the kernel's buffer.
- * While it is jammed, its program runs, but everything that it sends and receives waits. A jammed member has slow messages and
- * punctual timers, which is the anomaly in the Lifeguard paper (Dadgar et al. 2018, section V.B).
+ * A simulated machine, from boot to crash.
+ *
+ * While it is paused (like a suspended or swapping VM, or a long garbage collection), its program does not run. Due
+ * timers and streams are held back, and so are datagrams, up to the size of the kernel's buffer.
+ *
+ * While it is jammed, its program runs, but everything that it sends or receives is held back. Its messages are then
+ * late while its timers fire on time, which is the anomaly described in the Lifeguard paper (Dadgar et al. 2018,
+ * section V.B).
  */
 export class Machine {
 	readonly #heldTimers: (() => void)[] = [];
@@ -44,7 +51,7 @@ export class Machine {
 		return this.#running;
 	}
 
-	/** Stops the machine. Its timers and all waiting messages are lost. */
+	/** Stops the machine. Its timers and all held messages are lost. */
 	stop(): void {
 		this.#running = false;
 		this.#heldTimers.length = 0;
@@ -57,8 +64,8 @@ export class Machine {
 	}
 
 	/**
-	 * Continues the program. The waiting timers run first, as in an event loop, then the waiting messages arrive, each in their
-	 * order.
+	 * Resumes the program. As in an event loop, the held timers fire first, and then the held messages arrive, both in
+	 * their original order.
 	 */
 	resume(): void {
 		this.#paused = false;
@@ -69,7 +76,7 @@ export class Machine {
 		this.#jammed = true;
 	}
 
-	/** Sends the waiting messages, then delivers the waiting ones, each in their order. */
+	/** Sends the held outgoing messages, then delivers the held incoming ones, both in their original order. */
 	unjam(): void {
 		this.#jammed = false;
 		this.#goOn();
@@ -87,6 +94,7 @@ export class Machine {
 		this.#clockOffsetMs += ms;
 	}
 
+	/** Wraps the simulation's clock so that it follows this machine's drift, clock jumps, pauses and crash. */
 	clock(clock: Clock): Clock {
 		const rate = this.#clockRate;
 		return {
@@ -99,6 +107,7 @@ export class Machine {
 						if (!cancelled) callback();
 					}),
 				);
+
 				return {
 					cancel: () => {
 						cancelled = true;
@@ -109,6 +118,7 @@ export class Machine {
 		};
 	}
 
+	/** Wraps the simulation's network so that traffic is held back while this machine is paused or jammed. */
 	network(network: Network): Network {
 		return {
 			bindDatagram: async (local, onPacket) => {
@@ -155,6 +165,7 @@ export class Machine {
 				yield chunk;
 			}
 		}
+
 		return {
 			remote: connection.remote,
 			write: (bytes) => connection.write(bytes),

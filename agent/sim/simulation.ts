@@ -12,8 +12,8 @@ export interface SimulationOptions {
 }
 
 /**
- * Machines, the network between them and the time, all determined by one seed: the same seed always gives the same events
- * (`traceHash`). Machines are identified by their addresses.
+ * Simulates machines, the network between them, and time. One seed determines everything, so the same seed always
+ * produces the same events (`traceHash`). Machines are identified by their addresses.
  */
 export class Simulation {
 	readonly clock = new FakeClock();
@@ -32,12 +32,13 @@ export class Simulation {
 		this.#diskDelayMsMax = diskDelayMsMax;
 	}
 
-	/** Starts a machine, for the first time or after a crash. Its disk is as the crash left it. */
+	/** Starts a machine, for the first time or after a crash. Its disk is in the state that the crash left it in. */
 	boot(address: string): Surroundings {
 		const disk = this.#nodes.get(address)?.disk ?? new FakeDisk({ delay: () => this.#diskDelay() });
 		const machine = new Machine();
 		this.#nodes.set(address, { disk, machine });
 		this.trace(`${address} boots`);
+
 		return {
 			clock: machine.clock(this.clock),
 			random: this.random,
@@ -50,39 +51,40 @@ export class Simulation {
 	crash(address: string): void {
 		const node = this.#nodes.get(address);
 		if (node === undefined || !node.machine.isRunning) return;
+
 		node.machine.stop();
 		this.#network.crash(address);
 		this.#nodes.set(address, { disk: node.disk.crash(this.random), machine: node.machine });
 		this.trace(`${address} crashes`);
 	}
 
-	/** Returns the datagrams that a machine has sent since its last boot. */
+	/** Returns the number and total size of the datagrams that a machine has sent since its last boot. */
 	sent(address: string): { readonly packetCount: number; readonly packetBytes: number } {
 		const { packetCount = 0, packetBytes = 0 } = this.#nodes.get(address)?.machine ?? {};
 		return { packetCount, packetBytes };
 	}
 
-	/** Pauses the program until `resume`. The network continues. */
+	/** Pauses the machine's program until `resume` is called. The network keeps running. */
 	pause(address: string): void {
 		this.#nodes.get(address)?.machine.pause();
 		this.trace(`${address} is paused`);
 	}
 
-	/** Continues the program and runs everything that waited. */
+	/** Resumes the program and runs everything that was held back. */
 	resume(address: string): void {
-		this.trace(`${address} goes on`);
+		this.trace(`${address} resumes`);
 		this.#nodes.get(address)?.machine.resume();
 	}
 
-	/** Delays everything that the program sends and receives until `unjam`. The program continues. */
+	/** Holds back everything that the program sends or receives until `unjam` is called. The program keeps running. */
 	jam(address: string): void {
 		this.#nodes.get(address)?.machine.jam();
 		this.trace(`${address} is jammed`);
 	}
 
-	/** Sends and delivers everything that waited. */
+	/** Sends and delivers everything that was held back. */
 	unjam(address: string): void {
-		this.trace(`${address} is free`);
+		this.trace(`${address} is unjammed`);
 		this.#nodes.get(address)?.machine.unjam();
 	}
 
@@ -102,7 +104,7 @@ export class Simulation {
 		return this.#eventCount;
 	}
 
-	/** Returns the hash of all recorded events. Can be called once, at the end. */
+	/** Returns the hash of all recorded events. Call it only once, at the end. */
 	traceHash(): string {
 		return this.#trace.digest("hex");
 	}

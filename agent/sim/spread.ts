@@ -1,24 +1,27 @@
 import type { GossipPool } from "./gossip-pool.ts";
 import type { Simulation } from "./simulation.ts";
 
-/** How fast news spread in the pool, and what the pool sent in that time. */
+/** How fast a change spread through the pool, and how much traffic the pool sent in that time. */
 export interface Spread {
-	/** Description of the news. */
+	/** Description of the change. */
 	readonly of: string;
 	/**
-	 * Milliseconds until 50, 90, 99 and 100 % of the members that should learn the news knew it; undefined for shares that were not
-	 * reached.
+	 * Milliseconds until 50, 90, 99 and 100% of the expected members knew about the change. An entry is undefined if that
+	 * share was never reached.
 	 */
 	readonly untilMs: readonly (number | undefined)[];
-	/** Average for each member, including all other traffic. */
+	/** Average per member, including unrelated traffic. */
 	readonly packetsEach: number;
 	readonly bytesEach: number;
 }
 
-/** The shares to which the times in `untilMs` belong. */
+/** The shares of members that correspond to the entries of `untilMs`. */
 export const spreadShares = [0.5, 0.9, 0.99, 1] as const;
 
-/** Advances the time until `known` returns `wanted`, at most for `limitMs`. Checks it every `stepMs`. */
+/**
+ * Advances time in steps of `stepMs` until `known()` reaches `wanted` or `limitMs` has passed, and reports how fast the
+ * change spread.
+ */
 export async function watchSpread(
 	{ simulation, pool }: { readonly simulation: Simulation; readonly pool: GossipPool },
 	what: {
@@ -31,15 +34,18 @@ export async function watchSpread(
 ): Promise<Spread> {
 	const startMs = simulation.clock.monotonicMs();
 	const before = pool.sent();
+
 	const reached: number[] = [];
 	for (;;) {
 		const passedMs = simulation.clock.monotonicMs() - startMs;
 		const known = what.known();
 		while (reached.length < spreadShares.length && known >= what.wanted * (spreadShares[reached.length] as number))
 			reached.push(passedMs);
+
 		if (reached.length === spreadShares.length || passedMs >= what.limitMs) break;
 		await simulation.run(what.stepMs);
 	}
+
 	const after = pool.sent();
 	return {
 		of: what.of,

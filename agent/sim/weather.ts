@@ -1,7 +1,10 @@
 import type { Random } from "../../lib/env/index.ts";
 import { between, type Weather } from "../../lib/env/testing/index.ts";
 
-/** The network's constant faults. Rates are from 0 to 1. Messages with different delays can overtake each other. */
+/**
+ * Faults that the network has all the time. Rates are from 0 to 1. Messages with different delays can overtake each
+ * other.
+ */
 export interface NetworkFaults {
 	readonly delayMsMin: number;
 	readonly delayMsMax: number;
@@ -9,7 +12,10 @@ export interface NetworkFaults {
 	readonly duplicateRate: number;
 }
 
-/** Decides on delay, loss, duplication and partitions, with one source of random numbers. */
+/**
+ * Simulates network conditions: delay, loss, duplication and partitions. All decisions come from one random number
+ * generator.
+ */
 export class SimulatedWeather implements Weather {
 	readonly #random: Random;
 	#faults: NetworkFaults;
@@ -29,25 +35,25 @@ export class SimulatedWeather implements Weather {
 		this.#faults = faults;
 	}
 
-	/** Separates these hosts from all others until `heal`. */
+	/** Partitions these hosts from all others until `heal` is called. */
 	cutOff(...addresses: readonly string[]): void {
 		this.#cutOff = new Set(addresses);
 	}
 
 	/**
-	 * Blocks messages from one host to another until `heal`; the other direction stays open. Streams between the two stop in both
-	 * directions.
+	 * Blocks messages from one host to another until `heal` is called. Datagrams still pass in the other direction, but
+	 * streams between the two hosts stall in both directions.
 	 */
 	block(from: string, to: string): void {
 		this.#blocked.add(`${from} ${to}`);
 	}
 
-	/** Whether no hosts are separated or blocked. The network's constant faults do not count. */
+	/** Whether the network is free of partitions and blocked links. Its constant faults are ignored. */
 	get isWhole(): boolean {
 		return this.#cutOff.size === 0 && this.#blocked.size === 0;
 	}
 
-	/** Ends all effects of `cutOff` and `block`. */
+	/** Undoes all calls to `cutOff` and `block`. */
 	heal(): void {
 		this.#cutOff = new Set();
 		this.#blocked = new Set();
@@ -55,7 +61,11 @@ export class SimulatedWeather implements Weather {
 
 	datagram(from: string, to: string): readonly number[] {
 		const { lossRate, duplicateRate } = this.#faults;
-		const copies = this.#random.next() < lossRate ? 0 : this.#random.next() < duplicateRate ? 2 : 1;
+		const isLost = this.#random.next() < lossRate;
+		const isDuplicated = !isLost && this.#random.next() < duplicateRate;
+		const copiesIfDelivered = isDuplicated ? 2 : 1;
+		const copies = isLost ? 0 : copiesIfDelivered;
+
 		const delays: number[] = [];
 		for (let copy = 0; copy < copies; copy++) delays.push(this.#delayMs());
 		return this.#separated(from, to) ? [] : delays;

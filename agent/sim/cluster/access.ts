@@ -27,21 +27,27 @@ const settings: AclSettings = {
 	selectorFilter: () => () => true,
 };
 
-/** Mistakes in access control, to see whether the simulation finds them. */
+/** Bugs that a test can plant in access control, to check that the simulation finds them. */
 export interface AccessSabotage {
 	readonly permissions?: (permissions: ServerPermissions, parts: StartedServer) => ServerPermissions;
-	/** Lets a new leader check rights before it has applied the changes of the former one. */
+	/** Makes a new leader check permissions before it has applied the previous leader's changes. */
 	readonly trustsNewLeaders?: boolean;
-	/** Called when the administrator learns that a right was revoked. */
+	/** Called when the administrator learns that a permission was revoked. */
 	readonly onRevoked?: () => void;
 }
 
 type Guarded = Required<Pick<Endpoints, "kv" | "txn" | "acl">>;
 
-/** A token with the right to read and write the keys below `acl/NAME/`. One record decides whether it has the right now. */
+/**
+ * A token that may read and write the keys under `acl/NAME/`. A single ACL record determines whether it currently has
+ * this permission.
+ */
 class Account {
 	readonly name: string;
-	/** The record that changes: the rules of the policy, the policies of the token or of its role, or the token itself. */
+	/**
+	 * Which record is changed to grant or revoke the permission: the policy's rules, the token's policy links, the role's
+	 * policies, or the token itself.
+	 */
 	readonly kind: "policy" | "links" | "role" | "token";
 	readonly accessorId: string;
 	readonly secretId: string;
@@ -65,7 +71,10 @@ const granted = "granted";
 const revoked = "revoked";
 type Right = typeof granted | typeof revoked;
 
-/** A way to use a right. Resolves with whether it was allowed, or with the time of the decision, as far as it is known. */
+/**
+ * A request that needs the account's permission. Resolves with whether it was allowed, or, for an allowed blocking
+ * query, with the time of the decision if that is known.
+ */
 type Use = (
 	endpoints: Guarded,
 	account: Account,
@@ -73,8 +82,8 @@ type Use = (
 ) => Promise<boolean | { readonly decided: Period | undefined }>;
 
 /**
- * Changes rights through policies, roles and tokens while other clients use them. No request may be allowed after its right was revoked and the
- * revocation was acknowledged, or before the right was granted.
+ * Creates a workload that grants and revokes permissions through policies, roles and tokens while other clients use
+ * them. No request may be allowed before its permission was granted, or after the revocation was acknowledged.
  */
 export function accessGuest(world: AskedWorld, sabotage: AccessSabotage = {}): Guest {
 	return new Access(world, sabotage);
@@ -107,7 +116,8 @@ class Access implements Guest {
 			const options = { ...adminReads, token: secretId, consistency: "default" } as const;
 			const { index } = await kv.get(key, options);
 			await kv.get(key, { ...options, minIndex: index, maxWaitMs: waitMs });
-			// A former leader may answer from its old state for a while.
+
+			// A deposed leader may serve reads from its stale state for a while.
 			const nowMs = this.#world.clock.monotonicMs();
 			return { decided: this.#isOnlyLeader(server) ? { beganMs: nowMs, endedMs: nowMs } : undefined };
 		},
@@ -128,15 +138,18 @@ class Access implements Guest {
 			clock,
 		});
 		const permissions = this.#sabotage.permissions?.(found, parts) ?? found;
+
 		const guard = { permissions, datacenter: "dc1", state: store, filters: responseFilters, keyListPolicy: false };
 		const guarded = guardEndpoints(endpoints, guard) as Guarded;
 		this.#stores.set(server, store);
-		// Like `rpc/forward/route.ts`, which asks another server if this one does not lead.
+
+		// Mirrors `rpc/forward/route.ts`, which forwards the request if this server is not the leader.
 		const checked = () => {
 			const isNew = this.#sabotage.trustsNewLeaders === true && log.state().role === "leader";
 			if (!(isNew || leadership.leads())) throw notLeading();
 			return guarded;
 		};
+
 		this.#guarded.set(server, {
 			get kv() {
 				return checked().kv;
@@ -161,33 +174,37 @@ class Access implements Guest {
 			comparable([acl.tokens.list().value, acl.policies.list().value, acl.roles.list().value]),
 		);
 		if (new Set(tables).size > 1) invariants.broken("access: the servers have different policies, roles or tokens");
+
 		const client = new Client(this.#world, "judge");
 		for (const account of this.#accounts) {
 			if (!this.#ready.has(account)) continue;
+
 			for (const right of [granted, revoked] as const) {
 				for (let tries = 0; !(await this.#change(client, account, right)); tries++) {
 					if (tries < 50) continue;
-					invariants.broken(`access: ${account.name} cannot be ${right}`);
+					invariants.broken(`access: the permission of ${account.name} could not be ${right}`);
 					return;
 				}
+
 				for (const use of this.#uses) {
 					const isAllowed = await this.#tryUse(client, account, use);
 					if (isAllowed === undefined || isAllowed === (right === granted)) continue;
 					invariants.broken(
-						`access: ${account.name} was ${isAllowed === true ? "allowed without" : "denied with"} the right`,
+						`access: ${account.name} was ${isAllowed === true ? "allowed without" : "denied despite having"} permission`,
 					);
 				}
 			}
-			if (!account.history.isPossible()) invariants.broken(`access: ${account.name} was allowed without the right`);
+
+			if (!account.history.isPossible()) invariants.broken(`access: ${account.name} was allowed without permission`);
 		}
 	};
 
-	/** Returns a value that is written once. */
+	/** Returns a unique value to write. */
 	#newValue(): Uint8Array {
 		return new TextEncoder().encode(`access ${++this.#valueCount}`);
 	}
 
-	/** Returns whether no other server can have been elected since this one. */
+	/** Returns whether this server is up and no other leader has been elected since it was. */
 	#isOnlyLeader(server: AskedServer): boolean {
 		return this.#world.invariants.lastLeader === server.id && server.isUp;
 	}
@@ -197,20 +214,23 @@ class Access implements Guest {
 			while (!(ends() || (await this.#create(client, account)))) await this.#world.sleep(200);
 			this.#ready.add(account);
 		}
+
 		while (!ends()) {
 			await this.#world.sleep(this.#world.between(100, 1_500));
 			const account = this.#world.pick(this.#accounts);
-			// The last change may have an unknown outcome, so the right can be the same as before.
+			// The outcome of the last change may be unknown, so pick the new state at random, even if it is the same as
+			// before.
 			const right = this.#world.pick([granted, revoked] as const);
 			if (!(await this.#change(client, account, right)) || right === granted) continue;
+
 			this.#sabotage.onRevoked?.();
 			if (this.#world.chance(0.2)) void this.#insist(account);
 		}
 	}
 
-	/** Uses a revoked right again and again, also while another leader is elected. */
+	/** Keeps trying to use a revoked permission, including while a new leader is being elected. */
 	async #insist(account: Account): Promise<void> {
-		const client = new Client(this.#world, "insisting");
+		const client = new Client(this.#world, "retrying");
 		const [write] = this.#uses;
 		for (let tries = 0; tries < triesMax && write !== undefined; tries++) {
 			await this.#tryUse(client, account, write);
@@ -218,23 +238,27 @@ class Access implements Guest {
 		}
 	}
 
-	/** Creates the records of an account, which then has its right. Returns false if something failed. */
+	/** Creates the ACL records of an account, with its permission granted. Returns false if any step failed. */
 	async #create(client: Client, account: Account): Promise<boolean> {
 		const invokedMs = this.#world.clock.monotonicMs();
 		const { name, kind, key } = account;
+
 		try {
 			await client.ask(async () => {
 				const { acl, kv } = this.#at(client);
 				await kv.write({ operation: "set", key, value: this.#newValue(), flags: 0n }, byAdmin);
 				account.policyId = (await acl.policy({ name }, adminReads)).value?.id ?? "";
 				account.policyId = (await acl.setPolicy(policyOf(account, granted), byAdmin)).id;
+
 				if (kind !== "role") return;
 				account.roleId = (await acl.role({ name }, adminReads)).value?.id ?? "";
 				account.roleId = (await acl.setRole(roleOf(account, granted), byAdmin)).id;
 			});
+
 			const isNew =
 				(await client.ask(async () => this.#at(client).acl.token(account.accessorId, adminReads))).value === undefined;
 			if (isNew) await client.ask(async () => this.#at(client).acl.setToken(tokenOf(account, granted), true, byAdmin));
+
 			account.history.changed(granted, { beganMs: invokedMs, endedMs: this.#world.clock.monotonicMs() });
 			return true;
 		} catch {
@@ -243,10 +267,11 @@ class Access implements Guest {
 		}
 	}
 
-	/** Grants or revokes the right with one command. Returns whether this was acknowledged. */
+	/** Grants or revokes the permission with a single command. Returns whether the change was acknowledged. */
 	async #change(client: Client, account: Account, right: Right): Promise<boolean> {
 		const { clock } = this.#world;
 		const invokedMs = clock.monotonicMs();
+
 		try {
 			const refusal = await client.ask(async () => changeRight(this.#at(client), account, right));
 			this.#world.trace(`${account.name} ${right}${refusal === undefined ? "" : `: ${refusal}`}`);
@@ -266,13 +291,15 @@ class Access implements Guest {
 		}
 	}
 
-	/** Returns whether the use was allowed, or undefined if that is unknown. */
+	/** Returns whether the request was allowed, or undefined if the outcome is unknown. */
 	async #tryUse(client: Client, account: Account, use: Use): Promise<boolean | undefined> {
 		const { clock } = this.#world;
 		const invokedMs = clock.monotonicMs();
+
 		try {
 			const allowed = await client.ask(async () => notDenied(use(this.#at(client), account, client.server)));
 			if (allowed === false) return false;
+
 			const period: Period | undefined =
 				allowed === true ? { beganMs: invokedMs, endedMs: clock.monotonicMs() } : allowed.decided;
 			if (period !== undefined) account.history.allowed(period);
@@ -289,7 +316,7 @@ class Access implements Guest {
 	}
 }
 
-/** Returns false if the request was denied. */
+/** Resolves with the response, or with false if the request was denied. */
 async function notDenied<Value>(response: Promise<Value>): Promise<Value | false> {
 	try {
 		return await response;
@@ -314,9 +341,13 @@ function tokenOf({ kind, name, accessorId, secretId }: Account, right: Right): A
 	return { accessorId, secretId, name: "", description: "", local: false, policies, roles, ...noIdentities };
 }
 
-/** Returns why the change was refused without an effect, or undefined. */
+/**
+ * Grants or revokes the permission. Returns the error message if the change was rejected without taking effect, and
+ * undefined on success.
+ */
 async function changeRight({ acl }: Guarded, account: Account, right: Right): Promise<string | undefined> {
 	const { kind, accessorId } = account;
+
 	try {
 		if (kind === "policy") await acl.setPolicy(policyOf(account, right), byAdmin);
 		else if (kind === "role") await acl.setRole(roleOf(account, right), byAdmin);
@@ -326,7 +357,7 @@ async function changeRight({ acl }: Guarded, account: Account, right: Right): Pr
 		return undefined;
 	} catch (error) {
 		const text = errorMessage(error);
-		// The token was created, and another client has deleted it since.
+		// "after insertion" means that the token was created, but another client has since deleted it.
 		if (errorCode(error) !== "ACL_INVALID" || text.includes("after insertion")) throw error;
 		return text;
 	}

@@ -6,36 +6,42 @@ import { type CacheSabotage, HttpApi } from "./http-api.ts";
 const dir = "/v1/kv/cached/";
 const keys = ["cached/a", "cached/b"] as const;
 const readerCount = 3;
-/** Reads of the same URL in a row. Answers are cached when their question is repeated. */
+/** Maximum number of consecutive reads of one URL. A response is cached once its request is repeated. */
 const readsMax = 8;
-/** Number of connections with the same question. */
+/** Number of connections that send the same blocking query. */
 const togetherMax = 6;
 const waitMs = 400;
 const timeoutMs = 3_000;
-/** A leader that has lost the others answers reads in the default mode for half a second (its lease). The rest is a margin. */
+/**
+ * A leader that has lost contact with its followers keeps serving default-mode reads for the 500 ms of its lease. The
+ * rest is a safety margin.
+ */
 const outdatedMsMax = 750;
 
 interface Served {
 	readonly api: HttpApi;
 	readonly store: StartedServer["store"];
-	/** The highest index in answers to each URL, and the one before it. */
+	/** The highest index seen in the responses for each URL, and the one before it. */
 	readonly seen: Map<string, { readonly last: number; readonly previous: number }>;
 }
 
 interface Question {
 	readonly url: string;
-	/** Waits for a newer answer, if it is not 0. */
+	/** If not 0, the request blocks until the result is newer than this index. */
 	readonly index: number;
 }
 
 /**
- * Reads keys through the HTTP API's cache. A repeated answer must be the one that the state would give,
- * to the byte, no client may see an older answer than another one before it, and a former leader must soon stop repeating what others have changed.
+ * Creates a workload that reads keys through the HTTP API's response cache, and checks three things:
+ *
+ * - A cached response is byte for byte what the state would return.
+ * - A server never returns an older response after it has returned a newer one.
+ * - A deposed leader soon stops serving cached data that has since changed.
  */
 export function cachedResponsesGuest(
 	world: AskedWorld,
 	sabotage: CacheSabotage = {},
-): Guest & { readonly repeated: number } {
+): Guest & { readonly cacheHits: number } {
 	return new CachedResponses(world, sabotage);
 }
 
@@ -43,10 +49,10 @@ class CachedResponses implements Guest {
 	readonly #world: AskedWorld;
 	readonly #sabotage: CacheSabotage;
 	readonly #served = new WeakMap<AskedServer, Served>();
-	/** By URL: the answers that had a higher index than all before them. */
+	/** For each URL, the responses whose index was higher than all earlier ones. */
 	readonly #seen = new Map<string, { readonly atMs: number; readonly index: number }[]>();
-	/** Number of answers that came from a cache. */
-	repeated = 0;
+	/** Number of responses that came from a cache. */
+	cacheHits = 0;
 
 	constructor(world: AskedWorld, sabotage: CacheSabotage) {
 		this.#world = world;
@@ -70,15 +76,18 @@ class CachedResponses implements Guest {
 		const world = this.#world;
 		while (!ends()) {
 			await world.sleep(world.between(50, 400));
+
 			const server = world.chance(0.4) ? this.#leader : world.pick(world.servers);
 			const served = server?.isUp === true ? this.#served.get(server) : undefined;
 			if (server === undefined || served === undefined) continue;
+
 			const key = world.pick(keys);
 			const url = world.pick([`/v1/kv/${key}`, `/v1/kv/${key}`, `${dir}?recurse`, `${dir}?keys`]);
 			if (world.chance(0.3)) {
 				await this.#waitTogether(server, served, key);
 				continue;
 			}
+
 			for (let count = world.between(1, readsMax); count > 0 && server.isUp; count--) {
 				const { last = 0, previous = 0 } = served.seen.get(url) ?? {};
 				const index = world.chance(0.2) ? world.pick([last, previous]) : 0;
@@ -88,21 +97,23 @@ class CachedResponses implements Guest {
 		}
 	}
 
-	/** Asks the same question on several connections while others already see newer answers. */
+	/** Sends the same blocking query on several connections while other clients already see newer responses. */
 	async #waitTogether(server: AskedServer, served: Served, key: string): Promise<void> {
 		const world = this.#world;
 		const url = `/v1/kv/${key}`;
 		const index = served.seen.get(url)?.previous ?? 0;
+
 		const responses: Promise<void>[] = [];
 		for (let count = 0; count < togetherMax && server.isUp; count++) {
 			await this.#readOnce(server, served, { url, index: 0 });
 			responses.push(this.#readOnce(server, served, { url, index }));
 			await world.sleep(world.between(1, 40));
 		}
+
 		await Promise.all(responses);
 	}
 
-	/** Checks that no client has seen a newer answer of any server long before this one was requested. */
+	/** Checks that no server had returned a newer response long before this request was sent. */
 	#judgeAge(
 		server: AskedServer,
 		url: string,
@@ -111,9 +122,13 @@ class CachedResponses implements Guest {
 		const { clock, invariants } = this.#world;
 		const seen = this.#seen.get(url) ?? [];
 		this.#seen.set(url, seen);
+
 		const settled = seen.findLast(({ atMs }) => atMs < invokedMs - outdatedMsMax)?.index ?? 0;
 		if (index < settled)
-			invariants.broken(`cached answers: ${server.id} still answers ${url} with ${index} after others had ${settled}`);
+			invariants.broken(
+				`cached responses: ${server.id} returned index ${index} for ${url} after clients had seen ${settled}`,
+			);
+
 		if (index > (seen.at(-1)?.index ?? 0)) seen.push({ atMs: clock.monotonicMs(), index });
 	}
 
@@ -126,26 +141,31 @@ class CachedResponses implements Guest {
 		const world = this.#world;
 		const { last: seenBefore } = seen.get(url) ?? { last: 0 };
 		const invokedMs = world.clock.monotonicMs();
+
 		const waits = index > 0;
 		const query = `${url.includes("?") ? "&" : "?"}index=${index}&wait=${waitMs}ms`;
 		const isSameLife = () => this.#served.get(server)?.api === api;
 		const response = isSameLife() ? await api.read(waits ? url + query : url, timeoutMs) : undefined;
 		if (response === undefined || !isSameLife() || (response.status !== 200 && response.status !== 404)) return;
+
 		if (response.index < seenBefore)
 			world.invariants.broken(
-				`cached answers: ${server.id} went back from ${seenBefore} to ${response.index} for ${url}`,
+				`cached responses: ${server.id} went back from ${seenBefore} to ${response.index} for ${url}`,
 			);
 		const { last } = seen.get(url) ?? { last: 0 };
 		if (response.index > last) seen.set(url, { last: response.index, previous: last });
+
 		const isFromLeader = world.invariants.lastLeader === server.id;
-		// A former leader may answer from its old state for longer, if it was stalled.
+		// Check only the latest leader, because a deposed leader that was stalled may serve stale data for longer.
 		if (isFromLeader) this.#judgeAge(server, url, { index: response.index, invokedMs });
-		if (!response.isRepeated) return;
-		this.repeated++;
+
+		if (!response.isCached) return;
+		this.cacheHits++;
+
 		const { changes } = store;
 		const state = await api.readState(url);
 		if (store.changes !== changes || !server.isUp) return;
 		if (state?.head !== response.head || state.body !== response.body)
-			world.invariants.broken(`cached answers: ${server.id} repeated an old answer to ${url}`);
+			world.invariants.broken(`cached responses: ${server.id} served a stale response for ${url}`);
 	}
 }

@@ -3,9 +3,10 @@ import type { Cluster } from "./cluster.ts";
 import type { SimulatedServer } from "./server.ts";
 
 /**
- * Returns whether the server must not be removed now: the leader of a growing cluster must stay. If one of two servers removed
- * itself and lost its disk before the other one learned of it, neither could lead any more (docs/internals/raft.md, known limits). Such a leader first
- * transfers its leadership, like a server that leaves.
+ * Returns whether the server must not be removed now, which is true for the leader of a growing cluster. If one of two
+ * servers removed itself and lost its disk before the other learned of the removal, neither could become the leader
+ * again (see the known limits in docs/internals/raft.md). Such a leader must first transfer its leadership, as a
+ * leaving server does.
  */
 export function mustStay(world: Cluster, id: string): boolean {
 	const { beginnerCount, serverCount } = world.options;
@@ -16,30 +17,34 @@ export function isCatchingUp(world: Cluster, id: string): boolean {
 	return world.servers.some((server) => server.peer.id === id && server.isCatchingUp);
 }
 
-/** Number of voters that are left at least while a disk is damaged, so that a majority of the disks is whole. */
+/** Minimum number of voters while a disk is damaged, so that a quorum of disks stays intact. */
 const votersMinWithDamage = 3;
 
-/** Returns whether the change would leave the data on too few whole disks. */
+/** Returns whether the change would leave the data on too few intact disks. */
 function isTooRisky(world: Cluster, { kind, id }: Change): boolean {
 	const damaged = world.servers.find(({ hasDamage, isInRepair }) => hasDamage || isInRepair);
 	if (damaged === undefined || damaged.peer.id === id) return false;
-	// Autopilot never gives a vote to a server without the log. The simulation does, but only while all other disks are whole.
+
+	// Autopilot never promotes a server that lacks the log. The simulation does, but only while all other disks are
+	// intact.
 	if (kind === "add-voter") return isCatchingUp(world, id);
 	if (kind === "add-non-voter") return false;
-	// A server that lost its data does not exist any more under its former ID.
+	// A server that lost its data no longer exists under its previous ID.
 	if (!world.servers.some(({ peer }) => peer.id === id)) return false;
+
 	const voters = world.leader?.log?.cluster().configuration.servers.filter(({ voter }) => voter) ?? [];
 	return voters.length <= votersMinWithDamage;
 }
 
 type Change = Parameters<NonNullable<SimulatedServer["log"]>["changeConfiguration"]>[0];
 
-/** Changes Raft's configuration through the current leader. Tries several times, then gives up. */
+/** Changes the Raft configuration through the current leader. Retries several times, then gives up. */
 export async function changeAtLeader(world: Cluster, change: Change): Promise<void> {
 	for (let tries = 0; tries < 10; tries++) {
 		try {
 			const { leader } = world;
 			if ((change.kind === "remove" && mustStay(world, change.id)) || isTooRisky(world, change)) return;
+
 			// Do not wait forever: a leader that crashes in the meantime never settles the promise.
 			if (leader?.log !== undefined) {
 				await Promise.race([leader.log.changeConfiguration(change), world.sleep(2_000)]);
@@ -47,9 +52,10 @@ export async function changeAtLeader(world: Cluster, change: Change): Promise<vo
 				return;
 			}
 		} catch (error) {
-			// The leader is new, is no longer the leader, or still makes another change.
+			// The leader was just elected, has lost its leadership, or is still busy with another change.
 			if (!(error instanceof DiscoError)) throw error;
 		}
+
 		await world.sleep(500);
 	}
 }
@@ -60,9 +66,10 @@ export async function restoreConfiguration(world: Cluster): Promise<void> {
 	for (const { peer } of world.servers) {
 		const isVoter = () => configured().some(({ id, voter }) => id === peer.id && voter);
 		for (let tries = 0; tries < 40 && !isVoter(); tries++) {
-			// A server that lost its data replaces the former one at its address.
+			// A server that lost its data has a new ID, so first remove the old entry for its address.
 			const previous = configured().find(({ id, address }) => address === peer.address && id !== peer.id);
 			if (previous !== undefined) await changeAtLeader(world, { kind: "remove", id: previous.id });
+
 			await changeAtLeader(world, { kind: "add-voter", ...peer });
 			await world.sleep(100);
 		}

@@ -20,37 +20,42 @@ export interface AskedServer {
 	/** A clock whose timers run only while the server runs. */
 	readonly gatedClock: Clock;
 	readonly endpoints: Endpoints | undefined;
-	/** Time of the last boot or restored snapshot. The server did not observe earlier changes, for example the ends of sessions. */
+	/**
+	 * Time of the last boot or snapshot restore. The server has not observed earlier changes, such as sessions ending.
+	 */
 	readonly stateSinceMs: number;
 	/**
-	 * Returns when this server applied the end of a session, if other servers may apply it before the leader does. Lock-delays begin when the
-	 * leader applies it.
+	 * Returns when this server applied the end of a session. Implement it if other servers can apply that before the
+	 * leader does, because a lock-delay starts when the leader applies it.
 	 */
 	sessionEndMs?(id: string): number | undefined;
 }
 
-/** A world with servers of any kind. */
+/** The world as clients see it. Its servers may keep their log in Raft or in etcd. */
 export interface AskedWorld extends World {
 	readonly servers: readonly AskedServer[];
-	/** Whether reads without `?consistent` must return the newest data, too. */
+	/** Whether reads without `?consistent` must also return the latest data. */
 	readonly trustsLeader?: boolean;
-	/** Until this time, they need not, because a leader may trust a lease that was revoked. */
+	/** Until this time, such reads may be stale, because a leader may still trust a lease that was revoked. */
 	readonly revokedUntilMs?: number;
 }
 
 const down = new DiscoError("NO_LEADER", "the server is down");
 
-/** Returns the error of a server that does not lead. The client asks another one. */
+/** Returns the error that a server reports when it is not the leader. The client then tries another server. */
 export function notLeading(): DiscoError {
-	return new DiscoError("NO_LEADER", "the server does not lead");
+	return new DiscoError("NO_LEADER", "the server is not the leader");
 }
 
-/** Errors which mean that the request was not executed. The client can safely send it to another server. */
+/** Error codes that mean the request was not executed, so the client can safely send it to another server. */
 const refusals = new Set(["NO_LEADER", "LOG_BUSY", "LOG_UNAVAILABLE", "LEADERSHIP_TRANSFERRING", "LOG_CLOSED"]);
 
+/** The request may or may not have taken effect. */
 class Unanswered extends Error {}
 
-/** A client of the cluster. It uses one server until that refuses a request or fails, then another. */
+/**
+ * A client of the cluster. It sticks to one server until that server rejects a request or fails, then picks another.
+ */
 export class Client {
 	readonly world: AskedWorld;
 	readonly name: string;
@@ -62,42 +67,47 @@ export class Client {
 		this.server = world.pick(world.servers);
 	}
 
-	/** Sends the request until a server accepts it. Fails with `Unanswered` if the outcome is unknown. */
+	/** Retries the request until a server accepts it. Throws `UnknownOutcomeError` if the outcome is unknown. */
 	async ask<Value>(act: (endpoints: Endpoints) => Promise<Value>, triesMax = 20): Promise<Value> {
 		for (let tries = 0; tries < triesMax; tries++) {
 			try {
 				return await this.#askOnce(act);
 			} catch (error) {
 				if (!refusals.has(errorCode(error) ?? "")) {
-					// A server that does not answer may be cut off. Half of the time the client tries another one, half of the time
-					// it stays.
+					// A server that does not respond may be partitioned, so switch to another server half of the time.
 					if (this.world.chance(0.5)) this.server = this.world.pick(this.world.servers);
 					throw error;
 				}
 			}
+
 			this.server = this.world.pick(this.world.servers);
 			await this.world.sleep(retryMs);
 		}
-		throw new NotDone("no leader for a long time");
+
+		throw new NotDone("no leader accepted the request after repeated attempts");
 	}
 
 	#askOnce<Value>(act: (endpoints: Endpoints) => Promise<Value>): Promise<Value> {
 		const { world, server } = this;
 		return new Promise((resolve, reject) => {
-			const timeout = world.clock.after(requestTimeoutMs, () => reject(new Unanswered("time is over")));
+			const timeout = world.clock.after(requestTimeoutMs, () => reject(new Unanswered("the request timed out")));
+
 			const refused = () => {
 				timeout.cancel();
 				reject(down);
 			};
+
 			if (!server.isUp) {
 				refused();
 				return;
 			}
+
 			const back = (settle: () => void) =>
 				void world.clock.after(world.between(0, 3), () => {
 					timeout.cancel();
 					settle();
 				});
+
 			server.gatedClock.after(world.between(0, 3), () => {
 				const { endpoints } = server;
 				if (endpoints === undefined || !server.isUp) return back(refused);
@@ -134,7 +144,7 @@ export class KeyHistories {
 	}
 }
 
-/** Runs one operation after the other on the keys, with pauses, until `ends` returns true. */
+/** Runs random operations on the keys, one at a time and with pauses in between, until `shouldStop` returns true. */
 export async function keyClient(
 	client: Client,
 	histories: KeyHistories,
@@ -143,12 +153,15 @@ export async function keyClient(
 ): Promise<void> {
 	const { world, name } = client;
 	const seen = new Map<string, { readonly value: string | undefined; readonly index: number }>();
+
 	for (let count = 1; !ends(); count++) {
 		await world.sleep(world.between(20, 600));
+
 		const key = world.pick(keys);
 		const value = `${name}.${count}`;
 		const dice = world.random.next();
 		const known = seen.get(key);
+
 		if (dice < 0.4) seen.set(key, (await readKey(client, histories, key)) ?? { value: undefined, index: 0 });
 		else if (dice < 0.7 || known === undefined)
 			await change(client, histories, key, { kind: "write", value }, (endpoints) =>
@@ -168,6 +181,7 @@ export async function keyClient(
 	}
 }
 
+/** Reads a key and records the read in its history. Returns undefined if the read failed. */
 export async function readKey(
 	client: Client,
 	histories: KeyHistories,
@@ -177,18 +191,21 @@ export async function readKey(
 	const { world, name } = client;
 	const invokedMs = world.clock.monotonicMs();
 	const consistency = world.trustsLeader === true && world.chance(0.5) ? "default" : "consistent";
+
 	try {
 		const { value: record } = await client.ask(
 			(endpoints) => endpoints.kv.get(key, { ...current, consistency }),
 			triesMax,
 		);
+
 		const value = record === undefined ? undefined : new TextDecoder().decode(record.value);
 		const returnedMs = world.clock.monotonicMs();
 		if (consistency === "consistent" || invokedMs >= (world.revokedUntilMs ?? 0))
 			histories.add(key, { client: name, operation: { kind: "read", value }, invokedMs, returnedMs });
+
 		return { value, index: record?.modifyIndex ?? 0 };
 	} catch {
-		// A read without an answer adds nothing to the history.
+		// A read that got no response adds nothing to the history.
 		return undefined;
 	}
 }
@@ -202,6 +219,7 @@ async function change(
 ): Promise<void> {
 	const { world, name } = client;
 	const invokedMs = world.clock.monotonicMs();
+
 	try {
 		const success = await client.ask(act);
 		const returnedMs = world.clock.monotonicMs();

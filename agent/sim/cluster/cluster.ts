@@ -10,6 +10,7 @@ export class Cluster extends World {
 		const ids = Array.from({ length: options.serverCount }, (_, at) => at + 1);
 		const members = ids.map((at) => ({ id: `s${at}`, address: `10.0.0.${at}:8300` }));
 		const beginners = members.slice(0, options.beginnerCount);
+
 		this.servers = members.map((self) => new SimulatedServer(this, self, beginners));
 		for (const server of this.servers) this.inhabitants.set(server.peer.address, server);
 	}

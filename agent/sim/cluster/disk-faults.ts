@@ -2,7 +2,7 @@ import { changeAtLeader, isCatchingUp } from "./change-members.ts";
 import type { Cluster } from "./cluster.ts";
 import type { SimulatedServer } from "./server.ts";
 
-/** Size of the disk's free space when it is nearly full: less than a few writes, or even nothing. */
+/** Maximum free space on a nearly full disk. It is too little for more than a few writes. */
 const freeBytesMax = 600;
 
 /** Damages a file on a server's disk, and often restarts the server afterwards, so that it has to read the file. */
@@ -11,6 +11,7 @@ export async function damage(world: Cluster, server: SimulatedServer): Promise<v
 	const crashes = world.chance(0.7);
 	if (crashes) server.crash();
 	server.damageDisk();
+
 	await world.sleep(world.between(50, 3_000));
 	if (!server.isOn) server.boot();
 }
@@ -23,43 +24,48 @@ export async function fillDisks(world: Cluster, servers: readonly SimulatedServe
 }
 
 /**
- * Returns whether one more damaged disk leaves a majority whole. Acknowledged writes are promised to survive only then. Two voters more than needed
- * allow for a change of the members that is under way.
+ * Returns whether a quorum of disks stays intact if one more is damaged. Acknowledged writes are guaranteed to survive
+ * only in that case. The spare voters allow for a membership change that is in progress.
  */
 function mayDamage(world: Cluster): boolean {
 	if (world.servers.some(({ hasDamage, isInRepair }) => hasDamage || isInRepair)) return false;
 	const voters = world.leader?.log?.cluster().configuration.servers.filter(({ voter }) => voter) ?? [];
-	// A voter without the log is not whole either.
+	// A voter that lacks the log does not count as intact either.
 	return voters.length >= 4 && !voters.some(({ id }) => isCatchingUp(world, id));
 }
 
 /**
- * Does what an operator should do with a server that refuses to start because of its disk: removes it from the cluster, starts it with an empty data
- * folder, and adds it again.
+ * Does what an operator should do when a server refuses to start because of its disk: removes it from the cluster,
+ * starts it with an empty data directory, and adds it back.
  */
 export async function replaceDisk(world: Cluster, server: SimulatedServer): Promise<void> {
 	if (server.isInRepair) return;
+
 	server.isInRepair = true;
 	await removeForCertain(world, server.peer.id);
 	server.replaceDisk({ keepsId: true });
 	server.boot();
 	server.isInRepair = false;
+
 	await changeAtLeader(world, { kind: "add-voter", ...server.peer });
 }
 
 /**
- * Deletes the data of a server, and starts it again immediately. As in a real cluster, the leader then replaces the former server by the one that it
- * finds at its address. With even seeds, the server keeps its ID, and so stays a voter.
+ * Deletes a server's data and restarts it immediately. As in a real cluster, the leader then replaces the old server
+ * with the one that it finds at the same address. With even seeds, the server keeps its ID and therefore stays a voter.
  */
 export async function loseData(world: Cluster, server: SimulatedServer): Promise<void> {
 	if (!mayDamage(world)) return;
+
 	const keepsId = world.options.seed % 2 === 0;
 	server.isInRepair = true;
 	const previous = server.peer.id;
 	server.replaceDisk({ keepsId });
 	server.boot();
+
 	if (keepsId) while (server.isCatchingUp && !isRemoved(world, previous)) await world.sleep(100);
 	else await removeForCertain(world, previous);
+
 	server.isInRepair = false;
 	await changeAtLeader(world, { kind: "add-voter", ...server.peer });
 }

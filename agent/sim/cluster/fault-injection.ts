@@ -5,14 +5,14 @@ import type { SimulatedServer } from "./server.ts";
 
 const badWeather = { delayMsMin: 1, delayMsMax: 400, lossRate: 0.1, duplicateRate: 0 };
 
-/** Changes of the wall clock: by an operator or a time server, or because a virtual machine was restored. */
+/** Wall clock jumps, as caused by an operator, a time server or a restored VM. */
 const clockJumpsMs = [-86_400_000, -60_000, -1_000, 1_000, 60_000, 86_400_000] as const;
 
-/** The faults and their weights. Each fault ends by itself or with `calm`. */
+/** The faults to inject, with their relative weights. Each fault ends on its own or when `clearFaults` is called. */
 const deeds: readonly (readonly [weight: number, deed: (world: Cluster) => Promise<void> | void])[] = [
 	[6, (world) => restart(world, [world.pick(world.servers)])],
 	[4, (world) => (world.leader === undefined ? undefined : restart(world, [world.leader]))],
-	// Restart a majority, and all servers: acknowledged writes must survive.
+	// Restart a quorum, or all servers. Acknowledged writes must survive both.
 	[1, (world) => restart(world, world.servers.slice(0, Math.ceil(world.servers.length / 2)))],
 	[1, (world) => restart(world, world.servers)],
 	[4, (world) => pause(world, world.pick(world.servers))],
@@ -33,23 +33,25 @@ const deeds: readonly (readonly [weight: number, deed: (world: Cluster) => Promi
 	[2, (world) => removeAndAdd(world)],
 ];
 
-/** Causes a fault every few seconds until `ends` returns true. */
+/** Injects a random fault every few seconds until `shouldStop` returns true. */
 export async function mischief(world: Cluster, ends: () => boolean): Promise<void> {
 	const total = deeds.reduce((sum, [weight]) => sum + weight, 0);
 	while (!ends()) {
 		await world.sleep(world.between(300, 3_500));
 		if (ends()) return;
+
 		let dice = world.random.next() * total;
 		const chosen = deeds.find(([weight]) => {
 			dice -= weight;
 			return dice < 0;
 		});
+
 		void chosen?.[1](world);
 		repairSome(world);
 	}
 }
 
-/** Some of the servers that a fault has stopped are restarted, and some of those that refuse to start get a new disk. */
+/** Restarts some of the servers that a fault has stopped, and replaces the disks of some that refuse to start. */
 function repairSome(world: Cluster): void {
 	for (const server of world.servers) {
 		if (server.refusesToStart && world.chance(0.5)) void replaceDisk(world, server);
@@ -62,13 +64,16 @@ function repairSome(world: Cluster): void {
 export function calm(world: Cluster): void {
 	world.weather.heal();
 	world.improveWeather();
+
 	for (const server of world.servers) {
 		server.mendDisk();
 		if (server.isPaused) server.resume();
+
 		if (server.refusesToStart) {
 			void replaceDisk(world, server);
 			continue;
 		}
+
 		if (server.failedWith !== undefined) server.crash();
 		if (!server.isOn) server.boot();
 	}

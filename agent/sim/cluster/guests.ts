@@ -8,7 +8,7 @@ import type { StateStore } from "../../state/index.ts";
 import type { AskedServer, AskedWorld, Endpoints } from "./clients.ts";
 import type { World } from "./world.ts";
 
-/** The parts of a server between two boots. */
+/** The components of a running server. They are recreated at every boot. */
 export interface StartedServer {
 	readonly server: AskedServer;
 	readonly store: StateStore;
@@ -18,24 +18,27 @@ export interface StartedServer {
 	readonly clock: Clock;
 }
 
-/** Clients that use a further part of the servers, with what they need at the servers and a check at the end. */
+/**
+ * Additional clients that exercise another feature of the servers, together with the server setup that they need and a
+ * final check.
+ */
 export interface Guest {
-	/** The servers' settings of access control, if the guest needs it. */
+	/** The servers' ACL settings, if the workload needs access control. */
 	readonly acl?: AclSettings;
-	/** Returns the quota of a server that starts, if the guest needs one. */
+	/** Creates the quota for a starting server, if the workload needs one. */
 	readonly quota?: (parts: StartedServer) => StateQuota;
 	/** Called when a server has started. */
 	readonly started?: (parts: StartedServer & { readonly endpoints: ServerEndpoints }) => void;
-	/** Runs in parallel with the other clients and the faults until `ends` returns true. */
+	/** Runs in parallel with the other clients and the faults until `shouldStop` returns true. */
 	readonly work?: (ends: () => boolean) => Promise<void>;
-	/** Checks the servers after the last fault, when all of them agree. */
+	/** Checks the servers after the last fault, once they have converged. */
 	readonly judge?: () => Promise<void> | void;
 }
 
-/** Creates the guest of one run. */
+/** Creates a workload for one run. */
 export type MakeGuest<Asked extends AskedWorld = AskedWorld> = (world: Asked) => Guest;
 
-/** Opens the endpoints of a simulated server, and shows the server to the guests. */
+/** Creates the endpoints of a simulated server, and notifies the workloads that the server has started. */
 export function openEndpoints(
 	world: World,
 	{ leaderAddress, ...parts }: StartedServer & { readonly leaderAddress: () => string },
@@ -50,6 +53,7 @@ export function openEndpoints(
 		peerAddresses: () => [],
 		...(acl === undefined ? {} : { acl }),
 	});
+
 	for (const { started } of world.guests) started?.({ ...parts, endpoints });
 	return endpoints as Endpoints;
 }

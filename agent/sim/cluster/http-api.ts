@@ -10,23 +10,28 @@ import type { AskedWorld } from "./clients.ts";
 import type { StartedServer } from "./guests.ts";
 import { type HttpResponse, SimulatedSocket } from "./simulated-socket.ts";
 
-/** Mistakes in the caches, to see whether the simulation finds them. */
+/** Bugs that a test can plant in the caches, to check that the simulation finds them. */
 export interface CacheSabotage {
 	readonly versions?: Partial<Pick<Versions, "changesNow">>;
-	/** Time after which a change ends the answers that depend on it. */
+	/** Delay before a change invalidates the responses that depend on it. */
 	readonly countsAfterMs?: number;
 }
 
-/** An answer, and whether it was repeated without asking the server's state. */
+/** A response, and whether it came from the cache instead of the server's state. */
 interface ApiResponse extends HttpResponse {
-	readonly isRepeated: boolean;
+	readonly isCached: boolean;
 }
 
-/** The answer to a blocking query waits for its turn. Half of them do so while the server is busy. */
+/**
+ * How long the response to a blocking query may wait for its turn to be sent. Half of the time, the server is treated
+ * as busy.
+ */
 const turnMsMax = { idle: 2, busy: 200 };
 const waits = { waitDefaultMs: 300_000, waitMaxMs: 600_000 };
 
-/** The functions of connections that never move to node:http. No request is refused because of too much work. */
+/**
+ * Stub callbacks for connections that are never handed over to node:http. No request is rejected because of overload.
+ */
 const connectionEnds: Omit<QuickDependencies, "take"> = {
 	handOver: () => undefined,
 	gone: () => undefined,
@@ -40,7 +45,7 @@ interface HttpApiDependencies extends StartedServer {
 	readonly sabotage: CacheSabotage;
 }
 
-/** The HTTP API of a simulated server, with the agent's own cache. Only the sockets are simulated. */
+/** The HTTP API of a simulated server. It uses the agent's real cache; only the sockets are simulated. */
 export class HttpApi {
 	readonly #world: AskedWorld;
 	readonly #take: Take;
@@ -52,12 +57,14 @@ export class HttpApi {
 		const versions = Object.assign(new Versions(sabotagedStore(parts)), sabotage.versions);
 		const options = optionsOf(parts);
 		options.cache.onLeadership(() => versions.rulesChanged());
+
 		// `Turns` needs the event loop, which the simulation does not use.
 		const next = () =>
 			new Promise<void>((resolve) => {
 				clock.after(world.between(0, world.chance(0.5) ? turnMsMax.busy : turnMsMax.idle), resolve);
 			});
 		this.#take = createQuickTake(options, { ...dispatcherOf(options), turns: { next } });
+
 		this.#cache = createReadCache({
 			take: this.#take,
 			versions,
@@ -69,39 +76,41 @@ export class HttpApi {
 		});
 	}
 
-	/** Reads through the cache. Returns undefined if the server does not answer in time. */
+	/** Reads through the cache. Returns undefined if the server does not respond in time. */
 	async read(url: string, timeoutMs: number): Promise<ApiResponse | undefined> {
-		let isRepeated = false;
+		let isCached = false;
 		const socket = new SimulatedSocket();
 		new QuickConnection(socket.socket, {
 			...connectionEnds,
 			take: this.#cache.take,
 			repeat: (question, connection) => {
-				isRepeated = this.#cache.repeat?.(question, connection) === true;
-				return isRepeated;
+				isCached = this.#cache.repeat?.(question, connection) === true;
+				return isCached;
 			},
 		});
+
 		const response = await new Promise<HttpResponse | undefined>((resolve) => {
 			const timer = this.#world.clock.after(timeoutMs, () => {
-				socket.onAnswer = undefined;
+				socket.onResponse = undefined;
 				socket.emit("close");
 				resolve(undefined);
 			});
-			socket.onAnswer = (given) => {
+			socket.onResponse = (given) => {
 				timer.cancel();
 				resolve(given);
 			};
 			socket.request(url, "");
 		});
-		return response && { ...response, isRepeated };
+
+		return response && { ...response, isCached };
 	}
 
-	/** Returns the answer of the state, without any cache. */
+	/** Reads directly from the state, bypassing the cache. */
 	readState(url: string): Promise<HttpResponse | undefined> {
 		const socket = new SimulatedSocket();
 		new QuickConnection(socket.socket, { ...connectionEnds, take: this.#take });
 		return new Promise((resolve) => {
-			socket.onAnswer = resolve;
+			socket.onResponse = resolve;
 			socket.request(url, "");
 		});
 	}

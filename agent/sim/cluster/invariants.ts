@@ -1,22 +1,24 @@
 import { sameBytes } from "../../util/same-bytes.ts";
 
 /**
- * Checks that must hold at every moment of every run (Raft, figure 3). Records the first violation.
+ * Checks the properties that must hold at every moment of every run (Raft paper, figure 3), and records the first
+ * violation.
  */
 export class Invariants {
 	readonly #trace: (text: string) => void;
 	readonly #leaders = new Map<number, string>();
-	/** Index -> the command that the first server applied there. */
+	/** The first command that any server applied at each log index. */
 	readonly #applied = new Map<number, Uint8Array>();
 	readonly #sessionEnds = new Map<string, number>();
 	breach: string | undefined;
-	/** Number of elected leaders. */
+	/** Number of elections won so far. */
 	electionCount = 0;
 
 	constructor(trace: (text: string) => void) {
 		this.#trace = trace;
 	}
 
+	/** Reports a violated invariant. Only the first violation is kept. */
 	broken(what: string): void {
 		this.breach ??= what;
 		this.#trace(`BROKEN ${what}`);
@@ -27,7 +29,8 @@ export class Invariants {
 		this.electionCount++;
 		this.#trace(`${id} leads term ${term}`);
 		const other = this.#leaders.get(term);
-		if (other !== undefined && other !== id) this.broken(`election safety: ${other} and ${id} both lead term ${term}`);
+		if (other !== undefined && other !== id)
+			this.broken(`election safety: ${other} and ${id} are both leaders in term ${term}`);
 		this.#leaders.set(term, id);
 	}
 
@@ -40,14 +43,15 @@ export class Invariants {
 	applied(id: string, index: number, command: Uint8Array): void {
 		const first = this.#applied.get(index);
 		if (first === undefined) this.#applied.set(index, command.slice());
-		else if (!sameBytes(first, command)) this.broken(`state machine safety: ${id} applies another command at ${index}`);
+		else if (!sameBytes(first, command))
+			this.broken(`state machine safety: ${id} applied a different command at index ${index}`);
 	}
 
 	get appliedCount(): number {
 		return this.#applied.size;
 	}
 
-	/** Records when a session ended while it held a lock. */
+	/** Records the time at which a session that held a lock ended. */
 	sessionEnded(id: string, atMs: number): void {
 		if (!this.#sessionEnds.has(id)) this.#sessionEnds.set(id, atMs);
 	}

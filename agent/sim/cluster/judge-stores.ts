@@ -12,7 +12,7 @@ export function judgeStores(
 		if (new Set(all).size > 1) world.invariants.broken("state machines differ after everything was applied");
 }
 
-/** Returns the same text for equal records, whatever the order of their fields. */
+/** Serializes records so that equal records produce the same text, regardless of field order. */
 export function comparable(records: unknown): string {
 	return JSON.stringify(records, plain) ?? "";
 }

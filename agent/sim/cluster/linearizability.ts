@@ -1,9 +1,8 @@
 /**
- * An operation on one register. `isLinearizable` decides whether a history of them could have happened one after the other (Herlihy
- * & Wing 1990), with the search by Wing & Gong and Lowe's cache of tried states.
+ * An operation on a single register.
  *
- * All written values are unique, so that a value identifies the write that a read saw. `undefined` is the value before the first
- * write and after a delete.
+ * All written values are unique, so a value identifies the write that a read saw. `undefined` is the value before the
+ * first write and after a delete.
  */
 export type RegisterOperation =
 	| { readonly kind: "read"; readonly value: string | undefined }
@@ -20,7 +19,10 @@ export interface TimedOperation {
 	readonly client: string;
 	readonly operation: RegisterOperation;
 	readonly invokedMs: number;
-	/** Infinity if the operation was never answered. It may then have taken effect at any time since `invokedMs`, or not at all. */
+	/**
+	 * Infinity if the operation never returned. It may then have taken effect at any time after `invokedMs`, or not at
+	 * all.
+	 */
 	readonly returnedMs: number;
 }
 
@@ -36,6 +38,10 @@ interface Event {
 /** Maximum number of search steps. A history that needs more is too complex to decide. */
 const stepsMax = 5_000_000;
 
+/**
+ * Returns whether the operations could have taken effect one at a time, each between its invocation and its return
+ * (Herlihy & Wing 1990). Uses the search algorithm of Wing & Gong with Lowe's cache of visited states.
+ */
 export function isLinearizable(history: readonly TimedOperation[]): boolean {
 	const head = linked(history);
 	const tried = new Set<string>();
@@ -43,8 +49,11 @@ export function isLinearizable(history: readonly TimedOperation[]): boolean {
 	const stack: { readonly event: Event; readonly value: string | undefined }[] = [];
 	let value: string | undefined;
 	let event = head.next;
+
 	for (let steps = 0; head.next !== undefined; steps++) {
-		if (steps > stepsMax) throw new Error(`undecided after ${stepsMax} steps: make the history simpler`);
+		if (steps > stepsMax)
+			throw new Error(`the linearizability check gave up after ${stepsMax} steps; simplify the history`);
+
 		if (event?.returned !== undefined) {
 			const after = apply(event.operation, value);
 			if (after !== undefined) {
@@ -60,10 +69,12 @@ export function isLinearizable(history: readonly TimedOperation[]): boolean {
 				}
 				linearized.delete(event.id);
 			}
+
 			event = event.next;
 			continue;
 		}
-		// This operation returned, but has no place in the order yet, so the last choice was wrong.
+
+		// This operation has returned but has not been linearized yet, so the last choice was wrong. Backtrack.
 		const last = stack.pop();
 		if (last === undefined) return false;
 		value = last.value;
@@ -71,6 +82,7 @@ export function isLinearizable(history: readonly TimedOperation[]): boolean {
 		unlift(last.event);
 		event = last.event.next;
 	}
+
 	return true;
 }
 
@@ -94,18 +106,22 @@ function apply(
 }
 
 /**
- * Returns a short key for the set of placed operations and the value. Operations are numbered by their begin, so nearly all below
- * some number are placed, and the key lists only the others.
+ * Returns a short cache key for the set of linearized operations and the register's value. Operations are numbered in
+ * order of invocation, so the set is mostly a contiguous prefix. The key holds the length of that prefix and lists only
+ * the IDs beyond it.
  */
 function keyOf(linearized: ReadonlySet<number>, value: string | undefined): string {
 	let through = 0;
 	while (linearized.has(through)) through++;
+
 	const beyond: number[] = [];
 	for (const id of linearized) if (id > through) beyond.push(id);
 	beyond.sort((a, b) => a - b);
+
 	return `${through} ${beyond.join(",")} ${value ?? ""}`;
 }
 
+/** Builds a doubly linked list of all invocation and return events in time order, and returns its sentinel head. */
 function linked(history: readonly TimedOperation[]): Event {
 	const timed: { readonly atMs: number; readonly isReturn: boolean; readonly event: Event }[] = [];
 	const byBegin = [...history].sort((a, b) => a.invokedMs - b.invokedMs);
@@ -115,8 +131,10 @@ function linked(history: readonly TimedOperation[]): Event {
 		timed.push({ atMs: invokedMs, isReturn: false, event: invoked });
 		timed.push({ atMs: returnedMs, isReturn: true, event: returned });
 	}
-	// At the same moment, begins come before returns. The operations are then concurrent, which allows more orders.
+
+	// At equal times, invocations come before returns. This makes the operations concurrent, which allows more orderings.
 	timed.sort((a, b) => a.atMs - b.atMs || Number(a.isReturn) - Number(b.isReturn));
+
 	const nobody: RegisterOperation = { kind: "write", value: undefined };
 	const head: Event = { operation: nobody, id: -1, returned: undefined, previous: undefined, next: undefined };
 	let last = head;
@@ -125,9 +143,11 @@ function linked(history: readonly TimedOperation[]): Event {
 		event.previous = last;
 		last = event;
 	}
+
 	return head;
 }
 
+/** Unlinks an operation's invocation and return events from the list. */
 function lift(event: Event): void {
 	for (const each of [event, event.returned]) {
 		if (each === undefined) continue;
@@ -136,6 +156,7 @@ function lift(event: Event): void {
 	}
 }
 
+/** Puts back the events that `lift` removed. */
 function unlift(event: Event): void {
 	for (const each of [event.returned, event]) {
 		if (each === undefined) continue;

@@ -5,7 +5,7 @@ const ttlMs = 10_000;
 const lockDelayMs = 2_000;
 const renewEveryMs = 2_500;
 
-/** The time in which a client may believe that it holds the lock. */
+/** A period during which a client may believe that it holds the lock. */
 interface Hold {
 	readonly client: string;
 	readonly session: string;
@@ -13,7 +13,7 @@ interface Hold {
 	untilMs: number;
 }
 
-/** Records who got the lock, and checks that no two clients could believe to hold it at the same time. */
+/** Records who acquired the lock, and checks that two clients never believe they hold it at the same time. */
 export class LockHistory {
 	readonly #world: AskedWorld;
 	readonly #holds: Hold[] = [];
@@ -26,31 +26,33 @@ export class LockHistory {
 		return this.#holds.length;
 	}
 
-	/** Checks and records a granted lock. `askedMs` is the time of the request. */
+	/** Checks and records a granted lock. `requestedMs` is when the client sent the request. */
 	granted(hold: Hold, askedMs: number, by: AskedServer): void {
 		const { invariants } = this.#world;
 		for (const other of this.#holds)
 			if (other.untilMs > hold.fromMs && other.session !== hold.session)
 				invariants.broken(
-					`lock: ${hold.client} got it at ${hold.fromMs} while ${other.client} holds it until ${other.untilMs}`,
+					`lock: ${hold.client} acquired the lock at ${hold.fromMs} while ${other.client} held it until ${other.untilMs}`,
 				);
-		// Servers keep lock-delays in memory, so a server that started after the session's end does not know them.
+
+		// Servers keep lock-delays in memory, so a server that started after the session ended does not enforce the delay.
 		for (const { session } of this.#holds) {
 			const endMs = by.sessionEndMs === undefined ? invariants.sessionEndMs(session) : by.sessionEndMs(session);
 			if (endMs === undefined || askedMs <= endMs || by.stateSinceMs >= endMs) continue;
 			if (hold.fromMs < endMs + lockDelayMs * (1 - clockErrorMax))
 				invariants.broken(
-					`lock-delay: ${hold.client} got the lock ${hold.fromMs - endMs} ms after session ${session} ended`,
+					`lock-delay: ${hold.client} acquired the lock ${hold.fromMs - endMs} ms after session ${session} ended`,
 				);
 		}
+
 		this.#holds.push(hold);
 		this.#world.trace(`${hold.client} holds the lock`);
 	}
 }
 
 /**
- * Repeatedly creates a session, takes the lock, holds it for a while, and ends the session in one of several ways, until `ends`
- * returns true.
+ * Repeatedly creates a session, acquires the lock, holds it for a while, and ends the session in one of several ways,
+ * until `shouldStop` returns true.
  */
 export async function lockClient(client: Client, history: LockHistory, ends: () => boolean): Promise<void> {
 	const { world, name } = client;
@@ -74,6 +76,7 @@ async function oneSession(client: Client, history: LockHistory, ends: () => bool
 			write,
 		),
 	);
+
 	let hold: Hold | undefined;
 	const beganMs = world.clock.monotonicMs();
 	const leaveMs = beganMs + world.between(1_000, 12_000);
@@ -93,17 +96,19 @@ async function oneSession(client: Client, history: LockHistory, ends: () => bool
 				history.granted(hold, askedMs, client.server);
 			}
 		}
+
 		await world.sleep(world.between(100, 700));
 	}
+
 	if (hold !== undefined && world.chance(0.6)) {
 		hold.untilMs = world.clock.monotonicMs();
 		await client.ask((endpoints) =>
 			endpoints.kv.write({ operation: "unlock", key: "lock", value, flags: 0n, session }, write),
 		);
 	} else if (world.chance(0.9)) {
-		// Destroying the session of a lock's holder starts the lock-delay.
+		// Destroying the lock holder's session starts the lock-delay.
 		if (hold !== undefined) hold.untilMs = world.clock.monotonicMs();
 		await client.ask((endpoints) => endpoints.session.destroy(session, write));
 	}
-	// Otherwise the session expires by its TTL.
+	// Otherwise the session expires when its TTL runs out.
 }

@@ -5,18 +5,19 @@ import type { Call, Inhabitant, World } from "./world.ts";
 
 type Response = Awaited<ReturnType<RaftTransport["call"]>>;
 
-/** Delay before a message is sent again after a loss or during a partition. */
+/** Delay before a message is retransmitted after packet loss or during a partition. */
 const retryMs = 400;
 const chunkBytes = 4096;
-/** In a wild world, a copy of a call can arrive this much later, when other servers lead. */
+/** On an unordered network, a duplicate of a call can arrive this much later, when another server may be the leader. */
 const lateMsMax = 20_000;
 
 /**
- * Returns a transport for Raft's calls between simulated servers. As over TCP, calls of one kind between two servers keep their
- * order, and both sides notice a broken connection. In a wild world, calls arrive in any order, sometimes twice, and sometimes again much later.
+ * Returns a transport for Raft calls between simulated servers. As with TCP, calls of the same kind between two servers
+ * arrive in order, and both sides notice a broken connection. If `world.isUnordered` is set, calls arrive in any order,
+ * sometimes twice, and sometimes again much later.
  */
 export function simulatedTransport(world: World, from: Inhabitant, clock: Clock): RaftTransport {
-	/** Lane -> arrival time of its last call. */
+	/** Arrival time of the last call in each lane. */
 	const arrivals = new Map<string, number>();
 
 	return {
@@ -24,31 +25,37 @@ export function simulatedTransport(world: World, from: Inhabitant, clock: Clock)
 			new Promise((resolve, reject) => {
 				const to = world.inhabitants.get(call.to.address);
 				if (to === undefined) return reject(noResponse("no such server"));
+
 				const life = to.life;
 				const timeoutMs = call.timeoutMs + (state === undefined ? 0 : state.sizeBytes / 100);
-				const timer = clock.after(timeoutMs, () => reject(noResponse("time is over")));
+				const timer = clock.after(timeoutMs, () => reject(noResponse("the call timed out")));
+
 				const response = (given: Response) => {
 					travel(world, { from: to.id, to: from.id }, arrivals, `${call.to.id} back ${laneOf(call)}`, clock, () => {
 						timer.cancel();
 						resolve(given);
 					});
 				};
+
 				const isOther = to.peer.id !== call.to.id && world.options.sabotage?.trustsAddresses !== true;
-				// Most answers come from the server that was asked, so they need no name and no copy.
+				// Most replies come from the intended server, so they need no sender ID and are not copied.
 				const named = (given: Response) => (isOther ? { ...given, from: to.peer.id } : given);
 				const broken = () => {
 					timer.cancel();
 					reject(noResponse("the connection broke"));
 				};
+
 				const pieces = state === undefined ? undefined : [...state.pieces].map((piece) => piece.slice());
 				const deliver = () => {
 					if (to.life !== life || !to.isUp) return broken();
 					const chunks = pieces === undefined ? undefined : chunksOf(world, from, to, pieces);
 					to.handle(call.request, chunks).then((given) => response(named(given)), broken);
 				};
+
 				const path = { from: from.id, to: to.id };
 				travel(world, path, arrivals, `${call.to.id} ${laneOf(call)}`, to.gatedClock, deliver);
-				if (!world.wild || state !== undefined) return;
+
+				if (!world.isUnordered || state !== undefined) return;
 				const deliverAgain = () => {
 					if (to.life === life && to.isUp) to.handle(call.request).catch(() => undefined);
 				};
@@ -58,12 +65,13 @@ export function simulatedTransport(world: World, from: Inhabitant, clock: Clock)
 	};
 }
 
-/** Returns the lane of a call. Calls in one lane keep their order, as on one connection. */
+/** Returns the lane that a call travels in. Calls in the same lane stay in order, as on a single connection. */
 function laneOf({ request }: Call): string {
 	if (request.kind !== "append") return request.kind === "snapshot" ? "snapshot" : "votes";
 	return request.entries.length === 0 && request.commitIndex === 0 ? "heartbeats" : "entries";
 }
 
+/** Calls `arrive` after the network's delay. Keeps retrying while the path is partitioned. */
 function travel(
 	world: World,
 	path: { readonly from: string; readonly to: string },
@@ -77,12 +85,14 @@ function travel(
 		clock.after(retryMs, () => travel(world, path, arrivals, lane, clock, arrive));
 		return;
 	}
-	// A lost packet is sent again, and delays the packets after it.
+
+	// A lost packet is retransmitted, which delays the packets behind it.
 	const lostMs = world.chance(world.weather.faults.lossRate) ? retryMs : 0;
 	const nowMs = clock.monotonicMs();
-	const ordered = !world.wild && lane !== "";
+	const ordered = !world.isUnordered && lane !== "";
 	const atMs = Math.max(nowMs + delayMs + lostMs, ordered ? (arrivals.get(lane) ?? 0) : 0);
 	if (ordered) arrivals.set(lane, atMs);
+
 	clock.after(atMs - nowMs, arrive);
 }
 

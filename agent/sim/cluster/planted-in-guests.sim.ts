@@ -12,31 +12,32 @@ import { runCluster } from "./run.ts";
 import { transfersGuest } from "./transfers.ts";
 
 /**
- * Mistakes outside of the log, planted one at a time. If the simulator did not find them, its other results would prove nothing.
+ * Bugs outside the log, planted one at a time. If the simulator did not find them, its other results would prove
+ * nothing.
  */
 const bugs: readonly {
 	readonly name: string;
 	readonly run: Omit<Parameters<typeof runCluster>[0], "seed">;
 	readonly found: RegExp;
-	/** The first seed that finds it (default: 1), so that CI does not simulate the ones before. */
+	/** The first seed that finds the bug (default: 1), so that CI can skip the earlier ones. */
 	readonly firstSeed?: number;
 }[] = [
 	{
-		name: "access control uses rights for two more seconds after they have changed",
+		name: "access control keeps using old permissions for two seconds after they change",
 		run: { guests: [(world) => accessGuest(world, { permissions: rememberPermissions })] },
-		found: /^access: .* was allowed without the right/,
+		found: /^access: .* was allowed without permission/,
 	},
 	{
-		name: "a new leader checks rights before it has applied the changes of the former one",
+		name: "a new leader checks permissions before it has applied the previous leader's changes",
 		run: {
 			guests: [(world) => accessGuest(world, { trustsNewLeaders: true, onRevoked: () => void replaceLeader(world) })],
 			faults: async () => undefined,
 		},
-		found: /^access: .* was allowed without the right/,
+		found: /^access: .* was allowed without permission/,
 		firstSeed: 3,
 	},
 	{
-		name: "the rights of a blocking query are only checked before it waits",
+		name: "the permissions of a blocking query are only checked before it waits",
 		run: {
 			guests: [
 				(world) =>
@@ -49,19 +50,19 @@ const bugs: readonly {
 					}),
 			],
 		},
-		found: /^access: .* was allowed without the right/,
+		found: /^access: .* was allowed without permission/,
 		firstSeed: 10,
 	},
 	{
-		name: "a change ends cached answers only after the writer was answered",
+		name: "a change invalidates cached responses only after the write was acknowledged",
 		firstSeed: 2,
 		run: { guests: [(world) => cachedResponsesGuest(world, { countsAfterMs: 5 })] },
-		found: /^cached answers: /,
+		found: /^cached responses: /,
 	},
 	{
-		name: "a client gets the answer to a shared blocking query although it has seen a newer one",
+		name: "a client gets the response to a shared blocking query although it has seen a newer one",
 		run: { guests: [(world) => cachedResponsesGuest(world, { versions: { changesNow: () => 0 } })] },
-		found: /^cached answers: .* went back/,
+		found: /^cached responses: .* went back/,
 	},
 	{
 		name: "a transaction keeps its first changes if a later one fails",
@@ -121,7 +122,7 @@ function executePartly(store: StateStore): void {
 	};
 }
 
-/** Cuts off the leader. Because the disks are slow, the next one needs a while until it has applied everything. */
+/** Partitions the leader. The disks are slow, so its successor takes a while to apply everything. */
 async function replaceLeader(world: Cluster): Promise<void> {
 	if (!world.weather.isWhole || world.leader === undefined) return;
 	world.weather.cutOff(world.leader.id);

@@ -1,6 +1,6 @@
 import { type AskedWorld, Client, write } from "./clients.ts";
 
-/** Registers the node to which the sessions belong. */
+/** Registers the node that the lock clients' sessions belong to. Retries until it succeeds. */
 export async function registerNode(world: AskedWorld): Promise<void> {
 	const client = new Client(world, "registrar");
 	for (;;) {

@@ -1,7 +1,10 @@
 import { guestsOf } from "./guests-of-seed.ts";
 import { type RunResult, runCluster } from "./run.ts";
 
-/** Runs the cluster of a seed. Every test and command that runs many seeds uses this, so that a number always means the same run. */
+/**
+ * Runs the cluster simulation for a seed. All multi-seed tests and commands use this function, so that a given seed
+ * always produces the same run.
+ */
 export function runSeed(seed: number): Promise<RunResult> {
 	return runCluster({ seed, guests: guestsOf(seed) });
 }

@@ -5,13 +5,14 @@ import { calm } from "./fault-injection.ts";
 import type { SimulatedServer } from "./server.ts";
 
 const value = new Uint8Array();
-/** Entries that the first leader of a round stores only on itself and one other server. */
+/** Number of entries that a round's first leader stores only on itself and one other server. */
 const oldEntries = 12;
 
 /**
- * Repeats figure 8 of the Raft paper. A leader stores entries only on a minority. Another one is elected, and stores an entry only on itself.
- * Then the first one leads again, sends its old entries to a majority, and fails before they have its new entry. The second one may now replace
- * the old entries, so they must not count as committed.
+ * Repeatedly plays out figure 8 of the Raft paper. A leader stores entries on only a minority of the servers. A second
+ * leader is elected and stores an entry only on itself. The first leader is then re-elected, replicates its old entries
+ * to a quorum, and fails before they receive its new entry. The second leader may now overwrite the old entries, so
+ * they must not count as committed.
  */
 export async function figure8(world: Cluster, ends: () => boolean): Promise<void> {
 	while (!ends()) {
@@ -26,6 +27,7 @@ async function round(world: Cluster, ends: () => boolean): Promise<void> {
 	if (first === undefined) return;
 	const [second, ...others] = world.servers.filter((each) => each !== first);
 	if (second === undefined) return;
+
 	// (a) The entries reach only one follower.
 	world.weather.cutOff(first.id, second.id);
 	for (let at = 0; at < oldEntries; at++)
@@ -35,20 +37,23 @@ async function round(world: Cluster, ends: () => boolean): Promise<void> {
 	await world.sleep(world.between(100, 300));
 	first.crash();
 	second.crash();
-	// (b) The others elect a leader, whose first entry reaches no one.
+
+	// (b) The others elect a leader, whose first entry reaches no other server.
 	const other = await leaderOf(world, ends, others, (leader) => {
 		for (const each of others) if (each !== leader) world.weather.block(leader.id, each.id);
 	});
 	if (other === undefined) return;
 	await world.sleep(world.between(10, 40));
 	other.crash();
-	// (c) The first server or its follower leads again, and a majority gets the old entries one by one.
+
+	// (c) The first server or its follower becomes the leader, and a quorum receives the old entries one by one.
 	world.weather.heal();
 	first.boot();
 	second.boot();
 	const again = await leaderOf(world, ends);
 	if (again === undefined) return;
 	await world.sleep(world.between(1, 150));
+
 	// (d) Both fail, and the leader of (b) may be elected again.
 	first.crash();
 	second.crash();
@@ -57,7 +62,10 @@ async function round(world: Cluster, ends: () => boolean): Promise<void> {
 	await world.sleep(world.between(100, 1_000));
 }
 
-/** Waits for a leader among some servers, and calls `elected` in the same moment. Returns undefined if there is none for a while. */
+/**
+ * Waits until one of the `candidates` is the leader, and calls `onElected` at that moment. Returns undefined if none is
+ * elected within 10 s.
+ */
 export async function leaderOf(
 	world: Cluster,
 	ends: () => boolean,
@@ -76,20 +84,22 @@ export async function leaderOf(
 }
 
 const slowWeather = { delayMsMin: 1, delayMsMax: 300, lossRate: 0, duplicateRate: 0 };
-/** Time in which a voter's answer leaves it, and longest time until it restarts. */
+/** Delay before a voter is restarted. The minimum leaves time for its reply to be sent. */
 const restartMs = { min: 5, max: 20 };
 const electionMs = 4_000;
 
 /**
- * Restarts each server directly after it has voted, on a slow network. It then gets the question of a second candidate in the same term, and must
- * remember its vote.
+ * Restarts each server right after it has voted, on a slow network. The server then receives a second candidate's
+ * request in the same term, and must remember its vote.
  */
 export async function restartedVoters(world: Cluster, ends: () => boolean): Promise<void> {
 	while (!ends()) {
 		await leaderOf(world, ends);
 		await world.sleep(world.between(100, 500));
+
 		world.weather.change(slowWeather);
 		world.leader?.crash();
+
 		const terms = new Map(world.servers.map((server) => [server, server.log?.state().term ?? 0]));
 		for (let waitedMs = 0; waitedMs < electionMs && !ends(); waitedMs++) {
 			for (const server of world.servers) {
@@ -100,6 +110,7 @@ export async function restartedVoters(world: Cluster, ends: () => boolean): Prom
 			}
 			await world.sleep(1);
 		}
+
 		calm(world);
 	}
 }
@@ -111,8 +122,9 @@ async function restart(world: Cluster, server: SimulatedServer): Promise<void> {
 }
 
 /**
- * Damages the last write of a server that is needed for the majority which has stored it. The others that have it are down when that server starts again
- * together with those that lack it, so the write is lost if the server does not notice that its disk is damaged.
+ * Damages the last write on a server that is needed for that write's quorum. The server then restarts with the servers
+ * that lack the write, while the others that have it are down. The write is lost unless the server notices that its
+ * disk is damaged.
  */
 export async function damagedLastWrites(world: Cluster, ends: () => boolean): Promise<void> {
 	while (!ends()) {
@@ -121,21 +133,26 @@ export async function damagedLastWrites(world: Cluster, ends: () => boolean): Pr
 		if (first === undefined) return;
 		const [second, third, ...others] = world.servers.filter((each) => each !== first);
 		if (second === undefined || third === undefined) return;
+
 		world.weather.cutOff(...others.map(({ id }) => id));
 		await world.sleep(world.between(300, 900));
+
 		for (const server of [first, second, third]) server.crash();
 		third.damageLastWrite();
+
 		world.weather.heal();
 		third.boot();
 		await leaderOf(world, ends, [third, ...others]);
+
 		calm(world);
 		await world.sleep(3_000);
 	}
 }
 
 /**
- * Deletes the data of a server that is needed for the majority which has stored the last writes. It starts again at its address, together with the
- * servers that lack them, while the others that have them are down. The writes are lost if its vote counts as that of the former server.
+ * Deletes the data of a server that is needed for the quorum of the last writes. The server restarts at the same
+ * address with the servers that lack the writes, while the others that have them are down. The writes are lost if its
+ * vote counts as the old server's.
  */
 export async function lostData(world: Cluster, ends: () => boolean): Promise<void> {
 	while (!ends()) {
@@ -144,12 +161,16 @@ export async function lostData(world: Cluster, ends: () => boolean): Promise<voi
 		if (first === undefined) return;
 		const [second, third, ...others] = world.servers.filter((each) => each !== first);
 		if (second === undefined || third === undefined) return;
+
 		world.weather.cutOff(...others.map(({ id }) => id));
 		await world.sleep(world.between(300, 900));
+
 		const replaced = loseData(world, third);
 		for (const server of [first, second]) server.crash();
+
 		world.weather.heal();
 		await leaderOf(world, ends, [third, ...others]);
+
 		calm(world);
 		await replaced;
 		await world.sleep(3_000);
@@ -166,7 +187,10 @@ export async function jumpingClocks(world: Cluster, ends: () => boolean): Promis
 
 const slowDiskMs = 300;
 
-/** Cuts the leader's power again and again while all disks are slow, so that servers stop in the middle of every kind of write. */
+/**
+ * Repeatedly cuts the leader's power while all disks are slow, so that servers stop in the middle of every kind of
+ * write.
+ */
 export async function crashesOnSlowDisks(world: Cluster, ends: () => boolean): Promise<void> {
 	while (!ends()) {
 		for (const server of world.servers) server.diskDelayMsMax = slowDiskMs;

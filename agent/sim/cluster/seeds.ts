@@ -1,26 +1,33 @@
 import { expect } from "vitest";
 import { runSeed } from "./run-seed.ts";
 
-/** Number of seeds in CI, in two files that run in parallel. DISCO_EXPLORE runs many more. */
+/** Number of seeds to run. CI splits them across two files that run in parallel. DISCO_EXPLORE runs many more. */
 const seedCount = process.env["DISCO_EXPLORE"] === undefined ? Number(process.env["SIM_SEEDS"] ?? 8) : 10_000;
 
-/** Runs every second seed, beginning with `first`. Fails at the first violation, with the command that repeats the run. */
+/**
+ * Runs every other seed, starting at `first`. Fails at the first violation and prints the command that reproduces the
+ * run.
+ */
 export async function runSeeds(first: 1 | 2): Promise<void> {
 	const sums = { seeds: 0, elections: 0, acknowledgedWrites: 0, lockGrants: 0, entries: 0 };
 	const begin = process.cpuUsage();
+
 	for (let seed = first; seed <= seedCount; seed += 2) {
-		// Give the test runner's worker a chance to report to it.
+		// Yield, so that the worker can report its progress to the test runner.
 		await new Promise((resolve) => setImmediate(resolve));
 		const result = await runSeed(seed);
-		expect(result.breach, `seed ${seed}; npm run sim:seeds -- --seed ${seed} --trace`).toBeUndefined();
+		expect(result.breach, `seed ${seed}; npm run sim -- seeds --seed ${seed} --trace`).toBeUndefined();
+
 		sums.seeds++;
 		for (const name of ["elections", "acknowledgedWrites", "lockGrants", "entries"] as const)
 			sums[name] += result[name];
 	}
+
 	const { user, system } = process.cpuUsage(begin);
 	process.stdout.write(
-		`clusters of 5 servers: ${JSON.stringify(sums)}, ${Math.round((user + system) / 1e6)} s of processor time\n`,
+		`clusters of 5 servers: ${JSON.stringify(sums)}, ${Math.round((user + system) / 1e6)} s of CPU time\n`,
 	);
+
 	// Check that enough happened: a simulation without events would find no bugs.
 	expect(sums.elections).toBeGreaterThan(5 * sums.seeds);
 	expect(sums.acknowledgedWrites).toBeGreaterThan(50 * sums.seeds);

@@ -10,10 +10,10 @@ import { openEndpoints } from "./guests.ts";
 import { simulatedTransport } from "./network.ts";
 import { clockErrorMax, type Inhabitant, timings, type World } from "./world.ts";
 
-/** Errors of a server that finds damaged files at its start. */
+/** Error codes that a server reports when it finds damaged files at startup. */
 const damageCodes: ReadonlySet<string> = new Set(["LOG_CORRUPT", "LOG_FORMAT_UNKNOWN"]);
 
-/** Less than the size of any command with its header. */
+/** Smaller than any command with its header, so that the damage stays within the last write. */
 const lastWriteBytes = 40;
 
 type Request = Parameters<RaftLog<CommandResult>["handle"]>[0];
@@ -30,19 +30,27 @@ export class SimulatedServer implements Inhabitant {
 	#clock: Clock;
 	/** Maximum duration of a disk operation. */
 	diskDelayMsMax = 4;
-	/** Number of boots. */
+	/** Number of boots so far. Callers compare it to detect that the server has restarted. */
 	life = 0;
 	log: RaftLog<CommandResult> | undefined;
 	store: StateStore | undefined;
 	endpoints: Endpoints | undefined;
-	/** Time of the last boot or restored snapshot. The server did not observe earlier changes, for example the ends of sessions. */
+	/**
+	 * Time of the last boot or snapshot restore. The server has not observed earlier changes, such as sessions ending.
+	 */
 	stateSinceMs = 0;
 	failedWith: DiscoError | undefined;
-	/** Whether a file was damaged that the server has not read since. Until it has, its data may be wrong. */
+	/**
+	 * Whether a file has been damaged since the server last read it. Until it is read again, the server's data may be
+	 * wrong.
+	 */
 	hasDamage = false;
 	#damageCount = 0;
 	readonly #clockRate: number;
-	/** The disk is being replaced, or the server has lost its data and the cluster has not replaced the former server yet. */
+	/**
+	 * Whether the disk is being replaced, or the server has lost its data and the cluster has not yet replaced its old
+	 * identity.
+	 */
 	isInRepair = false;
 	#wasCatchingUp = true;
 
@@ -88,7 +96,7 @@ export class SimulatedServer implements Inhabitant {
 		return this.#clock;
 	}
 
-	/** Starts the server. With `first`, it bootstraps the cluster. */
+	/** Starts the server. If `bootstraps` is true, it bootstraps the cluster. */
 	boot(first = false): void {
 		const world = this.#world;
 		this.life++;
@@ -97,6 +105,7 @@ export class SimulatedServer implements Inhabitant {
 		this.log = undefined;
 		this.failedWith = undefined;
 		this.stateSinceMs = world.clock.monotonicMs();
+
 		world.trace(`${this.id} boots`);
 		void this.#start(first);
 	}
@@ -117,7 +126,7 @@ export class SimulatedServer implements Inhabitant {
 	}
 
 	resume(): void {
-		this.#world.trace(`${this.id} goes on`);
+		this.#world.trace(`${this.id} resumes`);
 		this.#machine.resume();
 	}
 
@@ -137,7 +146,7 @@ export class SimulatedServer implements Inhabitant {
 		});
 	}
 
-	/** Damages a random file. An empty disk has none. */
+	/** Damages a random file, unless the disk is empty. */
 	damageDisk(): void {
 		if (this.#disk.paths.length > 0) this.#damage(this.#world.pick(this.#disk.paths));
 	}
@@ -155,7 +164,10 @@ export class SimulatedServer implements Inhabitant {
 		this.#world.trace(`${this.id} disk: ${path} is damaged`);
 	}
 
-	/** Gives the server an empty disk. An agent then has another ID at its old address, unless its configuration has `node_id`. */
+	/**
+	 * Gives the server an empty disk. A real agent then comes back at the same address with a new ID, unless its
+	 * configuration sets `node_id`.
+	 */
 	replaceDisk({ keepsId }: { readonly keepsId: boolean }): void {
 		this.crash();
 		this.#disk = this.#newDisk();
@@ -165,18 +177,18 @@ export class SimulatedServer implements Inhabitant {
 		this.#world.trace(`${this.id} gets an empty disk`);
 	}
 
-	/** Leaves this much space on the disk. */
+	/** Fills the disk so that only `freeBytes` remain. */
 	fillDisk(freeBytes: number): void {
 		this.#disk.sizeBytesMax = this.#disk.sizeBytes + freeBytes;
 		this.#world.trace(`${this.id} disk: ${freeBytes} bytes are free`);
 	}
 
-	/** Ends the effect of `fillDisk`. */
+	/** Undoes `fillDisk`. */
 	emptyDisk(): void {
 		this.#disk.sizeBytesMax = Number.POSITIVE_INFINITY;
 	}
 
-	/** Ends the disk's faults, except for damaged files. */
+	/** Clears all disk faults except damaged files. */
 	mendDisk(): void {
 		this.diskDelayMsMax = 4;
 		this.emptyDisk();
@@ -184,12 +196,14 @@ export class SimulatedServer implements Inhabitant {
 	}
 
 	async handle(request: Request, state?: AsyncIterable<Uint8Array>): Promise<Response> {
-		if (this.log === undefined) throw new DiscoError("CONNECTION_REFUSED", `${this.id} does not run`);
+		if (this.log === undefined) throw new DiscoError("CONNECTION_REFUSED", `${this.id} is not running`);
+
 		const { obeysOldTerms = false, hidesCatchingUp = false } = this.#world.options.sabotage ?? {};
 		if (hidesCatchingUp) {
 			const { isCatchingUp: _, ...response } = await this.log.handle(request, state);
 			return response;
 		}
+
 		const { term } = this.log.state();
 		const isOld = request.kind === "append" && request.term < term;
 		return this.log.handle(obeysOldTerms && isOld ? { ...request, term } : request, state);
@@ -201,6 +215,7 @@ export class SimulatedServer implements Inhabitant {
 		const { sabotage } = world.options;
 		const clock = sabotage?.clock?.(this.#clock) ?? this.#clock;
 		const store = new StateStore({ wakeSlices: (slice) => void clock.after(0, slice), hashSecret: String });
+
 		let leads = false;
 		const observers: ((leads: boolean) => void)[] = [];
 		const options: RaftLogOptions<CommandResult> = {
@@ -224,13 +239,15 @@ export class SimulatedServer implements Inhabitant {
 			},
 		};
 		const log = new RaftLog<CommandResult>(options);
+
 		const { hasDamage } = this;
 		const damageCount = this.#damageCount;
 		try {
 			await log.start();
 		} catch (error) {
 			this.#failed(error as DiscoError);
-			// A failed disk operation is a planned fault, but damaged data in the log is a bug if the disk has not damaged it.
+			// A failed disk operation is an injected fault, but a corrupt log is a bug unless the simulation damaged the
+			// disk.
 			const { code } = error as DiscoError;
 			const wasDamaged = hasDamage || this.#damageCount > damageCount;
 			if (code.startsWith("LOG_") && !(wasDamaged && damageCodes.has(code)))
@@ -238,9 +255,11 @@ export class SimulatedServer implements Inhabitant {
 			return;
 		}
 		if (this.life !== life) return;
-		// It has read and checked every file.
+
+		// The server has now read and verified every file.
 		if (this.#damageCount === damageCount) this.hasDamage = false;
 		if (first) log.bootstrap({ servers: this.#members.map((member) => ({ ...member, voter: true })) });
+
 		this.log = log;
 		this.store = store;
 		this.endpoints = openEndpoints(world, {
@@ -251,6 +270,7 @@ export class SimulatedServer implements Inhabitant {
 			leaderAddress: () => log.cluster().leader?.address ?? "",
 			leadership: { leads: () => leads, observe: (observer) => void observers.push(observer) },
 		});
+
 		store.observe({
 			sessionEnded: ({ session, keys }) => {
 				// A session that ends without holding a lock causes no lock-delay.
@@ -291,6 +311,7 @@ export class SimulatedServer implements Inhabitant {
 	}
 }
 
+/** Wraps a log so that it confirms its leadership without contacting the other servers. This is a planted bug. */
 function unverified<Result>(log: RaftLog<Result>): ReplicatedLog<Result> {
 	return {
 		start: () => log.start(),

@@ -1,10 +1,10 @@
 import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
 
-/** An answer on a simulated connection. */
+/** A response received on a simulated connection. */
 export interface HttpResponse {
 	readonly status: number;
-	/** The first lines up to the headers that change with the time. */
+	/** The status line and the headers, up to those that vary over time. */
 	readonly head: string;
 	readonly index: number;
 	readonly body: string;
@@ -12,7 +12,9 @@ export interface HttpResponse {
 
 const headEnd = "\r\n";
 
-/** The part of a socket that quick connections use. Each answer is written at once, because they are small. */
+/**
+ * Implements the part of a socket that `QuickConnection` uses. Responses are small, so each arrives in a single write.
+ */
 export class SimulatedSocket extends EventEmitter {
 	readonly remoteAddress = "10.2.2.2";
 	readonly remotePort = 40_000;
@@ -20,9 +22,9 @@ export class SimulatedSocket extends EventEmitter {
 	readonly readable = true;
 	readonly writableNeedDrain = false;
 	readonly writableLength = 0;
-	onAnswer: ((response: HttpResponse | undefined) => void) | undefined;
+	onResponse: ((response: HttpResponse | undefined) => void) | undefined;
 
-	/** Returns the end of each answer's head. */
+	/** Returns the text that terminates the head of each response. */
 	static readonly headEnd = (): string => headEnd;
 
 	get socket(): Socket {
@@ -39,9 +41,11 @@ export class SimulatedSocket extends EventEmitter {
 		const text = typeof data === "string" ? data : Buffer.from(data).toString("latin1");
 		const end = text.indexOf("\r\n\r\n");
 		const head = text.slice(0, end);
+
 		const [, status = "0"] = /^HTTP\/1\.1 (\d+)/.exec(head) ?? [];
 		const [, index = "0"] = /\r\nX-Consul-Index: (\d+)/.exec(head) ?? [];
-		this.onAnswer?.({ status: Number(status), head, index: Number(index), body: text.slice(end + 4) });
+
+		this.onResponse?.({ status: Number(status), head, index: Number(index), body: text.slice(end + 4) });
 		return true;
 	}
 
@@ -56,10 +60,10 @@ export class SimulatedSocket extends EventEmitter {
 	}
 
 	unshift(): void {
-		throw new Error("the request was not quick");
+		throw new Error("the request did not take the fast path");
 	}
 
 	destroy(): void {
-		this.onAnswer?.(undefined);
+		this.onResponse?.(undefined);
 	}
 }

@@ -6,20 +6,20 @@ import type { Guest } from "./guests.ts";
 const dir = "transfers/";
 const accounts = ["a", "b", "c", "d"].map((name) => dir + name);
 const initialSum = 100;
-/** No record gets this index. */
+/** An index that no record ever reaches. */
 const neverIndex = 2 ** 40;
 const clientCount = 2;
 const reads = { ...write, consistency: "consistent", minIndex: 0, maxWaitMs: 0 } as const;
 
-/** Mistakes in transactions, to see whether the simulation finds them. */
+/** Bugs that a test can plant in transactions, to check that the simulation finds them. */
 export interface TransferSabotage {
-	/** Changes the state of each server. */
+	/** Patches the state store of each server. */
 	readonly store?: (store: StateStore) => void;
 }
 
 /**
- * Moves amounts between keys with transactions, some of which fail at their last operation. At no time may a server have a state in which the sum is
- * another one.
+ * Creates a workload that moves amounts between keys in transactions, some of which fail at their last operation. The
+ * total must stay the same on every server at all times.
  */
 export function transfersGuest(world: AskedWorld, sabotage: TransferSabotage = {}): Guest {
 	const stores = new Map<string, StateStore>();
@@ -31,6 +31,7 @@ export function transfersGuest(world: AskedWorld, sabotage: TransferSabotage = {
 				world.invariants.broken(`transactions: the sum at ${id} is ${sum}`);
 		}
 	};
+
 	return {
 		started({ server, store }) {
 			sabotage.store?.(store);
@@ -41,11 +42,12 @@ export function transfersGuest(world: AskedWorld, sabotage: TransferSabotage = {
 			const run = async (client: Client) => {
 				while (!ends()) {
 					await world.sleep(world.between(50, 800));
-					// Without an answer, the next attempt begins with the present amounts.
+					// If there is no response, the next attempt starts from the current balances.
 					await transfer(client).catch(() => undefined);
 					judge();
 				}
 			};
+
 			await Promise.all(clients.map(run));
 		},
 		judge,
@@ -58,24 +60,21 @@ async function transfer(client: Client): Promise<void> {
 	const to = world.pick(accounts.filter((each) => each !== from));
 	const amount = world.between(1, 20);
 	const isWrong = world.chance(0.3);
+
 	const { value: records } = await client.ask((endpoints) => endpoints.kv.list(dir, reads));
+	const adjust = (key: string, change: number, usesWrongIndex: boolean) => {
+		const { value, modifyIndex } = records.find((record) => record.key === key) ?? { value: text(0), modifyIndex: 0 };
+		return cas(key, amountOf(value) + change, usesWrongIndex ? neverIndex : modifyIndex);
+	};
 	const operations =
 		records.length === 0
 			? accounts.map((key) => cas(key, initialSum, 0))
-			: [
-					{ key: from, change: -amount },
-					{ key: to, change: amount },
-				].map(({ key, change }, at) => {
-					const { value, modifyIndex } = records.find((record) => record.key === key) ?? {
-						value: text(0),
-						modifyIndex: 0,
-					};
-					return cas(key, amountOf(value) + change, isWrong && at > 0 ? neverIndex : modifyIndex);
-				});
+			: [adjust(from, -amount, false), adjust(to, amount, isWrong)];
+
 	const { errors } = await client.ask((endpoints) => endpoints.txn.run(operations, reads));
 	world.trace(`${client.name} moves ${amount} from ${from} to ${to}: ${errors.length} errors`);
 	if (isWrong && records.length > 0 && errors.length === 0)
-		world.invariants.broken("transactions: one with a wrong index succeeded");
+		world.invariants.broken("transactions: a transaction with a wrong index succeeded");
 }
 
 function cas(key: string, amount: number, index: number): TxnOperation {

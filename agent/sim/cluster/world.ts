@@ -6,25 +6,25 @@ import { type NetworkFaults, SimulatedWeather } from "../weather.ts";
 import type { Guest } from "./guests.ts";
 import { Invariants } from "./invariants.ts";
 
-/** Faults that a test adds to the code, to see whether the simulation finds them. */
+/** Bugs that a test can plant in the code, to check that the simulation finds them. */
 export interface Sabotage {
 	readonly rules?: Rules;
 	/** Wraps the log's disk. */
 	readonly disk?: (disk: Disk, clock: Clock) => Disk;
 	/**
-	 * Time for which a leader without contact to the others stays leader. A long time is allowed, but clients that trust such a
-	 * leader read old data.
+	 * How long a leader stays the leader without contact with its followers. A long timeout is valid, but clients that
+	 * trust such a leader read stale data.
 	 */
 	readonly leaderLeaseTimeoutMs?: number;
 	/** Replaces the clock of a server. */
 	readonly clock?: (clock: Clock) => Clock;
-	/** Lets a server accept entries from a leader of an earlier term. */
+	/** Makes a server accept entries from the leader of an earlier term. */
 	readonly obeysOldTerms?: boolean;
-	/** Lets a leader answer reads without asking the others whether it still leads. */
+	/** Makes a leader serve reads without confirming that it is still the leader. */
 	readonly unverifiedReads?: boolean;
-	/** Counts the answer of a server without data as that of the one whose address it has. */
+	/** Counts a reply from a server that lost its data as coming from the previous server at that address. */
 	readonly trustsAddresses?: boolean;
-	/** A server without its data votes like any other. */
+	/** Makes a server that lost its data vote like any other. */
 	readonly hidesCatchingUp?: boolean;
 }
 
@@ -34,11 +34,11 @@ export interface WorldOptions {
 	/** Number of servers that form the cluster at the start; the others wait to be added (default: all). */
 	readonly beginnerCount?: number;
 	readonly sabotage?: Sabotage | undefined;
-	/** Limits the entries in one call between servers (default: as in real servers). */
+	/** Maximum number of entries in one call between servers (default: the same as in real servers). */
 	readonly appendEntriesMax?: number | undefined;
 }
 
-/** The same as Consul's with `raft_multiplier` 1. */
+/** Consul's timings with `raft_multiplier` set to 1. */
 export const timings: Timings = {
 	heartbeatTimeoutMs: 1000,
 	electionTimeoutMs: 1000,
@@ -47,7 +47,9 @@ export const timings: Timings = {
 	callTimeoutMs: 10_000,
 };
 
-/** The clocks of the servers gain or lose up to this part of the time. Real ones are a hundred times better. */
+/**
+ * Maximum drift of a server's clock, as a fraction of the elapsed time. Real clocks are a hundred times more accurate.
+ */
 export const clockErrorMax = 0.01;
 
 const goodWeather: NetworkFaults = { delayMsMin: 1, delayMsMax: 10, lossRate: 0.001, duplicateRate: 0 };
@@ -58,7 +60,7 @@ export interface Inhabitant {
 	readonly id: string;
 	/** ID and address in the cluster. */
 	readonly peer: Peer;
-	/** Number of boots. */
+	/** Number of boots so far. Callers compare it to detect that the server has restarted. */
 	readonly life: number;
 	readonly isUp: boolean;
 	/** A clock whose timers run only while the server runs. */
@@ -68,26 +70,26 @@ export interface Inhabitant {
 
 export type Call = Parameters<RaftTransport["call"]>[0];
 
-/** The network between the servers and the time, all determined by one seed. */
+/** Simulates time and the network between the servers. One seed determines everything. */
 export class World {
 	readonly options: WorldOptions;
 	readonly clock = new FakeClock();
 	readonly random: Random;
 	readonly weather: SimulatedWeather;
 	readonly invariants: Invariants;
-	/** Whether calls arrive in any order and sometimes twice, which is worse than TCP. */
-	readonly wild: boolean;
+	/** Whether calls can arrive out of order or twice, which is worse than TCP. */
+	readonly isUnordered: boolean;
 	readonly #trace = createHash("sha256");
 	eventCount = 0;
-	/** By address. */
+	/** The servers, keyed by address. */
 	readonly inhabitants = new Map<string, Inhabitant>();
-	/** Set before the servers start. */
+	/** Must be set before the servers start. */
 	guests: readonly Guest[] = [];
 
 	constructor(options: WorldOptions) {
 		this.options = options;
 		this.random = fakeRandom(options.seed);
-		this.wild = options.seed % 4 === 0;
+		this.isUnordered = options.seed % 4 === 0;
 		this.weather = new SimulatedWeather(this.random, goodWeather);
 		this.invariants = new Invariants((text) => this.trace(text));
 	}
@@ -102,7 +104,7 @@ export class World {
 
 	pick<Item>(items: readonly Item[]): Item {
 		const item = items[this.between(0, items.length - 1)];
-		if (item === undefined) throw new Error("nothing to pick from");
+		if (item === undefined) throw new Error("cannot pick from an empty list");
 		return item;
 	}
 
@@ -136,13 +138,16 @@ export class World {
 		if (process.env["SIM_TRACE"] !== undefined) process.stdout.write(line);
 	}
 
-	/** Returns the hash of all recorded events. Can be called once, at the end. */
+	/** Returns the hash of all recorded events. Call it only once, at the end. */
 	traceHash(): string {
 		return this.#trace.digest("hex");
 	}
 }
 
-/** Resolves after all promise callbacks. `nextTick` does this for a tenth of the cost of a turn of the event loop. */
+/**
+ * Resolves after all pending promise callbacks have run. `nextTick` does this at a tenth of the cost of an event loop
+ * turn.
+ */
 function settled(): Promise<void> {
 	return new Promise((resolve) => process.nextTick(resolve));
 }

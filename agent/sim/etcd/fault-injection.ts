@@ -3,7 +3,7 @@ import type { EtcdWorld } from "./world.ts";
 
 const badWeather = { delayMsMin: 1, delayMsMax: 400, lossRate: 0.1, duplicateRate: 0 };
 
-/** The faults and their weights. Each fault ends by itself or with `calm`. */
+/** The faults to inject, with their relative weights. Each fault ends on its own or when `clearFaults` is called. */
 const deeds: readonly (readonly [weight: number, deed: (world: EtcdWorld) => Promise<void> | void])[] = [
 	[5, (world) => restart(world, [world.pick(world.servers)])],
 	[4, (world) => restart(world, leaderOf(world))],
@@ -25,17 +25,19 @@ const deeds: readonly (readonly [weight: number, deed: (world: EtcdWorld) => Pro
 	[3, (world) => transfer(world)],
 ];
 
-/** Causes a fault every few seconds until `ends` returns true. */
+/** Injects a random fault every few seconds until `shouldStop` returns true. */
 export async function mischief(world: EtcdWorld, ends: () => boolean): Promise<void> {
 	const total = deeds.reduce((sum, [weight]) => sum + weight, 0);
 	while (!ends()) {
 		await world.sleep(world.between(300, 3_500));
 		if (ends()) return;
+
 		let dice = world.random.next() * total;
 		const chosen = deeds.find(([weight]) => {
 			dice -= weight;
 			return dice < 0;
 		});
+
 		void chosen?.[1](world);
 	}
 }
@@ -44,11 +46,13 @@ export async function mischief(world: EtcdWorld, ends: () => boolean): Promise<v
 export function calm(world: EtcdWorld): void {
 	world.weather.heal();
 	world.improveWeather();
+
 	world.lateRate = 0;
 	world.etcdDelayMsMax = 0;
 	startEtcd(world);
 	world.etcd.hasNoSpace = false;
 	world.etcd.losesEvents = false;
+
 	for (const server of world.servers) {
 		server.isDeaf = false;
 		if (server.isPaused) server.resume();
@@ -95,13 +99,17 @@ function startEtcd(world: EtcdWorld): void {
 	world.startEtcd = undefined;
 }
 
-/** Revokes the leader's lease, as an operator can. A leader that does not hear of it answers reads until the lease would have ended. */
+/**
+ * Revokes the leader's lease, as an operator might. A leader that does not notice keeps serving reads until the lease
+ * would have expired.
+ */
 function revokeLeases(world: EtcdWorld): void {
 	world.trace("all leases are revoked");
 	world.etcd.endLeases();
 	world.revokedUntilMs = world.clock.monotonicMs() + leaseMs;
 }
 
+/** Drops etcd's responses to these servers for a while. Their requests still arrive. */
 async function deafen(world: EtcdWorld, servers: readonly EtcdServer[]): Promise<void> {
 	for (const server of servers) server.isDeaf = true;
 	await world.sleep(world.between(200, 4_000));
@@ -114,7 +122,7 @@ async function storm(world: EtcdWorld): Promise<void> {
 	world.improveWeather();
 }
 
-/** Uses up the space of etcd. */
+/** Makes etcd run out of space for a while. */
 async function fill(world: EtcdWorld): Promise<void> {
 	world.trace("etcd is out of space");
 	world.etcd.hasNoSpace = true;
@@ -122,15 +130,15 @@ async function fill(world: EtcdWorld): Promise<void> {
 	world.etcd.hasNoSpace = false;
 }
 
-/** Makes etcd slow, often slower than the deadlines of calls. */
+/** Slows etcd down, often so much that calls miss their deadlines. */
 async function slowEtcd(world: EtcdWorld): Promise<void> {
 	world.etcdDelayMsMax = world.pick([300, 1_500, 5_000]);
-	world.trace(`etcd needs up to ${world.etcdDelayMsMax} ms`);
+	world.trace(`etcd takes up to ${world.etcdDelayMsMax} ms`);
 	await world.sleep(world.between(1_000, 8_000));
 	world.etcdDelayMsMax = 0;
 }
 
-/** Loses events of watches, as some versions of etcd do. */
+/** Drops watch events, as some versions of etcd do. */
 async function loseEvents(world: EtcdWorld): Promise<void> {
 	world.etcd.losesEvents = true;
 	await world.sleep(world.between(200, 3_000));

@@ -11,12 +11,12 @@ import { EtcdWorld } from "./world.ts";
 
 const keys = ["k1", "k2", "k3"] as const;
 const faultsMs = 60_000;
-/** Time after the last fault in which all servers must agree. */
+/** Time that the servers have to converge after the last fault. */
 const settlingMs = 30_000;
 
 /**
- * Runs three servers that keep their log in etcd, and their clients, with faults for a minute, then without them, and checks everything that
- * happened.
+ * Runs three servers that keep their log in etcd, together with their clients, for a minute with faults and then
+ * without faults. Checks everything that happened.
  */
 export async function runOnEtcd({
 	seed,
@@ -25,23 +25,27 @@ export async function runOnEtcd({
 	sabotage,
 }: {
 	readonly seed: number;
-	/** Further clients. */
+	/** Additional workloads. */
 	readonly guests?: readonly MakeGuest[];
-	/** Causes faults until `ends` returns true (default: any faults at random times). */
+	/** Injects faults until `shouldStop` returns true (default: random faults at random times). */
 	readonly faults?: (world: EtcdWorld, ends: () => boolean) => Promise<void>;
-	/** Adds a mistake to the client of etcd, to see whether the simulation finds it. */
+	/** Plants a bug in the etcd client, to check that the simulation finds it. */
 	readonly sabotage?: (client: EtcdClient) => EtcdClient;
 }): Promise<RunResult> {
-	// Stack traces of refused requests are not used, and cost more than the requests themselves.
+	// Do not collect stack traces. Those of rejected requests are never used, and cost more than the requests themselves.
 	Error.stackTraceLimit = 0;
+
 	const world = new EtcdWorld({ seed, serverCount: 3 }, sabotage);
 	world.guests = guests.map((make) => make(world));
 	const histories = new KeyHistories();
 	const locks = new LockHistory(world);
 	let isJudged = false;
+
+	// Run the clients while faults are injected.
 	void (async () => {
 		for (const server of world.servers) server.boot();
 		await registerNode(world);
+
 		const ends = () => world.clock.monotonicMs() >= faultsMs;
 		await Promise.all([
 			...["a", "b", "c"].map((name) => keyClient(new Client(world, name), histories, keys, ends)),
@@ -51,23 +55,31 @@ export async function runOnEtcd({
 		]);
 	})();
 	await world.run(faultsMs);
+
+	// Clear the faults, wait for the servers to converge, and check their state.
 	calm(world);
 	void (async () => {
 		await world.sleep(3_000);
 		calm(world);
+
 		const reader = new Client(world, "r");
 		for (const key of keys)
 			if ((await readKey(reader, histories, key, 100)) === undefined)
-				world.invariants.broken(`liveness: no answer for ${key}`);
+				world.invariants.broken(`liveness: no response to a read of ${key}`);
+
 		while (!agreed(world)) await world.sleep(200);
 		judgeStores(world);
 		for (const { judge } of world.guests) await judge?.();
 		isJudged = true;
 	})();
+
 	for (let waitedMs = 0; waitedMs < settlingMs && !isJudged; waitedMs += 500) await world.run(500);
-	if (!isJudged) world.invariants.broken(`liveness: no agreement after the last fault: ${described(world)}`);
+	if (!isJudged)
+		world.invariants.broken(`liveness: the servers did not converge after the last fault: ${described(world)}`);
+
 	for (const [key, history] of histories.entries())
 		if (!isLinearizable(history)) world.invariants.broken(`linearizability: ${key}`);
+
 	return {
 		breach: world.invariants.breach,
 		hash: world.traceHash(),
