@@ -1,6 +1,7 @@
 /**
- * Measures the processor time of one decision, with few and with many rules, and of parsing and compiling a policy. Then it measures what a
- * read costs disco and the real Consul, without access control and with a token. It only prints the results.
+ * Measures the CPU time of one authorization decision, with few and with many rules, and of parsing and compiling a
+ * policy. Then measures what a read costs disco and the real Consul, both without access control and with a token. It
+ * only prints the results.
  *
  *     npm run build && node --import tsx bench/acl.bench.ts            BENCH_ROUNDS=9 BENCH_SECONDS=3
  */
@@ -28,7 +29,7 @@ function policyOf(ruleCount: number): string {
 	return rules.join("\n");
 }
 
-/** Returns the processor time that was used. Other work on the machine affects it less than the elapsed time. */
+/** Returns the CPU time used so far. Other load on the machine affects it less than elapsed time. */
 function cpuUs(): number {
 	const { user, system } = process.cpuUsage();
 	return user + system;

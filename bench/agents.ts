@@ -7,7 +7,9 @@ import { join } from "node:path";
 // Node 20 reads these certificates at each start, which takes about 50 ms. The measured programs use no TLS.
 delete process.env["NODE_EXTRA_CA_CERTS"];
 
-/** A program that is measured: a server with a data folder, on a loopback address of its own with the usual ports. */
+/**
+ * A program under test: a server with a data directory, listening on its own loopback address with the default ports.
+ */
 export interface Agent {
 	readonly name: "disco" | "consul";
 	readonly host: string;
@@ -15,15 +17,15 @@ export interface Agent {
 	close(): Promise<void>;
 }
 
-/** The folder in which `scripts/test-tools.sh` installs the peers. */
+/** The directory in which `scripts/test-tools.sh` installs the programs that disco is compared with. */
 export const toolsDir = join(
 	process.env["DISCO_TOOLS"] ?? join(process.env["HOME"] ?? "/root", ".cache/disco-tools"),
 	"bin",
 );
 
 /**
- * Starts a new agent and waits until it is the leader and in the catalog. Fails after 30 s with the path of its log. With a management token,
- * it denies everything by default. `cores` is a list for `taskset -c`.
+ * Starts a new agent and waits until it is the leader and appears in the catalog. Fails after 30 s with the path of its
+ * log. If a management token is given, the agent denies everything by default. `cores` is a list for `taskset -c`.
  */
 export async function startAgent(
 	name: Agent["name"],
@@ -93,7 +95,7 @@ function aclSettings(token: string): string {
 	return `acl = { enabled = true, default_policy = "deny", ${tokens} }`;
 }
 
-/** Sends one HTTP request on a connection of its own. */
+/** Sends one HTTP request on a new connection. */
 export function exchange(
 	host: string,
 	method: string,

@@ -10,7 +10,10 @@ const rounds = Number(process.env["BENCH_ROUNDS"] ?? 1);
 const connections = 4;
 const catchUpMaxMs = 600_000;
 
-/** Returns the milliseconds of each PUT at the leader. Several connections write one entry after the other until `over`. */
+/**
+ * Returns the latency of each PUT to the leader, in milliseconds. Several connections each write one entry at a time
+ * until `over` returns true.
+ */
 async function putLatencies(host: string, over: () => boolean): Promise<readonly number[]> {
 	const agent = new HttpAgent({ keepAlive: true, maxSockets: connections });
 	const latencies: number[] = [];
@@ -64,8 +67,8 @@ async function measure(cluster: Cluster): Promise<void> {
 }
 
 /**
- * Measures how long a follower needs to catch up after it missed many entries, and how this affects writes at the leader.
- * Alternates with Consul.
+ * Measures how long a follower needs to catch up after it missed many entries, and how this affects writes at the
+ * leader. Alternates with Consul.
  */
 export async function catchUp(): Promise<void> {
 	console.log(`a follower misses ${entries} entries; ${connections} connections write at the leader`);

@@ -1,7 +1,7 @@
 /**
- * Measures one agent with many HTTP checks, alternating between disco and the real Consul: how late each probe is (compared with
- * the check's interval), how much processor time and memory it costs, and the number of simultaneous connections. One tenth of
- * the checks query a server that never answers. It only prints the results.
+ * Measures one agent with many HTTP checks, alternating between disco and the real Consul: how late each probe is
+ * (compared with the check's interval), how much CPU time and memory it costs, and the number of simultaneous
+ * connections. One tenth of the checks query a server that never answers. It only prints the results.
  *
  *   node --import tsx bench/checks.ts           BENCH_CHECKS=10000 BENCH_SECONDS=60 BENCH_ROUNDS=1 BENCH_HANGING=0.1
  *                                               BENCH_ONLY=disco
@@ -40,7 +40,7 @@ target.on("connection", count);
 const silent = createTcpServer((socket) => {
 	count(socket);
 	socket.on("error", () => undefined);
-	// A socket that is not read does not notice that the agent has closed it.
+	// A socket must be read in order to notice that the agent has closed it.
 	socket.resume();
 });
 

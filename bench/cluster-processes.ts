@@ -9,14 +9,14 @@ process.env["PATH"] = `${toolsDir}:${process.env["PATH"] ?? ""}`;
 
 type Program = "disco" | "consul";
 
-/** An agent of a cluster. After it was killed, it can be started again with the same data folder. */
+/** An agent in a cluster. After it has been killed, it can be restarted with the same data directory. */
 export interface Agent {
 	readonly host: string;
 	process: ChildProcess;
 	start(): void;
 }
 
-/** Three servers and a client agent with data folders, each on its own address with the usual ports. */
+/** Three servers and a client agent with data directories, each on its own address with the default ports. */
 export interface Cluster {
 	readonly name: Program;
 	readonly servers: readonly Agent[];
@@ -27,7 +27,7 @@ export interface Cluster {
 	close(): Promise<void>;
 }
 
-/** Repeats the condition every 50 ms. */
+/** Polls the condition every 50 ms until it holds. */
 export async function until(what: string, holds: () => Promise<boolean>, timeoutMs = 60_000): Promise<void> {
 	const deadlineMs = performance.now() + timeoutMs;
 	while (!(await holds().catch(() => false))) {
@@ -37,8 +37,8 @@ export async function until(what: string, holds: () => Promise<boolean>, timeout
 }
 
 /**
- * Starts a cluster, and resolves when the client agent accepts writes. `first` is the number of the first of four addresses in
- * `network`.0/24.
+ * Starts a cluster, and resolves when the client agent accepts writes. `first` is the number of the first of four
+ * addresses in `network`.0/24.
  */
 export async function startCluster(
 	name: Program,
@@ -54,7 +54,7 @@ export async function startCluster(
 		readonly hcl?: string;
 		readonly network?: string;
 		readonly logLevel?: string;
-		/** The address of etcd, in which disco's servers keep their log instead of in their data folders. */
+		/** The address of etcd, if disco's servers should keep their log there instead of in their data directories. */
 		readonly engine?: string;
 	} = {},
 ): Promise<Cluster> {
@@ -117,12 +117,12 @@ export async function startCluster(
 	};
 }
 
-/** Returns the status of a write. */
+/** Sends one write and returns its HTTP status. */
 export async function putOnce(host: string): Promise<number> {
 	return (await exchange(host, "PUT", "/v1/kv/bench/once", "x", { timeoutMs: 20_000 })).status;
 }
 
-/** Returns a line with the figures of both sides and the ratio of each pair. */
+/** Formats a line with the results of both sides and the ratio of each pair. */
 export function row(
 	label: string,
 	[ours, theirs]: readonly [readonly number[], readonly number[]],

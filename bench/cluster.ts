@@ -1,14 +1,16 @@
 /**
- * Compares three servers and a client agent of disco with the same of Consul, all with data folders, on this machine, in turns.
- * Prints medians (min-max), the ratio of each pair, and the processor time that all four agents need for one answer, which is
- * more reliable on a busy machine.
+ * Compares a disco cluster with a Consul cluster on this machine, in alternating runs. Each has three servers and a
+ * client agent, all with data directories. Prints medians (min-max), the ratio of each pair, and the CPU time that all
+ * four agents need for one response, which is more reliable on a busy machine.
  *
- *   npm run bench -- cluster               all;  BENCH_ROUNDS=5 BENCH_SECONDS=3
- *   npm run bench -- cluster elections  how long writes through the client agent fail after kill -9 of the leader, with the
- *                                       default raft_multiplier (5) and with 1
- *   npm run bench -- cluster engines    servers with Raft next to servers whose log is in etcd (-engine)
- *   npm run bench -- cluster catch-up   how a follower that missed BENCH_ENTRIES=300000 catches up, and how that affects writes
- *   npm run bench -- cluster recovery   how soon a server answers that must apply 100,000 entries (also Consul) or 1,000,000
+ *   npm run bench -- cluster            all;  BENCH_ROUNDS=5 BENCH_SECONDS=3
+ *   npm run bench -- cluster elections  how long writes through the client agent fail after kill -9 of the leader,
+ *                                       with the default raft_multiplier (5) and with 1
+ *   npm run bench -- cluster engines    servers with Raft compared with servers whose log is in etcd (-engine)
+ *   npm run bench -- cluster catch-up   how a follower that missed BENCH_ENTRIES=300000 catches up, and how that
+ *                                       affects writes
+ *   npm run bench -- cluster recovery   how soon a server responds if it must apply 100,000 entries (also Consul)
+ *                                       or 1,000,000
  */
 import { catchUp } from "./catch-up.ts";
 import { type Cluster, row, startCluster } from "./cluster-processes.ts";
@@ -22,7 +24,7 @@ import { recovery } from "./recovery.ts";
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 5);
 const seconds = Number(process.env["BENCH_SECONDS"] ?? 3);
 
-/** The measurements by name; each returns a number per second. */
+/** The measurements, by name. Each returns a rate per second. */
 const measurements: Readonly<Record<string, (cluster: Cluster) => Promise<number>>> = {
 	"put-1 leader": async (cluster) => putsPerSecond((await cluster.leader()).host, 1, seconds),
 	"put-64 leader": async (cluster) => putsPerSecond((await cluster.leader()).host, 64, seconds),

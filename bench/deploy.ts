@@ -1,5 +1,6 @@
 /**
- * Compares `disco deploy` with `docker compose up -d` under 100 POSTs a second. Needs root, `npm run tools` and a build.
+ * Compares `disco deploy` with `docker compose up -d` under 100 POSTs a second. Needs root, `npm run tools` and a
+ * build.
  *
  *   npm run bench -- deploy [-- one three bad compose]
  */
@@ -17,9 +18,9 @@ const rounds = Number(process.env["BENCH_ROUNDS"] ?? 20);
 const parts = process.argv.length > 2 ? process.argv.slice(2) : ["one", "bad", "three", "compose"];
 const startMs = 1_000;
 const monitorMs = 1_000;
-/** Node's default. */
+/** Node's default keep-alive timeout. */
 const keepAliveMs = 5_000;
-/** With plain Compose, a bad version stays until somebody notices it. */
+/** With plain Compose, a bad version keeps running until a person notices it. */
 const noticeMs = 20_000;
 
 if (!isInsideEngine()) {
@@ -28,7 +29,7 @@ if (!isInsideEngine()) {
 }
 
 const project = new DeployProject("bench");
-/** In memory, so that a busy disk does not block the application. */
+/** Kept in memory, so that a busy disk does not block the application. */
 const deliveries = join("/dev/shm", basename(project.directory));
 writeFileSync(deliveries, "");
 
@@ -41,7 +42,7 @@ function write(version: string, monitor = `${monitorMs}ms`): void {
 	project.write({ web });
 }
 
-/** Prints how many requests fail or arrive twice during some work. */
+/** Prints how many requests fail or arrive twice while the given work runs. */
 async function measure(
 	title: string,
 	addresses: readonly string[],
@@ -79,7 +80,7 @@ async function goodVersions(title: string, hosts: readonly string[], addresses: 
 				await update();
 				await eventually("the new version", () => see(`${name}-${round}`));
 				overheads.push((performance.now() - beganMs - startMs - (update === deploy ? monitorMs : 0)) / 1_000);
-				// Held requests must not run into the next update.
+				// Requests that are still being held must not overlap with the next update.
 				if (update === composeUp) await sleep(3_000);
 			}
 		});

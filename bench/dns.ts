@@ -35,7 +35,7 @@ const loads: readonly Load[] = [
 	{ label: "TCP SRV of 5,000", question: "many.service.consul SRV", by: "tcp" },
 ];
 
-/** Returns every UDP packet. No server with one thread in Node can be faster. */
+/** A server that echoes every UDP packet. No single-threaded Node server can be faster. */
 const echo = `
 const socket = require("node:dgram").createSocket({ type: "udp4", recvBufferSize: 4194304, lookup: (host, options, callback) => callback(null, host, 4) });
 const ignore = () => {};
@@ -44,8 +44,9 @@ socket.bind(8600, process.argv[1], () => console.log("ready"));
 `;
 
 /**
- * Measures DNS answers of disco, Consul and an empty UDP echo in Node: per second, and per second of the server's processor time
- * (because dnsperf runs on the same machine). Then measures the slowest of a hundred answers with and without HTTP load.
+ * Measures the DNS throughput of disco, Consul and a bare UDP echo server in Node, both per second and per second of
+ * the server's CPU time (because dnsperf runs on the same machine). Then measures the 99th percentile latency with and
+ * without HTTP load.
  */
 export async function dns(rounds: number, seconds: number): Promise<void> {
 	const agents = [await startAgent("disco", "127.56.20.1"), await startAgent("consul", "127.56.20.2")];
@@ -138,7 +139,10 @@ async function dnsperf(host: string, question: string, seconds: number, mustKnow
 
 const probes = 500;
 
-/** Measures the median and the 99th percentile of single questions, 5 ms apart, without load and while 32 connections read over HTTP. */
+/**
+ * Measures the median and the 99th percentile of single questions, 5 ms apart, without load and while 32 connections
+ * read over HTTP.
+ */
 async function underHttpLoad(sides: readonly Side[], seconds: number): Promise<void> {
 	console.log(
 		"\nlatency of single A questions in ms: p50, p99 at rest; p50, p99 beside 32 HTTP readers (GET /v1/health/service/ten)",

@@ -15,8 +15,9 @@ const steps = [
 type Step = (typeof steps)[number][1];
 
 /**
- * Measures the steps from `docker start` of the demo's service until disco-template has replaced haproxy.cfg. Most of the time
- * passes until the program in the container is ready, because an instance is listed only after its check (HTTP, 2 s) has passed.
+ * Measures each step from `docker start` of the demo's service until disco-template has replaced haproxy.cfg. Most of
+ * the time is spent waiting for the program in the container, because an instance is listed only after its check (HTTP,
+ * 2 s) has passed.
  */
 export async function dockerPath(rounds: number): Promise<void> {
 	if (!isInsideEngine()) {

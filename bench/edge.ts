@@ -1,6 +1,7 @@
 /**
- * Compares disco's balancer with Traefik and Caddy, in the network namespace of a private Docker engine. disco and Traefik follow the same
- * containers at the same time, and Traefik repeats failed requests. Needs root, wrk, and `traefik` and `caddy` from conda-forge on the PATH.
+ * Compares disco's balancer with Traefik and Caddy, in the network namespace of a private Docker engine. disco and
+ * Traefik follow the same containers at the same time, and Traefik retries failed requests. Needs root, wrk, and
+ * `traefik` and `caddy` from conda-forge on the PATH.
  *
  *   npm run bench -- edge [-- starts replacements throughput posts ports memory many]
  */
@@ -73,7 +74,7 @@ try {
 	rmSync(dir, { recursive: true, force: true });
 }
 
-/** Creates a container with the labels of both. */
+/** Creates a container with both disco's and Traefik's labels. */
 async function create(
 	service: string,
 	host: string,
@@ -96,7 +97,10 @@ async function create(
 	});
 }
 
-/** Asks until the host answers with 200, and returns the time by `performance.now`. Requests do not wait for each other. */
+/**
+ * Polls until the host returns 200, and returns that time as a `performance.now` value. Requests do not wait for each
+ * other.
+ */
 async function firstResponse({ httpPort, httpsPort, name }: Contender, host: string, secure = false): Promise<number> {
 	let answeredMs: number | undefined;
 	const options = { host: "127.0.0.1", headers: { host }, agent: false };
@@ -117,7 +121,7 @@ async function firstResponse({ httpPort, httpsPort, name }: Contender, host: str
 	return answeredMs;
 }
 
-/** Returns for each contender the times from `docker start` to the first answer of a new host. */
+/** Returns, for each contender, the times from `docker start` to the first response from a new host. */
 async function startTimes(contenders: readonly Contender[], secure: boolean): Promise<readonly (readonly number[])[]> {
 	const times = contenders.map((): number[] => []);
 	for (let count = 0; count < starts; count++) {
@@ -139,7 +143,7 @@ async function measureStarts(): Promise<void> {
 	report("docker start to the first answer, ms", running, times);
 }
 
-/** Stops one of two containers, and replaces the only one, as `docker compose up -d` does. */
+/** Measures stopping one of two containers, and replacing the only container, as `docker compose up -d` does. */
 async function measureReplacements(): Promise<void> {
 	const host = "shop.example.com";
 	let container = await create("shop", host);
@@ -199,7 +203,9 @@ async function requestsPerCpuSecond(contender: Contender, script: string, url: s
 	return (1_000 * Number(/(\d+) requests in/.exec(output)?.[1])) / (contenderCpuMs(contender) - beforeMs);
 }
 
-/** disco opens a connection for each POST unless the route has `ROUTE_REUSE_CONNECTIONS`. Traefik always reuses them. */
+/**
+ * disco opens a connection for each POST unless the route has `ROUTE_REUSE_CONNECTIONS`. Traefik always reuses them.
+ */
 async function measurePosts(): Promise<void> {
 	const script = join(dir, "post.lua");
 	const variants = { default: [], reuse: ["SERVICE_8000_ROUTE_REUSE_CONNECTIONS=true"] };
@@ -271,7 +277,7 @@ async function measureManyRoutes(): Promise<void> {
 	client.close();
 }
 
-/** Prints the figures of each contender, with the ratio of disco's median to its own. */
+/** Prints each contender's results, with the ratio of disco's median to that contender's. */
 function report(measure: string, contenders: readonly Contender[], figures: readonly (readonly number[])[]): void {
 	const spreads = figures.map(spread);
 	const cells = spreads.map((own, at) => {

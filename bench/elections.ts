@@ -21,7 +21,9 @@ export async function resumedMs(cluster: Cluster): Promise<number> {
 	return tookMs;
 }
 
-/** Compares disco and Consul in turns, with the default `raft_multiplier` and with the one for fast machines. */
+/**
+ * Compares disco and Consul in alternating runs, with the default `raft_multiplier` and with the one for fast machines.
+ */
 export async function elections(): Promise<void> {
 	console.log(`kill -9 of the leader, ${rounds} rounds, until a write through the client was taken: median (min-max)`);
 	for (const multiplier of [5, 1]) {

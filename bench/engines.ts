@@ -16,7 +16,10 @@ const measurements: Readonly<Record<string, (cluster: Cluster) => Promise<number
 		getsPerSecond((await cluster.leader()).host, "/v1/kv/bench/once?consistent", seconds),
 };
 
-/** Compares servers that replicate their log with Raft, and servers whose log is in a real etcd with three members, in turns. */
+/**
+ * Compares servers that replicate their log with Raft against servers whose log is in a real three-member etcd, in
+ * alternating runs.
+ */
 export async function engines(): Promise<void> {
 	const etcd = await startEtcd({ members: 3, host: "127.31.1.30" });
 	const clusters: Cluster[] = [];

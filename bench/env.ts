@@ -1,6 +1,6 @@
 /**
- * Compares the time from the start of disco-env until its child runs with that of a minimal script that uses node:http and
- * spawn, in turns. Then measures the time from a change of a key until the child has restarted. It only prints the results.
+ * Measures how long disco-env takes to start its child, in alternating runs with a minimal script that uses node:http
+ * and spawn. Then measures the time from a key change until the child has restarted. It only prints the results.
  *
  *   npm run bench -- env            BENCH_ROUNDS=15
  */
@@ -30,7 +30,7 @@ get("http://" + process.env.CONSUL_HTTP_ADDR + "/v1/kv/app/?recurse", (answer) =
 });
 `;
 
-/** Returns the milliseconds until the program that this command line starts reads the clock. */
+/** Runs this command line and returns the milliseconds until the program that it starts reads the clock. */
 function untilExecMs(words: readonly string[]): number {
 	const startMs = performance.timeOrigin + performance.now();
 	const { status, stdout, stderr } = spawnSync(process.execPath, words, { env });
@@ -53,7 +53,7 @@ function start(): void {
 	const bareMs = figures.get("node:http + spawn") ?? [];
 	const above = (figures.get("disco-env") ?? []).map((ms, round) => ms - (bareMs[round] ?? Number.NaN));
 	console.log(`disco-env above it, pair by pair: ${formatSpread(spread(above), " ms")}`);
-	// On a busy machine processor time is more reliable than elapsed time.
+	// On a busy machine, CPU time is more reliable than elapsed time.
 	for (const [name, words] of Object.entries(commands)) {
 		const perStart = Array.from({ length: 3 }, () => processorMs(words));
 		console.log(`${name.padEnd(18)} ${formatSpread(spread(perStart), " ms")} of processor time`);
@@ -62,7 +62,7 @@ function start(): void {
 
 const startsTimed = 10;
 
-/** Returns the milliseconds of processor time of one start, including the child, as a shell reports it for several starts. */
+/** Returns the CPU time of one start in milliseconds, including the child. A shell measures it over several starts. */
 function processorMs(words: readonly string[]): number {
 	const line = `for i in $(seq ${startsTimed}); do "$@" >/dev/null || exit 1; done; times`;
 	const { status, stdout, stderr } = spawnSync("sh", ["-c", line, "sh", process.execPath, ...words], { env });

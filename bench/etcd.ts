@@ -1,6 +1,7 @@
 /**
- * Compares the log in etcd with disco's own Raft on this machine: three members of etcd and three servers, next to three servers with Raft.
- * Prints medians of several rounds that alternate, and the processor time of this process, in which all servers of disco run.
+ * Compares the log in etcd with disco's own Raft on this machine: three etcd members and three servers, against three
+ * servers with Raft. Prints the medians of several alternating rounds, and the CPU time of this process, which runs all
+ * of disco's servers.
  *
  *   npm run bench -- etcd      BENCH_ROUNDS=5 BENCH_SECONDS=3
  */
@@ -88,7 +89,7 @@ async function onRaft(): Promise<Cluster> {
 			random: nodeRandom,
 			machine: machine(),
 			transport,
-			// The default of the agent (raft_multiplier 5).
+			// The agent's defaults (raft_multiplier 5).
 			timings: {
 				heartbeatTimeoutMs: 5_000,
 				electionTimeoutMs: 5_000,
@@ -121,7 +122,7 @@ async function onRaft(): Promise<Cluster> {
 	};
 }
 
-/** Skips the first byte of a connection, with which the server port of an agent recognises Raft. */
+/** Skips the first byte of a connection, which an agent's server port uses to recognize Raft. */
 function withoutKind(connection: Connection): Connection {
 	async function* incoming(): AsyncGenerator<Uint8Array, void, undefined> {
 		let isFirst = true;
@@ -138,7 +139,7 @@ function withoutKind(connection: Connection): Connection {
 	};
 }
 
-/** Writes as fast as possible with several writers, each of which waits for its answer. */
+/** Writes as fast as possible with several writers, each of which waits for its response. */
 async function measure({ leader }: Cluster, writers: number) {
 	const beganMs = performance.now();
 	const used = process.cpuUsage();

@@ -5,12 +5,12 @@ interface Put {
 	readonly body: string;
 }
 
-/** Number of connections that write at the same time. Each waits for its answer before it sends the next request. */
+/** Number of connections that write at the same time. Each waits for its response before it sends the next request. */
 const clients = 64;
 
 /**
- * Sends `count` PUT requests over 64 connections. It uses no HTTP library, which would take most of the time. Fails if an answer
- * is not 200.
+ * Sends `count` PUT requests over 64 connections. It avoids HTTP libraries, which would dominate the run time. Fails if
+ * a response is not 200.
  */
 export async function putAll(host: string, count: number, put: (number: number) => Put): Promise<void> {
 	let next = 0;
@@ -35,7 +35,7 @@ export async function putAll(host: string, count: number, put: (number: number) 
 				const headEnd = response.indexOf("\r\n\r\n");
 				const length = Number(/^content-length: (\d+)/im.exec(response)?.[1] ?? 0);
 				if (headEnd < 0 || response.length < headEnd + 4 + length) return;
-				// Consul sends longer answers in chunks.
+				// Consul sends longer responses in chunks.
 				if (/^transfer-encoding: chunked/im.test(response) && !response.endsWith("\r\n0\r\n\r\n")) return;
 				if (!response.startsWith("HTTP/1.1 200")) reject(new Error(`${host}: ${response}`));
 				response = "";
@@ -62,7 +62,7 @@ export function keysPut(number: number): Put {
 	return { path: "/v1/txn", body: JSON.stringify(operations) };
 }
 
-/** Returns a name in one of 1,000 folders. */
+/** Returns a key name under one of 1,000 prefixes. */
 function keyName(number: number): string {
 	return `app/${String(number % 1_000).padStart(4, "0")}/key-${String(number).padStart(7, "0")}`;
 }

@@ -1,10 +1,10 @@
 /**
- * Runs the other members of the pool in which bench/gossip.ts measures: COUNT members in one process, with real sockets on
- * addresses of their own. They have long time-outs, because two cores serve them all.
+ * Runs the other members of the pool in which bench/gossip.ts measures: COUNT members in one process, with real sockets
+ * on their own addresses. They have long timeouts, because they all share two cores.
  *
  *   node gossip-others.js COUNT NETWORK      the first is at NETWORK.8.1
  *
- * A line on standard input fires this number of events, or prints how many members the first one considers alive.
+ * A line on standard input fires the given number of events, or prints how many members the first one considers alive.
  */
 import { NodeDirectory } from "../agent/gossip/swim/node-directory.ts";
 import { addressBytes, nodeStateOf, type PoolNode } from "../agent/gossip/swim/pool-node.ts";
@@ -21,7 +21,7 @@ const [first, ...others] = hosts.map((host, at) =>
 	makeMember(`other-${at}`, host, () => undefined, patient, directory),
 );
 if (first === undefined) throw new Error("COUNT is at least 1");
-// Begin like a pool that has existed for a long time: the first member knows all others, and they know what it knows.
+// Start as a long-established pool: the first member knows all the others, and they copy its state.
 await first.start();
 const state = nodeStateOf(first.swim.members.self as PoolNode);
 first.swim.members.merge(

@@ -1,8 +1,8 @@
 /**
- * Measures the cost of membership: a real serf agent, a process with only disco's gossip, and a complete `disco agent` are in
- * the same pool of 100 and of 1,000 members. Prints the processor time and resident memory of each while nothing happens and
- * while 100 events are sent. The other members are in one process (gossip-others.ts). Needs `serf` (scripts/test-tools.sh) and a
- * built dist/.
+ * Measures the cost of membership: a real serf agent, a process with only disco's gossip, and a complete `disco agent`
+ * are in the same pool of 100 and of 1,000 members. Prints the CPU time and resident memory of each while nothing
+ * happens and while 100 events are sent. The other members are in one process (gossip-others.ts). Needs `serf`
+ * (scripts/test-tools.sh) and a built dist/.
  *
  *   npm run bench -- gossip               all;  BENCH_SECONDS=60
  *   npm run bench -- gossip 100        one size

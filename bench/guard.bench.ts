@@ -1,5 +1,6 @@
 /**
- * Measures the processor time that checking a token adds to a read at a server, without the network. It only prints the results.
+ * Measures the CPU time that checking a token adds to a read on a server, without the network. It only prints the
+ * results.
  *
  *     node --import tsx bench/guard.bench.ts
  */

@@ -1,6 +1,6 @@
 /**
- * Sends the largest inputs that a server accepts to disco and to Consul, and prints the longest time that a small request needed meanwhile:
- * `npm run bench -- large-inputs`.
+ * Sends the largest inputs that a server accepts to disco and to Consul, and prints the worst latency of a small
+ * request during that time: `npm run bench -- large-inputs`.
  */
 import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -67,7 +67,10 @@ function writeServices(_: Agent, round: number): void {
 	writeFileSync(configFile, token + Array.from({ length: 1_000 }, (_, at) => service(at)).join(""));
 }
 
-/** Sends a request from a process of its own, so that it does not delay the probes. Fails if the status is not the expected one. */
+/**
+ * Sends a request from a separate process, so that it does not delay the probes. Fails if the status is not the
+ * expected one.
+ */
 async function send({ host, name }: Agent, { path, status }: Input, body: string | Buffer | undefined): Promise<void> {
 	const upload = body === undefined ? [] : ["-X", "PUT", "--data-binary", "@-"];
 	const options = ["-s", "-o", devNull, "-w", "%{http_code}", "-H", `X-Consul-Token: ${managementToken}`];

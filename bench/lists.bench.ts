@@ -1,6 +1,6 @@
 /**
- * Measures how much processor time the state needs for a list after one instance has changed, with 100,000 instances of 10,000 services on 1,000
- * nodes. The event loop is blocked for as long. It only prints the results.
+ * Measures how much CPU time the state needs for a list after one instance has changed, with 100,000 instances of
+ * 10,000 services on 1,000 nodes. The event loop is blocked for that long. It only prints the results.
  *
  *     node --import tsx bench/lists.bench.ts            BENCH_ROUNDS=9
  */

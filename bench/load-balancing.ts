@@ -1,8 +1,8 @@
 /**
- * Measures how well HAProxy handles servers that come and go under load: through the Runtime API (added and removed servers, and
- * slots), and through reloads, like any template with a command. Sends 500 requests per second, half of them over kept
- * connections, and never repeats one. Prints the number of reloads and of failed requests, and the time from the registration to
- * the change in HAProxy.
+ * Measures how well HAProxy handles servers that come and go under load: through the Runtime API (added and removed
+ * servers, and slots), and through reloads, like any template with a command. Sends 500 requests per second, half of
+ * them over keep-alive connections, and never retries one. Prints the number of reloads and of failed requests, and the
+ * time from the registration to the change in HAProxy.
  *
  *   node --import tsx bench/load-balancing.ts [EVENTS [disco|consul]]
  */
@@ -18,7 +18,7 @@ import { cpuMs, dist, end, type SourceAgent, startSource, until } from "./templa
 const events = Number(process.argv[2] ?? 1_000);
 const kind = process.argv[3] === "consul" ? "consul" : "disco";
 const requestsPerSecond = 500;
-/** Time between the end of an event and the next one. */
+/** Delay between the end of one event and the start of the next. */
 const pauseMs = 60;
 const host = "127.72.8.4";
 const bind = "127.72.8.3:8080";

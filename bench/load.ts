@@ -6,7 +6,10 @@ import { promisify } from "node:util";
 
 const run = promisify(execFile);
 
-/** Returns the number of GET requests per second that wrk measures. With `pauseMs`, each connection waits between two requests. Fails if an answer is not 2xx or 3xx. */
+/**
+ * Returns the number of GET requests per second that wrk measures. With `pauseMs`, each connection pauses between
+ * requests. Fails if a response is not 2xx or 3xx.
+ */
 export async function getsPerSecond(
 	host: string,
 	path: string,
@@ -16,7 +19,7 @@ export async function getsPerSecond(
 	const header = token === "" ? [] : ["-H", `X-Consul-Token: ${token}`];
 	const args = ["-t1", `-c${connections}`, `-d${durationS}s`, ...header];
 	const url = `http://${host}:8500${path}`;
-	// The pauses differ, so that the connections do not ask in step.
+	// Randomize the pauses, so that the connections do not send in lockstep.
 	const pauses = `delay = function() return math.random(0, ${2 * pauseMs}) end`;
 	const { stdout } = await (pauseMs === 0
 		? run("wrk", [...args, url])
@@ -26,8 +29,8 @@ export async function getsPerSecond(
 }
 
 /**
- * Returns the number of PUT requests per second with 100 bytes each, sent over `clients` kept connections to 6,400 keys. Uses
- * wrk, because a client in Node needs as much processor time as the servers. Fails if an answer is not 2xx.
+ * Returns the number of PUT requests per second, each with 100 bytes, sent over `clients` keep-alive connections to
+ * 6,400 keys. Uses wrk, because a Node client needs as much CPU time as the servers. Fails if a response is not 2xx.
  */
 export async function putsPerSecond(host: string, clients: number, durationS: number): Promise<number> {
 	const stdout = await runScript(host, putScript, clients, durationS);
@@ -52,8 +55,8 @@ end
 `;
 
 /**
- * Returns the number of DNS answers per second that dnsperf measures with 8 clients, which ask at most `rate` questions a second. Fails if more than one in a thousand
- * was lost.
+ * Returns the number of DNS answers per second that dnsperf measures with 8 clients, which send at most `rate` queries
+ * per second. Fails if more than one in a thousand was lost.
  */
 export async function questionsPerSecond(
 	host: string,

@@ -1,5 +1,6 @@
 /**
- * Measures three machines with disco-edge, each with its own Docker engine. Traefik runs on one of them. Needs root, wrk and `npm run tools`.
+ * Measures three machines with disco-edge, each with its own Docker engine. Traefik runs on one of them. Needs root,
+ * wrk and `npm run tools`.
  *
  *   npm run bench -- machines [-- throughput starts replacements power]
  */
@@ -60,7 +61,7 @@ try {
 	dir.remove();
 }
 
-/** Creates a container of the service that answers at `NAME.example.org`, and returns its ID. */
+/** Creates a container for the service that is served at `NAME.example.org`, and returns its ID. */
 async function create(machine: number, name: string): Promise<string> {
 	const options = [
 		`-eSERVICE_8000_NAME=${name}`,
@@ -79,7 +80,7 @@ async function run(machine: number, name: string): Promise<string> {
 	return id;
 }
 
-/** Returns the status, or 0 without an answer. */
+/** Returns the HTTP status, or 0 if there was no response. */
 function ask(
 	machine: number,
 	name: string,
@@ -107,7 +108,7 @@ function steady<Result>(send: (count: number) => Promise<Result>) {
 	};
 }
 
-/** Returns when the last machine gave its first answer, by `performance.now`. */
+/** Returns the time at which the last machine sent its first response, as a `performance.now` value. */
 async function servedByAll(name: string): Promise<number> {
 	const times = new Map<number, number>();
 	const stop = steady(async (count) => {
@@ -218,7 +219,10 @@ async function replacements(): Promise<void> {
 	}
 }
 
-/** Each machine loses its power in turn. A request that fails or needs more than 900 ms was sent to it. */
+/**
+ * Cuts the power of each machine in turn. A request that fails or takes more than 900 ms is assumed to have been routed
+ * to that machine.
+ */
 async function power(): Promise<void> {
 	const containers = await Promise.all([0, 1, 2].map((machine) => run(machine, "power")));
 	const inDns = () => knot.resolver.resolve4(powerHost);

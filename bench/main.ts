@@ -1,24 +1,32 @@
 /**
- * Compares disco with Consul and consul-template, and prints four tables in Markdown. Both programs run on this machine and are measured in turns,
- * so that changes of the machine's speed affect both equally. A run ends after about 8 minutes and keeps its figures. The next run continues
- * with the rows that are missing. Nothing fails because of a time.
+ * Compares disco with Consul and consul-template, and prints four tables in Markdown. Both programs run on this machine
+ * and are measured alternately, so that changes in the machine's speed affect both equally. A run stops after about 8
+ * minutes and saves its results, and the next run continues with the missing rows. A slow result never fails the run.
  *
- *   npm run bench -- agent                     measure what is missing, and print the tables
- *   npm run bench -- agent server client    measure the first table again: different requests at a server and through a client agent
+ *   npm run bench -- agent                  measure what is missing, and print the tables
+ *   npm run bench -- agent server client    measure the first table again: various requests on a server and through
+ *                                           a client agent
  *   npm run bench -- agent large            measure the second table again: 500,000 keys and 100,000 instances
  *   npm run bench -- agent large-key        measure one of its rows again; also `large-health`, `server-key` and so on
- *   npm run bench -- agent kv-get dns-a     measure these rows again; `kv-get` stands for `kv-get-1`, `kv-get-16` and `kv-get-64`
- *   npm run bench -- agent new              forget all figures and begin again
- *   npm run bench -- agent write            replace each table in docs/reference/benchmarks.md of which every row is measured
+ *   npm run bench -- agent kv-get dns-a     measure these rows again; `kv-get` stands for `kv-get-1`, `kv-get-16`
+ *                                           and `kv-get-64`
+ *   npm run bench -- agent new              discard all results and start over
+ *   npm run bench -- agent write            replace each fully measured table in docs/reference/benchmarks.md
  *
  * Three measurements are not part of the tables:
  *
  *   npm run bench -- agent scaling          only disco, with 1,000,000 keys and 100,000 instances
- *   npm run bench -- agent dns-details      DNS compared with an empty UDP echo, 5,000 instances, TCP, under HTTP load
- *   npm run bench -- agent docker-path      from docker start to the replaced haproxy.cfg, step by step (needs root and dockerd)
+ *   npm run bench -- agent dns-details      DNS compared with a bare UDP echo, 5,000 instances, TCP, under HTTP load
+ *   npm run bench -- agent docker-path      from docker start to the replaced haproxy.cfg, step by step (needs root
+ *                                           and dockerd)
  *
- * BENCH_ROUNDS (3; tripled in the first two tables) and BENCH_SECONDS (2) change the length, BENCH_MINUTES (8) the end of a run, BENCH_CORES (all; also 1 and 2) the numbers of cores,
- * and BENCH_RESULTS (.disco/bench-table.json) the file with the figures.
+ * Environment variables, with their defaults:
+ *
+ *   BENCH_ROUNDS    number of rounds (3; tripled in the first two tables)
+ *   BENCH_SECONDS   length of a round (2)
+ *   BENCH_MINUTES   time limit of a run (8)
+ *   BENCH_CORES     core counts to measure (all; also 1 and 2)
+ *   BENCH_RESULTS   results file (.disco/bench-table.json)
  */
 import { errorMessage } from "../lib/errors.ts";
 import { toolsDir } from "./agents.ts";
@@ -111,7 +119,7 @@ function isNamed({ name }: Row, word: string): boolean {
 	return name === word || name.startsWith(`${word}-`);
 }
 
-/** Measures as long as there is time, and returns the number of measurements that are missing. */
+/** Measures until the time limit, and returns the number of measurements that are still missing. */
 async function measureAll(): Promise<number> {
 	let missing = 0;
 	for (const stage of stages) {

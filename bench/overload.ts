@@ -1,6 +1,7 @@
 /**
- * Sends ten times more than a server can answer, and prints what a modest client and the cluster notice: three servers and a client agent in a
- * network namespace of their own (needs root, wrk and dnsperf). Each load ends by itself.
+ * Sends ten times the load that a server can handle, and prints the effect on a light client and on the cluster. Three
+ * servers and a client agent run in their own network namespace (needs root, wrk and dnsperf). Each load ends by
+ * itself.
  *
  *   npm run bench -- overload               all loads; BENCH_SECONDS=10 is the length of each
  *   npm run bench -- overload dns put    only these
@@ -13,11 +14,11 @@ import { residentMb } from "./process-figures.ts";
 
 const seconds = Number(process.env["BENCH_SECONDS"] ?? 10);
 const network = "127.0.156";
-/** When everything should be normal after a load. */
+/** Time after a load within which everything should be back to normal. */
 const calmMs = 5_000;
 /** Length of the last measurement. */
 const afterMs = 2_000;
-/** Lines of the agents' logs that say that the cluster noticed the load. */
+/** Matches the log lines that show that the load disturbed the cluster. */
 const notice = /EventMemberFailed|election|lost leadership|leadership lost/i;
 
 const insideVariable = "DISCO_OVERLOAD_INSIDE";

@@ -8,7 +8,10 @@ export function isInsideEngine(): boolean {
 	return process.env["DISCO_ENGINE"] !== undefined;
 }
 
-/** Starts a private engine, runs `images` with it, and then `words` with this Node inside its network namespace. */
+/**
+ * Starts a private Docker engine, runs the `images` scripts against it, and then runs Node with the arguments `words`
+ * in its network namespace.
+ */
 export function insidePrivateEngine(index: number, images: readonly string[], words: readonly string[]): void {
 	const dir = join(mkdtempSync(join(tmpdir(), "bench-engine-")), "engine");
 	const engine = (...args: string[]) =>

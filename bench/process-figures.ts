@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 /** Ticks per second in `/proc/PID/stat`; the same on every Linux. */
 const ticksPerSecond = 100;
 
-/** Returns the processor time that a process has used, in milliseconds, in steps of 10. */
+/** Returns the CPU time that a process has used, in milliseconds, with a resolution of 10 ms. */
 export function cpuMs(pid: number | undefined): number {
 	const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
 		.replace(/^.*\) /s, "")

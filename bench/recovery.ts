@@ -11,21 +11,24 @@ import { keyPut, putAll } from "./fill.ts";
 import { cpuMs, residentMb } from "./process-figures.ts";
 
 const entryCount = Number(process.env["BENCH_ENTRIES"] ?? 1_000_000);
-/** Smaller for the comparison with Consul, which can only be filled through its API, and that takes minutes. */
+/**
+ * The comparison with Consul uses fewer entries, because Consul can only be filled through its API, which takes
+ * minutes.
+ */
 const comparedCount = Math.min(entryCount, Number(process.env["BENCH_COMPARED_ENTRIES"] ?? 100_000));
-/** Time-out after which something must be wrong. */
+/** If recovery takes longer than this, something is wrong. */
 const recoveryLimitMs = 600_000;
 /** Maximum number of proposals in progress while a log is written. */
 const waitingMax = 4_096;
 
 interface Server {
 	readonly process: ChildProcess;
-	/** Milliseconds since the start of the process. */
+	/** When the process was started, as a `performance.now` value. */
 	readonly begunMs: number;
 	close(signal: NodeJS.Signals): Promise<void>;
 }
 
-/** Starts a single server with a data folder, which takes no snapshots because of the number of its entries. */
+/** Starts a single server with a data directory. Its snapshot threshold is so high that it never takes a snapshot. */
 function startServer(name: "disco" | "consul", host: string, dir: string): Server {
 	const program = name === "disco" ? [process.execPath, "dist/disco.js"] : ["consul"];
 	const log = openSync(join(dir, "output"), "a");
@@ -54,7 +57,7 @@ async function untilThere(host: string, number: number): Promise<void> {
 	await until(`key ${number} at ${host}`, isThere, recoveryLimitMs);
 }
 
-/** Writes the puts `from` to `to` into the log of a server that is not running, with the log's own code. */
+/** Writes the puts `from` to `to` directly into the log of a stopped server, using the log's own code. */
 async function fillLog(host: string, dir: string, from: number, to: number): Promise<void> {
 	const data = join(dir, "data");
 	const transport = new StreamTransport({ network: nodeNetwork, clock: nodeClock });
@@ -107,7 +110,7 @@ interface Recovery {
 	readonly memoryMb: number;
 }
 
-/** Starts the server with the data in the folder and waits for the last of its keys. */
+/** Starts the server on the data in the directory and waits until its last key can be read. */
 async function recover(name: "disco" | "consul", host: string, dir: string, last: number): Promise<Recovery> {
 	const server = startServer(name, host, dir);
 	await untilThere(host, last);
@@ -139,8 +142,9 @@ function print(label: string, count: number, logMb: number, empty: Recovery, ful
 }
 
 /**
- * Measures how soon a killed server answers if it has to apply its whole log, without a snapshot: disco and Consul with the same
- * entries, which were written through their APIs, and disco with a million entries, which were written with the log's own code.
+ * Measures how soon a killed server responds if it has no snapshot and must apply its whole log. First compares disco
+ * and Consul with the same entries, written through their APIs. Then measures disco with a million entries, written
+ * directly into the log.
  */
 export async function recovery(): Promise<void> {
 	for (const [name, host] of [

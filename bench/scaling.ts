@@ -13,8 +13,8 @@ const questions = {
 } as const;
 
 /**
- * Measures only disco: the cost of a small read with an empty state and with 1,000,000 keys and 100,000 instances, and how long
- * other requests wait while everything is read at once.
+ * Measures disco alone: the cost of a small read with an empty state and with 1,000,000 keys and 100,000 instances, and
+ * how long other requests wait while one request reads everything.
  */
 export async function scaling(rounds: number, seconds: number): Promise<void> {
 	const agents = [await startAgent("disco", "127.31.0.1"), await startAgent("disco", "127.31.0.3")] as const;

@@ -1,6 +1,7 @@
 /**
- * Compares disco-template with consul-template on a real Vault, in turns: the requests for 20 secrets, and the time of `-once` with
- * 200 secrets and without any, also as the mean processor time of the program and of Vault. Needs root.
+ * Compares disco-template with consul-template on a real Vault, in alternating runs: the requests for 20 secrets, and
+ * the time of `-once` with 200 secrets and without any, also as the mean CPU time of the program and of Vault. Needs
+ * root.
  *
  *   npm run bench -- secrets [ROUNDS]
  */
@@ -14,7 +15,7 @@ import { formatSpread, spread } from "./statistics.ts";
 // Node 20 reads these certificates at each start, which takes about 50 ms. The measured programs use no TLS.
 delete process.env["NODE_EXTRA_CA_CERTS"];
 
-/** Returns the processor time of a process, or that of its ended children (proc(5)). */
+/** Returns the CPU time of a process, or of its children that have exited (proc(5)). */
 function processorMs(pid: number | undefined, of: "itself" | "children"): number {
 	const fields = readFileSync(`/proc/${pid}/stat`, "latin1")
 		.replace(/^.*\) /, "")

@@ -2,7 +2,7 @@ import { devNull } from "node:os";
 import { execa } from "execa";
 import { exchange } from "./agents.ts";
 
-/** Reads a large answer and returns the longest time that another request needed meanwhile. */
+/** Reads a large response and returns the worst latency of another request during that time. */
 export async function slowestBeside(
 	host: string,
 	path: string,
@@ -11,14 +11,14 @@ export async function slowestBeside(
 	return { ...times, sizeBytes };
 }
 
-/** Starts a task, and returns its result and the longest time that a small request needed meanwhile. */
+/** Starts a task, and returns its result and the worst latency of a small request while it ran. */
 export async function slowestDuring<Result>(
 	host: string,
 	start: () => Promise<Result>,
 ): Promise<{ readonly slowestMs: number; readonly elapsedMs: number; readonly result: Result }> {
 	const startMs = performance.now();
 	let isOver = false;
-	// Starting a process blocks this one, so it comes before the first probe.
+	// Spawning a process blocks this one, so do it before the first probe.
 	const task = start().finally(() => {
 		isOver = true;
 	});
@@ -37,7 +37,10 @@ export async function slowestDuring<Result>(
 	return { slowestMs, elapsedMs, result };
 }
 
-/** Reads an answer and discards it, in a process of its own: reading many megabytes would delay the probes in this one. */
+/**
+ * Reads and discards a response in a separate process, because reading many megabytes would delay the probes in this
+ * one.
+ */
 async function sizeOf(host: string, path: string): Promise<number> {
 	const { stdout } = await execa("curl", [
 		"-sf",

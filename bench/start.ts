@@ -1,7 +1,7 @@
 /**
- * Measures the time of `disco kv get x`, compared with a script that uses only node:http and with `consul kv get x`, in turns.
- * Then measures what an idle agent of disco and of Consul needs: processor time, and resident and proportional memory. It only
- * prints the results.
+ * Measures the time of `disco kv get x`, compared with a script that uses only node:http and with `consul kv get x`, in
+ * alternating runs. Then measures what an idle agent of disco and of Consul needs: CPU time, and resident and
+ * proportional memory. It only prints the results.
  *
  *   node --import tsx bench/start.ts [idle]     BENCH_ROUNDS=15 BENCH_SECONDS=60
  */
@@ -75,14 +75,17 @@ async function idle(name: Agent["name"], address: string): Promise<void> {
 	}
 }
 
-/** Returns the share of a core that an agent uses in the next seconds. */
+/** Returns the share of a core that an agent uses over the next `durationS` seconds. */
 async function share({ process: { pid } }: Agent, durationS: number): Promise<string> {
 	const beforeMs = cpuMs(pid);
 	await setTimeout(durationS * 1_000);
 	return `${((cpuMs(pid) - beforeMs) / durationS / 10).toFixed(2)} %`;
 }
 
-/** Returns the resident memory, and the proportional memory, in which pages that several processes share are divided by their number. */
+/**
+ * Returns the resident memory and the proportional memory (PSS), which divides shared pages among the processes that
+ * share them.
+ */
 function memory({ process: { pid } }: Agent): string {
 	const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");
 	const mib = (field: string) => (Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(rollup)?.[1]) / 1024).toFixed(0);

@@ -1,4 +1,4 @@
-/** Summary of a series. A single figure is not reliable, because the machine is shared. */
+/** Summary of a series. A single measurement is not reliable, because the machine is shared. */
 export interface Spread {
 	readonly median: number;
 	readonly min: number;

@@ -6,8 +6,9 @@ const outstanding = 8;
 const lengthBytes = 2;
 
 /**
- * Returns the number of DNS answers per second over TCP, with 4 connections and 8 open questions ("NAME A" or "NAME SRV") on
- * each. Counts complete answers with at least one record. Fails if an answer has none, or if a connection ends.
+ * Returns the number of DNS answers per second over TCP, with 4 connections and 8 outstanding questions ("NAME A" or
+ * "NAME SRV") on each. Counts complete answers with at least one record. Fails if an answer has no records or a
+ * connection closes.
  */
 export async function tcpAnswersPerSecond(host: string, question: string, durationS: number): Promise<number> {
 	const frame = questionFrame(question);

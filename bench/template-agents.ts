@@ -38,23 +38,26 @@ export async function startSource(kind: "consul" | "disco", host: string): Promi
 	};
 }
 
-/** The folder of the built programs. */
+/** The directory that contains the built programs. */
 export const dist = process.env["BENCH_DIST"] ?? "dist";
 
-/** Returns the path of a peer's program, from `scripts/test-tools.sh` or from the PATH. */
+/** Returns the path of a program that disco is compared with, from `scripts/test-tools.sh` or from the PATH. */
 export function tool(name: string): string {
 	const installed = join(toolsDir, name);
 	return existsSync(installed) ? installed : name;
 }
 
-/** Returns the processor time of all threads of a process in nanosecond precision (`/proc/PID/stat` counts in steps of 10 ms). */
+/**
+ * Returns the CPU time of all threads of a process with nanosecond precision (`/proc/PID/stat` counts in steps of 10
+ * ms).
+ */
 export function cpuMs(child: ChildProcess): number {
 	let nanoseconds = 0;
 	for (const thread of readdirSync(`/proc/${child.pid}/task`)) {
 		try {
 			nanoseconds += Number(readFileSync(`/proc/${child.pid}/task/${thread}/schedstat`, "utf8").split(" ")[0]);
 		} catch {
-			// The thread has just ended. Neither program ends threads during a measurement.
+			// The thread has just exited. Neither program stops threads during a measurement.
 		}
 	}
 	return nanoseconds / 1e6;
@@ -66,7 +69,7 @@ export function residentMb(child: ChildProcess): number {
 	return (pages * 4_096) / 1e6;
 }
 
-/** Resolves when the program has used nearly no processor time for half a second. */
+/** Resolves when the program has used almost no CPU time for half a second. */
 export async function quiet(child: ChildProcess): Promise<void> {
 	for (let before = -1, now = cpuMs(child); before !== now; ) {
 		before = now;
@@ -76,7 +79,7 @@ export async function quiet(child: ChildProcess): Promise<void> {
 	}
 }
 
-/** Repeats the condition every 2 ms. Fails after two minutes. */
+/** Polls the condition every 2 ms until it holds. Fails after two minutes. */
 export async function until(what: string, seen: () => boolean | Promise<boolean>): Promise<void> {
 	const endMs = performance.now() + longestMs;
 	while (!(await seen())) {
@@ -98,7 +101,7 @@ export async function inParallel(
 	await Promise.all(Array.from({ length: atOnce }, worker));
 }
 
-/** Ends a program like a user would. */
+/** Stops a program the way a user would. */
 export async function end(child: ChildProcess): Promise<void> {
 	if (child.exitCode !== null || child.signalCode !== null) return;
 	const closed = new Promise((resolve) => child.once("close", resolve));

@@ -3,10 +3,11 @@
  *
  *   node --import tsx bench/template-limits.ts [loop|files|once ...]
  *
- * `loop`: how long the event loop is blocked while a text of 5 MB is rendered and written: with both
- * languages, in a group, with limits, and when limits refuse it.
+ * `loop`: how long the event loop is blocked while 5 MB of text is rendered and written: with both languages, in a
+ * group, with limits, and when limits reject it.
  * `files`: 10,000 files from one template in one process, then one more change.
- * `once`: the whole run with `-once`, compared with consul-template in turns, for one key and for 200 services.
+ * `once`: the whole run with `-once`, compared with consul-template in alternating runs, for one key and for 200
+ * services.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -76,7 +77,10 @@ process.on("SIGUSR2", () => {
 	for (const [name, write] of Object.entries(largeFiles())) await holds(client, name, write, ["--import", probe]);
 }
 
-/** Returns configurations that write 5 MB to `out`: 50,000 lines, which all change in each round because they contain an outer variable. */
+/**
+ * Returns configurations that write 5 MB to `out`: 50,000 lines, which all change in each round because they contain an
+ * outer variable.
+ */
 function largeFiles(): Readonly<Record<string, (out: string) => string>> {
 	const goLines = `{{ $turn := key "turn" }}{{ range $i, $n := loop 500 }}{{ range loop 100 }}{{ $turn }} line {{ $i }} {{ . }} ${"x".repeat(80)}\n{{ end }}{{ end }}`;
 	const handlebarsLines = `{{#with (key "turn") as |turn|}}{{#each (loop 0 500) as |i|}}{{#each (loop 0 100) as |j|}}{{turn}} line {{i}} {{j}} ${"x".repeat(80)}\n{{/each}}{{/each}}{{/with}}`;
@@ -87,7 +91,7 @@ function largeFiles(): Readonly<Record<string, (out: string) => string>> {
 			`group "g" { ${block(out, "large.ctmpl", goLines)} ${block(`${out}.2`, "small", '{{ key "turn" }}')} }`,
 		limits: (out) =>
 			block(out, "large.ctmpl", goLines, 'min_bytes = 1000 min_matches { pattern = "line 7" count = 20 }'),
-		// Every second round is refused, with an excerpt of the difference.
+		// Every other round is rejected, with an excerpt of the diff.
 		refused: (out) => block(out, "large.ctmpl", goLines, 'min_matches { pattern = "^[02468] line" count = 40000 }'),
 	};
 }

@@ -1,6 +1,7 @@
 /**
- * Measures what the timeline costs: the processor time for each write that is applied, and the memory of a full list. It applies the same
- * commands with and without the time that the timeline needs, in turns. It only prints the results.
+ * Measures what the timeline costs: the CPU time for each applied write, and the memory of a full list. It applies the
+ * same commands with and without the timestamp that the timeline needs, in alternating runs. It only prints the
+ * results.
  *
  *     node --expose-gc --import tsx bench/timeline.bench.ts            BENCH_ROUNDS=9
  */
@@ -23,7 +24,7 @@ const keyWrite =
 		return encodeCommand({ kind: "kv", write, ...(origin === undefined ? {} : { origin }) });
 	};
 
-/** Changes the status of one check of each node in turns. */
+/** Changes the status of one check on each node in turn. */
 const checkWrite: Write = (number, origin) => {
 	const node = `node-${number % nodes}`;
 	const status: "passing" | "critical" = Math.floor(number / nodes) % 2 === 0 ? "passing" : "critical";
@@ -51,7 +52,7 @@ function heapBytes(): number {
 	return process.memoryUsage().heapUsed;
 }
 
-/** Returns the processor time for each write in microseconds, and the memory of the state. */
+/** Returns the CPU time per write in microseconds, and the memory used by the state. */
 function measure(write: Write, isTimed: boolean): { readonly writeUs: number; readonly memoryMb: number } {
 	const commands = Array.from({ length: writes }, (_, number) =>
 		write(number, isTimed ? { timeMs: 1.8e12 + number * 100, author: "" } : undefined),

@@ -7,14 +7,14 @@ export interface Wake {
 	readonly putAnsweredMs: number;
 	readonly firstMs: number;
 	readonly lastMs: number;
-	/** Processor time of the server until then. */
+	/** CPU time that the server used until then. */
 	readonly cpuMs: number;
 }
 
 /**
- * Opens `count` connections with a blocking query on one key each, then writes that key. Uses sockets without an HTTP library,
- * because this program shares the processors with the server, and a client that needs 50 us for each answer would dominate the
- * result. With `isStream`, the clients wait for the next event of a stream instead.
+ * Opens `count` connections that each run a blocking query on the same key, then writes that key. Uses raw sockets,
+ * because this program shares the CPUs with the server, and an HTTP client that needs 50 µs per response would dominate
+ * the result. With `isStream`, the clients wait for the next event of a stream instead.
  */
 export async function wake(
 	{ host, process: { pid } }: Pick<Agent, "host" | "process">,
@@ -48,8 +48,8 @@ export async function wake(
 				if (!isStream) socket.write(question);
 			}
 		});
-		// An answer to a later request does not prove that earlier requests are already waiting. Both servers need much less
-		// than this time.
+		// A response to a later request does not prove that the earlier requests are already blocked, so wait instead. Both
+		// servers need much less time than this.
 		await new Promise((resolve) => setTimeout(resolve, 1_500));
 		if (answered.length > 0)
 			throw new Error(`${answered.length} blocking queries were answered before anything changed`);

@@ -1,8 +1,10 @@
 /**
- * Measures the web UI with many services while checks change: the agent's processor time for open pages, and in Chromium how fast the list
- * appears, is filtered and scrolls. It only prints the results.
+ * Measures the web UI with many services while checks change: the agent's CPU time for open pages, and how fast the
+ * list appears, filters and scrolls in Chromium. It only prints the results.
  *
- *   npm run build && node --import tsx bench/web-ui.ts    BENCH_SERVICES=5000 BENCH_CHANGES=20 BENCH_PAGES=10 BENCH_SECONDS=20
+ *   npm run build && node --import tsx bench/web-ui.ts
+ *
+ * Settings: BENCH_SERVICES=5000 BENCH_CHANGES=20 BENCH_PAGES=10 BENCH_SECONDS=20
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { chromium, type Page } from "playwright-core";
@@ -58,7 +60,7 @@ async function change(signal: AbortSignal): Promise<number> {
 	return count;
 }
 
-/** Reads the list like a page: once, and then its changes. */
+/** Reads the list the way a page does: once in full, and then only its changes. */
 async function openPage(signal: AbortSignal): Promise<void> {
 	const first = await fetch(list, { signal });
 	await first.arrayBuffer();
@@ -67,7 +69,7 @@ async function openPage(signal: AbortSignal): Promise<void> {
 	for await (const _ of stream.body ?? []);
 }
 
-/** Returns how much of a core the agent uses, in per cent. */
+/** Returns how much of a core the agent uses, as a percentage. */
 async function load(agent: Agent): Promise<number> {
 	const startMs = performance.now();
 	const before = cpuMs(agent.process.pid);
@@ -135,7 +137,10 @@ try {
 	await agent.close();
 }
 
-/** Types a name into the filter, and returns the time until the other rows are gone. It is measured in the page, without the test's own waits. */
+/**
+ * Types a name into the filter, and returns the time until the other rows are gone. It is measured in the page, without
+ * the test's own waits.
+ */
 function filterMs(page: Page): Promise<number> {
 	return page.evaluate(`new Promise((done) => {
 		const field = document.querySelector("main input[type=search]");

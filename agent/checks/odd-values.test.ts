@@ -132,7 +132,7 @@ describe("an HTTP check whose server behaves oddly", () => {
 		await serving(response, async (url) => expect(await outputOf("http", http(url))).toContain(reason));
 	});
 
-	it("counts the status of an answer whose body is cut off", async () => {
+	it("uses the status of a response whose body is truncated", async () => {
 		await serving("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf", async (url) => {
 			const outcome = await probes["http"]?.(probePlan(http(url)), never);
 			expect(outcome).toEqual({ status: "passing", output: `HTTP GET ${url}: 200 OK Output: half` });

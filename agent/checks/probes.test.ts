@@ -86,12 +86,12 @@ describe("HTTP check", () => {
 		expect((await run("http", http("/round")))?.output).toContain("stopped after 10 redirects");
 	});
 
-	it("keeps the end of a long answer", async () => {
+	it("keeps the end of a long response", async () => {
 		const outcome = await run("http", { ...http("/long"), outputSizeBytesMax: 100 });
 		expect(outcome?.output).toBe(`HTTP GET ${base}/long: 200 OK Output: ${"x".repeat(100)}`);
 	});
 
-	it("does not read an endless answer to its end", async () => {
+	it("stops reading an endless response", async () => {
 		const outcome = await run("http", { ...http("/endless"), timeoutMs: 60_000 });
 		expect(outcome?.status).toBe("passing");
 	});
@@ -106,7 +106,7 @@ describe("HTTP check", () => {
 		expect(new Set(statuses)).toEqual(new Set(["critical"]));
 	});
 
-	it("is critical when nobody answers in time or at all", async () => {
+	it("is critical when the target responds too late or not at all", async () => {
 		expect((await run("http", { ...http("/silent"), timeoutMs: 100 }))?.output).toContain("context deadline exceeded");
 		const closed = await run("http", http("", { url: "http://127.0.0.1:1/" }));
 		expect(closed).toMatchObject({
@@ -168,7 +168,7 @@ describe("script check", () => {
 		const outcome = await run("script", { args, timeoutMs: 300 });
 		expect(outcome).toMatchObject({ status: "critical", output: expect.stringContaining("Timed out (300ms)") });
 		const pid = /(\d+)\s*$/.exec(outcome?.output ?? "")?.[1] ?? "";
-		// The process is gone, or it is a zombie that its new parent has not collected yet.
+		// The process is gone, or it is a zombie that its new parent has not reaped yet.
 		await expect.poll(() => processState(pid)).toMatch(/^[ZX]?$/);
 	});
 

@@ -108,7 +108,7 @@ describe("gRPC check", () => {
 		expect(strict).toMatchObject({ status: "critical", output: expect.stringContaining("self-signed certificate") });
 	});
 
-	it("says why there was no answer, the same each time", async () => {
+	it("reports why there was no response, with the same text each time", async () => {
 		const closed = { status: "critical", output: expect.stringContaining("connect: connection refused") };
 		expect(await run("grpc", { target: `${host}:1` })).toMatchObject(closed);
 		const late = await run("grpc", { target: `${host}:${portOf(silent)}`, timeoutMs: 200 });
@@ -133,7 +133,7 @@ describe("HTTP/2 ping", () => {
 		for (const server of servers) server.close();
 	});
 
-	it("is passing when the ping is answered, with and without TLS", async () => {
+	it("is passing when the ping is acknowledged, with and without TLS", async () => {
 		const passing = { status: "passing", output: "HTTP2 ping was successful" };
 		expect(await run("h2ping", { target: await listening(createHttp2Server()) })).toEqual(passing);
 		const secure = await listening(createSecureServer({ key, cert }));
@@ -166,7 +166,7 @@ describe("HTTP/2 ping", () => {
 });
 
 describe("the agent's own TLS", () => {
-	it("is shown, and its authority trusted, by HTTPS and HTTP/2 checks", async () => {
+	it("is presented, and its CA is trusted, by HTTPS and HTTP/2 checks", async () => {
 		const own = probesWithOwnTls(() => ({ ca: [cert.toString()], cert: cert.toString(), key: key.toString() }));
 		const strict = { serverName: "checked.test", skipVerify: false };
 		const options = { key, cert, ca: [cert], requestCert: true, rejectUnauthorized: true };

@@ -31,7 +31,7 @@ function setUp(options: { eagerStart?: boolean; outcome?: () => Outcome; concurr
 }
 
 describe("check schedule", () => {
-	it("probes a new check at once, then each interval from a random moment on", async () => {
+	it("probes a new check immediately, then at every interval from a random offset", async () => {
 		const { clock, schedule, probedAtMs } = setUp();
 		schedule.start(plan(), { restored: false });
 		await clock.advanceAsync(35_000);
@@ -141,7 +141,7 @@ describe("check schedule", () => {
 		expect(reports).toEqual([]);
 	});
 
-	it("lets no more probes run at once than it may", async () => {
+	it("limits the number of concurrent probes", async () => {
 		const clock = new FakeClock();
 		let running = 0;
 		let most = 0;
@@ -198,7 +198,8 @@ describe("check schedule", () => {
 			eagerStart: false,
 			concurrencyMax: 8,
 		});
-		// 100 checks hang for all of their ten seconds and need 50 places, but only 32 exist. 100 other checks are quick and share 8 places.
+		// 100 checks hang for their full ten seconds and need 50 slots, but there are only 32. Another 100 checks are fast
+		// and share 8 slots.
 		for (let each = 0; each < 200; each++) {
 			const timeoutMs = each < 100 ? 10_000 : 10;
 			schedule.start(plan({ timeoutMs, content: { checkId: `c${each}`, status: "passing" } }), { restored: false });
@@ -210,7 +211,7 @@ describe("check schedule", () => {
 		expect(Math.max(...latenessMs)).toBeLessThan(20);
 	});
 
-	it("does not keep what hung for a while waiting behind what hangs for good", async () => {
+	it("does not queue checks that hung briefly behind checks that hang permanently", async () => {
 		const clock = new FakeClock();
 		const outage = { fromMs: 300_000, toMs: 325_000 };
 		const passedAtMs = new Map<string, number>();
@@ -233,13 +234,14 @@ describe("check schedule", () => {
 			eagerStart: false,
 			concurrencyMax: 8,
 		});
-		// The hanging checks need three times as many places as exist, so each waits a minute for its turn.
+		// The hanging checks need three times as many slots as there are, so each waits a minute for its turn.
 		for (const id of [...Array(200).keys()].map((each) => `h${each}`).concat([...Array(40).keys()].map(String))) {
 			schedule.start(plan({ content: { checkId: id, status: "passing" } }), { restored: false });
 		}
 		await clock.advanceAsync(outage.toMs + 60_000);
 		expect(passedAtMs.size).toBe(40);
-		// The limit is the sum of the running probe (10 s), the interval (10 s) and the wait for a free place (at most 10 s).
+		// The limit is the sum of the running probe (10 s), the interval (10 s) and the wait for a free slot (at most 10
+		// s).
 		expect(Math.max(...passedAtMs.values()) - outage.toMs).toBeLessThan(30_000);
 	});
 

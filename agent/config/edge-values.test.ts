@@ -40,7 +40,7 @@ describe("values that would fail later", () => {
 		);
 	});
 
-	it("spells response headers as the reference and leaves out those of single answers", () => {
+	it("spells response headers like Consul and omits those that are specific to one response", () => {
 		const { httpSettings, warnings } = load(
 			'http_config { response_headers { x-frame-options = " DENY " "Content-Length" = "5" "X-Tab" = "a\tb" } }',
 		);

@@ -15,7 +15,7 @@ describe("the engine in the configuration", () => {
 		expect(load("-server", "-data-dir=/var/lib/disco", "-engine=raft").engine).toBeUndefined();
 	});
 
-	it("is etcd at several addresses, and needs no data folder", () => {
+	it("is etcd at several addresses, and needs no data directory", () => {
 		expect(load(...server)).toMatchObject({
 			dataDir: "",
 			engine: {

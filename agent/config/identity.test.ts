@@ -8,7 +8,7 @@ import { tlsConfig } from "./tls.ts";
 
 const silent = () => {};
 
-/** Returns the settings of an agent with these files in a stage. */
+/** Returns the settings of an agent whose identity files are in the given cluster stage. */
 function settings(stage: ClusterStage | undefined, given: Fragment = {}) {
 	const identity = {
 		...({ format: 1, kind: "client", datacenter: "dc1", domain: "consul", node: "n1", nodeId: "id" } as const),

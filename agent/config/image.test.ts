@@ -31,7 +31,7 @@ function load(args: readonly string[], env: Readonly<Record<string, string>> = {
 }
 const local = (config: object) => ({ CONSUL_LOCAL_CONFIG: JSON.stringify(config) });
 
-it("reads CONSUL_LOCAL_CONFIG in the place of local.json, and the folder only once", () => {
+it("reads CONSUL_LOCAL_CONFIG in place of local.json, and reads the directory only once", () => {
 	const env = local({ node_name: "local", datacenter: "local", retry_join: ["local"] });
 	for (const args of [[], ["-config-dir", `${dir}/`]])
 		expect(load(args, env)).toMatchObject({ nodeName: "local", datacenter: "z", join: { retry: ["a", "local"] } });
@@ -64,7 +64,7 @@ it("uses the addresses of interfaces, unless flags name others", () => {
 	expect(load(["-client=127.0.0.1"], env).clientAddresses).toEqual(["127.0.0.1"]);
 });
 
-it("explains a missing interface and a folder that it cannot write to", () => {
+it("explains a missing interface and a directory that it cannot write to", () => {
 	expect(() => load([], { CONSUL_BIND_INTERFACE: "eth0" })).toThrow(/"eth0".*use one of eth1/);
 	expect(() => load([], { CONSUL_DATA_DIR: "/opt/consul" })).toThrow("chown -R");
 });

@@ -22,7 +22,7 @@ function load(args: readonly string[], env: Record<string, string> = {}): Runtim
 
 describe("agent configuration", () => {
 	it("has the reference's defaults", () => {
-		// A data folder of this machine could contain an identity, which changes the defaults.
+		// A data directory on this machine could contain an identity, which would change the defaults.
 		const dataDir = join(dir, "data");
 		expect(load(["-server", "-bootstrap", "-data-dir", dataDir])).toMatchObject({
 			dev: false,
@@ -48,7 +48,7 @@ describe("agent configuration", () => {
 	it("serves a web UI of the user's", () => {
 		expect(load(["-dev", "-ui-dir", "/srv/ui"])).toMatchObject({ ui: true, uiDir: "/srv/ui" });
 		expect(load(["-dev"])).toMatchObject({ ui: true, uiDir: "" });
-		// The packages and images enable our own.
+		// The packages and images pass `-ui` to enable the built-in UI, so `-ui-dir` must also work with it.
 		expect(load(["-dev", "-ui", "-ui-dir", "/srv/ui"])).toMatchObject({ ui: true, uiDir: "/srv/ui" });
 	});
 

@@ -20,7 +20,7 @@ function load(args: readonly string[], env: Record<string, string> = {}): Runtim
 	return config;
 }
 
-/** Keys of Consul 1.15 to 2.1 and of 0.8 that have no effect, and how the warning names each of them. */
+/** Keys from Consul 0.8 and 1.15 to 2.1 that have no effect, and the name that the warning uses for each. */
 const withoutEffect: readonly (readonly [hcl: string, key: string])[] = [
 	['raft_logstore { backend = "wal" verification { enabled = true interval = "60s" } }', "raft_logstore"],
 	["raft_prevote_disabled = true", "raft_prevote_disabled"],
@@ -141,7 +141,7 @@ describe("keys of newer and older versions", () => {
 		expect(services.map((each) => serviceFieldsOf(each))).toMatchObject([{ Name: "web", EnableTagOverride: false }]);
 	});
 
-	it("names all unknown keys of all files at once", () => {
+	it("reports the unknown keys of all files together", () => {
 		const a = file("unknown/a.json", '{"nope": 1, "ports": {"htpp": 1}, "services": [{"name": "x", "prot": 1}]}');
 		const b = file("unknown/b.hcl", 'recursor = "10.0.0.1"\natlas_token = "x"\nbootstrap = "yes"\n');
 		const read = () => load(["-dev", "-config-file", a, "-config-file", b]);
@@ -178,7 +178,7 @@ describe("configuration files", () => {
 		expect(load(["-dev", "-config-file", file("empty.json", content)]).warnings).toEqual([]);
 	});
 
-	it("reads folders as Kubernetes mounts them, and hidden files", () => {
+	it("reads directories as Kubernetes mounts them, and hidden files", () => {
 		file("map/..2026/server.json", '{"node_name": "mapped"}');
 		file("map/.hidden.hcl", 'datacenter = "hidden"');
 		file("map/._server.json", "\0\0");

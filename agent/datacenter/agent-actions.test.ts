@@ -7,7 +7,7 @@ import { registration, serviceContent, write } from "./testing/test-server.ts";
 
 const maintenance: AgentAction = { kind: "maintenance", serviceId: "web-1", enable: true, reason: "it's slow" };
 
-/** Starts a server and a client agent. `notified` has the names of the agents that the server notified. */
+/** Starts a server and a client agent. `notified` lists the agents that the server has notified. */
 async function start(agents: readonly KnownAgent[]) {
 	const notified: string[] = [];
 	const pair = await startPair({
@@ -20,7 +20,7 @@ async function start(agents: readonly KnownAgent[]) {
 
 const alive = { name: "n1", isAlive: true, isDisco: true };
 
-/** Returns the code and text of the error of a promise. */
+/** Returns the code and message of the error that a promise rejects with. */
 const failure = (promise: Promise<void>) =>
 	promise.then(
 		() => undefined,
@@ -62,14 +62,14 @@ describe("an action for another agent", () => {
 		expect(await during(clock, failed)).toEqual(["SERVICE_UNKNOWN", "no such service"]);
 	});
 
-	it("fails with the command to run if the agent does not answer", async () => {
+	it("fails with the command to run if the agent does not respond", async () => {
 		const { endpoints, clock } = await start([alive]);
 		const failed = failure(endpoints.agents.act("n1", maintenance, write));
 		await clock.advanceAsync(15_000);
 		const [code, text] = (await failed) ?? [];
 		expect(code).toBe("AGENT_SILENT");
 		expect(text).toContain(`disco maint -enable -service=web-1 -reason='it'\\''s slow'`);
-		// The agent cannot do it later.
+		// The action was withdrawn, so the agent cannot run it later.
 		expect(await endpoints.agents.take("n1", write)).toEqual([]);
 	});
 

@@ -83,7 +83,7 @@ describe("blocking queries", () => {
 		put("many/1");
 		await clock.advanceAsync(10);
 		expect((await next).index).toBe(40_002);
-		// One query is aborted, and another one's time is over, while the list is still being read.
+		// One query is aborted and another times out while the list is still being read.
 		const signal = AbortSignal.abort();
 		const options = { minIndex: 50_000, maxWaitMs: 1 };
 		await expect(

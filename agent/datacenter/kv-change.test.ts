@@ -27,7 +27,7 @@ const copy = { kind: "copy", from: "a/", to: "b/", isPrefix: true, isMove: false
 const codeOf = (asked: Promise<unknown>) => asked.then(() => undefined, errorCode);
 
 describe("a change of several keys", () => {
-	it("copies a folder at one index, with flags and marks, and says what is new, changed and equal", async () => {
+	it("copies a directory at one index, with flags and markers, and reports what is new, changed and unchanged", async () => {
 		const { change, set, all, store } = await start();
 		for (const [key, value] of Object.entries({ "a/": "", "a/e/": "", "a/1": "x", "a/2": "y", "b/1": "x" })) {
 			await set(key, value, key === "a/2" ? 2n ** 64n - 1n : 5n);
@@ -105,7 +105,7 @@ describe("a change of several keys", () => {
 				flags: 0n,
 			}));
 			const { index } = await change({ kind: "import", entries, overwrites: true });
-			// The history forgets the imported value of this key.
+			// Push the imported value of this key out of the history.
 			for (let value = 0; value < 11; value++) await set("i/0", `${value}`);
 			const before = await all();
 			expect(await codeOf(change({ kind: "undo", index }))).toBe("KV_UNDO_IMPOSSIBLE");

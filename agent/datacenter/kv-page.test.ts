@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { bytes, read, startServer, write } from "./testing/test-server.ts";
 
-/** Starts a server with these keys. A value is the key itself, unless given. */
+/** Starts a server with these keys. Each value defaults to the key's name. */
 async function withKeys(keys: readonly (string | readonly [string, string])[]) {
 	const { endpoints } = await startServer();
 	for (const given of keys) {
@@ -20,7 +20,7 @@ const shown = ({ entries }: { readonly entries: readonly { readonly name: string
 describe("a page of keys", () => {
 	const keys = ["a", "a-b", "a/", "a/1", "a/b/", "a/b/2", "a//x", "b/", "c", "ä/ü", "\u{1F600}", "\uffee"];
 
-	it("lists keys and folders, with the keys below a folder but without its mark", async () => {
+	it("lists keys and directories, with the keys under a directory but without its marker", async () => {
 		const page = await withKeys(keys);
 		expect(shown(await page({}))).toEqual(["a", "a-b", "a/ 4", "b/ 0", "c", "ä/ 1", "\uffee", "\u{1F600}"]);
 		expect(shown(await page({ prefix: "a/" }))).toEqual(["a// 1", "a/1", "a/b/ 1"]);

@@ -13,8 +13,8 @@ const wanted: SessionRequest = {
 };
 
 /**
- * Starts a server with a session that holds key `l`. Its node `a` has the passing check `alive` and the service `web` with the check
- * `web-ok`.
+ * Starts a server with a session that holds key `l`. Its node `a` has the passing check `alive` and the service `web`
+ * with the check `web-ok`.
  */
 async function withSession(fields: Partial<SessionRequest> = {}) {
 	const parts = await startServer();
@@ -127,7 +127,7 @@ describe("a session", () => {
 	});
 });
 
-/** Advances the clock until the promise settles, because it waits for turns of the clock. */
+/** Advances the fake clock until the promise settles, because the promise waits on timers. */
 async function pump<Value>(
 	clock: { advanceAsync(ms: number): Promise<void> },
 	promise: Promise<Value>,

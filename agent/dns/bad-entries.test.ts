@@ -198,7 +198,7 @@ describe("a node with an address of each family", () => {
 	});
 });
 
-describe("a mistake in one answer", () => {
+describe("an error in one answer", () => {
 	it("is SERVFAIL for that question alone, and logged with a rate limit", async () => {
 		const { health } = catalog.endpoints;
 		const broken = {
@@ -226,7 +226,7 @@ describe("a mistake in one answer", () => {
 		expect(lines[1]).toContain("unlogged=49");
 	});
 
-	it("is not made of a packet that nobody can answer", () => {
+	it("is not reported for a packet that cannot be answered", () => {
 		const socket = createUdpSocket("127.0.0.1", () => Buffer.alloc(12));
 		const from = { address: "127.0.0.1", family: "IPv4" as const, port: 0, size: 1 };
 		expect(() => socket.emit("message", Buffer.alloc(12), from)).not.toThrow();

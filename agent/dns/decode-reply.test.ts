@@ -7,7 +7,7 @@ const address = { type: "A", name: "b.example", data: "10.0.0.1" } as const;
 const replyWith = (answers: Answer[], additionals: Answer[] = []) =>
 	encode({ type: "response", questions: [{ type: "A", name: alias.name }], answers, additionals });
 
-it("returns the addresses and aliases of the answer section, and leaves the reply as it is", () => {
+it("returns the addresses and aliases of the answer section, and leaves the reply unchanged", () => {
 	const other: Answer = { type: "NSEC", name: "a.example", data: { nextDomain: "c.example", rrtypes: ["A"] } };
 	const reply = replyWith([alias, other, address], [address]);
 	const before = Buffer.from(reply);

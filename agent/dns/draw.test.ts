@@ -4,7 +4,7 @@ import { fakeRandom } from "../../lib/env/testing/index.ts";
 import { Drawer, drawAll, drawWeighted } from "./draw.ts";
 
 describe("drawing", () => {
-	it("takes the first few as drawing all does, and every draw begins anew", () => {
+	it("draws the same first items as a full draw, and starts over for every draw", () => {
 		fc.assert(
 			fc.property(fc.nat(), fc.integer({ min: 1, max: 40 }), fc.integer({ min: 1, max: 40 }), (seed, count, wanted) => {
 				const drawer = new Drawer(count);

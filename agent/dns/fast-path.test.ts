@@ -70,7 +70,7 @@ const cases: fc.Arbitrary<Case> = fc.record({
 });
 
 describe("the fast path", () => {
-	it("answers with the bytes of the general path, given the same chance", async () => {
+	it("returns the same bytes as the general path, given the same random numbers", async () => {
 		let answered = 0;
 		let asked = 0;
 		await fc.assert(
@@ -85,7 +85,7 @@ describe("the fast path", () => {
 			}),
 			{ numRuns: process.env["DISCO_EXPLORE"] === undefined ? 120 : 300 },
 		);
-		// The general path answers the others, mostly names without records of the type.
+		// The general path answers the rest, which are mostly names without records of the requested type.
 		expect(answered / asked).toBeGreaterThan(0.4);
 	});
 
@@ -117,7 +117,7 @@ describe("the fast path", () => {
 		}
 	});
 
-	it("follows the catalog and the options at once", async () => {
+	it("reflects changes to the catalog and the options immediately", async () => {
 		const catalog = createTestCatalog();
 		let options = defaultDnsConfig;
 		catalog.node("n1", "10.0.0.1");

@@ -169,7 +169,7 @@ describe("encodeResponse", () => {
 		});
 	});
 
-	it("answers EDNS with the size asked for and the client's subnet", () => {
+	it("answers EDNS with the requested size and the client's subnet", () => {
 		const subnet = Buffer.from([0, 1, 24, 0, 198, 51, 100]);
 		const query = decoded(question("a.consul", "A", 4096));
 		for (const [subnetIsGlobal, scopePrefixLength] of [

@@ -34,7 +34,7 @@ it.each(["web.service", "web.service.dc1.consul", "web.service.consul."])("looks
 	expect(catalog.asked.map(({ token }) => token)).toEqual(["t"]);
 });
 
-it("answers NXDOMAIN for unknown names, and looks up nothing outside of the domain", async () => {
+it("answers NXDOMAIN for unknown names, and looks up nothing outside the domain", async () => {
 	expect(await lookUp("none.service", "A", "")).toMatchObject({ Code: "NXDOMAIN", Answers: [] });
 	expect(await lookUp("example.com", "A", "")).toMatchObject({ Name: "example.com.consul", Code: "NXDOMAIN" });
 });

@@ -23,7 +23,7 @@ interface Upstream {
 	readonly asked: string[];
 }
 
-/** Returns an upstream server's reply; undefined for none. */
+/** Returns an upstream server's reply, or undefined if it does not reply. */
 type Script = (query: Buffer, transport: Transport) => Buffer | readonly Buffer[] | undefined;
 
 async function upstream(script: Script): Promise<Upstream> {
@@ -111,7 +111,7 @@ describe("relay", () => {
 		});
 		expect(await relayed([server], transport)).toMatchObject({ id: 4711, answers: [{ data: "198.51.100.7" }] });
 		expect(server.asked).toEqual([`${transport} www.example.test`]);
-		// Ask twice, because one attempt in 65,536 draws the client's own id.
+		// Ask twice, because one attempt in 65,536 randomly picks the client's own ID.
 		await relayed([server], transport);
 		expect(ids[0] === 4711 && ids[1] === 4711).toBe(false);
 	});
@@ -162,7 +162,7 @@ describe("relay", () => {
 		expect(two.asked.length).toBeGreaterThan(3);
 	});
 
-	it("waits as long as the time-out says, by the clock that it was given", async () => {
+	it("waits for the configured timeout, using the injected clock", async () => {
 		const silent = await upstream(() => undefined);
 		const clock = new FakeClock();
 		const asking = recursor([silent], { clock });

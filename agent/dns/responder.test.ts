@@ -98,7 +98,7 @@ async function answersOf(name: string, type: RecordType | "ANY", asking: Asking 
 const soa = "consul 0 SOA ns.consul hostmaster.consul 1700000000 3600 600 86400 0";
 
 describe("services", () => {
-	it("answers A with the service's address, else the node's", async () => {
+	it("answers A with the service's address, or else the node's", async () => {
 		expect(await answersOf("web.service.consul", "A")).toEqual([
 			"web.service.consul 0 A 10.0.0.2",
 			"web.service.consul 0 A 10.0.0.33",
@@ -216,13 +216,13 @@ describe("services", () => {
 });
 
 describe("nodes", () => {
-	it("answers the address, with metadata beside it", async () => {
+	it("answers with the address, and puts the metadata in the additional section", async () => {
 		const reply = await ask("SERVER-1.node.consul", "A");
 		expect(texts(reply.answers)).toEqual(["SERVER-1.node.consul 0 A 10.0.0.1"]);
 		expect(texts(reply.additionals)).toEqual(["SERVER-1.node.consul 0 TXT consul-network-segment="]);
 	});
 
-	it("answers TXT and ANY with the metadata, A without when it is switched off", async () => {
+	it("answers TXT and ANY with the metadata, and A without it when metadata is disabled", async () => {
 		options = { ...options, additionalNodeMetaTxt: false, nodeTtlMs: 10_000 };
 		expect(await answersOf("server-1.node.consul", "TXT")).toEqual([
 			"server-1.node.consul 10 TXT consul-network-segment=",
@@ -284,7 +284,7 @@ describe("the zone", () => {
 		expect([other.answers, texts(other.additionals)]).toEqual([[], ["0a000001.addr.consul 0 A 10.0.0.1"]]);
 	});
 
-	it("answers REFUSED outside, without EDNS and without AA", async () => {
+	it("answers REFUSED outside the domain, without EDNS and without AA", async () => {
 		const reply = await ask("www.example.test", "A", { edns: 1232 });
 		expect([reply.rcode, reply.flag_aa, reply.flag_ra, reply.additionals]).toEqual(["REFUSED", false, false, []]);
 	});
@@ -302,7 +302,7 @@ describe("reverse lookups", () => {
 		expect(texts((await ask("2.0.0.10.in-addr.arpa", "SOA")).authorities)).toEqual([soa]);
 	});
 
-	it("answers SERVFAIL for what is not here, with EDNS", async () => {
+	it("answers SERVFAIL for an unknown reverse lookup, with EDNS", async () => {
 		const reply = await ask("9.9.9.9.in-addr.arpa", "PTR", { edns: 1232 });
 		expect([reply.rcode, reply.flag_aa, reply.flag_ra, reply.additionals?.length]).toEqual([
 			"SERVFAIL",
@@ -321,13 +321,13 @@ describe("limits", () => {
 		}
 	});
 
-	it("gives three answers over UDP, all with EDNS or over TCP", async () => {
+	it("returns three answers over UDP, and all of them with EDNS or over TCP", async () => {
 		expect(await answersOf("many.service.consul", "A", { transport: "udp" })).toHaveLength(3);
 		expect(await answersOf("many.service.consul", "A", { transport: "udp", edns: 1232 })).toHaveLength(12);
 		expect(await answersOf("many.service.consul", "A")).toHaveLength(12);
 	});
 
-	it("sets TC on a cut answer only when told to", async () => {
+	it("sets TC on a truncated answer only when configured to", async () => {
 		expect((await ask("many.service.consul", "A", { transport: "udp" })).flag_tc).toBe(false);
 		options = { ...options, enableTruncate: true };
 		expect((await ask("many.service.consul", "A", { transport: "udp" })).flag_tc).toBe(true);
@@ -336,7 +336,7 @@ describe("limits", () => {
 });
 
 describe("trouble", () => {
-	it("answers SERVFAIL when the catalog does not, and logs that once in a while", async () => {
+	it("answers SERVFAIL when the catalog fails, and logs the failure only occasionally", async () => {
 		const lines: string[] = [];
 		const clock = new FakeClock();
 		const logger = createLogger({ level: "info", clock, write: (line) => lines.push(line) });
@@ -352,7 +352,7 @@ describe("trouble", () => {
 		expect(lines[1]).toContain("unlogged=49");
 	});
 
-	it("answers NXDOMAIN where the token may see nothing, and asks with that token", async () => {
+	it("answers NXDOMAIN if the token may not see anything, and queries with that token", async () => {
 		catalog.failWith(new DiscoError("PERMISSION_DENIED", "Permission denied"));
 		expect((await ask("web.service.consul", "A", { parts: { token: () => "secret" } })).rcode).toBe("NXDOMAIN");
 		expect(catalog.asked[0]?.token).toBe("secret");

@@ -58,7 +58,7 @@ async function open(): Promise<Socket> {
 	return socket;
 }
 
-/** Resolves with the ids of the next `count` answers. */
+/** Resolves with the IDs of the next `count` answers. */
 function answers(socket: Socket, count: number): Promise<(number | undefined)[]> {
 	return new Promise((resolve) => {
 		let received = Buffer.alloc(0);
@@ -76,7 +76,7 @@ function answers(socket: Socket, count: number): Promise<(number | undefined)[]>
 }
 
 describe("UDP", () => {
-	it("answers, and says nothing to what is no question", async () => {
+	it("answers questions and ignores other packets", async () => {
 		const socket = createSocket("udp4");
 		const replies: Buffer[] = [];
 		socket.on("message", (reply) => replies.push(reply));
@@ -89,7 +89,7 @@ describe("UDP", () => {
 });
 
 describe("TCP", () => {
-	it("answers many questions of one connection, however they are cut", async () => {
+	it("answers many questions on one connection, however they are split into chunks", async () => {
 		const socket = await open();
 		const stream = Buffer.concat(Array.from({ length: 200 }, (_, id) => framed(question(id))));
 		const ids = answers(socket, 200);
@@ -97,7 +97,7 @@ describe("TCP", () => {
 		expect((await ids).sort((a = 0, b = 0) => a - b)).toEqual(Array.from({ length: 200 }, (_, id) => id));
 	});
 
-	it("answers what came before the client ended its side, then ends too", async () => {
+	it("answers the questions sent before the client half-closed, then closes too", async () => {
 		const socket = await open();
 		const ids = answers(socket, 2);
 		socket.end(Buffer.concat([framed(question(1)), framed(question(2))]));
@@ -147,7 +147,7 @@ describe("TCP", () => {
 			await new Promise((resolve) => setTimeout(resolve, 1));
 			clock.advance(1_000);
 		}
-		// Only the sockets' buffers and the limit are filled. All answers together would be 400 MB.
+		// The server only fills the socket buffers and its own limit. All answers together would be 400 MB.
 		expect(asked * reply.length).toBeLessThan(40_000_000);
 		service.server.close();
 	});

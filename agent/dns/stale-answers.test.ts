@@ -45,7 +45,7 @@ describe("stale_if_error", () => {
 		return { stale, ask };
 	}
 
-	it("answers on when lookups fail, marked and with a lower TTL, and takes a new answer at once", async () => {
+	it("serves stale answers when lookups fail, marked and with a lower TTL, and uses a fresh answer immediately", async () => {
 		const { stale, ask } = asking(hourMs);
 		for (const name of ["web.service.consul", "n1.node.consul"]) {
 			expect((await ask(name)).answers).toMatchObject([{ ttl: 60, data: "10.0.0.1" }]);

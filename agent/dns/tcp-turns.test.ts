@@ -3,7 +3,7 @@ import { FakeClock } from "../../lib/env/testing/index.ts";
 import { FairQueue, type QueuedRequest } from "../util/fair-queue/index.ts";
 import { TcpTurns } from "./tcp-turns.ts";
 
-it("answers some questions in each turn, and tries again after the queue was full", () => {
+it("answers a few questions per turn, and retries after the queue was full", () => {
 	const clock = new FakeClock();
 	const queue = new FairQueue(clock);
 	queue.isFree = () => false;

@@ -74,7 +74,7 @@ describe("fitResponse", () => {
 		expect(fitted.truncated).toBe(expected < response.answers.length);
 	});
 
-	it("keeps of the additional records those that the answers lead to, and drops OPT, when it cuts", () => {
+	it("keeps only the additional records that the answers refer to, and drops OPT, when it truncates", () => {
 		const fitted = fitResponse(message(recordType.SRV, 12, 512, 2), udp);
 		expect(fitted.additional.map((record) => record.owner)).toEqual([
 			"node-0.node.dc1.consul",
@@ -115,7 +115,7 @@ describe("fitResponse", () => {
 		expect(fitted.answers).toHaveLength(7);
 	});
 
-	it("is never above the limit unless one answer is, and drops no answer that would fit", () => {
+	it("never exceeds the limit unless a single answer does, and drops no answer that would fit", () => {
 		const sizes = fc.integer({ min: 0, max: 65_535 });
 		const types = fc.constantFrom<number>(recordType.A, recordType.SRV);
 		const cases = fc.tuple(types, fc.integer({ min: 1, max: 300 }), fc.option(sizes, { nil: undefined }), fc.boolean());
@@ -129,8 +129,8 @@ describe("fitResponse", () => {
 				expect(fitted.answers.length).toBeGreaterThanOrEqual(1);
 				if (fitted.answers.length > 1) expect(bytes).toBeLessThanOrEqual(bytesMax);
 				if (fitted.truncated && bytesMax > 512) {
-					// Measure the cut answer with one more record. Consul subtracts the UDP header from the size, and a cut answer
-					// has no OPT record.
+					// Measure the truncated answer with one more record. Consul subtracts the UDP header from the size, and a
+					// truncated answer has no OPT record.
 					const oneMore = message(type, fitted.answers.length + 1);
 					expect(encodedBytes(oneMore, compress)).toBeGreaterThan(bytesMax - 8);
 				}

@@ -6,7 +6,7 @@ import { createProtection, hasProtected, type ProtectedService } from "./protect
 
 type Status = "passing" | "warning" | "critical";
 
-/** A service whose instances have one check each. `set` changes them, and the next read sees it. */
+/** Creates a service whose instances have one check each. `set` changes their statuses, which the next read sees. */
 function serviceWith(share: number, ...statuses: readonly Status[]) {
 	const clock = new FakeClock();
 	const changes: ProtectedService[] = [];

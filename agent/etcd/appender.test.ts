@@ -13,7 +13,7 @@ it("continues after an older state from a backup has replaced a batch that was w
 	const replica = {
 		position: { index: 1, batch: "0000000000000000" },
 		deliver: async (batch: Batch) => void written.push(batch),
-		// The position stays that of the backup.
+		// The replica stays at the backup's position.
 		catchUp: async () => appender.reloaded(),
 	};
 	const appender = new Appender<number>({

@@ -7,7 +7,7 @@ import { type Journey, MemoryEtcd } from "./testing/memory-etcd.ts";
 
 const lost = Number.POSITIVE_INFINITY;
 
-/** Servers on an etcd in memory, in simulated time. */
+/** Creates servers that use an in-memory etcd and simulated time. */
 function cluster() {
 	const clock = new FakeClock();
 	const etcd = new MemoryEtcd(clock);
@@ -42,7 +42,7 @@ function cluster() {
 	return { clock, etcd, server };
 }
 
-/** A leader, and a second server that follows it. */
+/** Starts a leader and one follower. */
 async function pair() {
 	const world = cluster();
 	const [first, second] = [world.server("s1"), world.server("s2")];
@@ -64,7 +64,7 @@ it("a leader whose lease has ended refuses a write, also before its timer fires"
 	expect(outcome()).toBe("NO_LEADER");
 });
 
-describe("a leader whose batch gets no answer", () => {
+describe("a leader whose batch gets no response", () => {
 	it("finds its batch in the log, and acknowledges it once", async () => {
 		const { clock, first, second } = await pair();
 		first.journey.answerMs = lost;
@@ -91,7 +91,7 @@ describe("a leader whose batch gets no answer", () => {
 		expect(second.machine.items).toEqual([]);
 	});
 
-	it("reports an unknown outcome after 10 s, also if etcd does not answer at all", async () => {
+	it("reports an unknown outcome after 10 s, even if etcd never responds", async () => {
 		const { clock, first } = await pair();
 		first.journey.requestMs = lost;
 		const outcome = first.propose("a");

@@ -162,7 +162,7 @@ const command: fc.Arbitrary<Command> = fc.oneof(
 	}),
 );
 
-/** Encodes a text of less than 16,384 bytes. Commands and snapshots encode it in the same way. */
+/** Encodes a string of less than 16,384 bytes, the way commands and snapshots do. */
 function textOf(text: string): number[] {
 	const bytes = [...Buffer.from(text)];
 	const { length } = bytes;

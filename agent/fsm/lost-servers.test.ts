@@ -42,7 +42,7 @@ it("removes the servers that an operator has declared lost, and no client", () =
 	expect(removedOf(store)).toEqual(["b", "c"]);
 });
 
-it("removes nobody if the list of the remaining servers has none of this cluster", () => {
+it("removes no server if none of the listed remaining servers belongs to this cluster", () => {
 	const store = storeWithAgents();
 	removeLostServers(store, 2, ["x"]);
 	expect(removedOf(store)).toEqual([]);

@@ -9,6 +9,6 @@ it("copies values that do not change with each other or with their source", () =
 		expect(copies[size]).toHaveLength(size);
 		expect(copies[size]?.every((byte) => byte === (size & 0xff))).toBe(true);
 	}
-	// A small value keeps only a little more in memory than itself.
+	// A small value retains little more memory than its own size.
 	for (const { buffer, length } of copies) expect(buffer.byteLength).toBeLessThanOrEqual(Math.max(1024, length));
 });

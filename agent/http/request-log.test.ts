@@ -37,7 +37,7 @@ describe("log and metrics", () => {
 			new RegExp(`\\[DEBUG\\] Request finished: method=GET url=${url} from=127\\.0\\.0\\.1:\\d+ latency=\\S+\n$`);
 		expect(await told("/v1/kv/a")).toMatch(line("/v1/kv/a"));
 		expect(await told("/v1/kv/a?x=1&token=secret")).toMatch(line('"/v1/kv/a\\?x=1&token=<hidden>"'));
-		// This route is not quick, so the request passes through node:http.
+		// This route has no fast path, so the request passes through node:http.
 		expect(await told("/v1/agent/self?token=secret")).toMatch(line('"/v1/agent/self\\?token=<hidden>"'));
 		expect(await told("/v1/kv/a?to%6ben=secret")).not.toContain("secret");
 	});

@@ -53,7 +53,7 @@ async function catalog(clock: FakeClock): Promise<Endpoints> {
 
 const steps = fc.array(
 	fc.oneof(
-		// Containers that start or stop, which is the truth. If `heard` is false, the registrator misses the event.
+		// A container starts or stops; this is the ground truth. If `heard` is false, the registrator misses the event.
 		fc.record({
 			act: fc.constant("run" as const),
 			id: fc.constantFrom(...containers),
@@ -62,7 +62,7 @@ const steps = fc.array(
 		}),
 		fc.record({ act: fc.constant("stop" as const), id: fc.constantFrom(...containers), heard: fc.boolean() }),
 		fc.record({ act: fc.constant("resync" as const) }),
-		// The agent stops in an orderly way or by a power failure, and starts again.
+		// The agent shuts down cleanly or loses power, and then restarts.
 		fc.record({ act: fc.constant("restart" as const), crash: fc.boolean() }),
 		// Another client changes the catalog, or the leader is unreachable for a while.
 		fc.record({ act: fc.constant("tamper" as const), id: fc.constantFrom(...containers, "stranger") }),
@@ -72,7 +72,10 @@ const steps = fc.array(
 	{ maxLength: 40 },
 );
 
-/** Simulates an agent with its disk, a catalog that is sometimes unreachable, and a registrator that knows which containers run. */
+/**
+ * Simulates an agent with its disk, a catalog that is sometimes unreachable, and a registrator that knows which
+ * containers run.
+ */
 async function play(schedule: typeof steps extends fc.Arbitrary<infer Steps> ? Steps : never, seed: number) {
 	const clock = new FakeClock();
 	const random = fakeRandom(seed);

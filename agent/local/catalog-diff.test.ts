@@ -3,7 +3,10 @@ import type { ServiceContent } from "../endpoints/index.ts";
 import { serviceContent } from "../state/testing/records.ts";
 import { isInSync, unitChanges } from "./catalog-diff.ts";
 
-/** Another value for each field. A field that is added later is compared without a change of the code. */
+/**
+ * A different value for each field. `later` checks that a field added in the future is compared without any code
+ * change.
+ */
 const others: Partial<ServiceContent> & { readonly later: string } = {
 	later: "value",
 	service: "shop",

@@ -96,7 +96,7 @@ async function shown(endpoints: Endpoints): Promise<Record<string, string[]>> {
 	return lines;
 }
 
-/** Returns the same of the agent's local state. */
+/** Returns the agent's local state in the same format. */
 function wanted(agent: RunningLocalAgent): Record<string, string[]> {
 	const checks = [...agent.checks().values()].map(({ current }) => current);
 	const of = (id: string) =>
@@ -204,7 +204,7 @@ describe("local agent", () => {
 		const register: Endpoints["catalog"]["register"] = (...given) =>
 			hasLeader ? endpoints.catalog.register(...given) : Promise.reject(new DiscoError("NO_LEADER", "no leader"));
 		const agent = await start({ endpoints: { ...endpoints, catalog: { ...endpoints.catalog, register } } });
-		// The clock stands still, so a registration that waited for the catalog would never end.
+		// The clock is frozen, so a registration that waited for the catalog would never finish.
 		await agent.inBatch(async (batch) => {
 			for (let count = 0; count < 20; count++) await batch.registerService(service(`app-${count}`), [], api);
 		});
@@ -323,7 +323,7 @@ describe("local agent", () => {
 		await follow("nowhere", "n9");
 		await follow("own", "N1");
 		await clock.advanceAsync(1_000);
-		// These are the texts of the real Consul 1.14.4.
+		// These messages come from the real Consul 1.14.4.
 		expect(shows("far")).toBe("passing: No checks found.");
 		expect(shows("missing")).toBe("critical: Service none could not be found on node n2");
 		expect(shows("nowhere")).toBe("critical: Node n9 could not be found");
@@ -426,7 +426,9 @@ describe("local agent", () => {
 		let store: LocalAgentOptions["store"];
 		let hasLeader: boolean;
 
-		/** Returns endpoints like those of a server, which answers stale reads of services from its own state without a leader. */
+		/**
+		 * Returns endpoints that act like a server without a leader, which serves stale service reads from its own state.
+		 */
 		function needingLeader(): Endpoints {
 			const ifLeader =
 				<Asked extends unknown[], Result>(method: (...asked: Asked) => Promise<Result>) =>
@@ -466,7 +468,7 @@ describe("local agent", () => {
 			expect(await doubted({ containerOwner: "n1", trustsContainers: true })).toEqual([]);
 		});
 
-		it("answers with its address only after it was confirmed, also without a leader", async () => {
+		it("returns its address only after it has been confirmed, even without a leader", async () => {
 			const agent = await start({ store, endpoints: needingLeader() });
 			const { health } = agent.withoutOldAddresses(endpoints);
 			const ask = async (name: string) => {

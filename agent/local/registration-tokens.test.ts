@@ -17,7 +17,7 @@ const tokens: AgentTokens = {
 	forFileRegistrations: () => "file",
 };
 
-/** Writes to a catalog that only remembers what it was asked, and with which token. Tokens in `refused` have no rights. */
+/** Writes to a fake catalog that only records each request and its token. Tokens in `refused` have no permissions. */
 function setUp(agentTokens = tokens) {
 	const writes: string[] = [];
 	const refused = new Set<string>();
@@ -82,7 +82,7 @@ describe("writes to the catalog", () => {
 		expect(refused.size).toBe(0);
 	});
 
-	it("send checks with another token separately, so that they do not get the service's rights", async () => {
+	it("send checks with another token separately, so that they do not get the service's permissions", async () => {
 		const { writer, writes, addService, addCheck } = setUp();
 		addService("web", "own");
 		addCheck("a", "web", "own");

@@ -4,7 +4,7 @@ import { storedCheck, storedService, storedTtlState } from "./stored-records.ts"
 const check = { checkId: "c", name: "c" };
 const plan = { kind: "tcp", intervalMs: 1000, content: check };
 
-describe("a record of the data folder", () => {
+describe("a record in the data directory", () => {
 	it("gets the fields that an older version did not write", () => {
 		expect(storedService({ content: { id: "a", service: "web" } })).toEqual({
 			content: {

@@ -70,7 +70,7 @@ it.each([5, 60])("does not start without the newest of its segments, after %i wr
 		code: "LOG_CORRUPT",
 		message: expect.stringContaining(`raft/${newest} is missing`),
 	});
-	// The way out of the message, for a single server.
+	// Apply the remedy that the error message suggests for a single server.
 	await disk.remove("raft/vote");
 	expect((await start(disk)).state().length).toBeLessThan(count + 3);
 });

@@ -12,7 +12,7 @@ const timings = {
 };
 const command = (text: string) => new TextEncoder().encode(text);
 
-/** Starts servers with one clock and returns them when one of them leads. */
+/** Starts servers that share one clock, and returns them once a leader is elected. */
 async function cluster(ids: readonly string[]) {
 	const clock = new FakeClock();
 	const logs = new Map<string, RaftLog<string>>();
@@ -65,7 +65,7 @@ async function cluster(ids: readonly string[]) {
 it("a single server with a full disk refuses writes with the reason, and accepts them again when there is space", async () => {
 	const { clock, leader, changes, start } = await cluster(["a"]);
 	const { disk, log } = await leader();
-	// A part of the entry still fits.
+	// Part of the entry still fits.
 	disk.sizeBytesMax = disk.sizeBytes + 10;
 	const waiting = log.propose(command("first"));
 	waiting.catch(() => undefined);
@@ -115,7 +115,7 @@ it("a server writes deleted files again when a full disk has space, though more 
 	await disk.remove("raft/raft.db");
 	disk.sizeBytesMax = disk.sizeBytes;
 	expect(await log.restoreFiles()).toEqual(["raft.db"]);
-	// The others store the write, but this server cannot apply it yet, and hands over.
+	// The others store the write, but this server cannot apply it yet, so it transfers its leadership.
 	const outcome = log.propose(command("stored by the others")).catch(errorCode);
 	await clock.advanceAsync(3_000);
 	expect(await outcome).toBe("LEADERSHIP_LOST");

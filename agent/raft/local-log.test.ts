@@ -44,7 +44,7 @@ describe("the local log", () => {
 		expect(operations).toEqual(["append", "sync"]);
 	});
 
-	it("answers only after the sync", async () => {
+	it("acknowledges a write only after the sync", async () => {
 		let release: () => void = () => undefined;
 		let slow = false;
 		const disk = new FakeDisk({
@@ -207,7 +207,7 @@ describe("the local log", () => {
 			});
 		});
 
-		it("another program's database is refused, our former name of the layout is taken over", async () => {
+		it("rejects another program's database, but accepts our previous format marker", async () => {
 			const disk = new FakeDisk();
 			await disk.writeAtomic("raft/raft.db", new Uint8Array(4096).fill(7));
 			await expect(started(disk)).rejects.toMatchObject({
@@ -273,7 +273,7 @@ async function crashRounds(seed: number): Promise<void> {
 		const machine = new Machine();
 		const log = new LocalLog({ disk, dir: "raft", random, machine, snapshotAfterEntries: between(random, 3, 30) });
 		const starting = log.start();
-		// In some rounds, the crash comes during the recovery.
+		// In some rounds, the crash happens during recovery.
 		const impatient = random.next() < 0.2;
 		if (impatient) await turns(between(random, 0, 120));
 		else await starting;

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { DiscoError } from "../../lib/errors.ts";
 import { Proposals } from "./proposals.ts";
 
-/** Returns proposals, and what their callers got so far. */
+/** Returns the proposals, and the results that their callers have received so far. */
 function recorded() {
 	const proposals = new Proposals<string>();
 	const outcomes: string[] = [];

@@ -105,7 +105,7 @@ class Servers {
 }
 
 describe("the log of several servers", () => {
-	it("applies in order, answers with index and result, and followers have the same", async () => {
+	it("applies in order, returns the index and the result, and replicates to followers", async () => {
 		const servers = new Servers();
 		const leader = await servers.cluster(["a", "b", "c"]);
 		const replies = await servers.during(Promise.all(["x", "y"].map((each) => leader.propose(bytes(each)))));
@@ -140,7 +140,7 @@ describe("the log of several servers", () => {
 		expect(again.bootstrap({ servers: [{ id: "z", address: "z:1", voter: true }] })).toBe(false);
 	});
 
-	it("one server alone leads at once, also when it comes back: there is nobody to wait for", async () => {
+	it("a single server becomes the leader immediately, even after a restart, because it has no peers to wait for", async () => {
 		const servers = new Servers();
 		const log = await servers.start("a");
 		log.bootstrap({ servers: [{ id: "a", address: "a:8300", voter: true }] });
@@ -195,7 +195,7 @@ describe("the log of several servers", () => {
 		);
 	});
 
-	it("one server alone follows nobody: the leader of another cluster is told no and changes nothing", async () => {
+	it("a single server never follows: it rejects the leader of another cluster and stays unchanged", async () => {
 		const servers = new Servers();
 		const log = await servers.cluster(["a"]);
 		await servers.during(log.propose(bytes("x")));
@@ -371,7 +371,7 @@ describe("the log of several servers", () => {
 			}
 		}
 		const leader = await servers.cluster(["a"], { machine: new Counting() });
-		// The state needs more than eight entries, after which there is a pause.
+		// The state takes more than eight entries, and the restore yields after eight.
 		const pieces =
 			JSON.stringify([[900, "long".repeat(1_100_000)]])
 				.match(/.{1,500000}/g)
@@ -380,7 +380,7 @@ describe("the log of several servers", () => {
 		expect(turns).toBe(1);
 	});
 
-	it("peers.json begins anew with the servers that are left", async () => {
+	it("peers.json restarts the cluster with the remaining servers", async () => {
 		const servers = new Servers();
 		const leader = await servers.cluster(["a", "b", "c"]);
 		await servers.during(leader.propose(bytes("x")));

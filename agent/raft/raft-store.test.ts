@@ -72,7 +72,7 @@ describe("Raft's store", () => {
 		const vote = (await disk.read(`${dir}/vote`)) as Uint8Array;
 		await store.installSnapshot(head(9, 1), []);
 		await store.close();
-		// The older version does not update the segment in this file.
+		// The older version does not update the segment that this file refers to.
 		await disk.writeAtomic(`${dir}/vote`, vote);
 		expect((await open(disk)).restored).toMatchObject({ snapshot: { index: 9 }, entries: [] });
 	});
@@ -96,7 +96,7 @@ describe("Raft's store", () => {
 		const disk = new FakeDisk();
 		const { store } = await open(disk);
 		const count = 150_000;
-		// One segment must be able to have more entries than a function can have arguments.
+		// A segment must be able to hold more entries than a function call can take arguments.
 		await store.append(Array.from({ length: count }, (_, at) => entry(at + 1, 1, "x")));
 		await store.saveHardState({ term: 1, votedFor: undefined });
 		await store.close();
@@ -170,13 +170,13 @@ describe("Raft's store", () => {
 		).toHaveLength(2);
 	});
 
-	it("does not take a segment that it removes for one that somebody deleted", async () => {
+	it("does not mistake a segment that it is removing for one that was deleted externally", async () => {
 		const disk = new FakeDisk();
 		const { store } = await open(disk);
 		await store.append([entry(1, 1), entry(2, 1)]);
 		await store.takeSnapshot(head(2, 1), [Uint8Array.of(1)], () => 0);
 		await store.append([entry(3, 1)]);
-		// The disk has removed the segment, but takes long to confirm it.
+		// The disk has removed the segment, but is slow to confirm it.
 		const removed: string[] = [];
 		let confirm = () => {};
 		const confirmed = new Promise<void>((resolve) => {

@@ -151,7 +151,7 @@ describe("Raft over streams", () => {
 		let asked = 0;
 		const handle = () => (asked++ === 0 ? first : Promise.reject(new Error("refused")));
 		const served = serveRaftStream(connection, { self: from, handle });
-		// An unhandled rejection would end the process here.
+		// An unhandled rejection would crash the process here.
 		await new Promise((resolve) => setImmediate(resolve));
 		expect(asked).toBe(2);
 		expect(closed).toBe(false);

@@ -16,7 +16,7 @@ async function logPath(disk: FakeDisk): Promise<string> {
 	return `${dir}/${name}`;
 }
 
-/** Numbers of zeros at the end of a file, which a server leaves there if it is killed. */
+/** How many zeros a killed server leaves at the end of the file. */
 it.each([0, 2_000])(
 	"a changed bit in any synced entry is found, also in the last ones (%i zeros follow)",
 	async (reservedBytes) => {
@@ -121,7 +121,10 @@ it("a write that a full disk cut short does not stay in front of a new segment",
 	expect((await open(disk)).restored.entries.map(({ index }) => index)).toEqual([1, 2]);
 });
 
-/** Returns how often the reader of a segment pauses whose only entry is unfinished, and has a value that repeats these bytes. */
+/**
+ * Counts how often the reader pauses on a segment whose only entry is incomplete and has a value that repeats these
+ * bytes.
+ */
 async function pausesFor(repeated: Uint8Array): Promise<number> {
 	const batch = encodeBatch([{ type: "command", term: 1, index: 1, command: Buffer.alloc(256 * 1024, repeated) }], 9);
 	const file = Buffer.concat([encodeSegmentHeader({ firstIndex: 1, salt: 9 }), batch.subarray(0, -1)]);

@@ -34,7 +34,7 @@ class List implements StateMachine<number> {
 	}
 }
 
-/** Creates a folder with the former layout, and returns it with the commands in it. */
+/** Creates a data directory in the previous layout, and returns it together with the commands that it contains. */
 async function previous(random: Random, delay?: (operation: DiskOperation) => Promise<void>) {
 	const disk = new FakeDisk(delay === undefined ? {} : { delay });
 	const machine = new List();
@@ -70,7 +70,7 @@ function raftLog(disk: FakeDisk) {
 	return { log, machine };
 }
 
-/** Starts the log, and expects that this server leads alone, has all items, and accepts a new one. */
+/** Starts the log, and expects this server to be the sole leader, to have all items, and to accept a new one. */
 async function expectUpgraded(disk: FakeDisk, items: readonly string[]): Promise<void> {
 	const { log, machine } = raftLog(disk);
 	await log.start();
@@ -126,8 +126,8 @@ describe("the log of a single server", () => {
 });
 
 /**
- * Runs the upgrade once for each element of `steps`, and cuts the power after that many disk operations. Returns the number of operations
- * of the last run.
+ * Runs the upgrade once for each element of `steps`, and cuts the power after that many disk operations. Returns the
+ * number of operations of the last run.
  */
 async function crashingAt(seed: number, steps: readonly number[]): Promise<number> {
 	let stepsLeft = Number.POSITIVE_INFINITY;

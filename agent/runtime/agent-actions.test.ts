@@ -14,7 +14,7 @@ const maintenance: PendingAction = {
 	reason: "new disk",
 };
 
-/** Creates an agent with the service `web-1`, for which `waiting` are waiting at the servers. */
+/** Creates an agent with the service `web-1`. `waiting` lists the actions that are pending for it on the servers. */
 function start(waiting: readonly PendingAction[]) {
 	const clock = new FakeClock();
 	const calls: unknown[] = [];
@@ -52,7 +52,7 @@ it("does the actions that wait for this agent, with the token of the service, an
 	notified();
 	await clock.advanceAsync(0);
 	expect(calls).toEqual([["web-1", true, "new disk", "t"]]);
-	// The permission for the second one was checked for another service.
+	// The second action fails, because its permission was checked for a different service.
 	expect(outcomes.sort()).toEqual([
 		["1", ""],
 		["2", "SERVICE_UNKNOWN"],

@@ -7,7 +7,7 @@ import { nodeClock, nodeDisk } from "../../lib/node/index.ts";
 import { createDiskStore } from "../local/index.ts";
 import { consulRecords } from "./consul-records.ts";
 
-it("takes over the services and checks in the data folder of a Consul agent", async () => {
+it("takes over the services and checks in a Consul agent's data directory", async () => {
 	const { files } = JSON.parse(readFileSync("agent/runtime/consul-agent-files.json", "utf8")) as {
 		readonly files: Readonly<Record<string, unknown>>;
 	};

@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
 import { openDataDir } from "./data-directory.ts";
 
-/** Hides /proc, which a Mac does not have, until the end of the test. */
+/** Hides /proc until the end of the test, to simulate macOS. */
 function hideProc(): void {
 	const { existsSync, readFileSync } = fs;
 	const isHidden = (path: unknown) => String(path).startsWith("/proc/");
@@ -25,10 +25,10 @@ function hideProc(): void {
 
 const open = (dir: string) => openDataDir(dir, "", async () => undefined, silentLogger);
 
-/** Returns the process ID of a child that has ended, so no process has it. */
+/** Returns the PID of a child that has exited, so that no running process has it. */
 const endedPid = () => spawnSync("true").pid;
 
-describe("the lock of a data folder", () => {
+describe("the lock on a data directory", () => {
 	it.each([
 		["on this machine", { host: hostname() }, false, true],
 		["in another container", { host: "other" }, false, false],
@@ -50,7 +50,7 @@ describe("the lock of a data folder", () => {
 	});
 });
 
-it("replaces a file where a folder of registrations must be, and refuses one where the log must be", async () => {
+it("replaces a file where a registration directory must be, and rejects one where the log must be", async () => {
 	const dir = mkdtempSync(join(tmpdir(), "disco-files-"));
 	mkdirSync(join(dir, "checks"));
 	for (const name of ["services", "checks/state"]) writeFileSync(join(dir, name), "x");

@@ -13,7 +13,7 @@ afterEach(() => {
 	rmSync(dir, { recursive: true });
 });
 
-it("opens a folder on a file system without locks, also if flock ends as if the lock were taken", async () => {
+it("opens a directory on a file system without locks, even if flock exits as if the lock were taken", async () => {
 	writeFileSync(join(dir, "flock"), "#!/bin/sh\necho 'flock: Bad file descriptor' >&2\nexit 1\n", { mode: 0o755 });
 	vi.stubEnv("PATH", `${dir}:${process.env["PATH"]}`);
 	const lock = await lockDir(dir);

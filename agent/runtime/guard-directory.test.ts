@@ -36,7 +36,7 @@ async function world(registrationCount = 0) {
 	return { dir, lines, calls, look: guard.check };
 }
 
-it("writes the files of a deleted folder again, and locks it again", async () => {
+it("rewrites the files of a deleted directory, and locks it again", async () => {
 	const { dir, lines, look } = await world();
 	expect(lines).toEqual([]);
 	rmSync(dir, { recursive: true });
@@ -54,7 +54,7 @@ it("writes the files of registrations again if they are missing for longer than 
 	expect(calls).toEqual(["save"]);
 });
 
-it("stops the agent if another one has taken the folder over, and writes nothing", async () => {
+it("stops the agent if another one has taken over the directory, and writes nothing", async () => {
 	const { dir, lines, calls, look } = await world();
 	rmSync(join(dir, "node-id"));
 	writeFileSync(join(dir, "lock"), JSON.stringify({ pid: 7, started: "1", host: "other" }));
@@ -64,7 +64,7 @@ it("stops the agent if another one has taken the folder over, and writes nothing
 	expect(readdirSync(dir)).not.toContain("node-id");
 });
 
-it("stays the owner of the folder if only the files in it are deleted", async () => {
+it("stays the owner of the directory if only the files in it are deleted", async () => {
 	const { dir, calls, look } = await world();
 	const members = join(dir, "serf", "local.snapshot");
 	mkdirSync(join(dir, "serf"));

@@ -12,12 +12,12 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-/** `stage` is that of a secure cluster that was open before. */
+/** `stage` is the stage of a cluster that is being migrated from open to secure. */
 const start = (nodeId: string, datacenter: string, stage?: ClusterStage) =>
 	requireLog(dir, { nodeId, datacenter, identity: stage && ({ stage } as Identity) });
 
 it("refuses to start a server whose log is gone, unless it has a new identity", async () => {
-	// A new server, and one whose folder is from an older version.
+	// A new server, and one whose data directory is from an older version.
 	const { begun } = await start("a", "dc1");
 	mkdirSync(join(dir, "raft"));
 	writeFileSync(join(dir, "raft/vote"), "");
@@ -46,7 +46,7 @@ it("refuses to start a server with the log of another datacenter", async () => {
 		message: expect.stringContaining("Start it with -datacenter=dc1"),
 	});
 	await start("a", "dc1");
-	// The datacenter gets another name.
+	// The datacenter is renamed.
 	rmSync(join(dir, "raft-id"));
 	await (await start("a", "dc2")).begun();
 	await start("a", "dc2");
@@ -58,13 +58,13 @@ it("does not open the data of a secure cluster without access control", async ()
 	await (await start("a", "dc1", "required")).begun();
 	await start("a", "dc1");
 	await (await start("a", "dc1", "enforced")).begun();
-	// The cluster has gone back by a stage.
+	// The cluster has gone back one stage.
 	await start("a", "dc1", "counted");
 	await expect(start("a", "dc1")).rejects.toMatchObject({
 		code: "IDENTITY_MISSING",
 		message: expect.stringMatching(/identity.json is missing.*Restore the file/),
 	});
-	// The way out of the message.
+	// Apply the remedy that the error message suggests.
 	rmSync(join(dir, "raft-id"));
 	await start("a", "dc1");
 });

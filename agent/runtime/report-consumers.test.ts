@@ -13,7 +13,7 @@ const watching = {
 	use: { Kind: "key", Name: "a" },
 } as const;
 
-/** Starts reports whose attempts are counted. `failure` is the error of each one. */
+/** Starts reporting and counts the attempts. If `failure` is given, every attempt fails with it. */
 function start(build: string, failure?: string, refusesRenewals = false) {
 	const clock = new FakeClock();
 	const log = new ConsumerLog(clock, "n1");

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { createUsedTime } from "./request-queue.ts";
 
-it("counts the processor time of the process, but no more than the real time while several threads are busy", () => {
+it("counts the process's CPU time, but no more than the elapsed time while several threads are busy", () => {
 	const clock = new FakeClock();
 	let processMs = 0;
 	const usedMs = createUsedTime(clock, () => processMs);

@@ -102,7 +102,7 @@ async function startServer(
 	return { port: listener.local.port, tls, lines, raft };
 }
 
-/** Answers like a restore: only after the peer has ended its direction of the connection. */
+/** Replies the way a restore does: only after the peer has half-closed the connection. */
 async function echoAtEnd(connection: Connection): Promise<void> {
 	const chunks: Uint8Array[] = [];
 	for await (const chunk of connection.incoming) chunks.push(chunk);
@@ -177,7 +177,7 @@ describe("TLS between agents", () => {
 		});
 		await once(socket, "secureConnect");
 		if (text === "") {
-			// The server answers a yamux ping.
+			// The server replies to a yamux ping.
 			socket.write(Buffer.from("000200010000000000000007", "hex"));
 			const [response] = await once(socket, "data");
 			expect(response.toString("hex")).toBe("000200020000000000000007");
@@ -287,7 +287,7 @@ describe("TLS between agents", () => {
 		await connection.close();
 	});
 
-	it("accepts clients of a second authority, but not as servers", async () => {
+	it("accepts clients signed by a second CA, but not as servers", async () => {
 		const server = await startServer(configOf(serverPair, verifyAll));
 		server.tls.acceptClientsOf([others.cert]);
 		const posing = configOf(others.issue(["server.dc1.consul", "client.dc1.consul"]), verifyAll);
@@ -350,7 +350,7 @@ describe("TLS between agents", () => {
 		await other.connection.close();
 	});
 
-	it("replaces its connections to servers when it does not trust one of the authorities any more", async () => {
+	it("replaces its connections to servers when it stops trusting one of the CAs", async () => {
 		const server = await startServer(configOf(serverPair, verifyAll));
 		const client = clientOf(configOf(clientPair, verifyAll, ours.cert), server);
 		const both = { ca: [ours.cert, others.cert], cert: clientPair.cert, key: clientPair.key };
@@ -425,7 +425,7 @@ describe("hostile peers", () => {
 		const sockets = await Promise.all(Array.from({ length: 100 }, () => plainSocket(server.port)));
 		await Promise.all(
 			sockets.map((socket) => {
-				// Send a yamux ping. After its answer, the connection has no time limit.
+				// Send a yamux ping. Once it has been acknowledged, the connection has no time limit.
 				socket.write(Buffer.from("04000200010000000000000007", "hex"));
 				return once(socket, "data");
 			}),

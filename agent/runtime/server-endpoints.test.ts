@@ -56,7 +56,7 @@ describe("blocking queries", () => {
 		expect(waiting.value?.index).toBeGreaterThan(index);
 	});
 
-	it("answers with what is there when the wait is over, at the earliest after maxWaitMs, at the latest a sixteenth later", async () => {
+	it("returns the current result when the wait ends, between maxWaitMs and a sixteenth later", async () => {
 		const { endpoints, clock } = await startServer();
 		await endpoints.kv.write(put("a", "1"), write);
 		const waiting = outcomeOf(endpoints.kv.get("a", { ...at, minIndex: 99, maxWaitMs: 1600 }));
@@ -66,7 +66,7 @@ describe("blocking queries", () => {
 		expect(waiting.value).toMatchObject({ index: 2, knownLeader: true, lastContactMs: 0 });
 	});
 
-	it("answers at once when the index has passed already, and with index 0", async () => {
+	it("returns immediately if the index has already passed, and with index 0", async () => {
 		const { endpoints } = await startServer();
 		await endpoints.kv.write(put("a", "1"), write);
 		expect((await endpoints.kv.get("a", { ...at, minIndex: 1 })).index).toBe(2);
@@ -129,7 +129,7 @@ describe("reads and writes", () => {
 		expect((await endpoints.catalog.nodes({ ...at, consistency: "stale" })).value).toEqual([]);
 	});
 
-	it("reads a service at once only where a read would have no reason to wait or to fail", async () => {
+	it("reads a service synchronously only if a read would have no reason to wait or to fail", async () => {
 		const { endpoints, log } = await startServer();
 		await endpoints.catalog.register(registration("n1", { service: service("web", { tags: ["Blue"] }) }), write);
 		const now = endpoints.health.serviceNow;

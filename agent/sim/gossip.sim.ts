@@ -37,7 +37,7 @@ it("the same seed is the same run", async () => {
 	expect(first.eventCount).toBeGreaterThan(100);
 });
 
-it("members whose messages are slow make nobody else be taken for failed; without Lifeguard they do", async () => {
+it("members with slow messages do not get healthy members declared failed, unless Lifeguard is off", async () => {
 	const jams = { seed: 7, nodeCount: 24, jammedShare: 0.1, jamMs: 8_000, freeMs: 50, minutes: 1 };
 	expect((await falseDeaths({ ...jams, lifeguard: true })).byOthers).toBe(0);
 	expect((await falseDeaths({ ...jams, lifeguard: false })).byOthers).toBeGreaterThan(10);

@@ -19,12 +19,12 @@ type Name = keyof typeof agents;
 const clients = ["c1", "c2"] as const;
 const hostOf = (name: Name) => `10.0.0.${Object.keys(agents).indexOf(name) + 1}`;
 
-/** Runs the gossip of two original servers, their client agents, and a server that is restored from a backup. */
+/** Starts a gossip pool with two original servers, their client agents, and a server restored from a backup. */
 async function startPool(seed: number) {
 	const simulation = new Simulation({ seed, faults, diskDelayMsMax: 0 });
 	/** The identity files, which survive crashes. */
 	const stored = new Map<Name, Allegiance>();
-	/** The incarnations to whose servers each agent would have sent writes, in order. */
+	/** For each agent, the cluster incarnations whose servers it would have sent writes to, in order. */
 	const used = new Map<Name, number[]>();
 	const reports = new Set<Name>();
 
@@ -84,7 +84,7 @@ async function startPool(seed: number) {
 			clock.after(500, write);
 		}
 		write();
-		// An agent that is off or cut off does not answer.
+		// An agent that is down or partitioned does not reply.
 		for (const other of others) serf.join([{ host: hostOf(other), port }], { ignoreOld: true }).catch(() => undefined);
 	}
 

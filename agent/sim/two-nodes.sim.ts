@@ -13,9 +13,9 @@ const faults = { delayMsMin: 1, delayMsMax: 80, lossRate: 0.2, duplicateRate: 0.
 type Delivered = Set<string>;
 
 /**
- * Starts a node that sends numbered parcels to its peer until each is acknowledged, stores received parcels in its log, and
- * acknowledges them when they are stored. This is enough to show the effects of loss, duplication, partitions, crashes and a slow
- * disk.
+ * Starts a node that sends numbered parcels to its peer until each is acknowledged, stores received parcels in its log,
+ * and acknowledges them when they are stored. This is enough to show the effects of loss, duplication, partitions,
+ * crashes and a slow disk.
  */
 async function startNode(
 	simulation: Simulation,
@@ -82,7 +82,7 @@ async function runSeed(seed: number): Promise<{ readonly hash: string; readonly 
 	simulation.weather.heal();
 	await simulation.run(15_000);
 
-	// Acknowledged parcels are never lost, and all parcels arrive once the network is whole.
+	// Acknowledged parcels are never lost, and all parcels arrive once the network has healed.
 	const everything = new Set([...stored.values()].flatMap((parcels) => [...parcels]));
 	for (const parcel of delivered) expect(everything, `seed ${seed}: ${parcel} was acknowledged`).toContain(parcel);
 	expect(delivered.size, `seed ${seed}: everything arrives`).toBe(2 * parcelCount);

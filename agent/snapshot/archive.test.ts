@@ -47,7 +47,10 @@ describe("a snapshot archive", () => {
 	});
 });
 
-/** Replaces the first occurrence of `from`. `fixHeader`: the text is in a tar header, whose checksum is corrected afterwards. */
+/**
+ * Replaces the first occurrence of `from`. Set `fixHeader` if the text is in a tar header, so that its checksum is
+ * corrected afterwards.
+ */
 function edit(archive: Buffer, from: string, to: string, fixHeader = false): Buffer {
 	const tar = gunzipSync(archive);
 	const at = tar.indexOf(from);

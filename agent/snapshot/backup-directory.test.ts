@@ -20,7 +20,7 @@ afterEach(() => rm(dir, { recursive: true }));
 
 const valueBytes = 300_000;
 
-/** Returns the snapshots of a state with one large key, by the hour at which they are taken. */
+/** Returns snapshots of a state with one large key, keyed by the hour at which they were taken. */
 async function snapshots() {
 	const { endpoints, store } = await startServer();
 	await endpoints.kv.write({ operation: "set", key: "a", value: randomBytes(valueBytes), flags: 0n }, write);
@@ -30,7 +30,7 @@ async function snapshots() {
 	});
 }
 
-/** A disk that contains only the folder. */
+/** A disk that contains only the backup directory. */
 const diskOf = (sizeBytes: () => number) => async () => ({
 	sizeBytes: sizeBytes(),
 	freeBytes: sizeBytes() - readdirSync(dir).reduce((sum, name) => sum + statSync(join(dir, name)).size, 0),

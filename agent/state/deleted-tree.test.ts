@@ -16,7 +16,7 @@ const deleteAll: TxnOperation = {
 	session: "",
 };
 
-/** Returns a store with keys in and next to the folder `app/`, and the slices that it schedules. */
+/** Returns a store with keys inside and next to the prefix `app/`, and the slices that it schedules. */
 function filled(): { readonly store: StateStore; readonly slices: (() => void)[] } {
 	const slices: (() => void)[] = [];
 	const store = new StateStore({ wakeSlices: (slice) => slices.push(slice), hashSecret: String });
@@ -39,7 +39,7 @@ const results = (store: StateStore) => [
 	store.counts().kv,
 ];
 
-it("has the same answers and snapshot as a store that deletes one key after another", async () => {
+it("has the same results and snapshot as a store that deletes one key after another", async () => {
 	const { store, slices } = filled();
 	const other = filled().store;
 	store.kvWrite(9_000, { operation: "delete-tree", prefix: "app/" }, origin);
@@ -55,7 +55,7 @@ it("has the same answers and snapshot as a store that deletes one key after anot
 	expect([...store.snapshot().records]).toEqual([...other.snapshot().records]);
 });
 
-/** Returns a snapshot's records as a text, with the lengths of their values. */
+/** Returns a snapshot's records as text, with the lengths of their values. */
 const content = (store: StateStore) =>
 	JSON.stringify([...store.snapshot().records], (_, value: unknown) =>
 		value instanceof Uint8Array ? value.length : typeof value === "bigint" ? String(value) : value,
@@ -66,7 +66,7 @@ it("has the same state in the end, whenever later writes come and whatever the h
 	const { store, slices } = filled();
 	const other = filled().store;
 	const both = [store, other];
-	// Values that fill the history, so that the order in which it forgets them matters.
+	// These values fill the history, so that its eviction order matters.
 	const value = new Uint8Array(100_000);
 	let index = 9_000;
 	const write = (make: () => KvWrite) => {
@@ -116,7 +116,7 @@ it("completes the delete within the next write or snapshot that does not wait", 
 	expect([...store.snapshot().records]).toEqual([...third.snapshot().records]);
 });
 
-it("wakes those who wait for a deleted key or for a prefix at or next to one, and nobody else", () => {
+it("wakes only the queries that watch a deleted key, or a prefix at or next to one", () => {
 	const { store, slices } = filled();
 	const woken: string[] = [];
 	const wait = (name: string, read: (watchSet: WatchSet) => unknown) => {
@@ -129,6 +129,6 @@ it("wakes those who wait for a deleted key or for a prefix at or next to one, an
 		wait(`prefix ${prefix}`, (watchSet) => withoutPause(store.kvList(prefix, watchSet)));
 	store.kvWrite(9_000, { operation: "delete-tree", prefix: "app/" });
 	while (slices.length > 0) slices.shift()?.();
-	// A prefix without keys follows the keys next to it, as in Consul.
+	// As in Consul, an empty prefix is affected by changes to its neighboring keys.
 	expect(woken.sort()).toEqual(["key app/12", "prefix ", "prefix app", "prefix app/12", "prefix app/none"]);
 });

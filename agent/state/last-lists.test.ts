@@ -16,7 +16,7 @@ const change = fc.record({
 	isRead: fc.boolean(),
 });
 
-/** Returns a store with long lists of keys and checks, which runs its slices immediately. */
+/** Returns a store that has long lists of keys and checks and runs its slices immediately. */
 function filled() {
 	const store = new StateStore({ wakeSlices: (slice) => void setImmediate(slice), hashSecret: String });
 	let index = 0;
@@ -47,7 +47,7 @@ function filled() {
 	return { store, act };
 }
 
-it("long lists are the same after any changes as those that are read anew", async () => {
+it("after any changes, long lists are the same as freshly read ones", async () => {
 	await fc.assert(
 		fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 25 }), async (changes) => {
 			const { store, act } = filled();
@@ -61,7 +61,7 @@ it("long lists are the same after any changes as those that are read anew", asyn
 				act(each);
 				if (each.isRead) await reads();
 			}
-			// These questions have the same answers, and nobody has asked them before.
+			// These queries have the same results, and have never been run before.
 			const { value: checks } = store.nodeChecks("n1");
 			const { index } = withoutPause(store.checksInState("any"));
 			const expected = [
@@ -69,7 +69,7 @@ it("long lists are the same after any changes as those that are read anew", asyn
 				{ index, value: checks },
 				{ index, value: checks.filter(({ status }) => status === "passing") },
 			];
-			// Vitest's own comparison takes seconds for as many records.
+			// Vitest's own comparison takes seconds for this many records.
 			expect(isDeepStrictEqual(await reads(), expected)).toBe(true);
 		}),
 		{ numRuns: 8 },

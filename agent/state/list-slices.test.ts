@@ -8,7 +8,9 @@ import { checkContent, serviceContent } from "./testing/records.ts";
 
 const [nodeCount, serviceCount, instanceCount, checksOfNode] = [100, 200, 1_500, 30];
 
-/** Returns a store with 1,500 instances and 4,500 checks, and runs its slices, with a change of the state in the first pause. */
+/**
+ * Returns a store with 1,500 instances and 4,500 checks. Runs its slices, and changes the state during the first pause.
+ */
 function filled({ services = serviceCount, instances = instanceCount, checks = checksOfNode } = {}) {
 	const slices: (() => void)[] = [];
 	const clock = hurriedClock((slice) => slices.push(slice));
@@ -65,7 +67,7 @@ it("lists that are read in slices are the same as those that are read in one pie
 	const change = () => {
 		for (const { register } of [one, other]) register(7, "v2");
 	};
-	// Vitest's own comparison takes seconds for as many records.
+	// Vitest's own comparison takes seconds for this many records.
 	const expectSame = (found: unknown, wanted: unknown) => expect(isDeepStrictEqual(found, wanted)).toBe(true);
 	expectSame(await finish(inSlices(store.services(), clock), change), withoutPause(other.store.services()));
 	const meta = { rack: "r1" };
@@ -164,7 +166,7 @@ it("wakes a query that began to wait while such a service was read", async () =>
 	expect(isWoken).toBe(true);
 });
 
-it("lists all services with a former index if one with many instances changes meanwhile, and then reads it again", async () => {
+it("lists all services with an earlier index if one with many instances changes meanwhile, and then reads it again", async () => {
 	const { clock, store, register, finish } = filled({ services: 1, instances: 2_100, checks: 0 });
 	const changedCount = (lists: typeof first.value) =>
 		lists.flat().filter(({ service }) => service.tags?.[0] === "v2").length;

@@ -35,18 +35,21 @@ const check = (row: CheckRow) => {
 };
 
 /**
- * A query that is compared with the model. An answer is "missing" if it is `undefined` or empty: its index may then move with the table's
- * without waking waiters.
+ * A query that is compared with the model. A result is "missing" if it is `undefined` or empty. Its index may then
+ * advance with the table's index without waking waiters.
  */
 interface Question {
 	readonly name: string;
 	ask(store: StateStore, watchSet?: WatchSet): { readonly index: number; readonly value: unknown };
-	/** Reduces the store's answer to the fields that are compared. */
+	/** Reduces the store's result to the fields that are compared. */
 	reduced(value: never): unknown;
 	model(model: Model): unknown;
-	/** The rows that move the index and wake waiters, if they are more than the answer: all rows of a table. */
+	/**
+	 * The rows that advance the index and wake waiters, if that is more than the result itself, such as all rows of a
+	 * table.
+	 */
 	follows(model: Model): unknown;
-	/** The source of the index while the answer is missing. `own`: the last change of the answer itself. */
+	/** Where the index comes from while the result is missing. `own` means the last change to the result itself. */
 	readonly missing:
 		| "own"
 		| "kv"
@@ -224,7 +227,7 @@ const questions: readonly Question[] = [
 
 const isMissing = (value: unknown) => value === undefined || (Array.isArray(value) && value.length === 0);
 
-// Few different names, so that the commands often affect the same records.
+// Use only a few names, so that the commands often affect the same records.
 const nodeName = fc.constantFrom("n1", "N1", "n2");
 const serviceId = fc.constantFrom("s1", "S1", "s2");
 const key = fc.constantFrom("a", "a/b", "a/b/c", "ab", "z");
@@ -252,7 +255,7 @@ const checkContent: fc.Arbitrary<CheckContent> = fc
 		status: fc.constantFrom("passing" as const, "critical" as const),
 		serviceName: fc.constantFrom("", "", "web", "DB"),
 		serviceTags: fc.constantFrom(null, [], ["t"]),
-		// A change of only this field is ignored.
+		// A change to only this field is ignored.
 		type: fc.constantFrom("", "ttl"),
 	})
 	.map((given) => ({
@@ -273,8 +276,8 @@ const registration: fc.Arbitrary<Registration> = fc
 		address: fc.constantFrom("10.0.0.1", "10.0.0.2"),
 		skipNodeUpdate: fc.boolean(),
 		service: fc.option(serviceContent, { nil: undefined }),
-		// Check IDs are unique, because a check that is written twice in one registration may change back: the index moves, but the answer
-		// stays the same.
+		// Check IDs are unique, because a check that is written twice in one registration may change back. The index would
+		// then advance while the result stays the same.
 		checks: fc.uniqueArray(checkContent, { maxLength: 2, selector: ({ checkId }) => checkId }),
 	})
 	.map(({ service, ...given }) => ({
@@ -465,18 +468,18 @@ function queryContent({ id, name, session, template }: Command & { do: "query" }
 	};
 }
 
-/** Follows the answer to one query through all commands. */
+/** Tracks the result of one query across all commands. */
 interface Follower {
 	readonly question: Question;
 	model: unknown;
-	/** Number of the last command that changed the answer. */
+	/** Number of the last command that changed the result. */
 	changedAt: number;
 	index: number;
 	value: unknown;
 	woken: boolean;
 }
 
-it("the store agrees with the model on answers, indexes, refusals and wake-ups, and survives a snapshot", () => {
+it("the store agrees with the model on results, indexes, rejections and wake-ups, and survives a snapshot", () => {
 	fc.assert(
 		fc.property(fc.array(command, { minLength: 1, maxLength: 40 }), (commands) => {
 			const slices: (() => void)[] = [];
@@ -521,7 +524,7 @@ function compare(
 	follower: Follower,
 	store: StateStore,
 	model: Model,
-	/** `passing`: a change may have been undone within the same command. */
+	/** If `passing` is true, a change may have been undone within the same command. */
 	now: { readonly at: number; readonly passing: boolean },
 ): void {
 	const { question: asked } = follower;
@@ -535,7 +538,7 @@ function compare(
 	if (changed || (now.passing && index === now.at)) follower.changedAt = now.at;
 
 	if (asked.missing === "own") expect(index, name).toBe(Math.max(1, follower.changedAt));
-	// Any named check may move this index.
+	// Any named check may advance this index.
 	else if (asked.missing === "named checks") expect(index, name).toBeGreaterThanOrEqual(follower.changedAt);
 	else if (!isMissing(expected)) expect(index, name).toBe(follower.changedAt);
 	else if (asked.missing === "kv" && asked.name.startsWith("key "))
@@ -544,7 +547,7 @@ function compare(
 	else expect(index, name).toBeGreaterThanOrEqual(Math.max(1, follower.changedAt));
 
 	if (changed) expect(follower.woken, `${name}: woken`).toBe(true);
-	// A prefix without keys follows the keys next to it, as in Consul.
+	// As in Consul, an empty prefix is affected by changes to its neighboring keys.
 	const followsOthers = asked.name.includes(" below ") && asked.missing === "kv" && isMissing(expected);
 	if (!changed && index === follower.index && !followsOthers)
 		expect(follower.woken, `${name}: left asleep`).toBe(false);

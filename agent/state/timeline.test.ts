@@ -7,7 +7,7 @@ import { timelineAgeMaxMs, timelineChangesMax } from "./timeline.ts";
 const minuteMs = 60_000;
 const at = (minute: number, author = ""): WriteOrigin => ({ timeMs: 1e12 + minute * minuteMs, author });
 
-/** Returns a store, and functions that write to it at a minute. */
+/** Returns a store, and functions that write to it at a given minute. */
 function start() {
 	const store = new StateStore({ wakeSlices: () => undefined, hashSecret: String });
 	let index = 10;
@@ -48,7 +48,7 @@ describe("the timeline", () => {
 		]);
 	});
 
-	it("has the values and authors of keys, and one entry for a folder", () => {
+	it("records the values and authors of keys, and one entry for a whole directory", () => {
 		const { store, set, kv, read } = start();
 		store.setKvHistoryRules([{ prefix: "app/", revisionsMax: 5 }]);
 		set(1, "app/port", "80", "anna");

@@ -83,7 +83,7 @@ describe("a transaction", () => {
 		expect(store.kvGet("a").value).toBeUndefined();
 	});
 
-	it("tells every operation that fails, changes nothing, and wakes nobody", () => {
+	it("reports every failed operation, changes nothing, and wakes no waiters", () => {
 		const { store, slices } = newStore();
 		const before = everything(store);
 		let woken = 0;

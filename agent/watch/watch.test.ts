@@ -30,7 +30,10 @@ async function serve(response: (request: IncomingMessage, response: ServerRespon
 	return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** Creates a fake agent that answers each query immediately with the next value. After the last value, it never answers again. */
+/**
+ * Creates a fake agent that responds to each query immediately with the next value. After the last value, it never
+ * responds again.
+ */
 function scripted(values: readonly string[]) {
 	let asked = 0;
 	return (_: IncomingMessage, response: ServerResponse) => {
@@ -160,7 +163,7 @@ it("the configuration's HTTP handler gets each result as JSON with its index", a
 		request.on("end", () => {
 			const { "x-consul-index": index, "content-type": type, "x-key": key } = request.headers;
 			got.push(`${request.method} ${index} ${type} ${key} ${body}`);
-			// The receiver refuses the first result with an error, which must not end the watch.
+			// The receiver rejects the first result with an error, which must not end the watch.
 			response.writeHead(got.length === 1 ? 500 : 200).end();
 			if (got.length === 2) both();
 		});

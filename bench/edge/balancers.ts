@@ -14,7 +14,10 @@ export interface Contender {
 
 const node = (program: string, ...args: string[]) => background(process.execPath, [`dist/${program}.js`, ...args]);
 
-/** The programs of the image disco-edge, with its version of HAProxy. `certificates` is a folder with site.pem. */
+/**
+ * Starts the programs of the disco-edge image, with its version of HAProxy. `certificates` is a directory that contains
+ * site.pem.
+ */
 export function startDisco(dir: string, certificates: string): Contender {
 	const agent = ["-server", "-bootstrap", `-data-dir=${dir}/agent`, "-bind=127.0.0.1"];
 	const balancer = [
@@ -77,12 +80,15 @@ export function startCaddy(dir: string, certificates: string, host: string, upst
 	};
 }
 
-/** Returns the processor time of all its processes. */
+/** Returns the CPU time of all of a contender's processes. */
 export function contenderCpuMs(contender: Contender): number {
 	return processesOf(contender).reduce((sum, pid) => sum + cpuMs(pid), 0);
 }
 
-/** Returns the memory of all its processes in MB, with shared pages divided among those that use them (PSS). */
+/**
+ * Returns the memory of all of a contender's processes in MB, with shared pages divided among the processes that use
+ * them (PSS).
+ */
 export function proportionalMb(contender: Contender): number {
 	const kilobytesOf = (pid: number) =>
 		Number(/^Pss: +(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, "utf8"))?.[1]);

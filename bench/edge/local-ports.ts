@@ -7,7 +7,7 @@ const postsPerSecond = 2_000;
 const durationMs = 70_000;
 const openMax = 64;
 
-/** Sends POSTs at a fixed rate, and describes how many local ports their connections to `target` have used at most. */
+/** Sends POSTs at a fixed rate, and reports the peak number of local ports used by their connections to `target`. */
 export async function localPortsReport(port: number, host: string, target: string): Promise<string> {
 	const agent = new Agent({ keepAlive: true });
 	const counts = { sent: 0, succeeded: 0, failed: 0 };

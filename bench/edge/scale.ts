@@ -1,6 +1,6 @@
 /**
- * Compares disco's balancer with Traefik at 500 and 5,000 routes, on loopback. disco reads services from an agent that is already running,
- * and Traefik reads a file. With certificates, each host has its own pair in a file.
+ * Compares disco's balancer with Traefik at 500 and 5,000 routes, on loopback. disco reads services from an agent that
+ * is already running, and Traefik reads a file. With certificates, each host has its own pair in a file.
  *
  *   npm run bench -- edge-scale [-- 500 5000 5000-tls]
  */
@@ -20,10 +20,13 @@ import { formatSpread, spread } from "../statistics.ts";
 import { type Contender, contenderCpuMs, proportionalMb } from "./balancers.ts";
 
 const additions = 5;
-/** The pause before each added route, in which the work for the last one can end. */
+/** Pause before each route is added, so that the work for the previous one can finish. */
 const calmMs = 1_500;
 const patienceMs = 120_000;
-/** Each TLS handshake costs this program more than it costs the balancer, so only every 25th host is asked with HTTPS. */
+/**
+ * Each TLS handshake costs this program more than it costs the balancer, so only every 25th host is requested over
+ * HTTPS.
+ */
 const secureStep = 25;
 
 /** A balancer that is ready to be started with its routes. */
@@ -148,7 +151,7 @@ function prepareTraefik(count: number, isSecure: boolean): Prepared {
 	};
 }
 
-/** Asks until the route answers with 200. */
+/** Polls until the route returns 200. */
 async function answered(contender: Contender, number: number, isSecure: boolean): Promise<void> {
 	const secure = async () =>
 		(await send({ host, ...contender }, `https://${nameOf(number)}/`, { ca: ca.certificate })).status;

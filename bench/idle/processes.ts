@@ -40,7 +40,7 @@ export function pssMb({ pid }: ProcessSample): number {
 	return (Number(kilobytes) * 1024) / 1e6;
 }
 
-/** Returns an empty text if the process has exited. */
+/** Returns an empty string if the process has exited. */
 function readProcessFile(pid: number, name: string): string {
 	try {
 		return readFileSync(`/proc/${pid}/${name}`, "utf8");

@@ -1,4 +1,7 @@
-/** Sends as many probes as possible to a member of a gossip pool (`HOST NODE SECONDS`), and prints the number of answers. */
+/**
+ * Sends as many probes as possible to a member of a gossip pool (`HOST NODE SECONDS`), and prints the number of
+ * replies.
+ */
 import { createSocket } from "node:dgram";
 import { messageType, ping } from "../../agent/gossip/wire/messages.ts";
 import { encode } from "../../lib/msgpack/index.ts";

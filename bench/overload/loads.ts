@@ -17,7 +17,7 @@ interface LoadResult {
 	readonly refused: number;
 }
 
-/** wrk's script for the request in `format`, which may use the number `n` of the request. */
+/** Builds a wrk script for the request in `format`, which may use the request counter `n`. */
 const script = (format: string) => `
 local n = 0
 request = function()
@@ -51,7 +51,7 @@ const loads = {
 	},
 	put: http(4_000, writeKey),
 	get: http(4_000, readKey),
-	/** Each answer has 34 MB. */
+	/** Each response is 34 MB. */
 	lists: http(300, script('"GET", "/v1/kv/load/?recurse&n=" .. n')),
 	connections: http(500, readKey, "Connection: close"),
 	registrations: http(2_000, script(`"PUT", "/v1/agent/service/register", nil, ${register}`)),
@@ -69,7 +69,10 @@ const loads = {
 export type LoadName = keyof typeof loads;
 export const loadNames = Object.keys(loads) as LoadName[];
 
-/** Sends the load, and returns the number of answers and refusals. For gossip, it returns the number of acknowledged probes. */
+/**
+ * Sends the load, and returns the number of responses and rejections. For gossip, it returns the number of acknowledged
+ * probes.
+ */
 export function runLoad(name: LoadName, target: Target): Promise<LoadResult> {
 	return loads[name](target);
 }

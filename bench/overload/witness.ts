@@ -1,11 +1,11 @@
 import { createSocket } from "node:dgram";
 import { Agent as KeptConnections, request } from "node:http";
 
-/** The answers that a client with few requests got while others sent too many. */
+/** The responses that a light client received while other clients overloaded the agent. */
 export interface Testimony {
-	/** Times of its HTTP requests in milliseconds, sorted. */
+	/** Latencies of its HTTP requests in milliseconds, sorted. */
 	readonly times: readonly number[];
-	/** Number of its HTTP requests without an answer 200, by reason. */
+	/** Number of its HTTP requests that did not return 200, by reason. */
 	readonly failures: Readonly<Record<string, number>>;
 	readonly dnsAsked: number;
 	readonly dnsAnswered: number;
@@ -20,7 +20,10 @@ interface Witness {
 const pauseMs = 50;
 const patienceMs = 10_000;
 
-/** Sends an HTTP request and a DNS question every 50 ms: reads and writes in turns, and half of them on new connections. */
+/**
+ * Sends an HTTP request and a DNS query every 50 ms. It alternates between reads and writes, and sends half of them on
+ * new connections.
+ */
 export function startWitness(host: string, localAddress: string): Witness {
 	const kept = new KeptConnections({ keepAlive: true, maxSockets: 4 });
 	const dns = createSocket("udp4").bind(0, localAddress);
@@ -63,7 +66,7 @@ const question = Buffer.concat([
 	Buffer.from([0, 0, 1, 0, 1]),
 ]);
 
-/** Returns the status of the answer, or the error. */
+/** Returns the status of the response, or the error. */
 function ask(
 	method: string,
 	from: { readonly host: string; readonly localAddress: string; readonly agent: KeptConnections | false },

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 
-/** The processor cores that the measured program may use, and those for everything else. Both are lists for `taskset -c`. */
+/** The CPU cores that the measured program may use, and those for everything else. Both are lists for `taskset -c`. */
 export interface Cores {
 	readonly count: number;
 	readonly measured: string;
@@ -23,8 +23,8 @@ export function coresOfList(list: string): readonly number[] {
 }
 
 /**
- * Returns the settings to measure: 1 core, 2 cores, and all cores. The load generators use the other cores. Where none is left, they share
- * the cores of the measured program.
+ * Returns the settings to measure: 1 core, 2 cores, and all cores. The load generators use the remaining cores. If none
+ * are left, they share the cores of the measured program.
  */
 export function coreSettings(allowed: readonly number[]): readonly Cores[] {
 	const counts = [...new Set([1, 2, allowed.length])].filter((count) => count <= allowed.length);
@@ -34,7 +34,7 @@ export function coreSettings(allowed: readonly number[]): readonly Cores[] {
 	});
 }
 
-/** Moves this process, and the programs that it starts later, to these cores. */
+/** Pins this process, and the programs that it starts later, to these cores. */
 export function moveTo(list: string): void {
 	execFileSync("taskset", ["-a", "-p", "-c", list, String(process.pid)], { stdio: ["ignore", "ignore", "inherit"] });
 }

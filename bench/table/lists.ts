@@ -20,7 +20,10 @@ const rows: readonly ListRow[] = [
 	listRow("keys", "a read of 100,000 keys", "/v1/kv/app/?recurse"),
 ];
 
-/** How long an agent with 100,000 instances of 10,000 services on 1,000 nodes keeps others waiting while it answers a large question. */
+/**
+ * Measures how long an agent with 100,000 instances of 10,000 services on 1,000 nodes keeps other requests waiting
+ * while it serves a large query.
+ */
 export const lists: Stage = {
 	rows,
 	pinned: false,
@@ -39,7 +42,7 @@ export const lists: Stage = {
 				if (!wanted.includes(row) || !run.hasTime(row)) continue;
 				let changes = 0;
 				const measure = async ({ host }: Agent) => {
-					// Without a change, disco repeats the last answer.
+					// Without a change, disco would serve the cached response.
 					await putAll(host, 1, () => instance(0, ++changes));
 					await putAll(host, 1, () => ({ path: "/v1/kv/app/change", body: String(changes) }));
 					return { value: (await slowestBeside(host, row.path)).slowestMs };

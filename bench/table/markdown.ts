@@ -2,12 +2,12 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { formatSpread, spread } from "../statistics.ts";
 import type { Figures, Row, Sample, Unit } from "./rows.ts";
 
-/** Returns the figures of a row with this number of cores, if it was measured. */
+/** Returns the results of a row for this number of cores, if it was measured. */
 export type Find = (row: Row, cores: number) => Figures | undefined;
 
 /**
- * Returns the table in Markdown. It has the values for the greatest number of cores, and the ratios for each number. Above 1, disco is
- * better: it answers more, or needs less time or memory.
+ * Returns the table in Markdown. It shows the values for the highest core count, and the ratios for every core count. A
+ * ratio above 1 means that disco is better: it handles more requests, or needs less time or memory.
  */
 export function markdownTable(rows: readonly Row[], coreCounts: readonly number[], find: Find): string {
 	const most = Math.max(...coreCounts);
@@ -27,7 +27,7 @@ export function markdownTable(rows: readonly Row[], coreCounts: readonly number[
 	return tableText(head, lines);
 }
 
-/** Returns a table of rates with this number of cores, which also has the 99th percentile of both programs. */
+/** Returns a table of rates for this number of cores, including the 99th percentile latency of both programs. */
 export function latencyTable(rows: readonly Row[], cores: number, find: Find): string {
 	const p99 = (samples: readonly Sample[]) => rounded(spread(samples.map(({ p99Ms }) => p99Ms ?? Number.NaN)).median);
 	const lines = rows.flatMap((row) => {
@@ -67,7 +67,7 @@ function rounded(value: number): string {
 	return value >= 100 ? Math.round(value).toLocaleString("en-US") : value.toPrecision(3);
 }
 
-/** Replaces what is between the two marks with this name in a file. Fails if they are missing. */
+/** Replaces the text between the two markers with this name in a file. Fails if they are missing. */
 export function writeTable(path: string, name: string, table: string): void {
 	const [begin, end] = [`<!-- ${name}: begin -->\n`, `<!-- ${name}: end -->`];
 	const text = readFileSync(path, "utf8");

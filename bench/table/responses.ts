@@ -5,7 +5,7 @@ import { cpuMs } from "../process-figures.ts";
 import { wake } from "../wake.ts";
 import { inTurns, type Row, type Sample, type Stage, shortTimeFactor } from "./rows.ts";
 
-/** Measures one agent with a load of this many seconds. */
+/** Measures one agent under load for this many seconds. */
 type Measure = (agent: Agent, seconds: number) => Promise<Sample>;
 
 interface ResponseRow extends Row {
@@ -68,7 +68,7 @@ const rows: readonly ResponseRow[] = [
 	woken(5_000),
 ];
 
-/** Answers of one server with a data folder. */
+/** Measures the responses of a single server with a data directory. */
 export const responses: Stage = {
 	rows,
 	pinned: true,
@@ -94,7 +94,7 @@ export const responses: Stage = {
 	},
 };
 
-/** Creates nodes with the services `one`, `ten` and `hundred`, 1,000 further services, and a key of 1 KB. */
+/** Creates nodes with the services `one`, `ten` and `hundred`, 1,000 additional services, and a 1 KB key. */
 async function fill(host: string): Promise<void> {
 	await putAll(host, 1, () => ({ path: "/v1/kv/bench-1k", body: "x".repeat(1024) }));
 	for (const [service, count] of [

@@ -2,12 +2,12 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Figures, Row } from "./rows.ts";
 
-/** The figures of former runs, so that several short runs make one table. */
+/** The results of previous runs, so that several short runs add up to one table. */
 export interface Results {
 	find(row: Row, cores: number): Figures | undefined;
-	/** Removes the figures of these rows for all numbers of cores. */
+	/** Removes the results of these rows for all core counts. */
 	forget(rows: readonly Row[]): void;
-	/** Also writes the file. */
+	/** Stores a row's results and writes the file. */
 	store(row: Row, cores: number, figures: Figures): void;
 }
 

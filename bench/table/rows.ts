@@ -9,7 +9,7 @@ export interface Row {
 	readonly durationS: number;
 }
 
-/** Single times of some milliseconds vary much more than rates, so their rows have this many times as many rounds. */
+/** Single timings of a few milliseconds vary much more than rates, so their rows run this many times more rounds. */
 export const shortTimeFactor = 5;
 
 export type Unit = "per second" | "ms" | "MB";
@@ -17,9 +17,9 @@ export type Unit = "per second" | "ms" | "MB";
 /** One measurement of one program. */
 export interface Sample {
 	readonly value: number;
-	/** Processor time of the measured program for one answer or one run; missing for memory. */
+	/** CPU time of the measured program for one response or one run. Memory rows do not have it. */
 	readonly processorMs?: number;
-	/** The 99th percentile of the time until an answer, where it is measured. */
+	/** The 99th percentile latency, if it is measured. */
 	readonly p99Ms?: number;
 }
 
@@ -48,7 +48,7 @@ export interface Run {
 	measure(row: Row, figures: () => Promise<Figures>): Promise<void>;
 }
 
-/** Measures a row in turns, so that changes of the machine's speed affect both programs equally. */
+/** Measures a row by alternating between the programs, so that changes in the machine's speed affect both equally. */
 export async function inTurns<Side, Result = Sample>(
 	rounds: number,
 	sides: { readonly disco: Side; readonly peer: Side },

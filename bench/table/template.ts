@@ -13,7 +13,7 @@ const watches = 1_000;
 const instances = 10;
 /** Two changes a second. */
 const changeGapMs = 500;
-/** A round has this many changes for each second of `BENCH_SECONDS`, so that it includes collections of the whole heap. */
+/** A round has this many changes for each second of `BENCH_SECONDS`, so that it includes full garbage collections. */
 const changesPerSecond = 10;
 
 interface Program {
@@ -45,10 +45,10 @@ interface Files {
 	readonly lines: number;
 }
 
-/** The results of one run of a program, by the name of the figure. */
+/** The results of one run of a program, by metric name. */
 type Samples = Readonly<Record<string, Sample>>;
 
-/** One way to run both programs. Its rows show different figures of the same runs. */
+/** One way to run both programs. Its rows show different metrics from the same runs. */
 interface Trial {
 	readonly agent: Agent["name"];
 	readonly source: keyof typeof sources;
@@ -83,7 +83,9 @@ const trials: readonly Trial[] = [
 	onceTrial("disco", "keys"),
 ];
 
-/** disco-template next to consul-template. Both read from the same agent, which is a server with a data folder. */
+/**
+ * Compares disco-template with consul-template. Both read from the same agent, which is a server with a data directory.
+ */
 export const template: Stage = {
 	rows: trials.flatMap((trial) => trial.rows),
 	pinned: true,
@@ -141,7 +143,9 @@ function commandLine({ program, words }: Program, { host }: Agent, files: Files)
 	return [program, ...words, ...options, "-log-level", "err"];
 }
 
-/** Runs the program with `-once`. Bash reports its processor time, because Node does not know that of an ended child. */
+/**
+ * Runs the program with `-once`. Bash reports its CPU time, because Node cannot get that for a child that has exited.
+ */
 async function once(command: Program, agent: Agent, files: Files, run: Run): Promise<Samples> {
 	const line = ["-c", 'TIMEFORMAT="%3U %3S"; time "$@"', "bash", ...commandLine(command, agent, files), "-once"];
 	const child = spawn(...onCores(run.cores.measured, "bash", line), { stdio: ["ignore", "ignore", "pipe"] });
@@ -160,12 +164,12 @@ async function once(command: Program, agent: Agent, files: Files, run: Run): Pro
 	return { time: { value, processorMs: (userS + systemS) * 1_000 } };
 }
 
-/** Each change has a port that no instance has had. */
+/** Each change uses a port that no instance has had before. */
 let lastPort = 2_000;
 
 /**
- * Starts the program, and changes one instance twice a second. Returns all its processor time during these seconds divided by the number of
- * changes, the median time from sending a change until the file is replaced, and the memory at the end.
+ * Starts the program, and changes one instance twice a second. Returns its CPU time per change, the median time from
+ * sending a change until the file is replaced, and its memory at the end.
  */
 async function changes(command: Program, agent: Agent, files: Files, run: Run): Promise<Samples> {
 	const [program = "", ...words] = commandLine(command, agent, files);
@@ -205,7 +209,7 @@ async function changes(command: Program, agent: Agent, files: Files, run: Run): 
 	}
 }
 
-/** The agent's own service `consul` can have a line, too. */
+/** Returns whether the file has all its lines. The agent's own `consul` service may add one more. */
 function isComplete({ destination, lines }: Files): boolean {
 	return existsSync(destination) && readFileSync(destination, "utf8").split("\n").length > lines;
 }

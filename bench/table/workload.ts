@@ -5,16 +5,19 @@ import { largeRequests, type Requests, usualRequests } from "../workload/request
 import { type SetUp, startSecureCluster, startServer } from "../workload/set-ups.ts";
 import { inTurns, type Stage } from "./rows.ts";
 
-/** A snapshot or a full garbage collection of either program slows one or two rounds, which would decide the median of three. */
+/**
+ * A snapshot or a full garbage collection in either program slows down one or two rounds, which would skew a median of
+ * only three.
+ */
 const roundsFactor = 3;
 
-/** Different requests with a token while the catalog changes, at a server and through a client agent. */
+/** Measures various requests with a token while the catalog changes, both on a server and through a client agent. */
 export const workload: readonly Stage[] = [
 	stage("server", "server", startServer),
 	stage("client", "client agent", startSecureCluster),
 ];
 
-/** The same requests at a server with ten times the data. */
+/** The same requests on a server with ten times the data. */
 export const largeWorkload: Stage = stage("large", "server", startServer, largeSize, largeRequests);
 
 function stage(

@@ -17,7 +17,9 @@ export interface Running {
 
 type Start = (sites: readonly Site[], directory: string) => Running | Promise<Running>;
 
-/** The tuned ones prefer idle replicas, and have passive checks of five failures in ten seconds. */
+/**
+ * The tuned variants prefer idle replicas, and use passive health checks that trip after five failures in ten seconds.
+ */
 export const contenders: Readonly<Record<string, Start>> = {
 	disco: startDisco,
 	traefik: (sites, directory) => startTraefik(sites, directory, {}),

@@ -1,5 +1,6 @@
 /**
- * Measures the CPU time that the lines for outlier ejection add to a successful request. Needs h2load (Debian's nghttp2-client).
+ * Measures the CPU time that the outlier ejection directives add to a successful request. Needs h2load (Debian's
+ * nghttp2-client).
  *
  *   node --import tsx bench/traffic/cost.ts
  */
@@ -41,7 +42,7 @@ try {
 	directory.remove();
 }
 
-/** Returns the balancer's file for a route with three instances. */
+/** Returns the balancer's configuration for a route with three instances. */
 async function renderConfiguration(): Promise<string> {
 	const agent = await startDevAgent(discoWords, host);
 	running.push(agent);

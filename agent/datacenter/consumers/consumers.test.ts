@@ -64,7 +64,7 @@ it("moves the times of a tool on another machine to its own clock", () => {
 		log.announced({ ...tool, Changes: [change], Clock: sentMs }, address);
 	announce(7_000, "10.0.0.9");
 	expect(startOf()).toBe((nowMs - 2_000) * 1000);
-	// This announcement took longer, so the former difference is better.
+	// This announcement was delayed more, so the previous estimate of the clock offset is kept.
 	clock.advance(50);
 	announce(7_010, "10.0.0.9");
 	expect(startOf()).toBe((nowMs - 2_000 + 1) * 1000);
@@ -158,7 +158,7 @@ it("limits traces only after other changes are left out", async () => {
 	await endpoints.catalog.register(registration("n1", { service: serviceContent("db") }), write);
 	const traces = async (question: { readonly service?: string; readonly untilMs?: number }) =>
 		(await endpoints.consumers.traces({ ...question, limit: 1 }, read)).value.map(({ Service }) => Service);
-	// The newest change is that of the node's check.
+	// The most recent change is to the node's check.
 	expect(await traces({ service: "web" })).toEqual(["web"]);
 	expect(await traces({ untilMs })).toEqual(["web"]);
 });

@@ -6,7 +6,7 @@ import { RequestRelay } from "./request-relay.ts";
 const all = { Address: "", Route: "", After: "", Follow: false, Limit: 10 };
 const waits = { maxWaitMs: 5_000 };
 
-it("joins the answers by time, names silent balancers, and keeps their place in the cursor", async () => {
+it("merges the responses by time, lists unresponsive balancers, and keeps their position in the cursor", async () => {
 	const clock = new FakeClock();
 	const relay = new RequestRelay(clock);
 	const turns = ["a", "b", "c"].map((Balancer) => relay.turn(Balancer, { Balancer }, waits));

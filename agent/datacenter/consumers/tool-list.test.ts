@@ -14,7 +14,7 @@ const base = {
 	Files: [],
 };
 
-/** Lets a tool report for some seconds. */
+/** Simulates a tool that reports for the given number of seconds. */
 function reported(change: Partial<ReceivedAnnouncement>, seconds = 10) {
 	const clock = new FakeClock();
 	const list = new ToolList(clock, "n1");

@@ -64,7 +64,7 @@ it("leaves out what belongs to other changes", () => {
 
 it("chooses the nearest registration, and never returns negative times", () => {
 	const earlier = reported("disco-registrator", instance, [-200, -190, -180]);
-	// The clock of this machine is slow, so it got the change before it was written.
+	// This machine's clock is behind, so it appears to have received the change before it was written.
 	const slow = reported("disco-template", { Since: 41, Index: 42 }, [10, 12, 14]);
 	const { Steps } = traceOf(record, [earlier, registration, slow], parts);
 	expect(Steps[0]).toMatchObject({ Name: "event", DurationMs: 18 });

@@ -3,7 +3,7 @@ import { readableDetails } from "./readable-details.ts";
 
 const unconnected = (error: string) => `No connection established. Last error: ${error}. Resolution note: `;
 
-// The texts are those of grpc-js 1.14 with Node 20.
+// These messages come from grpc-js 1.14 on Node 20.
 test.each([
 	[unconnected("Error: connect ECONNREFUSED 127.0.0.1:1"), "connect ECONNREFUSED 127.0.0.1:1"],
 	[

@@ -5,7 +5,7 @@ import type { QueryOptions } from "./query.ts";
 
 const timeoutMs = 3_000;
 
-it("asks members again that have not answered after half of the query's time", async () => {
+it("resends a query to members that have not replied after half of its timeout", async () => {
 	const clock = new FakeClock();
 	const asked: QueryOptions[] = [];
 	const warnings: string[] = [];

@@ -93,7 +93,7 @@ it("an older intent prunes a member that has left, but none that is back or has 
 		table.onJoin(node(name));
 		leave(name, 9);
 		table.onLeave(name);
-		// An exchange of states repeats the leave with the next time.
+		// A state exchange repeats the leave with the next Lamport time.
 		leave(name, 10);
 	}
 	table.onJoin(node("back"));
@@ -140,7 +140,7 @@ it("the ring tells doubles and what is too old", () => {
 	expect([ring.add(8, "before", 10), ring.add(9, "at", 10)]).toEqual([false, true]);
 });
 
-it("the Lamport clock moves as recorded, and follows nobody to the end of time", () => {
+it("the Lamport clock advances as recorded, and no member can push it to its maximum", () => {
 	lamport.witness(41);
 	expect(lamport.time).toBe(42);
 	lamport.witness(41);

@@ -84,7 +84,7 @@ it.each([
 	await again.close();
 });
 
-it("is written anew when it has grown, with what is alive only", async () => {
+it("is rewritten with only the alive members when it has grown", async () => {
 	const { open, clock, text } = await world();
 	const snapshot = await open();
 	for (let at = 0; at < 6000; at++) {

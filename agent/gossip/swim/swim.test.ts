@@ -11,7 +11,7 @@ import type { SwimDelegate } from "./delegate.ts";
 import { swimPresets } from "./settings.ts";
 import { Swim } from "./swim.ts";
 
-/** One member, and a socket that plays the other members. */
+/** Tests one member against a socket that acts as the other members. */
 describe("a member", () => {
 	const own = { host: "10.0.0.1", port: 7946 };
 	const other = { host: "10.0.0.2", port: 7946 };
@@ -133,7 +133,7 @@ describe("a member", () => {
 		expect([statusOf("own"), incarnationOf("own")]).toEqual(["alive", 41]);
 		expect(swim.members.refutations).toBe(2);
 		expect(swim.awareness.score).toBe(2);
-		// An accusation with an old incarnation needs no answer.
+		// An accusation with an old incarnation needs no refutation.
 		tell(suspectOf("own", 3));
 		expect(incarnationOf("own")).toBe(41);
 	});
@@ -162,7 +162,7 @@ describe("a member", () => {
 		expect(swim.members.list.get("peer")?.announcement.address).toEqual(elsewhere);
 	});
 
-	it("answers pings for it, and no others", () => {
+	it("replies only to pings that are addressed to it", () => {
 		received.length = 0;
 		tell(message(ping, messageType.ping, { SeqNo: 5, Node: "somebody" }));
 		clock.advance(0);
@@ -172,7 +172,7 @@ describe("a member", () => {
 		expect(received.filter(([type]) => type === messageType.ack)).toHaveLength(1);
 	});
 
-	it("who answers no ping, no helper and no stream is suspected, then dead", async () => {
+	it("suspects a peer that ignores direct, indirect and TCP pings, then declares it dead", async () => {
 		tell(aliveOf("peer", 1));
 		await clock.advanceAsync(4_000);
 		expect(statusOf("peer")).toBe("suspect");
@@ -180,7 +180,7 @@ describe("a member", () => {
 		expect(statusOf("peer")).toBe("dead");
 	});
 
-	it("tells a suspect that it probes what is said of it, so that it can refute at once", async () => {
+	it("sends the suspicion along when it probes a suspect, so that the suspect can refute it immediately", async () => {
 		tell(aliveOf("peer", 1));
 		tell(suspectOf("peer", 1, "third"));
 		// Send the remaining broadcasts about it first.
@@ -191,7 +191,7 @@ describe("a member", () => {
 		expect(received.map(([type]) => type)).toContain(messageType.suspect);
 	});
 
-	it("pings for another: an ack when it answers, a nack when it does not in time", async () => {
+	it("pings on behalf of another member, and sends an ack if the target replies in time, or else a nack", async () => {
 		tell(aliveOf("peer", 1));
 		const ask = (SeqNo: number, Node: string, host: string) =>
 			tell(
@@ -209,14 +209,14 @@ describe("a member", () => {
 		expect(sequencesOf(messageType.nack)).toEqual([]);
 		await clock.advanceAsync(1);
 		expect(sequencesOf(messageType.nack)).toEqual([70]);
-		// The member is asked to ping itself: it answers, and the ack is passed on.
+		// The member is asked to ping itself. It replies, and the ack is forwarded.
 		ask(71, "own", own.host);
 		await clock.advanceAsync(600);
 		expect(sequencesOf(messageType.nack)).toEqual([70]);
 		expect(sequencesOf(messageType.ack)).toContain(71);
 	});
 
-	it("failed probes make it doubt itself and more patient; helpers' nacks make the others' fault of it", async () => {
+	it("lowers its own health and extends its timeouts after failed probes, unless helpers' nacks blame the target", async () => {
 		// In a pool of two, no other member can help.
 		tell(aliveOf("silent", 1, { from: { host: "10.0.0.3", port: 7946 } }));
 		await clock.advanceAsync(2_500);
@@ -252,7 +252,7 @@ describe("a member", () => {
 		expect(received).toEqual([]);
 	});
 
-	it("with a key it heeds neither plain nor wrongly sealed packets, and answers none of them", async () => {
+	it("ignores unencrypted and wrongly encrypted packets when it has a key, and replies to none of them", async () => {
 		await swim.close();
 		const key = new Uint8Array(32).fill(1);
 		reads = { ...framing, keyring: new Keyring(key) };

@@ -21,7 +21,7 @@ const framing: Framing = {
 const key = new Uint8Array(16).fill(7);
 const refusals = /^(GOSSIP_PACKET|GOSSIP_LABEL|LZW_INVALID|MSGPACK_INVALID|MSGPACK_TRUNCATED)$/;
 
-/** Returns whether the input is accepted. A refusal must have one of the documented error codes. */
+/** Returns whether the input is accepted. A rejection must have one of the documented error codes. */
 function isRead(read: () => unknown): boolean {
 	try {
 		read();

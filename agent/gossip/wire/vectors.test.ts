@@ -182,7 +182,7 @@ interface Encrypted {
 	readonly version: number;
 }
 
-/** The source of the nonces that the vectors were made with. */
+/** Produces the nonces that the vectors were generated with. */
 const counting: Random = { next: () => 0, bytes: (count) => Uint8Array.from({ length: count }, (_, at) => at) };
 
 it.each(memberlistVectors.encryption as Encrypted[])(

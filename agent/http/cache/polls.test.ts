@@ -8,7 +8,7 @@ afterEach(closeAgents);
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
 describe("blocking queries with the same question", () => {
-	/** Starts an agent and clients that wait for a change of the key `a`. */
+	/** Starts an agent and clients that wait for the key `a` to change. */
 	async function waiting(count: number, wait = "60s", parts: Parameters<typeof countedAgent>[0] = {}) {
 		const started = await countedAgent(parts);
 		const { port, put, store } = started;
@@ -16,11 +16,11 @@ describe("blocking queries with the same question", () => {
 		const clients = Array.from({ length: count }, () => new RawClient(port));
 		const poll = () => request(`GET /v1/kv/a?raw&index=${store.kvGet("a").index}&wait=${wait}`);
 		const text = poll();
-		// Each connection exists before the first client waits, so all requests arrive together.
+		// Open every connection before the first client blocks, so that all requests arrive together.
 		for (const client of clients) await client.send(request("GET /v1/kv/b")).answer();
 		for (const client of clients) client.send(text);
 		while (store.counts().watchedTopics === 0) await turn();
-		// The first request waits now, and the others have arrived. They are read in the next turns.
+		// The first request is now blocked and the others have arrived. They are read in the next event loop turns.
 		for (let left = 50; left > 0; left--) await turn();
 		return { ...started, clients, poll };
 	}
@@ -28,12 +28,12 @@ describe("blocking queries with the same question", () => {
 		metrics.report().totals.samples.find(({ labels }) => labels["path"] === "v1_kv_" && labels["method"] === "GET")
 			?.count;
 
-	it("share one query and its answer, and each client is counted", async () => {
+	it("share one query and its response, and each client is counted", async () => {
 		const { clients, put, made, metrics } = await waiting(300);
 		await put("/v1/kv/a", "2");
 		const responses = new Set(await Promise.all(clients.map((client) => client.answer())));
 		expect([...responses]).toEqual([expect.stringMatching(/\r\n\r\n2$/)]);
-		// These are the answers for the key `b` and for all but one of the clients that waited.
+		// Only two responses were computed: one for the key `b`, and one shared by all but one of the waiting clients.
 		expect(made()).toBe(2);
 		expect(answered(metrics)).toBe(600);
 	});
@@ -62,7 +62,7 @@ describe("blocking queries with the same question", () => {
 		await closed;
 	});
 
-	it("wait alone while this server may not answer", async () => {
+	it("do not share a query while this server may not serve reads", async () => {
 		const { clients, put, made, store } = await waiting(5, "60s", { mayAnswer: () => false });
 		await turn();
 		await put("/v1/kv/a", "2");
@@ -96,7 +96,7 @@ describe("blocking queries with the same question", () => {
 			begun++;
 			await writer.send(request("PUT /v1/kv/a", "", String(begun))).answer();
 			seen = Math.max(seen, begun);
-			// Let some reads repeat the answer.
+			// Let some reads hit the cache.
 			for (let count = 0; count < begun % 8; count++) await turn();
 		}
 		await Promise.all(readers);

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { RecentUrls } from "./recent-urls.ts";
 
-/** Requests this many URLs in turns, and returns how many of them are recognised in the second round. */
+/** Requests this many URLs in rotation, and returns how many of them are recognized in the second round. */
 function recognised(count: number): number {
 	const recent = new RecentUrls();
 	const urls = Array.from({ length: count }, (_, number) => `/v1/health/service/svc-${number}?passing`);

@@ -6,10 +6,10 @@ import { agent, closeAgents, put as putUrl } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);
 
-/** Makes a request unusual, so that its answer is made again. */
+/** A header that takes a request off the fast path, so that its response is computed again. */
 const unusual = "Keep-Alive: timeout=5\r\n";
 
-describe("cached answers", () => {
+describe("cached responses", () => {
 	it("are made at the second request, and after each change of what they depend on", async () => {
 		const { port, client, read, put } = await countedAgent();
 		await put("/v1/kv/a", "1");
@@ -32,7 +32,7 @@ describe("cached answers", () => {
 				for (let time = 0; time < 3; time++) expect(await client.send(request(`GET ${path}`)).answer()).toBe(expected);
 			}
 		}
-		// A change of another key does not end the answer.
+		// Changing another key does not invalidate the response.
 		await put("/v1/kv/c", "1");
 		await read("/v1/kv/c");
 		await put("/v1/kv/b", "2");
@@ -79,12 +79,12 @@ describe("cached answers", () => {
 			for (const line of lines) {
 				for (const headers of number === 4 ? ["", "Accept-Encoding: gzip\r\n"] : [""]) {
 					const expected = general.send(request(`GET ${line}`, headers + unusual)).answer();
-					// The third request of a question is the first one that the cache answers.
+					// The third identical request is the first one that is served from the cache.
 					for (let again = 0; again < 2; again++) {
 						const got = await Promise.all(
 							clients.map((client) => client.send(request(`GET ${line}`, headers)).answer()),
 						);
-						// Only the first answer with `cached` says `MISS`.
+						// Only the first response with `cached` says `MISS`.
 						if (line.includes("cached")) continue;
 						for (const response of got) expect(`${line}\n${response}`).toBe(`${line}\n${await expected}`);
 					}
@@ -106,7 +106,7 @@ describe("cached answers", () => {
 		expect([await readLarge(35), await read("/v1/kv/a")]).toEqual([0, 1]);
 	});
 
-	it("are made again when the leader changes, and each time while this server may not answer", async () => {
+	it("are recomputed when the leader changes, and for every request while this server may not serve reads", async () => {
 		let leads = true;
 		const { read, put, leadershipChanged, store } = await countedAgent({ mayAnswer: () => leads });
 		await put("/v1/kv/a", "1");

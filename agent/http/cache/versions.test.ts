@@ -35,7 +35,7 @@ describe("versions", () => {
 		return stamp;
 	};
 
-	it("end an answer with the next change of what it depends on, and of nothing else", () => {
+	it("invalidate a response only when something that it depends on changes", () => {
 		set("a");
 		node("n1", "web", "db");
 		const key = stampOf((notes) => store.kvGet("a", notes));
@@ -50,7 +50,7 @@ describe("versions", () => {
 		expect(versions.isCurrent(web)).toBe(false);
 	});
 
-	it("end answers whose index belongs to a table with any change", () => {
+	it("invalidate a response that uses a table's index on any change to that table", () => {
 		set("a");
 		node("n1", "web");
 		const reads = [
@@ -130,7 +130,7 @@ describe("versions", () => {
 		(notes) => withoutPause(store.checksInState("critical", notes)),
 	];
 
-	it("are the same only while the whole answer is, its index included", () => {
+	it("are the same only while the whole response is, including its index", () => {
 		let kept = 0;
 		const shown = (read: (notes?: WatchSet) => unknown) => inspect(read(), { depth: 9 });
 		fc.assert(
@@ -152,7 +152,7 @@ describe("versions", () => {
 		expect(kept).toBeGreaterThan(500);
 	}, 600_000);
 
-	it("belong to no answer if something changed while it was made, or nothing was read", () => {
+	it("are not assigned to a response if the state changed while it was computed, or if nothing was read", () => {
 		set("a");
 		const notes = new WatchSet();
 		expect(versions.createStamp(notes, versions.rulesNow())).toBeUndefined();
@@ -161,7 +161,7 @@ describe("versions", () => {
 		expect(versions.createStamp(notes, versions.rulesNow())).toBeUndefined();
 	});
 
-	it("end all answers when rights change", () => {
+	it("invalidate all responses when permissions change", () => {
 		set("a");
 		const stamp = stampOf((notes) => store.kvGet("a", notes));
 		expect(versions.isCurrent(stamp)).toBe(true);

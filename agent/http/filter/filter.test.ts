@@ -47,7 +47,7 @@ describe("filter", () => {
 		["not ServiceID == x", true],
 		["not (Node == n1 and not red in ServiceTags)", true],
 		["  Node==n1  ", true],
-		// Measured: a key that a map does not have is different from every value, is empty, and passes every regular expression.
+		// Measured: a missing map key differs from every value, counts as empty, and matches every regular expression.
 		['ServiceMeta.zone matches "^a$"', true],
 		['ServiceMeta.zone not matches "^a$"', true],
 		["ServiceMeta.zone contains a", false],

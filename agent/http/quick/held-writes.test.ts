@@ -17,7 +17,7 @@ function answerer() {
 	return { sent, answer };
 }
 
-it("sends the answers of one turn at its end, in order, and at most 32 together", async () => {
+it("sends the responses of one turn at its end, in order, and at most 32 together", async () => {
 	await nextTurn();
 	const { sent, answer } = answerer();
 	const texts = Array.from({ length: 40 }, (_, at) => String(at));
@@ -27,7 +27,7 @@ it("sends the answers of one turn at its end, in order, and at most 32 together"
 	expect(sent).toEqual(texts);
 });
 
-it("answers a client that is alone immediately", async () => {
+it("responds immediately if there is only one client", async () => {
 	const { sent, answer } = answerer();
 	const socket = answer("first");
 	await nextTurn();

@@ -53,7 +53,7 @@ it("refuses a request that the queue refuses, and reads the next one after a pau
 	expect(sent).toContain("HTTP/1.1 200 OK");
 });
 
-it("sends all of a large answer to a client that has closed its side", async () => {
+it("sends all of a large response to a client that has closed its side", async () => {
 	const content = Buffer.alloc(3 * 1024 * 1024, "x");
 	const body = { content, byteLength: content.length, contentType: "", isCompressed: false, isAscii: true };
 	const connections = createQuickConnections(

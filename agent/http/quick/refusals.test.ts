@@ -5,7 +5,8 @@ it.each([
 	["PUT /v1/session/renew/6c4e7a0e?wait=1s", true],
 	["PUT /v1/agent/check/pass/service:web", true],
 	["PUT /v1/agent/check/update/ttl", true],
-	// How Consul's clients watch a lock or a semaphore, first without and then with an index, and release it.
+	// The requests that Consul's clients send to watch a lock or a semaphore (first without an index, then with one) and
+	// to release it.
 	["GET /v1/kv/service/leader?consistent=", true],
 	["GET /v1/kv/service/leader?consistent=&index=17", true],
 	["GET /v1/kv/service/?consistent=&index=17&recurse=", true],

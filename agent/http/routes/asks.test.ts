@@ -10,10 +10,10 @@ import { routes } from "./routes.ts";
 
 afterEach(closeAgents);
 
-/** Contains only the options that the table of routes needs. */
+/** The options include only what the route table needs. */
 const table = routes({ config: {}, clock: nodeClock } as unknown as HttpServerOptions);
 
-/** Requests that make each handler call everything that it declares: what follows the path, and the body. */
+/** Sample requests (path suffix and body) that make each handler call every method that it declares. */
 const samples: Readonly<Record<string, readonly (readonly [path: string, body?: unknown])[]>> = {
 	"GET /v1/kv/": [["a"], ["a?recurse"], ["a?keys"]],
 	"GET /v1/catalog/nodes": [["?near=n1"]],
@@ -58,10 +58,10 @@ const samples: Readonly<Record<string, readonly (readonly [path: string, body?: 
 	"POST /v1/acl/login": [["", { AuthMethod: "a", BearerToken: "b" }]],
 };
 
-/** Their answers do not end, or they end the agent. */
+/** These routes stream endlessly or stop the agent. */
 const skipped = new Set(["GET /v1/agent/monitor", "PUT /v1/agent/leave", "GET /v1/agent/metrics/stream"]);
 
-/** Returns endpoints that note each call as `family.method`. */
+/** Returns endpoints that record each call as `family.method`. */
 function recording(own: Endpoints, calls: Set<string>): Endpoints {
 	const recorded = (family: string) =>
 		new Proxy({} as Record<string, unknown>, {

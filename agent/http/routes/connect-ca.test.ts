@@ -7,8 +7,8 @@ afterEach(closeAgents);
 type Json = Record<string, unknown>;
 const get = async (url: string) => (await (await fetch(url)).json()) as Json;
 
-describe("the certificate authority", () => {
-	it("is created when it is asked for, once, and its key is in no answer", async () => {
+describe("the CA", () => {
+	it("is created once, on first use, and its key never appears in a response", async () => {
 		const { base, store } = await agent();
 		expect(store.authority().value).toBeUndefined();
 		const paths = ["/v1/connect/ca/roots", "/v1/agent/connect/ca/roots", "/v1/connect/ca/roots?stale"];

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { afterEach, expect, it } from "vitest";
 import { agent, closeAgents } from "../testing/test-agent.ts";
 
-// Snapshots that Consul 1.14.4 saved, and requests to that Consul with their answers.
+// Uses snapshots saved by Consul 1.14.4, and recorded requests to that Consul with their responses.
 
 afterEach(closeAgents);
 
@@ -41,7 +41,7 @@ it.each([
 		const known = (text: string) =>
 			JSON.parse(text, (field, value) => (ignoreFields.includes(field) ? undefined : value)) as unknown;
 		for (const { path, status, index, body: expected } of requests) {
-			// This agent has no servers to operate. `consul-state.test.ts` tests these settings.
+			// This agent has no servers for the operator API to manage. `consul-state.test.ts` tests these settings.
 			if (path.startsWith("/v1/operator/")) continue;
 			const response = await fetch(base + path);
 			const text = await response.text();

@@ -56,7 +56,7 @@ it("lets no token keep the tools of others out of the list", async () => {
 	expect(listed()).toContain("real");
 });
 
-it("tells a program without a token that an empty answer may hide entries", async () => {
+it("warns a program without a token that an empty response may hide entries", async () => {
 	const { base } = await start();
 	const told: unknown[] = [];
 	const client = createClient({ address: base, quickReads: true, onAllHidden: (...given) => told.push(given) });

@@ -6,7 +6,7 @@ afterEach(closeAgents);
 
 const ui = "/v1/internal/ui";
 
-/** Registers an instance of a service. `checks` has the status of each of its checks. */
+/** Registers a service instance. `checks` lists the status of each of its checks. */
 async function register(base: string, node: string, ID: string, checks: readonly string[] = [], more = {}) {
 	const body = {
 		Node: node,
@@ -110,7 +110,7 @@ describe("/v1/internal/ui/nodes", () => {
 		expect(await list(`${base}${ui}/nodes?brief`)).toMatchObject([{ Node: "a", ...summary }, { Node: "n1" }]);
 		const filter = encodeURIComponent('Node == "a"');
 		expect(await list(`${base}${ui}/nodes?brief&filter=${filter}`)).toMatchObject([{ Node: "a", ...summary }]);
-		// A filter must not change what later answers say.
+		// A filter must not affect later responses.
 		await register(base, "b", "db");
 		const [ofFilter] = await list(`${base}${ui}/nodes?brief&filter=${filter.replace("a", "b")}`);
 		expect((await list(`${base}${ui}/nodes?brief`)).find(({ Node }) => Node === "b")).toEqual(ofFilter);
@@ -118,14 +118,14 @@ describe("/v1/internal/ui/nodes", () => {
 		expect(await list(`${base}${ui}/nodes?brief&filter=${filter}`)).toMatchObject([{ ServicesCritical: 2 }]);
 	});
 
-	it("answers 404 for an unknown node", async () => {
+	it("returns 404 for an unknown node", async () => {
 		const { base } = await agent();
 		expect((await fetch(`${base}${ui}/node/none`)).status).toBe(404);
 		expect((await fetch(`${base}${ui}/node/`)).status).toBe(400);
 	});
 });
 
-it("answers what Consul's UI asks about the service mesh", async () => {
+it("handles the service mesh requests of Consul's UI", async () => {
 	const { base } = await agent();
 	const chain = await fetch(`${base}/v1/discovery-chain/web?dc=dc1`);
 	expect([chain.status, await chain.text()]).toEqual([500, "Connect must be enabled in order to use this endpoint"]);

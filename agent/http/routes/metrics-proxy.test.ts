@@ -6,7 +6,7 @@ import { agent, closeAgents } from "../testing/test-agent.ts";
 
 let server: Server;
 let baseUrl: string;
-/** The requests that arrived at the server with the metrics. */
+/** The requests that the metrics server has received. */
 const received: { readonly url: string; readonly headers: NodeJS.Dict<string | string[]> }[] = [];
 
 beforeAll(async () => {
@@ -30,7 +30,7 @@ afterEach(async () => {
 
 const proxy = "/v1/internal/ui/metrics-proxy";
 
-/** Starts an agent that forwards queries. The token `t` has the rules. */
+/** Starts an agent that proxies metrics queries. The token `t` has the given rules. */
 async function start(rules = 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }') {
 	const permissions = compilePermissions([parsePolicy(rules, "p")], "deny");
 	const none = compilePermissions([], "deny");
@@ -96,7 +96,7 @@ describe("the proxy for metrics", () => {
 		expect(received).toEqual([]);
 	});
 
-	it("passes errors of the server on, and reports answers that are broken or too large", async () => {
+	it("forwards the server's errors, and reports responses that are broken or too large", async () => {
 		const ask = await start();
 		expect((await ask("/api/v1/query?bad")).status).toBe(400);
 		expect((await ask("/api/v1/query?broken")).status).toBe(502);

@@ -6,7 +6,7 @@ import { openApiDocument } from "./openapi.ts";
 import { removedRoutes } from "./removed.ts";
 import { routes } from "./routes.ts";
 
-/** Contains only the options that the table of routes needs. */
+/** The options include only what the route table needs. */
 const table = routes({ config: {}, clock: nodeClock } as unknown as HttpServerOptions);
 
 describe("OpenAPI document", () => {

@@ -7,7 +7,7 @@ describe("registration", () => {
 	const published =
 		'{"service":{"id":"api-1","name":"api","tags":["demo"],"address":"127.0.0.1","port":5000,"checks":{"name":"Health api","http":"http://127.0.0.1:5000/api/health","interval":"10s"}}}';
 
-	it("takes the published example as it stands, and it is in every answer at once", async () => {
+	it("accepts the published example unchanged, and immediately includes it in every response", async () => {
 		const { base } = await agent();
 		expect((await put(`${base}/v1/agent/service/register`, published)).status).toBe(200);
 		const [service] = await list(`${base}/v1/catalog/service/api`);
@@ -101,7 +101,7 @@ describe("fields without an effect, and several ports", () => {
 		expect(await list(`${base}/v1/health/service/web`)).toMatchObject([{ Service: { ...rare, Port: 80 } }]);
 	});
 
-	it("returns what was registered in the catalog, and takes back what it answered", async () => {
+	it("returns what was registered in the catalog, and accepts its own response as input", async () => {
 		const { base } = await agent({ compat: true });
 		const definition = { TCP: "x:1", TCPUseTLS: true, Interval: "10s", TLSSkipVerify: true };
 		const Check = { CheckID: "c", ServiceID: "web", ExposedPort: 21500, Definition: definition };
@@ -128,7 +128,7 @@ describe("fields without an effect, and several ports", () => {
 	});
 });
 
-describe("several services at once", () => {
+describe("several services in one request", () => {
 	it("registers all", async () => {
 		const { base } = await agent();
 		const body = [

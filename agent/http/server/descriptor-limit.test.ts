@@ -16,6 +16,6 @@ test.each([
 	else expect(warning).toContain(expected);
 });
 
-test("says nothing where nobody knows", () => {
+test("does not warn if the limit is unknown", () => {
 	expect(descriptorWarning("", 20_000)).toBeUndefined();
 });

@@ -39,7 +39,7 @@ describe("URLs with raw UTF-8", () => {
 });
 
 describe("requests of unusual clients", () => {
-	it("answers a whole URL in the request line as its path", async () => {
+	it("treats an absolute URL in the request line as its path", async () => {
 		const { port } = await agent();
 		const get = (target: string) => exchange(port, `GET ${target} HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n`);
 		expect(await get("http://10.0.0.1:8500/v1/status/leader?pretty")).toMatch(/200 OK.*"127\.0\.0\.1:8300"/s);
@@ -85,7 +85,7 @@ describe("limits", () => {
 		expect((await put(`${larger}/v1/agent/service/register`, body)).status).toBe(400);
 	});
 
-	it("answers what is not HTTP with a reason", async () => {
+	it("rejects input that is not HTTP, with a reason", async () => {
 		const { port } = await agent({ headerBytesMax: 5_000 });
 		expect(await exchange(port, "hello\r\n\r\n")).toMatch(/^HTTP\/1\.1 400 .*not an HTTP request/s);
 		const large = `GET / HTTP/1.1\r\nHost: a\r\nX: ${"x".repeat(6_000)}\r\n\r\n`;

@@ -9,7 +9,7 @@ import { agent, closeAgents } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);
 
-/** Makes a request unusual without changing its answer. */
+/** A header that takes a request off the fast path without changing its response. */
 const unusual = "Keep-Alive: timeout=5\r\n";
 
 describe("parseQuickRequest", () => {
@@ -139,7 +139,7 @@ describe("a quick connection", () => {
 		return made;
 	}
 
-	it("answers as Fastify's way does, to the byte", async () => {
+	it("returns exactly the same bytes as the Fastify path", async () => {
 		const [one, two] = [await filled(), await filled()];
 		const [quick, general] = [new Client(one.port), new Client(two.port)];
 		const lines = [
@@ -184,7 +184,7 @@ describe("a quick connection", () => {
 			for (const headers of ["", "Accept-Encoding: gzip\r\n", "X-Consul-Token: t\r\nCache-Control: max-age=x\r\n"]) {
 				const body = line.startsWith("PUT") ? "value ä" : "";
 				expect(parseQuickRequest(Buffer.from(request(line, headers, body)), undefined)).toBeDefined();
-				// Reads are repeated, because a shared answer is sent in a different way from the second time on.
+				// Repeat each read, because a shared response is sent differently from the second time on.
 				for (let again = 0; again < 2 && line.startsWith("GET"); again++)
 					await quick.send(request(line, headers, body)).answer();
 				const got = await quick.send(request(line, headers, body)).answer();
@@ -195,7 +195,7 @@ describe("a quick connection", () => {
 		}
 	});
 
-	it("answers in order what comes at once, and leaves for good with the first unusual request", async () => {
+	it("responds to pipelined requests in order, and permanently leaves the fast path at the first unusual request", async () => {
 		const { port } = await filled();
 		const client = new Client(port);
 		const parts = ["GET /v1/kv/a/one?raw", "GET /v1/kv/a/two?raw", "GET /v1/kv/none"].map((line) => request(line));
@@ -222,7 +222,7 @@ describe("a quick connection", () => {
 		client.destroy();
 	});
 
-	it("answers clients that close their side after an unusual request", async () => {
+	it("responds to clients that close their side after an unusual request", async () => {
 		const { port, base } = await agent();
 		await fetch(`${base}/v1/kv/a`, { method: "PUT", body: "1" });
 		for (let count = 0; count < 5; count++) {
@@ -266,7 +266,7 @@ describe("a quick connection", () => {
 		expect([await idle.answer(), await used.answer()]).toEqual(["ended: ", "ended: "]);
 	});
 
-	it("sends an answer that is kept in pieces, plain and compressed", async () => {
+	it("sends a response that is stored in pieces, plain and compressed", async () => {
 		const { base, port, store } = await agent();
 		const value = Buffer.alloc(20_000, "0123456789 any text ");
 		for (let number = 0; number < 250; number++)
@@ -281,14 +281,14 @@ describe("a quick connection", () => {
 		}
 	});
 
-	it("gives a client that does not read no second answer", async () => {
+	it("does not send a second response to a client that is not reading", async () => {
 		const { port } = await agent({ kvValueBytesMax: 4_000_000 });
 		const writer = new Client(port);
 		await writer.send(request("PUT /v1/kv/large", "", "x".repeat(1_000_000))).answer();
 		const socket = connect(port, "127.0.0.1");
 		socket.pause();
 		socket.write(request("GET /v1/kv/large?raw").repeat(40));
-		// Another client gets its answer in the meantime, and the slow one then reads complete answers in the right order.
+		// Another client is served in the meantime, and the slow one then reads complete responses in the right order.
 		await writer.send(request("GET /v1/kv/none")).answer();
 		let size = 0;
 		const whole = new Promise<void>((resolve) => {

@@ -9,7 +9,7 @@ import { agent, closeAgents, put } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);
 
-/** Sends a request that no client library would send, and returns the bytes of the answer. */
+/** Sends a request that no client library would send, and returns the raw response. */
 function raw(port: number, text: string): Promise<string> {
 	return new Promise((resolve, reject) => {
 		const socket = connect(port, "127.0.0.1", () => socket.write(text));
@@ -56,7 +56,7 @@ describe("paths and methods", () => {
 });
 
 describe("long polls", () => {
-	it("answer when something changes", async () => {
+	it("return when something changes", async () => {
 		const { base } = await agent();
 		await put(`${base}/v1/kv/a`, "1");
 		const index = (await fetch(`${base}/v1/kv/a`)).headers.get("x-consul-index");
@@ -127,7 +127,7 @@ describe("listening", () => {
 	});
 });
 
-it("logs a request that was answered before its body was read", async () => {
+it("logs a request that got its response before its body was read", async () => {
 	const lines: string[] = [];
 	const logger = createLogger({ level: "debug", write: (line) => lines.push(line), clock: nodeClock });
 	const { port } = await agent({}, { logger });

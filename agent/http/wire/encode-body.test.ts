@@ -32,7 +32,7 @@ it.each([false, true])(
 	},
 );
 
-it("a large answer is valid JSON on a machine that lets the agent wait", async () => {
+it("a large response is valid JSON even if the machine stalls the agent", async () => {
 	let nowMs = 0;
 	const busyClock = { ...nodeClock, monotonicMs: () => (nowMs += 1_000) };
 	const items = Array.from({ length: 1_000 }, (_, at) => at);
@@ -42,7 +42,7 @@ it("a large answer is valid JSON on a machine that lets the agent wait", async (
 	expect(JSON.parse(piecesOf(content).map(String).join(""))).toEqual(items);
 });
 
-it("a small list is there at once", () => {
+it("a small list is encoded synchronously", () => {
 	const encode = (item: unknown) => JSON.stringify(item);
 	const pieces = { open: "[", items: [1, "two"], encode } as const;
 	expect(encodePieces(pieces, { pretty: false, gzip: false }, new Map(), nodeClock)).toMatchObject({

@@ -26,7 +26,7 @@ function encoder() {
 
 const change = fc.record({ at: fc.double({ min: 0, max: 1, noNaN: true }), removed: fc.nat(70), added: fc.nat(70) });
 
-it("a list that shares blocks with earlier answers is the same as a new one", async () => {
+it("a list that shares blocks with earlier responses is the same as a new one", async () => {
 	await fc.assert(
 		fc.asyncProperty(
 			fc.array(fc.array(change, { maxLength: 4 }), { minLength: 1, maxLength: 6 }),
@@ -58,7 +58,7 @@ it("a list that shares blocks with earlier answers is the same as a new one", as
 it("after a change, only the items near it are encoded", async () => {
 	const encode = encoder();
 	const items = Array.from({ length: 10_000 }, (_, at) => ({ name: String(at) }));
-	// The earlier lists stay in memory, like those of the state.
+	// Keep the earlier lists in memory, as the state does.
 	const lists = [items];
 	expect((await encode(items, false)).count).toBe(10_000);
 	for (let version = 1; version < 100; version++) {

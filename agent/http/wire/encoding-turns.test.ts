@@ -1,7 +1,10 @@
 import { expect, it } from "vitest";
 import { EncodingTurns } from "./encoding-turns.ts";
 
-/** Encodes answers with some slices each, all at the same time. Returns their names in the order of the slices. */
+/**
+ * Encodes several responses concurrently, each in `slices` slices. Returns their names in the order in which the slices
+ * ran.
+ */
 async function encode(turns: EncodingTurns, names: readonly string[], slices: number): Promise<string> {
 	let order = "";
 	let turn = 0;
@@ -18,15 +21,15 @@ async function encode(turns: EncodingTurns, names: readonly string[], slices: nu
 	return order.trim();
 }
 
-it("encodes a slice of two answers in each turn", async () => {
+it("encodes one slice each of two responses per turn", async () => {
 	expect(await encode(new EncodingTurns(), ["a", "b", "c"], 2)).toBe("ab ca bc");
 });
 
-it("continues only the oldest answer while all of them are too large", async () => {
+it("continues only the oldest response while all of them are too large", async () => {
 	expect((await encode(new EncodingTurns(15), ["a", "b", "c"], 3)).replaceAll(" ", "")).toBe("aaabbbccc");
 });
 
-it("lets the others wait while the oldest answer is being compressed, and there is no more room", async () => {
+it("makes the others wait while the oldest response is being compressed and there is no more room", async () => {
 	const turns = new EncodingTurns(15);
 	const [oldest, other] = [{}, {}];
 	await turns.next(oldest, 20);

@@ -11,7 +11,7 @@ interface StreamEvent {
 	readonly data: unknown;
 }
 
-/** Connects as a client of `?stream` and passes on the events until `close` is called. */
+/** Connects as a `?stream` client and forwards the events until `close` is called. */
 function listen(
 	url: string,
 	options: { readonly lastEventId?: string; readonly onEvent: (event: StreamEvent) => void },
@@ -46,7 +46,7 @@ function listen(
 type Elements = Readonly<Record<string, unknown>>;
 type Delta = { readonly Added: Elements; readonly Changed: Elements; readonly Removed: readonly string[] };
 
-/** The data that a client knows from a snapshot and the events after it. */
+/** The data that a client builds from a snapshot and the events that follow it. */
 class Replica {
 	readonly elements = new Map<string, unknown>();
 
@@ -63,7 +63,7 @@ class Replica {
 		for (const key of delta.Removed) this.elements.delete(key);
 	}
 
-	/** Returns the elements in the byte order of their keys, as the answer has them. */
+	/** Returns the elements in the byte order of their keys, as in the response. */
 	sorted(): readonly (readonly [string, unknown])[] {
 		return [...this.elements].sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
 	}
@@ -124,7 +124,7 @@ function coordinate(height: number) {
 	return { Vec: [0, 0, 0, 0, 0, 0, 0, 0], Error: 1.5, Adjustment: 0, Height: height };
 }
 
-/** Returns writes that change the answer to every question, so that the stream is certain to report the last one. */
+/** Returns writes that change the result of every query, so that the stream is certain to report the last one. */
 function lastWrites(unique: number): readonly Write[] {
 	return [
 		{ path: "/v1/kv/p/a", method: "PUT", body: `last ${unique}` },
@@ -166,7 +166,7 @@ const questions = [
 	"/v1/query?x",
 	"/v1/coordinate/nodes?x",
 	"/v1/coordinate/node/m?x",
-	// The elements of these answers have no keys, so each event contains the whole answer.
+	// The elements of these responses have no keys, so each event contains the whole response.
 	"/v1/catalog/node/m?x",
 	"/v1/catalog/node-services/m?x",
 	"/v1/event/list?name=deploy",
@@ -174,12 +174,12 @@ const questions = [
 const wholeAnswers = /catalog\/node(?:-services)?\/|event\/list/;
 
 describe("event stream", () => {
-	it("snapshot and deltas give the long poll's answer at every index, through reconnects", async () => {
+	it("snapshot and deltas reproduce the long poll's response at every index, across reconnects", async () => {
 		const clock = new FakeClock();
 		const { base } = await agent({}, {}, clock);
 		const send = async ({ path, method, body }: Write) => {
 			await fetch(base + path, { method, body: JSON.stringify(body) });
-			// Updates of coordinates are collected for a second.
+			// Coordinate updates are batched for a second.
 			if (path.startsWith("/v1/coordinate/")) await clock.advanceAsync(1_000);
 		};
 		let unique = 0;
@@ -246,7 +246,7 @@ describe("event stream", () => {
 		);
 	});
 
-	it("sends the whole answer without delta, and nothing again to who has it", async () => {
+	it("sends the whole response without delta, and does not resend it to a client that has it", async () => {
 		const { base } = await agent();
 		await fetch(`${base}/v1/kv/k`, { method: "PUT", body: "1" });
 		const events: StreamEvent[] = [];
@@ -273,7 +273,7 @@ describe("event stream", () => {
 		await again.done;
 	});
 
-	it("sends the difference to an answer that was read with brief", async () => {
+	it("sends the difference from a response that was read with brief", async () => {
 		const { base } = await agent();
 		const register = (Service: string) =>
 			fetch(`${base}/v1/catalog/register`, {

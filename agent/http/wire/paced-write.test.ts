@@ -7,13 +7,13 @@ import { hasRoomFor, writePaced } from "./paced-write.ts";
 
 const mebibyte = 1024 * 1024;
 
-/** An answer of any size that needs little memory. */
+/** Returns a response body of any size that uses little memory. */
 function bodyOf(mebibytes: number) {
 	const content = Array.from({ length: mebibytes }, () => Buffer.alloc(0));
 	return { content, byteLength: mebibytes * mebibyte, contentType: "", isCompressed: false, isAscii: true };
 }
 
-it("counts an answer once for all its clients, until the last one has it or is gone", async () => {
+it("counts a response once for all its clients, until the last one has received it or disconnected", async () => {
 	const [large, other] = [bodyOf(400), bodyOf(200)];
 	expect(hasRoomFor(bodyOf(1_000))).toBe(true);
 	const [reading, gone] = [new PassThrough(), new PassThrough()];
@@ -25,7 +25,7 @@ it("counts an answer once for all its clients, until the last one has it or is g
 	expect(hasRoomFor(other)).toBe(true);
 });
 
-it("sends the answers of several clients in turns", async () => {
+it("sends the responses of several clients in rotation", async () => {
 	const order: string[] = [];
 	const client = (name: string) =>
 		new Writable({
@@ -42,13 +42,13 @@ it("sends the answers of several clients in turns", async () => {
 	expect(order.join("")).toBe("ab".repeat(8));
 });
 
-it("forgets answers that node:http could not send before the connection closed", async () => {
+it("releases responses that node:http could not send before the connection closed", async () => {
 	const [first, second] = [bodyOf(300), bodyOf(300)];
 	let count = 0;
 	const server = createServer((request, response) => {
 		response.writeHead(200);
 		writePaced(response, ++count === 1 ? first : second, () => {}, { connection: request.socket });
-		// The second answer has to wait for the end of the first one, which never comes.
+		// The second response has to wait for the first one to end, which never happens.
 		if (count === 2) request.socket.destroy();
 	});
 	server.listen(0, "127.0.0.1");

@@ -10,7 +10,7 @@ function wins(cluster: Cluster, id: string): boolean {
 	return cluster.leaders.includes(id);
 }
 
-/** Returns a cluster that the first voter leads. It sends one entry in each call. */
+/** Returns a cluster led by the first voter, which sends one entry per call. */
 function started(voters: readonly string[], empty: readonly string[] = []): Cluster {
 	const cluster = new Cluster({ limits: { appendEntriesMax: 1 } });
 	cluster.bootstrap(voterConfiguration(...voters), empty);

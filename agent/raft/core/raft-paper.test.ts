@@ -5,7 +5,10 @@ import { type AppendRequest, type Entry, type Position, Raft, type Response, raf
 import { majorityValue } from "./rules.ts";
 import { address, Cluster, timings, voterConfiguration } from "./testing/cluster.ts";
 
-/** Tests statements of "In Search of an Understandable Consensus Algorithm (Extended Version)" and of Ongaro's thesis, one in each test. */
+/**
+ * Each test checks one statement from "In Search of an Understandable Consensus Algorithm (Extended Version)" or from
+ * Ongaro's thesis.
+ */
 const peer = (id: string) => ({ id, address: address(id) });
 const command = (index: number, term: number): Entry => ({
 	index,
@@ -14,7 +17,7 @@ const command = (index: number, term: number): Entry => ({
 	data: new Uint8Array([index]),
 });
 
-/** Creates one server of the cluster (a b c), whose log has entries of these terms, and records its answers. */
+/** Creates one server of the cluster (a b c) whose log has entries with these terms, and records its replies. */
 function server(
 	options: {
 		readonly terms?: readonly number[];
@@ -102,7 +105,7 @@ describe("§5.1 terms", () => {
 });
 
 describe("§5.2 leader election", () => {
-	it("servers begin as followers, and without a word from a leader start an election between one and two time-outs", () => {
+	it("servers start as followers, and begin an election after one to two timeouts without contact from a leader", () => {
 		for (let seed = 1; seed <= 50; seed++) {
 			const { raft } = server({ seed });
 			expect(raft.role).toBe("follower");
@@ -135,7 +138,7 @@ describe("§5.2 leader election", () => {
 		expect(cluster.leaders).toEqual(["a"]);
 	});
 
-	it("each server votes for one candidate in a term, first come first served, and repeats its answer to the same", () => {
+	it("each server votes for one candidate per term, first come first served, and gives that candidate the same reply again", () => {
 		const { vote, raft } = server();
 		expect(vote(2, "b", last).success).toBe(true);
 		expect(vote(2, "c", last).success).toBe(false);
@@ -246,7 +249,7 @@ describe("§5.3 log replication", () => {
 		expect(follower.log()).toEqual(log);
 	});
 
-	it("a refusal tells the last index, and that trying again at once makes sense", () => {
+	it("a rejection includes the last index and allows an immediate retry", () => {
 		const { append } = server({ terms: [2, 2] });
 		expect(append(5, { index: 9, term: 5 }, [])).toMatchObject({ success: false, lastIndex: 3, noRetryBackoff: true });
 	});
@@ -342,7 +345,7 @@ describe("§5.4 safety", () => {
 	it("§5.4.3 committed entries are never removed: the server stops instead", () => {
 		const { append } = server({ terms: [2, 2] });
 		append(2, { index: 3, term: 2 }, [], 3);
-		// Only the leader of another cluster can have another entry there.
+		// Only the leader of another cluster can have a different entry at that index.
 		expect(append(3, { index: 2, term: 9 }, [command(3, 3)]).success).toBe(false);
 		const { log, append: more } = server({ terms: [2, 2] });
 		more(2, { index: 3, term: 2 }, [], 3);
@@ -411,14 +414,14 @@ describe("§8 client interaction", () => {
 		expect(cluster.transcript).toContain("a may read read at 2");
 	});
 
-	it("answers from before the question prove nothing", () => {
+	it("replies to heartbeats sent before the request prove nothing", () => {
 		const cluster = new Cluster();
 		cluster.bootstrap(voterConfiguration("a", "b", "c"));
 		cluster.timeout("a");
 		cluster.deliver();
 		const a = cluster.node("a");
 		cluster.tick("a", 150);
-		// The heartbeats have arrived, and their answers are still in flight when the question is asked.
+		// The heartbeats have arrived, and their replies are still in flight when the request is made.
 		cluster.deliver(undefined, (message) => message.kind === "request");
 		a.raft.askLeadership("read");
 		cluster.settle(a);

@@ -5,8 +5,8 @@ import { errorMessage } from "../../../lib/errors.ts";
 import { address, Cluster, type Node } from "./testing/cluster.ts";
 
 /**
- * Plays scenarios from text files. Lines with `>` are commands, and the lines after each command show what happens. `RAFT_SCENARIOS=write`
- * writes the files again; review the difference.
+ * Runs scenarios from text files. Lines that start with `>` are commands, and the lines after each command show its
+ * expected output. `RAFT_SCENARIOS=write` regenerates the files; review the diff afterwards.
  */
 const dir = join(import.meta.dirname, "scenarios");
 
@@ -31,7 +31,7 @@ const commands: Readonly<Record<string, Command>> = {
 			ids.includes(message.kind === "request" ? message.call.to.id : message.to),
 		),
 	lose: (cluster) => cluster.drop(),
-	/** `elect a`: lets the timer of a server run out and delivers all messages. */
+	/** `elect a`: expires a server's election timer and delivers all messages. */
 	elect: (cluster, [id = ""]) => {
 		const before = cluster.transcript.length;
 		cluster.timeout(id);

@@ -184,7 +184,7 @@ it("what is cut short asks for more, what is damaged never does anything but fai
 	);
 });
 
-it("answers say why a call was refused", () => {
+it("replies say why a call was rejected", () => {
 	const none: Response = { term: 3, success: false, lastIndex: 0, noRetryBackoff: false };
 	const encoded = encodeResponse("vote", { id: "a", address: "b" }, none, "not now");
 	expect(decodeResponse("vote", new Reader(encoded))).toMatchObject({ code: "RAFT_PEER_ERROR" });

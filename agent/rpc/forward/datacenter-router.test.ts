@@ -49,7 +49,7 @@ describe("datacenters", () => {
 		expect(world(others.toReversed()).router.names()).toEqual(["dc1", "dc2", "dc3", "dc4"]);
 	});
 
-	it("that nobody knows are told from those whose servers have failed", () => {
+	it("that are unknown are distinguished from those whose servers have failed", () => {
 		const { router, pool } = world([server("a", "dc2", { isAlive: false })]);
 		expect(router.names()).toEqual(["dc1", "dc2"]);
 		expect(() => router.route("dc2")).toThrow(expect.objectContaining({ code: "DATACENTER_UNREACHABLE" }));
@@ -72,7 +72,7 @@ describe("a datacenter's servers", () => {
 		const [first = "", ...others] = order;
 		router.failed("dc2", first);
 		expect(router.route("dc2")).toEqual([...others, first]);
-		// A server that gossip reports as failed is not asked. When it is back, it comes last.
+		// A server that gossip reports as failed is skipped. When it recovers, it is tried last.
 		pool.servers = three.map((each) => ({ ...each, isAlive: each.address !== others[0] }));
 		expect(router.route("dc2")).toEqual([others[1], first]);
 		pool.servers = three;
@@ -92,7 +92,8 @@ describe("a datacenter's servers", () => {
 			clock.advance(60_001);
 			if (router.route("dc2").join() !== order.join()) changed++;
 		}
-		// The seeds are fixed. An even distribution would be 100 for each server, and a new order for five of six seeds.
+		// The seeds are fixed. An even distribution would give 100 for each server, and a new order for five out of six
+		// seeds.
 		for (const address of ["a", "b", "c"]) expect(firsts.get(address)).toBeGreaterThan(70);
 		expect(changed).toBeGreaterThan(200);
 	});

@@ -82,7 +82,7 @@ describe.each(["first", "client"] as const)("another datacenter, asked through t
 		return { ...all, endpoints: who === "first" ? all.first.endpoints : all.client };
 	}
 
-	it("answers as if it was asked itself, writes and what waits included", async () => {
+	it("responds as if it had been called directly, including for writes and blocking queries", async () => {
 		const { endpoints, first, second, settle, clock } = await asked();
 		expect(await settle(endpoints.kv.write(set("a", "1"), writeThere))).toBe(true);
 		const direct = await settle(second.endpoints.kv.get("a", read));
@@ -164,14 +164,14 @@ describe.each(["first", "client"] as const)("another datacenter, asked through t
 		const execution = await settle(endpoints.query.execute("web", { agentNode: "x" }, read));
 		expect(execution.value).toMatchObject({ datacenter: "dc2", failovers: 1, service: "web", dnsTtl: "7s" });
 		expect(execution.value?.instances.map(({ node }) => node.node)).toEqual(["n1"]);
-		// If no datacenter has an instance, the answer names the last one that was asked.
+		// If no datacenter has an instance, the result names the last one that was queried.
 		await settle(endpoints.catalog.deregister({ node: "n1" }, writeThere));
 		const empty = await settle(endpoints.query.execute("web", { agentNode: "x" }, read));
 		expect(empty.value).toMatchObject({ datacenter: "dc2", failovers: 1, instances: [] });
 	});
 });
 
-it("a server that cannot be reached is followed by the next one at once; a blocking query on it ends when gossip gives it up", async () => {
+it("an unreachable server is skipped immediately, and a blocking query on it ends when gossip declares it failed", async () => {
 	const { pool, first, second, settle } = await world();
 	await settle(second.endpoints.kv.write(set("a", "1"), write));
 	pool.servers = [

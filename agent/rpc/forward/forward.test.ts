@@ -38,7 +38,7 @@ describe("blocking queries over RPC", () => {
 		expect(seen.outcome).toMatchObject({ index: index + 1, value: { value: bytes("2") } });
 	});
 
-	it("answer when their time is over, also beyond the time of a call without a wait", async () => {
+	it("return when their wait time is up, even if it exceeds the timeout of a non-blocking call", async () => {
 		const { client, endpoints, clock, during: settle } = await startPair();
 		await settle(endpoints.kv.write(set("a", "1"), write));
 		const seen = watch(client.kv.get("a", { ...read, minIndex: 1_000, maxWaitMs: 300_000 }));
@@ -82,7 +82,7 @@ describe("blocking queries over RPC", () => {
 });
 
 describe("a client", () => {
-	it("without a server says so at once", async () => {
+	it("fails immediately if there is no server", async () => {
 		const clock = new FakeClock();
 		const client = clientOf({ network: new FakeNetwork({ clock }).host("10.0.0.2"), clock, servers: [] });
 		await expect(client.kv.get("a", read)).rejects.toMatchObject({ code: "SERVERS_UNKNOWN" });
@@ -131,7 +131,7 @@ describe("a client", () => {
 		expect(hosts.filter((host) => host !== cutOff)).toContain(await during(clock, client.status.leader()));
 	});
 
-	it("spreads anew from time to time over the servers that answer", async () => {
+	it("periodically rebalances across the servers that reply", async () => {
 		const { clock, network, endpoints, clientNetwork } = await startPair();
 		const servers: string[] = [];
 		const client = clientOf({ network: clientNetwork, clock, servers });
@@ -208,7 +208,7 @@ describe("a client", () => {
 	});
 });
 
-/** Starts a leader and a follower. The follower has a state of its own, so that tests can tell which of them answered. */
+/** Starts a leader and a follower. The follower has its own state, so that tests can tell which of them replied. */
 async function followerDependencies() {
 	const leader = await startPair();
 	const { clock, network } = leader;
@@ -222,7 +222,7 @@ async function followerDependencies() {
 }
 
 describe("a follower", () => {
-	it("answers stale reads itself and brings everything else to the leader", async () => {
+	it("serves stale reads itself and forwards everything else to the leader", async () => {
 		const { leader, clock, own, routed } = await followerDependencies();
 		await during(clock, routed.kv.write(set("a", "leader's"), write));
 		expect(own.store.kvGet("a").value).toBeUndefined();
@@ -252,14 +252,14 @@ describe("a follower", () => {
 		expect(leader.store.kvGet("t").value).toBeDefined();
 	});
 
-	it("that was elected meanwhile answers itself", async () => {
+	it("that was elected in the meantime handles the call itself", async () => {
 		const { clock, own, routed, view } = await followerDependencies();
 		view.leads = true;
 		await during(clock, routed.kv.write(set("a"), write));
 		expect(own.store.kvGet("a").value).toBeDefined();
 	});
 
-	it("asks the leader when it is further behind than the question allows", async () => {
+	it("forwards to the leader when it lags more than the request allows", async () => {
 		const { leader, clock, own } = await followerDependencies();
 		await during(clock, leader.endpoints.kv.write(set("a", "new"), write));
 		const behind = {
@@ -281,7 +281,7 @@ describe("a follower", () => {
 });
 
 describe("on a real network", () => {
-	it("large answers, snapshots and their restoration, errors of both", async () => {
+	it("large replies, saving and restoring snapshots, and the errors of both", async () => {
 		const { endpoints } = await startServer({ clock: nodeClock });
 		const parts = { network: nodeNetwork, clock: nodeClock };
 		const listener = await serve(endpoints, { ...parts, host: "127.0.0.1", port: 0 });
@@ -289,7 +289,7 @@ describe("on a real network", () => {
 		for (let at = 0; at < 20; at++) await client.kv.write(set(`large/${at}`, "x".repeat(300_000)), write);
 		const { value } = await client.kv.list("large/", read);
 		expect(value.map((each) => each.value.length)).toEqual(Array.from({ length: 20 }, () => 300_000));
-		// Ten years is the default of DNS. It is more nanoseconds than a number can hold exactly.
+		// Ten years is the default for DNS. In nanoseconds, that is more than a number can represent exactly.
 		const old = { ...read, consistency: "stale", maxStaleMs: 315_360_000_000 } as const;
 		expect((await client.kv.get("large/1", old)).value?.value.length).toBe(300_000);
 
@@ -336,7 +336,7 @@ it("a client asks the leader for what is staler than it may be", async () => {
 	expect(asked).toEqual(["stale", "stale", "default"]);
 });
 
-describe("the same answer", () => {
+describe("an unchanged reply", () => {
 	it("is the same object at a client while nothing changed, and another one after a change", async () => {
 		const { client, endpoints, during: settle } = await startPair();
 		await settle(endpoints.catalog.register(registration("n1"), write));

@@ -8,8 +8,8 @@ import { requestHeader, responseHeader } from "../wire/rpc.ts";
 import { encodeFrame, flags } from "../wire/yamux-frame.ts";
 import { clientOf, during, serve } from "./testing/server-pair.ts";
 
-// A peer may send anything. These tests send recorded requests and answers with bytes that were changed, removed, duplicated and
-// replaced, in chunks of any size. Nothing may be thrown, every connection must end, and nothing may be left behind.
+// A peer may send anything. These tests send recorded requests and replies with changed, removed, duplicated and
+// replaced bytes, in chunks of any size. Nothing may throw, every connection must close, and nothing may leak.
 
 const cases = process.env["DISCO_EXPLORE"] === undefined ? 700 : 200_000;
 const vectors = JSON.parse(readFileSync("test/vectors/consul-rpc-vectors.json", "utf8")) as Readonly<
@@ -60,7 +60,7 @@ function mutate(original: Buffer, random: Random): Buffer {
 	return changed;
 }
 
-/** Returns the frames of several streams. Their lengths are right before the result is mutated. */
+/** Returns the frames of several streams. Their lengths are correct until the result is mutated. */
 function session(contents: readonly Uint8Array[], random: Random, flag: number): Buffer {
 	const frames = contents.flatMap((content, at) => {
 		const stream = 2 * at + 1;
@@ -84,7 +84,10 @@ async function* inChunks(content: Uint8Array, random: Random): AsyncGenerator<Ui
 	}
 }
 
-/** Returns a connection on which the peer sends `content` and then ends. `closed` resolves when this side has closed it, too. */
+/**
+ * Returns a connection on which the peer sends `content` and then closes. `closed` resolves once this side has closed
+ * it too.
+ */
 function connectionWith(content: Uint8Array, random: Random) {
 	let written = 0;
 	let close: () => void = () => undefined;
@@ -128,14 +131,14 @@ describe("malformed bytes", () => {
 			const body = kind === 4 ? session(contents, random, flags.syn) : mutate(Buffer.concat(contents), random);
 			const { connection, closed, writtenBytes } = connectionWith(Buffer.concat([Buffer.of(kind), body]), random);
 			accept(connection);
-			// Without yamux, a wait does not end when the peer leaves, but only after its own time.
+			// Without yamux, a blocking query does not end when the peer disconnects, but only when it times out.
 			if (kind === 0) await during(clock, closed, { limitMs: 700_000, stepMs: 1_000 });
 			else await closed;
 			answeredBytes += writtenBytes();
 			if (count % 100 === 0) await clock.advanceAsync(1_100);
 		}
 		await clock.advanceAsync(2_000);
-		// Some requests were answered, and their waits have ended.
+		// Some requests got replies, and their blocking queries have ended.
 		expect(answeredBytes).toBeGreaterThan(cases * 50);
 		expect(clock.pendingCount).toBeLessThanOrEqual(timersBefore + 5);
 		expect(log.state().lastIndex).toBeGreaterThan(index);

@@ -8,10 +8,10 @@ import { clientOf, during, serve } from "./testing/server-pair.ts";
 const set = (value: string) => ({ operation: "set", key: "a", value: bytes(value), flags: 0n }) as const;
 const blocking = { ...read, minIndex: 1_000, maxWaitMs: 60_000 };
 const [previous, next, asker] = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
-/** A wait of 60 s has ended by then, with its jitter and the pause before another attempt. */
+/** Long enough for a 60 s wait, plus its jitter and the delay before a retry. */
 const limits = { limitMs: 66_000, stepMs: 100 };
 
-/** Starts two servers with the same state. `first` replaces methods of the one that leads first. */
+/** Starts two servers with the same state. `first` overrides methods of the initial leader. */
 async function startTwo(first: (clock: FakeClock, kv: Endpoints["kv"]) => Partial<Endpoints["kv"]> = () => ({})) {
 	const clock = new FakeClock();
 	const view = { leader: previous, silent: "" };
@@ -29,7 +29,7 @@ async function startTwo(first: (clock: FakeClock, kv: Endpoints["kv"]) => Partia
 
 const sleep = (clock: FakeClock, ms: number) => new Promise<void>((resolve) => void clock.after(ms, resolve));
 
-/** Returns a read that fails once, after 40 s, as that of a leader does when it steps down. */
+/** Returns a read that fails once, after 40 s, like a read on a leader that steps down. */
 function steppingDown(clock: FakeClock, kv: Endpoints["kv"]): Partial<Endpoints["kv"]> {
 	let calls = 0;
 	return {
@@ -41,7 +41,7 @@ function steppingDown(clock: FakeClock, kv: Endpoints["kv"]): Partial<Endpoints[
 	};
 }
 
-it.each(["a client", "a follower", "the former leader"])(
+it.each(["a client", "a follower", "the previous leader"])(
 	"%s repeats a blocking query only for the rest of its wait",
 	async (who) => {
 		const { clock, changed, parts, follower } = await startTwo(steppingDown);
@@ -64,7 +64,7 @@ it("a blocking query that was too stale does not wait again at the leader", asyn
 	expect(await during(clock, reply, limits)).toMatchObject({ lastContactMs: 0 });
 });
 
-it("a follower's blocking query moves to the new leader when the former one has lost its power", async () => {
+it("a follower's blocking query moves to the new leader when the previous one has lost power", async () => {
 	const { clock, view, endpoints, follower } = await startTwo();
 	const { index } = await during(clock, follower.kv.get("a", read));
 	const reply = follower.kv.get("a", { ...blocking, minIndex: index });
@@ -76,7 +76,7 @@ it("a follower's blocking query moves to the new leader when the former one has 
 	expect(await during(clock, reply, { limitMs: 2_000, stepMs: 10 })).toMatchObject({ value: { value: bytes("2") } });
 });
 
-it("a write at the former leader is not given up with the blocking queries", async () => {
+it("a write on the previous leader is not abandoned along with the blocking queries", async () => {
 	const { clock, view, follower } = await startTwo((clock, kv) => ({
 		write: (...asked) => sleep(clock, 4_000).then(() => kv.write(...asked)),
 	}));

@@ -7,7 +7,10 @@ import { clientOf, serve, startPair } from "./testing/server-pair.ts";
 const hosts = ["10.0.0.3", "10.0.0.4", "10.0.0.5"];
 const stale = { ...read, consistency: "stale" } as const;
 
-/** Starts three servers that record which of them received which request, and a client that has shuffled them with `seed`. */
+/**
+ * Starts three servers that record which of them received which request, and a client that has shuffled them with
+ * `seed`.
+ */
 async function world(seed: number) {
 	const { clock, network, endpoints, clientNetwork, during } = await startPair();
 	const asked: string[] = [];
@@ -57,7 +60,8 @@ it.each([1, 2, 3, 4, 5, 6])(
 		expect(await asks(() => client.kv.write(set, write))).toEqual(["10.0.0.4 write"]);
 		expect(await asks(() => client.kv.get("a", stale))).toEqual([`${inFront} stale`]);
 
-		// Another server leads now. The former leader still answers (it forwards calls) until the client notices the change.
+		// Another server is now the leader. The previous leader still handles calls by forwarding them, until the client
+		// notices the change.
 		view.leader = "10.0.0.5:8300";
 		expect(await asks(() => client.kv.get("a", read))).toEqual(["10.0.0.4 default"]);
 		await clock.advanceAsync(5_000);
@@ -65,7 +69,7 @@ it.each([1, 2, 3, 4, 5, 6])(
 		await clock.advanceAsync(10);
 		expect(await asks(() => client.kv.get("a", read))).toEqual(["10.0.0.5 default"]);
 
-		// The leader has gone: the next call goes to another server immediately, without a pause.
+		// The leader is gone, so the next call goes to another server immediately.
 		network.crash("10.0.0.5");
 		await clock.advanceAsync(1);
 		const beforeMs = clock.monotonicMs();

@@ -12,7 +12,7 @@ import { createServedMethods } from "./served-methods.ts";
 import { callServer } from "./servers.ts";
 import { during } from "./testing/server-pair.ts";
 
-// These tests cover the requests that only Consul's clients send. Disco's clients do the same work themselves.
+// These tests cover the requests that only Consul's clients send. disco's clients do that work themselves.
 
 const key = Buffer.alloc(32, 7).toString("base64");
 
@@ -35,7 +35,9 @@ function pool(isEncrypted: boolean, asked: unknown[] = [], wan?: KeyringPool): K
 	};
 }
 
-/** Returns a filter whose expression is a tag that the instance must have. The real filters are those of the HTTP API. */
+/**
+ * Returns a filter whose expression is a tag that the instance must have. The real filters are those of the HTTP API.
+ */
 function withTag(tag: string) {
 	if (tag === "?") throw new DiscoError("FILTER_INVALID", "that is no tag");
 	return ({ service }: InstanceRecord) => service.tags?.includes(tag) === true;

@@ -8,7 +8,7 @@ import { createHold } from "./hold.ts";
 import { routeToLeader } from "./route.ts";
 import { clientOf } from "./testing/server-pair.ts";
 
-it.each([true, false])("a server sorts by distance itself, at once: leads %s", async (isLeader) => {
+it.each([true, false])("a server sorts by distance itself, without delay (leader: %s)", async (isLeader) => {
 	const { endpoints: own, clock } = await startServer();
 	const network = new FakeNetwork({ clock }).host("10.0.0.1");
 	const { coordinate } = clientOf({ network, clock, servers: [] }, { own, leads: () => isLeader });

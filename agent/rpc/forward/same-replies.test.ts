@@ -14,8 +14,8 @@ import type { KvChange } from "../../endpoints/kv-types.ts";
 import type { CheckContent, InstanceRecord, Registration, TxnOperation, TxnResult } from "../../state/index.ts";
 import { startPair } from "./testing/server-pair.ts";
 
-// A client must give the same answers as its server. These tests compare every method of `Endpoints` over random states, including
-// errors.
+// A client must return the same results as its server. These tests compare every method of `Endpoints` over random
+// states, including errors.
 
 const name = fc.constantFrom("a", "B", "web-1", "ünï", "x y");
 const texts = fc.option(fc.array(fc.constantFrom("v1", "V2", ""), { maxLength: 3 }), { nil: null });
@@ -223,7 +223,7 @@ const change = fc.oneof(
 
 type Both = Required<Endpoints> & { readonly kv: Required<Endpoints["kv"]> };
 
-/** Removes the checks of the instances and the indexes and locality of their nodes, because they are not sent (`endpoints.ts`). */
+/** Strips the instances' checks and their nodes' indexes and locality, because these are not sent (`endpoints.ts`). */
 function bare(instances: readonly InstanceRecord[]) {
 	return instances.map(({ node: { locality: _, ...node }, service: each }) => ({
 		node: { ...node, createIndex: 0, modifyIndex: 0 },
@@ -232,13 +232,13 @@ function bare(instances: readonly InstanceRecord[]) {
 	}));
 }
 
-/** Removes the node of a service and the value of a key that was not read, because they are not sent either. */
+/** Strips a service's node and the value of a key that was not read, because these are not sent either. */
 function bareResult(result: TxnResult) {
 	if (result.kind === "kv" && !result.withValue) return { ...result, record: { ...result.record, value: bytes("") } };
 	return result.kind === "service" ? { ...result, record: { ...result.record, node: "" } } : result;
 }
 
-/** Removes the times of creation, because Consul's message has no such field. Only the list of locks sends them. */
+/** Strips the creation times, because Consul's message has no such field. Only the list of locks includes them. */
 function bareSessions(reply: Awaited<ReturnType<Both["session"]["list"]>>) {
 	return { ...reply, value: reply.value.map(({ createdMs: _, ...session }) => session) };
 }
@@ -259,7 +259,7 @@ const operations: readonly TxnOperation[] = [
 
 const allKeys = { prefix: "", search: "", inValues: false, after: "", limit: 10 };
 
-/** All requests by their name. */
+/** All requests, by name. */
 const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 	datacenters: (to) => to.catalog.datacenters(),
 	leader: (to) => to.status.leader(),
@@ -337,13 +337,13 @@ async function outcomeOf(asked: Promise<unknown>): Promise<unknown> {
 	}
 }
 
-/** Returns the answers to all requests. */
+/** Returns the replies to all requests. */
 async function allOf(to: Both): Promise<Record<string, unknown>> {
 	const replies = Object.entries(questions).map(async ([asked, ask]) => [asked, await outcomeOf(ask(to))] as const);
 	return Object.fromEntries(await Promise.all(replies));
 }
 
-/** Returns the answer in a form in which equal bytes are equal, whatever type holds them. */
+/** Normalizes a reply so that equal bytes compare as equal, whatever type holds them. */
 function plain(reply: unknown): unknown {
 	if (reply instanceof Uint8Array) return Buffer.from(reply).toString("hex");
 	if (reply instanceof Map) return plain([...reply].sort());
@@ -355,13 +355,13 @@ function plain(reply: unknown): unknown {
 }
 
 describe("a client's endpoints", () => {
-	it("answer what the server's do", async () => {
+	it("return the same results as the server's", async () => {
 		await fc.assert(
 			fc.asyncProperty(fc.array(fc.tuple(change, fc.boolean()), { maxLength: 12 }), async (changes) => {
 				const { endpoints, client, during, clock } = await startPair();
 				for (const [act, remote] of changes) {
 					await during(outcomeOf(act(remote ? client : endpoints)));
-					// Later answers contain only what has changed since.
+					// Later replies contain only what has changed since this one.
 					await during(Promise.all([client.internal.serviceSummaries(read), client.internal.nodeSummaries(read)]));
 				}
 				await clock.advanceAsync(1_100);

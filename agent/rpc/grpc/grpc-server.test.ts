@@ -117,7 +117,7 @@ const web = (port: number, meta: Readonly<Record<string, string>> | null = null)
 	registration("n1", { service: serviceContent("web", { port, meta }) });
 
 describe("the server port, first byte 8", () => {
-	it("answers subscriptions, as many as a client wants on one connection", async () => {
+	it("serves any number of subscriptions on one connection", async () => {
 		const { endpoints, session } = await start();
 		await endpoints.catalog.register(web(80), write);
 		const calls = Array.from({ length: 200 }, () => new Call(session, {}).read());
@@ -152,11 +152,11 @@ describe("the server port, first byte 8", () => {
 		call.read();
 		const isLast = () => JSON.stringify([...call.view.values()]).includes('"Port":100,');
 		await call.until(isLast);
-		// HTTP/2 buffers 64 KiB of events that are not read.
+		// HTTP/2 buffers 64 KiB of unread events.
 		expect(call.kinds.length).toBeLessThan(10);
 	});
 
-	it("says what is wrong, and when to begin anew", async () => {
+	it("reports errors, and tells the client when to start over", async () => {
 		const { session, store, grpc } = await start();
 		expect(await new Call(session, { topic: 7 }).read().status).toBe(3);
 		expect(await new Call(session, { datacenter: "dc9" }).read().status).toBe(2);
@@ -219,7 +219,7 @@ function connectOver(socket: Duplex): ClientHttp2Session {
 	return session;
 }
 
-/** Returns the bytes that a client writes before it gets an answer. */
+/** Returns the bytes that a client writes before it gets a response. */
 async function recording(act: (socket: Duplex) => void): Promise<Buffer> {
 	const written: Buffer[] = [];
 	const socket = new Duplex({

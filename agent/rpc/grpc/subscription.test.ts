@@ -86,7 +86,7 @@ describe("a subscription", () => {
 		expect(subscriber.kinds).toEqual(["end-of-snapshot"]);
 	});
 
-	it("goes on where a subscriber was, and begins anew when it has missed something", async () => {
+	it("resumes where a subscriber left off, and starts over if it has missed something", async () => {
 		const server = await start();
 		const { catalog } = server.endpoints;
 		await catalog.register(registration("n1", { service: web("web-1") }), write);
@@ -102,7 +102,7 @@ describe("a subscription", () => {
 		expect([...subscriber.view.keys()]).toEqual(["n1/web-1", "n1/web-2"]);
 	});
 
-	it("brings what changed while nobody took anything as one change", async () => {
+	it("merges the changes made while the subscriber was not reading into one", async () => {
 		const server = await start();
 		const subscriber = new PulledSubscriber(server.subscriptions, {});
 		await takeAll(subscriber, server);
@@ -218,7 +218,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("any changes", () => {
-	it("a subscriber's view is the state's answer at each index it was told", async () => {
+	it("a subscriber's view matches the state at every index that it received", async () => {
 		await fc.assert(
 			fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
 				const server = await start();

@@ -79,7 +79,7 @@ const codecs: Readonly<Record<string, Codec<never>>> = Object.fromEntries(
 		TxnResponse: methods.txnApply.reply,
 	}).map(([name, codec]) => [name, codec as Codec<never>]),
 );
-/** Messages of servers and clients with access control, which disco's agents do not exchange yet. */
+/** Messages that servers and clients use for access control. disco's agents do not exchange them yet. */
 const acl = ["ACL.TokenRead", "ACL.PolicyResolve", "ACLTokenResponse", "ACLPolicyBatchResponse"];
 const recorded = [...vectors.rpc, ...vectors.requests, ...vectors.responses].filter(({ name }) => !acl.includes(name));
 
@@ -146,7 +146,7 @@ async function world(queue?: FairQueue) {
 const query = { ...methods.leader.argument.zero, Datacenter: "dc1" };
 
 describe("the server port", () => {
-	it("answers calls over yamux, many at a time, with large answers and errors", async () => {
+	it("handles many concurrent calls over yamux, with large replies and errors", async () => {
 		const { client, during } = await world();
 		expect(await during(client.call(methods.ping, {}, { timeoutMs: 1_000 }))).toEqual({});
 		const many = Array.from({ length: 40 }, () => client.call(methods.leader, query, { timeoutMs: 1_000 }));
@@ -159,7 +159,7 @@ describe("the server port", () => {
 		expect(keys.Keys).toHaveLength(60_000);
 	});
 
-	it("answers a long request, and ends the stream of one that is malformed near its end", async () => {
+	it("handles a long request, and closes the stream of one that is malformed near its end", async () => {
 		const { client, clock } = await world();
 		/** Slices run in later turns of the real event loop. */
 		async function call(argument: Codec<Value>, value: Value) {
@@ -180,7 +180,7 @@ describe("the server port", () => {
 		expect(await call(anything, ["a"])).toEqual(["a"]);
 	});
 
-	it("refuses a request with too many values, and answers the next one", async () => {
+	it("rejects a request with too many values, and handles the next one", async () => {
 		const { client, during } = await world();
 		const huge = { name: methods.ping.name, argument: list(bool), reply: empty };
 		await expect(during(client.call(huge, Array(530_000).fill(true), { timeoutMs: 1_000 }))).rejects.toMatchObject({
@@ -190,7 +190,7 @@ describe("the server port", () => {
 		expect(await during(client.call(methods.ping, {}, { timeoutMs: 1_000 }))).toEqual({});
 	});
 
-	it("refuses calls that the queue refuses, so that client agents of disco and Consul answer 429", async () => {
+	it("rejects calls that the queue rejects, so that disco and Consul client agents return 429", async () => {
 		const queue = new FairQueue(new FakeClock());
 		queue.isFree = () => false;
 		queue.enter = (queued) => (queued.isVital ? queued.run() : queued.refuse());
@@ -209,7 +209,7 @@ describe("the server port", () => {
 		expect(await during(client.call(methods.ping, {}, { timeoutMs: 1_000 }))).toEqual({});
 	});
 
-	it("answers calls without yamux, one after the other, however they are cut", async () => {
+	it("handles calls without yamux one at a time, however they are split into chunks", async () => {
 		const { clock, during, host } = await world();
 		const connection = await during(host.connect({ host: "10.0.0.1", port: 8300 }, { timeoutMs: 100 }));
 		const calls = [1, 2, 3].map((Seq) => [
@@ -248,7 +248,7 @@ describe("the server port", () => {
 		}
 	});
 
-	it("a call that is not answered is given up", async () => {
+	it("a call that gets no reply times out", async () => {
 		const { clock, host } = await world();
 		await host.listen({ host: "10.0.0.2", port: 9 }, () => undefined);
 		const client = new RpcClient({ network: host, clock, to: { host: "10.0.0.2", port: 9 } });
@@ -258,7 +258,7 @@ describe("the server port", () => {
 		await expect(call).rejects.toMatchObject({ code: expect.stringMatching(/CALL_TIMEOUT|CONNECTION_LOST/) });
 	});
 
-	it("answers the writes in progress before it closes, and gets no more calls", async () => {
+	it("replies to the writes in progress before it closes, and receives no more calls", async () => {
 		const clock = new FakeClock();
 		const network = new FakeNetwork({ clock });
 		const [here, there] = [network.host("10.0.0.1"), network.host("10.0.0.2")];

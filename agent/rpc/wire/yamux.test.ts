@@ -98,7 +98,7 @@ describe("a session", () => {
 		expect((await reading).length).toBe(windowBytes + 1);
 	});
 
-	it("ends with the connection, with a protocol error, and when pings are not answered", async () => {
+	it("ends when the connection closes, on a protocol error, and when pings get no reply", async () => {
 		const first = await sessions();
 		const stream = first.client.open();
 		await first.run();
@@ -138,7 +138,7 @@ describe("a session", () => {
 		await expect(all(stream)).rejects.toMatchObject({ code: "CONNECTION_LOST" });
 	});
 
-	it("waits on for an answer when the server is there", async () => {
+	it("keeps waiting for a reply while the server is alive", async () => {
 		const { clock, client, server, accepted } = await sessions();
 		const stream = client.open();
 		await stream.write(Uint8Array.of(1));
@@ -149,7 +149,7 @@ describe("a session", () => {
 		expect((await stream.incoming[Symbol.asyncIterator]().next()).value).toEqual(Uint8Array.of(2));
 	});
 
-	it("stays while each answer takes a little longer than a second, and the next question follows immediately", async () => {
+	it("stays open while each reply takes just over a second and the next request follows immediately", async () => {
 		const { clock, client, accepted } = await sessions();
 		const stream = client.open();
 		for (let round = 0; round < 30; round++) {
@@ -161,7 +161,7 @@ describe("a session", () => {
 		expect(client.isOpen).toBe(true);
 	});
 
-	it("answers pings and stays", async () => {
+	it("replies to pings and stays open", async () => {
 		const { clock, client, server } = await sessions();
 		await clock.advanceAsync(200_000);
 		expect(client.isOpen && server.isOpen).toBe(true);

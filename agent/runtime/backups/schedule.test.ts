@@ -55,7 +55,7 @@ it("saves and sends a backup in each interval, only while it leads and backups a
 	expect([world.files.length, world.state]).toEqual([3, undefined]);
 });
 
-it("continues the schedule of the former leader, unless its time is in the future", async () => {
+it("continues the previous leader's schedule, unless its time is in the future", async () => {
 	const { world, clock, pass } = start();
 	world.elsewhereMs = [clock.nowMs() - 4 * minuteMs, clock.nowMs() + 1_000 * minuteMs];
 	await pass(5);

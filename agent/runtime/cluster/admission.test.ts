@@ -20,8 +20,8 @@ function member(id: string, change: Partial<ServerMember> = {}): ServerMember {
 }
 
 /**
- * Returns an admission for a cluster of 10.0.0.1 and 10.0.0.2, with the IDs 1 and 2. Servers without an entry in `ids` are of a version that
- * returns only addresses.
+ * Sets up admission for a cluster of 10.0.0.1 and 10.0.0.2, with the IDs 1 and 2. Servers without an entry in `ids` run
+ * a version that returns only addresses.
  */
 function world(
 	peers: Readonly<Record<string, readonly string[]>>,
@@ -112,7 +112,7 @@ describe("whom a cluster takes in", () => {
 		expect(lines[0]).toMatch(/it is a Consul server/);
 	});
 
-	it("asks again who did not answer, and others after a while", async () => {
+	it("retries servers that did not reply, and rechecks the others after a while", async () => {
 		const peers: Record<string, readonly string[]> = {};
 		const { ask, mayJoin, asked, clock } = world(peers);
 		await ask([member("4")]);

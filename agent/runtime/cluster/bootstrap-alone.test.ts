@@ -41,7 +41,7 @@ it("begins a cluster after the attempt to join others, once", async () => {
 	expect(seen.begun).toBe(1);
 });
 
-it("begins a cluster if the others do not answer at all", async () => {
+it("bootstraps a cluster if the others never reply", async () => {
 	const { clock, seen } = world([], {});
 	await clock.advanceAsync(60_000);
 	expect(seen.begun).toBe(1);

@@ -81,7 +81,7 @@ it("what an agent wrote of its node stays; an address that has changed is taken 
 	expect((await endpoints.catalog.node("a", read)).value?.node).toMatchObject({ address: "10.0.0.8", meta: own.meta });
 });
 
-it("an agent whose data folder was deleted keeps its name with a new ID", async () => {
+it("an agent whose data directory was deleted keeps its name with a new ID", async () => {
 	const { endpoints, members, statusOf, lastIndex } = await world();
 	await members.reconcile(agent("a"));
 	const again = agent("a", { tags: { ...agent("a").tags, id: "new" } });

@@ -6,7 +6,7 @@ import { agreedRange, commonClock } from "./common-clock.ts";
 const hourMs = 3_600_000;
 const infinity = Number.POSITIVE_INFINITY;
 
-/** Sets up a server whose clock is `aheadMs` ahead, among others whose clocks have these differences. */
+/** Sets up a server whose clock is `aheadMs` ahead. `others` lists the clock offsets of the other servers. */
 function setUp({ aheadMs = 0, others }: { readonly aheadMs?: number; readonly others: readonly number[] }) {
 	const right = new FakeClock();
 	const given = { aheadMs, others };
@@ -29,7 +29,7 @@ function setUp({ aheadMs = 0, others }: { readonly aheadMs?: number; readonly ot
 		logger,
 	});
 	clock.begin();
-	/** Returns how far the common clock is ahead of the right time. */
+	/** Returns how far the common clock is ahead of the true time. */
 	const error = async () => {
 		await settle();
 		return clock.nowMs() - right.nowMs();
@@ -70,7 +70,7 @@ it("follows the others after a jump of its clock, and its own when it is right a
 	expect(right.pendingCount).toBe(0);
 });
 
-it("deletes nothing until another server has answered, or none does for a while", async () => {
+it("deletes nothing until another server has replied, or none has replied for a while", async () => {
 	const { clock, right } = setUp({ others: [Number.NaN, Number.NaN] });
 	await right.advanceAsync(20_000);
 	expect(clock.isCompared()).toBe(false);

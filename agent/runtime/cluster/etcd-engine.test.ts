@@ -4,7 +4,7 @@ import { etcdEntryBytesMax } from "../../etcd/index.ts";
 import { encodeCommand } from "../../fsm/index.ts";
 import { derivedNodeId } from "../derived-node-id.ts";
 
-/** Returns the settings of a server with a log in etcd that accepts values of this size. */
+/** Returns the settings of a server that keeps its log in etcd and accepts values of this size. */
 function load(valueBytesMax: number) {
 	const hcl = `limits { kv_max_value_size = ${valueBytesMax} }`;
 	const args = ["-server", "-engine=etcd://a", "-hcl", hcl];
@@ -21,7 +21,7 @@ it("stores the largest value that the configuration allows in one entry", () => 
 	expect(command.length).toBeLessThan(etcdEntryBytesMax);
 });
 
-it("gives a server without a data folder the same ID at each start", () => {
+it("gives a server without a data directory the same ID at each start", () => {
 	const id = derivedNodeId("dc1", "Server-1");
 	expect(id).toMatch(/^[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/);
 	expect(derivedNodeId("dc1", "server-1")).toBe(id);

@@ -13,12 +13,12 @@ function server(name: string, id: string, status: ServerMember["status"] = "aliv
 const addresses: Readonly<Record<string, string>> = { a: "original:8300" };
 const chosen = (...servers: readonly ServerMember[]) => serversById(servers, (id) => addresses[id]).get("a")?.name;
 
-it("finds the server that was in the cluster before a copy of its data folder was started", () => {
+it("finds the server that was in the cluster before a copy of its data directory was started", () => {
 	expect(chosen(server("original", "a"), server("copy", "a"))).toBe("original");
 	expect(chosen(server("copy", "a"), server("original", "a"))).toBe("original");
 });
 
-it("finds the server that continues with the data folder of a failed one", () => {
+it("finds the server that continues with the data directory of a failed one", () => {
 	for (const status of ["failed", "left"] as const) {
 		expect(chosen(server("original", "a", status), server("moved", "a"))).toBe("moved");
 		expect(chosen(server("moved", "a"), server("original", "a", status))).toBe("moved");

@@ -10,7 +10,7 @@ import { withRecoveryToken } from "./recovery-token.ts";
 const ttlMs = 30_000;
 
 interface Server {
-	/** The rules of each token by its secret. */
+	/** The rules of each token, keyed by its secret. */
 	readonly tokens: Map<string, string>;
 	/** The error that every call fails with. */
 	error: DiscoError | undefined;
@@ -72,7 +72,7 @@ function setUp(
 
 const down = new DiscoError("NO_LEADER", "no leader", { retryable: true });
 
-describe("the rights of a token on a client agent", () => {
+describe("a token's permissions on a client agent", () => {
 	it("are asked for once within their time, also by simultaneous requests", async () => {
 		const { clock, server, ask } = setUp("extend-cache");
 		expect(await Promise.all([ask(), ask(), ask()])).toEqual(["a", "a", "a"]);
@@ -113,7 +113,7 @@ describe("the rights of a token on a client agent", () => {
 		expect(await ask("new")).toBe("ACL not found");
 	});
 
-	it("are all rights while ACLs are off on the servers, and the log says so", async () => {
+	it("are unrestricted while ACLs are off on the servers, and the log says so", async () => {
 		const { clock, server, ask, lines } = setUp("deny");
 		server.error = new DiscoError("ACL_OFF", "ACL support disabled");
 		expect(await ask()).toBe("a,b");
@@ -138,7 +138,7 @@ describe("without a server", () => {
 		clock.advance(ttlMs);
 		expect(await ask()).toBe(known);
 		await settle();
-		// The rights stay the same, however long the outage lasts.
+		// The permissions stay the same, however long the outage lasts.
 		clock.advance(ttlMs * 100);
 		expect(await ask()).toBe(known);
 		expect(await ask("other")).toBe(unknown);
@@ -171,7 +171,7 @@ describe("without a server", () => {
 	});
 });
 
-it("async-cache answers before it asks a server", async () => {
+it("async-cache returns before it contacts a server", async () => {
 	const { clock, server, ask } = setUp("async-cache");
 	await ask();
 	server.tokens.set("s", 'key "b" { policy = "read" }');

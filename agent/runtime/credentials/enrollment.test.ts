@@ -7,14 +7,14 @@ import { refuseRemoved } from "./enrollment.ts";
 const nowMs = Date.UTC(2026, 0, 1);
 const validity = { days: 30, nowMs };
 
-/** Returns a certificate as a TLS connection shows it, with those that the agent has sent behind it. */
+/** Returns a certificate as a TLS connection presents it, with the chain that the agent sent after it. */
 function shown(own: string, ...others: readonly string[]): X509Certificate {
 	const [next, ...rest] = others;
 	const issuerCertificate = next === undefined ? undefined : shown(next, ...rest);
 	return Object.defineProperty(new X509Certificate(own), "issuerCertificate", { value: issuerCertificate });
 }
 
-it("refuses what a revoked authority has signed, also through the authority of another datacenter", () => {
+it("rejects certificates signed by a revoked CA, even through another datacenter's CA", () => {
 	const [previous, present] = ["former", "present"].map((commonName) => createCa({ commonName }, validity));
 	if (previous === undefined || present === undefined) throw new Error("both exist");
 	const leafOf = (ca: typeof previous) =>
@@ -27,7 +27,7 @@ it("refuses what a revoked authority has signed, also through the authority of a
 	const refusalOf = refuseRemoved(store);
 	const ofPrevious = shown(leafOf(previous), previous.certificate);
 	const ofElsewhere = shown(leafOf(elsewhere), elsewhere.certificate, previous.certificate);
-	// Agents still send the former authority, because they trusted both when they connected.
+	// Agents still send the previous CA, because they trusted both when they connected.
 	const ofPresent = shown(leafOf(present), present.certificate, previous.certificate);
 	const all = [ofPrevious, ofElsewhere, ofPresent];
 	expect(all.map(refusalOf)).toEqual([undefined, undefined, undefined]);

@@ -71,7 +71,7 @@ function renew(identity: Identity, clock: FakeClock, reached: readonly string[])
 	return { onRenewed, stop };
 }
 
-it("lets a server sign its own certificate if no other one answers", async () => {
+it("lets a server sign its own certificate if no other server replies", async () => {
 	const clock = new FakeClock();
 	const identity = await storedIdentity(clock.nowMs());
 	await clock.advanceAsync(40 * dayMs);

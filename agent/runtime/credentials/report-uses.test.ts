@@ -27,7 +27,7 @@ it("reports new uses until it succeeds, and everything again later", async () =>
 	isReachable = true;
 	await clock.advanceAsync(60_000);
 	expect(reports).toEqual([1, 1, 1]);
-	// Another leader may not know them.
+	// The uses are reported again, because a new leader may not know about them.
 	await clock.advanceAsync(300_000);
 	expect(reports).toHaveLength(4);
 	uses.note("a", { permission: { resource: "key", access: "read" }, name: "x" });

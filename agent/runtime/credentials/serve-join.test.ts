@@ -6,7 +6,7 @@ import { createLogger } from "../../../lib/log/index.ts";
 import type { EnrollmentEndpoints } from "../../endpoints/index.ts";
 import { serveJoin } from "./serve-join.ts";
 
-/** Starts a server that refuses every agent, and returns a function that asks it. */
+/** Starts a server that rejects every agent, and returns a function that sends it a join request. */
 function refusingServer() {
 	const clock = new FakeClock();
 	const lines: string[] = [];

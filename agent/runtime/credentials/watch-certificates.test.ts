@@ -8,7 +8,7 @@ const dayMs = 86_400_000;
 const nowMs = Date.UTC(2026, 0, 1);
 const { publicKey } = createKeyPair();
 
-/** Returns a certificate that is valid for `days`, and has been for `ageDays`. */
+/** Returns a certificate that is valid for `days` and was issued `ageDays` ago. */
 function certificate({
 	days,
 	ageDays,

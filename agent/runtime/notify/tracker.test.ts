@@ -15,7 +15,7 @@ function problem(
 const [a, b] = [problem("a"), problem("b")];
 const noLeader = problem("dc", "no-leader", "cluster");
 
-/** Simulates agents that look at their verdicts every five seconds. The first one leads. */
+/** Simulates agents that check their status every five seconds. The first one is the leader. */
 function cluster(...names: string[]) {
 	const agents = new Map(names.map((name) => [name, new Tracker(name, [])]));
 	let nowMs = 0;
@@ -30,7 +30,7 @@ function cluster(...names: string[]) {
 		const changes = tracker.update(verdict, peersOf(members, name, "g", members[0]?.name), nowMs, nowMs);
 		return changes.length === 0 ? [] : [`${name}: ${changes.map(({ Event, Text }) => `${Event} ${Text}`).join(", ")}`];
 	}
-	/** Returns the messages of this time. `own` has the problems that only one agent sees. */
+	/** Advances the time and returns the messages that were sent. `own` holds the problems that only one agent sees. */
 	function run(seconds: number, problems: Problem[] = [], own: Record<string, Problem[]> = {}): string[] {
 		const messages: string[] = [];
 		for (const endMs = nowMs + seconds * 1_000; nowMs < endMs; nowMs += 5_000)

@@ -39,13 +39,16 @@ function balancer(Node: string, routes: RouteReport | RouteReport[], startedSeco
 	return { ...process, Node, Host: Node, Address: "", Ready: true, Summary: "", Files: [], Routes: [routes].flat() };
 }
 
-/** Simulates a leader that makes a verdict every five seconds. */
+/** Simulates a leader that evaluates the cluster's status every five seconds. */
 function leader() {
 	const recorded = new Map<string, Incident>();
 	let [log, nowMs] = [new IncidentLog(), startMs];
 	let verdict: Verdict | undefined;
 
-	/** Returns the entries that this time adds to Changes. `missed` has the nodes whose balancers are silent. */
+	/**
+	 * Advances the time and returns the entries that were added to Changes. `missed` lists the nodes whose balancers do
+	 * not respond.
+	 */
 	function run(seconds: number, balancers: Tool[], missed: string[] = []): string[] {
 		const notes: string[] = [];
 		for (const endMs = nowMs + 1_000 * seconds; nowMs < endMs; nowMs += 5_000) {

@@ -8,7 +8,7 @@ import { createSealKey, seal } from "../identity/index.ts";
 
 const agentUri = (node: string, datacenter = "dc1") => `spiffe://unknown/agent/client/dc/${datacenter}/id/${node}`;
 
-/** Returns a request like that of a client agent of Consul. */
+/** Returns a request like the one that a Consul client agent sends. */
 function requestFor(uris: readonly string[], dnsNames: readonly string[] = ["localhost"]) {
 	const privateKey = createPrivateKey(createKeyPair().privateKey);
 	return {
@@ -70,7 +70,7 @@ it.each([
 	await expect(signFor(authority, requestFor(uris, [name]), write)).rejects.toThrow(why);
 });
 
-it("uses the authority of the cluster's agents if there is one, and only names that follow from the node", async () => {
+it("uses the cluster's agent CA if there is one, and only names derived from the node", async () => {
 	const { authority, members, root } = await startSecureServer();
 	const signed = await signFor(authority, requestFor([agentUri("k1")], ["bank.example.com"]), write);
 	const certificate = new X509Certificate(signed.CertPEM);

@@ -72,7 +72,7 @@ async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock 
 	return { ...started, members, apply, authority };
 }
 
-it("admits an agent with a certificate, a token for its node only, and no key of the authority", async () => {
+it("admits an agent with a certificate, a token for its node only, and no CA key", async () => {
 	const { members, apply, acl, authority } = await startCluster();
 	const admission = await members.admit(await apply({}), write);
 	const certificate = new X509Certificate(admission.certificate);
@@ -134,14 +134,14 @@ it("gives a rotated routes key only to agents with a balancer, and refuses a rot
 	await expect(members.replaceRoutesKey(key, write)).rejects.toThrow('"n2" cannot fetch a new key');
 });
 
-it("gives servers the key of the authority, and a name that only servers have", async () => {
+it("gives servers the CA key, and a name that only servers have", async () => {
 	const { members, apply } = await startCluster();
 	const admission = await members.admit(await apply({ kind: "server" }), write);
 	expect(admission.authorityKey?.sealKey).toBe(sealKey);
 	expect(new X509Certificate(admission.certificate).checkHost("server.dc1.consul")).toBeDefined();
 });
 
-it("admits a datacenter with an authority for its own names, and a token for copying", async () => {
+it("admits a datacenter with a CA for its own names, and a replication token", async () => {
 	const { members, apply, acl, authority } = await startCluster();
 	const create = async (node: string, fields: Partial<JoinTokenInput> = {}) =>
 		members.createToken({ kind: "datacenter", ttlMs: 60_000, uses: 1, node, ...fields }, write);
@@ -193,7 +193,7 @@ it("refuses tokens that are unknown, revoked, used, expired or for another node,
 	);
 });
 
-it("answers an agent again that has lost the answer, and renews certificates with the agent's token", async () => {
+it("replies again to an agent that missed the reply, and renews certificates with the agent's token", async () => {
 	const { members, apply, acl } = await startCluster();
 	const applicant = await apply({});
 	const first = await members.admit(applicant, write);
@@ -215,12 +215,12 @@ it("gives nothing to an agent that does not have the key of the node that it nam
 	const { tokens } = await members.admit(server, write);
 	const other = proof(createAgentKey());
 	const { publicKey } = server;
-	// Every agent sees a server's certificate, and so its public key.
+	// Every agent sees a server's certificate, and therefore its public key.
 	const posing = await apply({}, { nodeId: id(1), node: "n1", ...other, publicKey });
 	await expect(members.admit(posing, write)).rejects.toThrow("the request was not signed for this connection");
 	const short = { binding: "", signature: sign("sha256", Buffer.alloc(0), key).toString("base64") };
 	await expect(members.admit({ ...server, ...short }, write)).rejects.toThrow("not signed for this connection");
-	// A snapshot has the tokens of the agents.
+	// A snapshot contains the agents' tokens.
 	const renewal = { ...server, tokenId: "", secret: "", agentToken: tokens?.agent ?? "" };
 	await expect(members.admit({ ...renewal, ...other }, write)).rejects.toThrow("was removed");
 	await expect(members.admit({ ...renewal, node: "n3" }, write)).rejects.toThrow("was removed");
@@ -260,7 +260,7 @@ it("takes the vote of a removed server, but never that of the last one", async (
 	});
 	for (const number of [1, 2])
 		await members.admit(await apply({ kind: "server" }, { nodeId: id(number), node: `n${number}` }), write);
-	// The caller repeats this, and reaches the new leader.
+	// The caller retries this and reaches the new leader.
 	await expect(members.remove("n1", write)).rejects.toMatchObject({ code: "NO_LEADER" });
 	expect(transfers).toEqual([undefined]);
 	await members.remove("n2", write);
@@ -312,7 +312,7 @@ it("refuses names and IDs by which an agent could not be removed", async () => {
 	expect(outcomes.map(({ status }) => status).toSorted()).toEqual(["fulfilled", "rejected"]);
 });
 
-it("survives a snapshot, which does not contain the key of the authority", async () => {
+it("survives a snapshot, which does not contain the CA key", async () => {
 	const { members, apply, store, authority } = await startCluster();
 	await members.admit(await apply({ uses: 2 }), write);
 	const records = [...store.snapshot().records];
@@ -379,7 +379,7 @@ it("forgets agents that cannot return, unless its clock seems to be wrong", asyn
 	await admit(5);
 	expect(await nodes()).toEqual(["n2", "n4", "n5"]);
 	passedDays = 456;
-	// Nearly all certificates have expired, so the clock seems to be wrong.
+	// Nearly all certificates appear to have expired, which suggests that the clock is wrong.
 	await admit(6);
 	expect(await nodes()).toEqual(["n2", "n4", "n5", "n6"]);
 	for (const number of [7, 8, 9]) await admit(number);

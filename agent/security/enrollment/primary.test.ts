@@ -35,7 +35,7 @@ async function startDatacenters() {
 	return { primary, second, clock };
 }
 
-it("replaces the authority of another datacenter, too, and waits for its agents", async () => {
+it("replaces another datacenter's CA too, and waits for its agents", async () => {
 	const { primary, second, clock } = await startDatacenters();
 	const { enrollment } = primary;
 	await pass(clock, 60_000, [primary.first, second.first]);

@@ -9,7 +9,7 @@ const fail = (): never => {
 	throw new Error("the record exists");
 };
 
-it("replaces the authority step by step, and keeps the old one for an agent that is away", async () => {
+it("replaces the CA step by step, and keeps the old one for an agent that is unavailable", async () => {
 	const { enrollment, clock, first, previous } = await startCluster();
 	const present = [first, await join(enrollment, clock, { number: 2, kind: "client" })];
 	const away = await join(enrollment, clock, { number: 3, kind: "client" });
@@ -20,9 +20,9 @@ it("replaces the authority step by step, and keeps the old one for an agent that
 		["n1", "trust"],
 		["n2", "trust"],
 	]);
-	// The second call continues the same replacement.
+	// The second call continues the same rotation.
 	expect(await enrollment.rotateAuthority(false, write)).toEqual(begun);
-	// Nothing happens while a connected agent does not trust the new authority.
+	// Nothing happens while a connected agent does not trust the new CA.
 	await clock.advanceAsync(20_000);
 	expect((await enrollment.authority(write)).step).toBe("trust");
 	await pass(clock, 30_000, present);
@@ -36,7 +36,7 @@ it("replaces the authority step by step, and keeps the old one for an agent that
 	expect(away.trusts()).toEqual([renewed.signerId]);
 });
 
-it("does not need the old authority for an agent whose certificate has expired", async () => {
+it("does not need the old CA for an agent whose certificate has expired", async () => {
 	const { enrollment, clock, store, first } = await startCluster();
 	await join(enrollment, clock, { number: 2, kind: "client" });
 	await enrollment.rotateAuthority(false, write);
@@ -52,7 +52,7 @@ it("removes agents that are away, and all join tokens, after a theft", async () 
 	const { enrollment, clock, store, first } = await startCluster();
 	const away = await join(enrollment, clock, { number: 2, kind: "client" });
 	await enrollment.createToken({ kind: "client", ttlMs: dayMs, uses: 1, node: "" }, write);
-	// It replaces a rotation that is in progress, because the old authority signed the new one.
+	// This supersedes a rotation that is in progress, because the old CA signed the new one.
 	await enrollment.rotateAuthority(false, write);
 	await pass(clock, 20_000, [first]);
 	const { isUrgent } = await enrollment.rotateAuthority(true, write);
@@ -61,7 +61,7 @@ it("removes agents that are away, and all join tokens, after a theft", async () 
 	expect((await enrollment.authority(write)).step).toBe("none");
 	expect(first.trusts()).toHaveLength(1);
 	const revoked = store.enrollment.get().value?.revoked;
-	// The authority that was to replace the stolen one is revoked, too, because the stolen one had signed it.
+	// The CA that was meant to replace the stolen one is revoked too, because the stolen one signed it.
 	expect(revoked).toEqual([expect.stringMatching(/^CN=disco dc1 \d{4}-/), "CN=disco dc1"]);
 	expect((await enrollment.agents(write)).map(({ node, isRemoved }) => [node, isRemoved])).toEqual([
 		["n1", false],
@@ -85,10 +85,10 @@ it("does not remove agents that have not reached a new leader yet", async () => 
 	expect((await enrollment.agents(write)).filter(({ isRemoved }) => isRemoved)).toEqual([]);
 });
 
-it("never revokes the name of the authority that signs", async () => {
+it("never revokes the name of the signing CA", async () => {
 	const { enrollment, clock, store, first } = await startCluster();
 	await enrollment.rotateAuthority(false, write);
-	// At the same moment.
+	// Rotate again without advancing the clock.
 	await enrollment.rotateAuthority(true, write);
 	await pass(clock, 60_000, [first]);
 	const { signer, revoked } = store.enrollment.get().value ?? {};
@@ -96,13 +96,13 @@ it("never revokes the name of the authority that signs", async () => {
 	expect(revoked).not.toContain(new X509Certificate(signer?.certificate ?? "").subject);
 });
 
-it("lets a server sign with the new authority that began to sign while the server was admitted", async () => {
+it("lets a server sign with a new CA that became active while the server was being admitted", async () => {
 	const { enrollment, clock, store, first } = await startCluster();
 	await enrollment.rotateAuthority(false, write);
 	const { createIndex: _, modifyIndex: index, ...content } = store.enrollment.get().value ?? fail();
 	const { next, ...rotation } = content.rotation ?? fail();
 	const isAdmitted = store.enrollment.admission;
-	// The first question about the new server comes after the leader has read which authority signs.
+	// The new server is first looked up after the leader has read which CA is signing.
 	store.enrollment.admission = (id) => {
 		store.enrollment.admission = isAdmitted;
 		store.enrollmentChange(2_000, { kind: "set", content: { ...content, rotation, signer: next ?? fail() }, index });
@@ -114,7 +114,7 @@ it("lets a server sign with the new authority that began to sign while the serve
 	expect((await enrollment.authority(write)).step).toBe("none");
 });
 
-it("lets a server sign with the new authority that joined while it was not in use yet", async () => {
+it("lets a server that joined before the new CA became active sign with it", async () => {
 	const { enrollment, clock, store, first } = await startCluster();
 	await enrollment.rotateAuthority(false, write);
 	const second = await join(enrollment, clock, { number: 2, kind: "server" });

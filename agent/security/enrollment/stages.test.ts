@@ -44,7 +44,10 @@ describe("an agent is ready for the next stage", () => {
 	});
 });
 
-/** Starts a server whose cluster is in a stage. Its own agent follows, and another one has not joined. */
+/**
+ * Starts a server whose cluster is in the given stage. Its own agent keeps up with the stage, and another agent has not
+ * joined.
+ */
 async function start(stage: ClusterStage | undefined, pool: Partial<ServerPool> = {}) {
 	const agents: PoolAgent[] = [{ ...server, node: "s1", nodeId: "id-s1" }];
 	const settings = {
@@ -118,7 +121,7 @@ it("names the agents that are not ready, and continues only if it is forced", as
 	);
 	await expect(change("next")).rejects.toThrow("and 2 more");
 	expect((await change("next", true)).stage).toBe("used");
-	// An agent that still uses TLS would not reach a server that refuses it.
+	// An agent that still uses TLS could not reach a server that rejects TLS.
 	await expect(change("back")).rejects.toThrow("not ready");
 });
 

@@ -16,15 +16,15 @@ afterEach(() => {
 	for (const server of servers.splice(0)) server.close();
 });
 
-/** Starts a server that notes everything it receives, and admits every agent. */
+/** Starts a server that records everything it receives, and admits every agent. */
 async function startServer({
 	issuer = ca,
 	name = "server.dc1.consul",
 	nowMs = validity.nowMs,
 	refusal = undefined as JoinResponse | undefined,
-	/** Changes the answer. */
+	/** Tampers with the response. */
 	alter = (text: string) => text,
-	/** The clock with which the server signs the agent's certificate, and the key in it. */
+	/** The time at which the server signs the agent's certificate, and the key that it puts into it. */
 	signedMs = validity.nowMs,
 	signedKey = "",
 } = {}) {
@@ -98,7 +98,7 @@ it("names this machine's clock if a certificate has expired by it", async () => 
 	expect(received).toEqual([]);
 });
 
-it("refuses an altered answer, and one for another agent", async () => {
+it("rejects a tampered response, and one meant for another agent", async () => {
 	const cut = await startServer({ alter: (text) => text.slice(0, -10) });
 	await expect(askToJoin(tokenFor(cut.address), applicant())).rejects.toThrow("its response is incomplete");
 	const empty = await startServer({ alter: () => "" });

@@ -35,7 +35,7 @@ function certified(signer: Signer, { datacenter = "dc1", own = access } = {}) {
 	return { cert: certificateOf({ signer, domain: "consul" }, agent, own), key: server };
 }
 
-/** Returns whether both sides of a connection accept the certificates of a signer if they trust only this authority. */
+/** Returns whether both sides of a connection accept a signer's certificates if they trust only this CA. */
 async function areAccepted(signer: Signer, trusted: string, options: Parameters<typeof certified>[1] = {}) {
 	const files = { ...certified(signer, options), ca: [trusted] };
 	const listening = createServer({ ...files, requestCert: true, rejectUnauthorized: true }, (socket) =>
@@ -59,18 +59,18 @@ async function areAccepted(signer: Signer, trusted: string, options: Parameters<
 	return response === "in";
 }
 
-it("lets agents that trust only a former authority accept the certificates of a new one", async () => {
+it("lets agents that trust only a previous CA accept the certificates of a new one", async () => {
 	const first = createSigner("first", { nowMs, servers });
 	const second = createSigner("second", { nowMs, servers, previous: { signer: first, access } });
 	const third = createSigner("third", { nowMs, servers, previous: { signer: second, access } });
 	for (const { certificate } of [first, second, third]) expect(await areAccepted(third, certificate)).toBe(true);
 	const stranger = createSigner("first", { nowMs, servers });
 	expect(await areAccepted(third, stranger.certificate)).toBe(false);
-	// After a theft, the new authority is not connected with the old one.
+	// After a key theft, the new CA is not chained to the old one.
 	expect(await areAccepted(createSigner("third", { nowMs, servers }), first.certificate)).toBe(false);
 });
 
-it("lets the authority of another datacenter sign for that datacenter only", async () => {
+it("lets another datacenter's CA sign for that datacenter only", async () => {
 	const first = createSigner("first", { nowMs, servers });
 	const root = createSigner("second", { nowMs, servers, previous: { signer: first, access } });
 	const key = pemOf();
@@ -103,7 +103,7 @@ it("gives the key only to servers for which it was encrypted, or that have the s
 	expect(caId(signer.certificate)).toMatch(/^[\da-f]{64}$/);
 });
 
-it("finds the certificate of a key that was stored before the first replacement of the authority", () => {
+it("finds the certificate of a key that was stored before the first CA rotation", () => {
 	const { sealKey, ...first } = createSigner("first", { nowMs, servers: {} });
 	const { certificate: next } = createSigner("second", { nowMs, servers });
 	const identity = { authorities: [next, first.certificate], authorityKey: { sealed: first.sealedKey, sealKey } };

@@ -20,7 +20,7 @@ it("counts refusals and allows them, except those about access control", () => {
 	]);
 });
 
-it("without counting, refuses what the rights refuse", () => {
+it("without counting, denies what the permissions deny", () => {
 	const uses = new UseLog();
 	const found = observer(uses)({ accessorId: "id", permissions: compilePermissions([], "deny") });
 	expect(found.permissions.allows(read("key"), "b")).toBe(false);
@@ -35,7 +35,7 @@ it("counts for each address, also lists that all of them may read", () => {
 	const { permissions } = observe(found);
 	permissions.allows(read("key"), "a");
 	address = "10.0.0.2";
-	// Lists are filtered once for the same rights.
+	// A new object is needed, because lists are filtered only once per permissions object.
 	expect(observe(found).permissions).not.toBe(permissions);
 	observe(found).permissions.allows(read("key"), "b");
 	const other = new UseLog();
@@ -54,7 +54,7 @@ it("counts for each address, also lists that all of them may read", () => {
 	]);
 });
 
-it("notes a use again after a minute, also if the answer was shared", () => {
+it("records a use again after a minute, even if the response was shared", () => {
 	let nowMs = 0;
 	const uses = new UseLog(undefined, () => nowMs);
 	const observe = observer(uses, true);

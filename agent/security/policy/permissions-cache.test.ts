@@ -12,7 +12,7 @@ const readA = ["a", 'key "a" { policy = "read" }'] as const;
 const readB = ["b", 'key "b" { policy = "read" }'] as const;
 
 describe("PermissionsCache", () => {
-	it("returns the same rights for the same policies in any order", () => {
+	it("returns the same permissions for the same policies in any order", () => {
 		const cache = newCache();
 		const permissions = cache.permissionsOf(withPolicies(readA, readB));
 		expect(cache.permissionsOf(withPolicies(readB, readA, readA))).toBe(permissions);
@@ -44,7 +44,7 @@ describe("PermissionsCache", () => {
 		expect(permissions.allows({ resource: "node", access: "write" }, "n1")).toBe(false);
 	});
 
-	it("refuses rights with a policy that cannot be read, each time", () => {
+	it("fails every time if a policy cannot be parsed", () => {
 		const cache = newCache();
 		const broken = withPolicies(readA, ["broken", "key {"]);
 		expect(() => cache.permissionsOf(broken)).toThrow("broken:1:5: ");

@@ -26,7 +26,7 @@ describe("the suggested policy", () => {
 		expect(suggested(["operator:read", ""], ["operator:write", ""])).toEqual(['operator = "write"']);
 	});
 
-	it("replaces the keys of a folder by the folder", () => {
+	it("replaces the keys in a directory with the directory itself", () => {
 		expect(suggested(["key:read", "app/a", "app/b", "app/c", "app/d", "app/x/y", "other"])).toEqual([
 			'key "other" { policy = "read" }',
 			'key_prefix "app/" { policy = "read" }',

@@ -6,7 +6,7 @@ import { runCluster } from "./run.ts";
 
 const seedCount = process.env["DISCO_EXPLORE"] === undefined ? 2 : 2_000;
 
-/** Returns the ids of the voters according to the current leader. */
+/** Returns the IDs of the voters according to the current leader. */
 function voterIds(world: Cluster): string[] {
 	const servers = world.leader?.log?.cluster().configuration.servers ?? [];
 	return servers.filter(({ voter }) => voter).map(({ id }) => id);

@@ -3,7 +3,7 @@ import { Client, write } from "./clients.ts";
 import { Cluster } from "./cluster.ts";
 
 const killCount = process.env["DISCO_EXPLORE"] === undefined ? 100 : 1_000;
-/** Limit for `raft_multiplier` 1. Consul was measured to take 2.3 to 4.0 s. */
+/** Limit with `raft_multiplier` set to 1. In measurements, Consul took 2.3 to 4.0 s. */
 const medianMsMax = 2_000;
 
 it("writes go on soon after the leader's power is cut", { timeout: 600_000 }, async () => {

@@ -54,8 +54,8 @@ it.each<{ name: string; history: TimedOperation[]; ok: boolean }>([
 });
 
 /**
- * Generates operations that take effect at a moment between their begin and end, so that the history is linearizable by
- * construction.
+ * Generates operations that each take effect at some point between their invocation and their return, so that the
+ * history is linearizable by construction.
  */
 const operations = fc.array(
 	fc.record({

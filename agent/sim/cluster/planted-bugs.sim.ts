@@ -7,15 +7,15 @@ import { damagedLastWrites, figure8, jumpingClocks, lostData, restartedVoters } 
 import type { Sabotage } from "./world.ts";
 
 /**
- * Well-known mistakes in Raft implementations, planted one at a time. If the simulator did not find them, its other results would
- * prove nothing.
+ * Well-known bugs in Raft implementations, planted one at a time. If the simulator did not find them, its other results
+ * would prove nothing.
  */
 const bugs: readonly {
 	readonly name: string;
 	readonly sabotage: Sabotage;
 	readonly found: RegExp;
 	readonly run?: Pick<Parameters<typeof runCluster>[0], "faults" | "appendEntriesMax">;
-	/** The first seed that finds it (default: 1), so that CI does not simulate the ones before. */
+	/** The first seed that finds the bug (default: 1), so that CI can skip the earlier ones. */
 	readonly firstSeed?: number;
 }[] = [
 	{
@@ -151,8 +151,8 @@ function forwarded(disk: Disk): Disk {
 }
 
 /**
- * Writes only the first content of the file `vote` and ignores later ones. The first is needed because a server does not start
- * without the file.
+ * Performs only the first write to the `vote` file and ignores later ones. The first is needed because a server does
+ * not start without the file.
  */
 function forgetful(disk: Disk): Disk["writeAtomic"] {
 	return async (path, content) => {
@@ -160,7 +160,7 @@ function forgetful(disk: Disk): Disk["writeAtomic"] {
 	};
 }
 
-/** Stores the term, but not for whom the server has voted in it. */
+/** Stores the term, but not which candidate the server voted for. */
 function withoutVote(disk: Disk): Disk["writeAtomic"] {
 	return async (path, content) => {
 		if (!path.endsWith("/vote")) return disk.writeAtomic(path, content);
@@ -184,7 +184,7 @@ function unsynced(file: AppendFile): AppendFile {
 	};
 }
 
-/** A file that reports syncs as successful after a time, even if the disk is still busy. */
+/** A file that reports a sync as successful after a delay, even if the disk is still busy. */
 function impatient(file: AppendFile, clock: Clock): AppendFile {
 	const timeout = () => new Promise<void>((resolve) => clock.after(100, resolve));
 	return {
@@ -197,7 +197,7 @@ function impatient(file: AppendFile, clock: Clock): AppendFile {
 	};
 }
 
-/** A clock whose longer timers are due when the wall clock says so. */
+/** A clock whose longer timers follow the wall clock. */
 function wallClock(clock: Clock): Clock {
 	return {
 		nowMs: () => clock.nowMs(),
@@ -215,7 +215,7 @@ function wallClock(clock: Clock): Clock {
 	};
 }
 
-/** A file of which nothing can be removed. */
+/** A file that ignores truncation. */
 function uncut(file: AppendFile): AppendFile {
 	return {
 		...unsynced(file),
@@ -231,7 +231,7 @@ function uncut(file: AppendFile): AppendFile {
 const segmentHeaderBytes = 28;
 const entryHeaderBytes = 29;
 
-/** Reads segments of the log with new checksums, which fit to the data whatever it is. */
+/** Reads log segments with recomputed checksums, so that any data looks valid. */
 function credulous(disk: Disk): Disk["read"] {
 	return reading(disk, (bytes, { begin, end, checksum }) => {
 		new DataView(bytes.buffer, bytes.byteOffset).setUint32(begin, checksum);
@@ -239,7 +239,7 @@ function credulous(disk: Disk): Disk["read"] {
 	});
 }
 
-/** Reads segments of the log only as far as the checksums fit. */
+/** Reads log segments only up to the first checksum mismatch. */
 function forgiving(disk: Disk): Disk["read"] {
 	return reading(disk, (bytes, { begin, end, checksum }) => {
 		return new DataView(bytes.buffer, bytes.byteOffset).getUint32(begin) === checksum ? end : undefined;
@@ -249,11 +249,14 @@ function forgiving(disk: Disk): Disk["read"] {
 interface RawEntry {
 	readonly begin: number;
 	readonly end: number;
-	/** The checksum that fits to the data. */
+	/** The checksum that matches the data. */
 	readonly checksum: number;
 }
 
-/** Calls `visit` for each entry of a segment. It returns where the next entry begins, or undefined to cut the segment before this entry. */
+/**
+ * Calls `visit` for each entry of a segment. `visit` returns the offset of the next entry, or undefined to truncate the
+ * segment before this entry.
+ */
 function reading(disk: Disk, visit: (bytes: Uint8Array, entry: RawEntry) => number | undefined): Disk["read"] {
 	return async (path) => {
 		const bytes = await disk.read(path);

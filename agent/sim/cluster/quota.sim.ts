@@ -10,7 +10,10 @@ import { runCluster } from "./run.ts";
 /** With seeds 8 and 243, writes reach a new leader before it has applied the entries of its predecessor. */
 const seeds = process.env["DISCO_EXPLORE"] === undefined ? [8, 243] : Array.from({ length: 500 }, (_, at) => at + 1);
 const quotaBytes = 100_000;
-/** The other clients' keys are small enough to fit next to the large ones, so that their histories have no refusals. */
+/**
+ * The other clients' keys are small enough to fit next to the large ones, so that their histories contain no rejected
+ * writes.
+ */
 const othersBytes = 30_000;
 
 interface Counts {
@@ -19,7 +22,10 @@ interface Counts {
 	forgotten: number;
 }
 
-/** Writes large keys from several clients until they are refused, deletes them, and begins again. */
+/**
+ * Creates a workload that writes large keys from several clients until they are rejected, deletes them, and starts
+ * over.
+ */
 function fillingGuest(world: Cluster, counts: Counts, leaderBytes: number): Guest {
 	const refusedKeys = new Set<string>();
 	const stores = () => world.servers.flatMap(({ store, isUp }) => (isUp && store !== undefined ? [store] : []));
@@ -37,7 +43,7 @@ function fillingGuest(world: Cluster, counts: Counts, leaderBytes: number): Gues
 				counts.refused++;
 				wasRefused = true;
 				refusedKeys.add(key);
-				// Without an answer, the next refusal causes another attempt.
+				// If there is no response, the next rejection triggers another attempt.
 				await client
 					.ask(({ kv }) => kv.write({ operation: "delete-tree", prefix: "fill" }, write))
 					.catch(() => undefined);

@@ -24,7 +24,7 @@ it("keeps the leader while the machine of all servers stalls again and again", a
 	expect([world.leader?.id, leader.log?.state().term]).toEqual([leader.id, term]);
 });
 
-it("lets a stalled leader answer no read until a majority has confirmed it", async () => {
+it("a stalled leader serves no reads until a quorum has confirmed its leadership", async () => {
 	const { world, leader } = await started();
 	leader.pause();
 	for (const server of world.servers) if (server !== leader) server.crash();

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { EtcdClient } from "../../etcd/index.ts";
 import { runOnEtcd } from "./run.ts";
 
-/** Returns a client that leaves out the comparison with a key when it writes a batch. */
+/** Returns a client that omits the comparison for matching keys when it writes a batch. */
 function withoutComparison(client: EtcdClient, omitted: RegExp): EtcdClient {
 	return {
 		...client,
@@ -11,12 +11,12 @@ function withoutComparison(client: EtcdClient, omitted: RegExp): EtcdClient {
 	};
 }
 
-/** Mistakes, planted one at a time. If the simulator did not find them, its other results would prove nothing. */
+/** Bugs, planted one at a time. If the simulator did not find them, its other results would prove nothing. */
 const bugs: readonly {
 	readonly name: string;
 	readonly sabotage: (client: EtcdClient) => EtcdClient;
 	readonly found: RegExp;
-	/** The first seed that finds it, so that the ones before need not be simulated. */
+	/** The first seed that finds the bug, so that the earlier ones can be skipped. */
 	readonly firstSeed: number;
 }[] = [
 	{

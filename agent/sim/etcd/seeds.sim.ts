@@ -15,7 +15,7 @@ it("servers with their log in etcd lose nothing, apply nothing twice and agree",
 	const begin = process.cpuUsage();
 	const seeds = only === undefined ? Array.from({ length: seedCount }, (_, at) => at + 1) : [Number(only)];
 	for (const seed of seeds) {
-		// Give the test runner's worker a chance to report to it.
+		// Yield, so that the worker can report its progress to the test runner.
 		await new Promise((resolve) => setImmediate(resolve));
 		if (seed % 1_000 === 0) process.stdout.write(`seed ${seed}\n`);
 		const guests = guestsOnEtcd(seed);

@@ -11,7 +11,8 @@ import { freeForm, policyMsgpack, roleMsgpack, tokenMsgpack } from "../../struct
 import { decodeArchive } from "../archive.ts";
 import { convertConsulState } from "./consul-state.ts";
 
-// The archives in testing/ were saved by Consul 1.14.4. The JSON files next to them have requests to that Consul with their answers.
+// The archives in testing/ were saved by Consul 1.14.4. The JSON files next to them hold recorded requests to that
+// Consul and its responses.
 
 const file = (name: string) => readFileSync(fileURLToPath(new URL(`testing/${name}`, import.meta.url)));
 

@@ -109,7 +109,7 @@ describe("tokens", () => {
 		expect(tables.tokens.list()).toEqual({ index: 4, value: [] });
 	});
 
-	it("are changed only as long as nobody else changed or deleted them", () => {
+	it("are changed only if no other writer has changed or deleted them", () => {
 		const { tables } = newTables();
 		tables.tokens.set(1, token("a"), 0);
 		expect(tables.tokens.set(2, token("a", { description: "x" }), 0)).toBe(false);
@@ -156,7 +156,7 @@ describe("tokens", () => {
 	});
 });
 
-describe("rights of a token", () => {
+describe("a token's permissions", () => {
 	it("are those of its own policies and of its roles, without what was deleted", () => {
 		const { tables } = newTables();
 		for (const id of ["p1", "p2", "p3"]) tables.policies.set(1, policy(id, id));
@@ -183,7 +183,7 @@ describe("rights of a token", () => {
 	});
 });
 
-it("what a token grants compiles into its rights", () => {
+it("a token's grants compile into its permissions", () => {
 	const { tables } = newTables();
 	tables.policies.set(1, { ...policy("p", "app"), rules: 'key_prefix "app/" { policy = "write" }' });
 	tables.roles.set(1, role("r", "web", { policies: ["p"], serviceIdentities: [{ service: "web", datacenters: [] }] }));

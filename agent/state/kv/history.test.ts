@@ -58,7 +58,7 @@ describe("the history of keys", () => {
 		expect(history.of("k0")).toEqual([]);
 		expect(history.of("old")).toHaveLength(3);
 
-		// A transaction that fails brings back what it has forgotten.
+		// Rolling back a transaction restores the revisions that it evicted.
 		journal.begin();
 		for (let at = 0; at < 5; at++) add(`t${at}`, 200_000);
 		expect(history.of("old").length).toBeLessThan(3);

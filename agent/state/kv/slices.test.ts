@@ -31,7 +31,7 @@ function filled() {
 	};
 }
 
-it("gives few keys at once, and what is remembered", () => {
+it("returns short lists and cached lists synchronously", () => {
 	const { clock, store } = filled();
 	expect(inSlices(store.kvList("many/0000"), clock)).toEqual(withoutPause(store.kvList("many/0000")));
 	expect(inSlices(store.kvKeys("none", "/"), clock)).toEqual(withoutPause(store.kvKeys("none", "/")));
@@ -57,11 +57,11 @@ it("gives many keys later, as they were at the call, once for all who ask meanwh
 	expect((await names).value).toEqual(before.value.map(({ key }) => key));
 	expect(after).toEqual(withoutPause(store.kvList("many/")));
 	expect([after.index, after.value.length]).toEqual([count + 4, count - 10_000 + 1]);
-	// The first answer is outdated, so only the second one is remembered.
+	// The first result is outdated, so only the second one is cached.
 	expect(inSlices(store.kvList("many/"), clock)).toBe(after);
 });
 
-it("remembers no outdated answer if the query was asked again after a change", async () => {
+it("does not cache an outdated result if the query was repeated after a change", async () => {
 	const { clock, store, runSlices, put } = filled();
 	const before = inSlices(store.kvList("many/"), clock);
 	put(count + 1, "many/000000");
@@ -79,7 +79,7 @@ it("remembers no outdated answer if the query was asked again after a change", a
 	expect(withoutPause(store.kvList("many/")).index).toBe(count + 3);
 });
 
-it("notes what the answer depends on before it is there", async () => {
+it("registers the result's dependencies before the result is ready", async () => {
 	const { clock, store, runSlices, put } = filled();
 	const watchSet = new WatchSet();
 	const asked = inSlices(store.kvList("many/", watchSet), clock);

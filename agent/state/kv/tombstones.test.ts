@@ -23,7 +23,7 @@ it("forgets the oldest beyond the limit, all of one index together, and remember
 	expect([...tombstones.snapshot().tombstones]).toHaveLength(tombstonesMax - 1);
 });
 
-it("moves no index of an answer while old deletes make room for many new ones", () => {
+it("does not change any result's index while old tombstones make room for many new ones", () => {
 	const tombstones = new Tombstones();
 	for (let at = 0; at < tombstonesMax - 10; at++) tombstones.add(`old/${at}/`, 1 + (at >> 1));
 	tombstones.makeRoom(50, 100_000);

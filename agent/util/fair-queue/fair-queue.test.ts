@@ -157,7 +157,7 @@ describe("FairQueue", () => {
 		while (queue.length > 0) loop.turn();
 	});
 
-	it("never refuses a few clients that wait for their answers, however slow these are", () => {
+	it("never rejects a few clients that wait for their responses, however slow those are", () => {
 		const queue = newQueue();
 		const all = connections(50, "a", 200);
 		keepAsking(queue, all, 100_000);
@@ -182,7 +182,7 @@ describe("FairQueue", () => {
 		expect(refused(greedy)).toBeGreaterThan(0);
 		expect(refused([...vital, ...modest])).toBe(0);
 		expect(Math.min(...modest.map(({ ran }) => ran))).toBeGreaterThan(500);
-		// Everything is normal as soon as the load ends.
+		// Everything returns to normal as soon as the load ends.
 		const later = new Connection("greedy");
 		queue.enter(later);
 		loop.turn();

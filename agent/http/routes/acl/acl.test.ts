@@ -34,7 +34,7 @@ const token: AclToken = {
 	expiresMs: 60_000,
 };
 
-/** Starts an agent whose servers have one policy and one token, and records which methods are called with what. */
+/** Starts an agent whose servers have one policy and one token, and records each method call with its arguments. */
 async function start() {
 	const calls: (readonly [string, unknown])[] = [];
 	const response = (value: unknown) => ({ value, index: 7, knownLeader: true, lastContactMs: 0 });
@@ -113,7 +113,7 @@ describe("/v1/acl/", () => {
 		expect(await send(request, body)).toEqual({ status, body: expected });
 	});
 
-	it("answers 401 while access control is off", async () => {
+	it("returns 401 while access control is off", async () => {
 		const { base } = await agent();
 		for (const path of ["tokens", "policy/x", "templated-policies"]) {
 			const response = await fetch(`${base}/v1/acl/${path}`);
@@ -121,7 +121,7 @@ describe("/v1/acl/", () => {
 		}
 	});
 
-	it("shows everything that decides about a token's rights", async () => {
+	it("shows everything that determines a token's permissions", async () => {
 		const { send } = await start();
 		expect((await send(`GET token/${id}?expanded`)).body).toEqual({
 			...tokenResponse,
@@ -186,7 +186,7 @@ it("only failed logins are limited for each address, whatever a proxy's header s
 			throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 		},
 	} as unknown as AclEndpoints;
-	// The clock stands still, so that no allowance grows.
+	// The clock is frozen, so that rate limits do not refill.
 	const clock = new FakeClock();
 	const { base } = await agent({}, { endpoints: openToAll({ acl } as Endpoints), clock });
 	const login = async (BearerToken: string, from: string) => {

@@ -16,7 +16,10 @@ afterEach(closeAgents);
 
 const management = { ...write, token: initialManagement };
 
-/** Starts an agent with a token that may read `app/`, and with three keys. Returns a function that explains requests of this token. */
+/**
+ * Starts an agent with three keys and a token that may read `app/`. Returns a function that explains this token's
+ * requests.
+ */
 async function start() {
 	const { endpoints: own, acl, store, clock } = await startAclServer();
 	const rules = 'key_prefix "app/" { policy = "read" }\nkey "app/secret" { policy = "deny" }';

@@ -9,7 +9,7 @@ import { agent, closeAgents } from "../../testing/test-agent.ts";
 
 afterEach(closeAgents);
 
-/** The token of a request is its policy, so that each test shows what it may do. */
+/** Each request uses its policy text as its token, so that the test shows what the request may do. */
 const permissions: PermissionsSource = {
 	permissionsOf: (token) => {
 		if (token === "unknown") throw new DiscoError("ACL_NOT_FOUND", "ACL not found");
@@ -47,7 +47,7 @@ async function start(parts: Partial<HttpServerOptions> = {}) {
 	return ask;
 }
 
-/** Compared with Consul 1.14.4: the request, and the permission that its refusal names. */
+/** Each request, and the permission that its denial mentions. Compared with Consul 1.14.4. */
 const needs: readonly (readonly [request: string, permission: string, name: string])[] = [
 	["GET /v1/agent/self", "agent:read", "n1"],
 	["GET /v1/agent/metrics", "agent:read", "n1"],
@@ -82,7 +82,7 @@ describe("the agent's own endpoints", () => {
 			status: 403,
 			text: `Permission denied: token with AccessorID 'anonymous' lacks permission '${permission}'${on}`,
 		});
-		// The rule that is asked for suffices: the answer is the one that a token with all rights gets.
+		// The required rule is sufficient: the response is the same as for a token with all permissions.
 		expect([200, 404, 429, 503]).toContain((await ask(request, rule)).status);
 		expect((await ask(request, "unknown")).text).toBe("ACL not found");
 	});
@@ -169,7 +169,7 @@ describe("requests without a token", () => {
 	});
 });
 
-describe("a token that loses its rights during a request", () => {
+describe("a token that loses its permissions during a request", () => {
 	async function startRevocable() {
 		const state = { isRevoked: false, asked: 0 };
 		const revocable: PermissionsSource = {

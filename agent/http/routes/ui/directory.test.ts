@@ -21,7 +21,7 @@ beforeAll(() => {
 afterAll(() => rmSync(parent, { recursive: true }));
 afterEach(closeAgents);
 
-describe("a folder of the user's", () => {
+describe("a user-supplied directory", () => {
 	it("is served with index.html for all other paths", async () => {
 		const { base } = await agent({}, { ui: { dir, contentPath: "/my/", users } });
 		const script = await fetch(`${base}/my/assets/a.js`);

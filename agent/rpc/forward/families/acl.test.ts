@@ -15,7 +15,7 @@ import type { Method } from "../../wire/rpc.ts";
 import { callServer } from "../servers.ts";
 import { serverAddress, startPair } from "../testing/server-pair.ts";
 
-/** Starts a server with access control, and a client that asks it. */
+/** Starts a server with access control, and a client that calls it. */
 async function startAclPair() {
 	const pair = await startPair({ acl: aclTestSettings() });
 	await pair.clock.advanceAsync(0);
@@ -38,7 +38,7 @@ async function outcomeOf(asked: Promise<unknown>): Promise<unknown> {
 }
 
 describe("a client", () => {
-	it("gets the same answers and errors as the server's own endpoints", async () => {
+	it("gets the same replies and errors as the server's own endpoints", async () => {
 		const { acl, remote, during } = await startAclPair();
 		const { id } = await during(
 			remote.setPolicy(policy("p", { rules: 'operator = "read"', datacenters: ["dc1"] }), write),
@@ -104,7 +104,7 @@ describe("a client", () => {
 });
 
 describe("an agent of Consul", () => {
-	it("finds the rights of a token, with templates as policies", async () => {
+	it("resolves a token's permissions, with templates as policies", async () => {
 		const { acl, ask } = await startAclPair();
 		const template = { template: "builtin/service", name: "web", datacenters: [] };
 		const { id } = await acl.setPolicy(policy("p"), write);

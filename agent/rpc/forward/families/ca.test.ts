@@ -4,7 +4,7 @@ import { createKeyPair } from "../../../../lib/x509/index.ts";
 import { read, write } from "../../../datacenter/testing/test-server.ts";
 import { during, startPair } from "../testing/server-pair.ts";
 
-test("a client has its server's certificate authority, which signs keys of services", async () => {
+test("a client uses its server's CA, which signs service keys", async () => {
 	const { endpoints, client, clock } = await startPair();
 	const { value } = await during(clock, client.authority.roots(read));
 	expect((await endpoints.authority?.roots(read))?.value).toEqual(value);

@@ -10,7 +10,7 @@ import { joinCluster } from "./join-cluster.ts";
 it("lets an agent join again only if the cluster did not admit it", async () => {
 	const dataDir = mkdtempSync(join(tmpdir(), "disco-join-"));
 	const authorityHash = new Uint8Array(32);
-	// Without servers, every request to join fails before a connection is made.
+	// Without servers, every join request fails before a connection is made.
 	const token = encodeJoinToken({
 		kind: "server",
 		id: "00000000",

@@ -3,7 +3,7 @@ import { read, write } from "../../../datacenter/testing/test-server.ts";
 import { anonymousToken, globalManagement, globalReadOnly } from "../../policy/index.ts";
 import { initialManagement, policy, role, startAclServer, token, unknownId } from "./testing/acl-server.ts";
 
-// The texts of errors are those of Consul 1.14.4, recorded over HTTP.
+// The expected error messages were recorded from Consul 1.14.4 over HTTP.
 
 const invalidName = "has an invalid name. Only lowercase alphanumeric characters, '-' and '_' are allowed";
 
@@ -268,7 +268,7 @@ describe("tokens", () => {
 		);
 	});
 
-	it("show all policies that decide about their rights", async () => {
+	it("show all policies that determine their permissions", async () => {
 		const { acl } = await startAclServer();
 		const { id } = await acl.setPolicy(policy("p"), write);
 		await acl.setRole(role("r", { policies: [{ id }] }), write);

@@ -3,7 +3,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { compilePermissions, UseLog } from "../../policy/index.ts";
 import { observeServerPermissions } from "./observed-permissions.ts";
 
-it("gives unknown tokens the rights of requests without one while refusals are only counted", async () => {
+it("gives unknown tokens anonymous permissions while denials are only counted", async () => {
 	const anonymous = {
 		accessorId: "anonymous",
 		permissions: compilePermissions([], "deny"),

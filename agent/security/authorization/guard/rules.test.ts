@@ -30,7 +30,7 @@ import { guardEndpoints } from "./guard-endpoints.ts";
 import { rules } from "./rules.ts";
 import { coordinate, methodSamples, query, type SampleIds } from "./testing/method-samples.ts";
 
-// Each method is called with exactly the permissions that it asked for, and without each of them.
+// Each method is called with exactly the permissions that it checks, and then with each of them missing in turn.
 
 type Method = (...asked: unknown[]) => unknown;
 
@@ -79,7 +79,7 @@ const filters = {
 	listedService: all,
 };
 
-/** Returns the outcome of a call with these rights: the answer, or the error. */
+/** Returns the outcome of a call with these permissions: its result or its error. */
 async function outcome(family: keyof Endpoints, name: string, permissions: Authorizer): Promise<unknown> {
 	const { own, store: state, ids } = await start();
 	const guarded = guardEndpoints<Endpoints>(own, {
@@ -99,7 +99,7 @@ async function outcome(family: keyof Endpoints, name: string, permissions: Autho
 	}
 }
 
-/** Allows everything, and notes what is asked. */
+/** Allows everything, and records which permissions are checked. */
 function recorder(): Authorizer & { readonly needs: Need[] } {
 	const needs = new Map<string, Need>();
 	const note = (need: Need) => {
@@ -143,7 +143,7 @@ describe("each method", () => {
 			// The smallest policy is enough.
 			expect(await outcome(family, name, permissionsFrom(smallestPolicy([], "deny", asked.needs)))).toEqual(full);
 			for (const need of asked.needs) {
-				// Without one permission, the outcome differs: the call is refused, or its answer has less.
+				// With one permission missing, the outcome differs: the call is denied, or its result contains less.
 				const resource = resourceOf(need);
 				// `acl:write` also shows all prepared queries.
 				const hasSubstitute = resource === "query" && ["get", "explain", "list"].includes(name);
@@ -151,7 +151,7 @@ describe("each method", () => {
 				const without = permissionsFrom(smallestPolicy([], "deny", others));
 				if (explainNeed(without, need).allowed) continue;
 				expect(await outcome(family, name, without), JSON.stringify(need)).not.toEqual(full);
-				// All other permissions do not replace it, except that a node\'s may also remove its services.
+				// No other permission can replace it, except that a node's permission also allows removing its services.
 				if (name === "deregister") continue;
 				const denied = everything.filter(
 					(rule) => rule.resource !== resource && !(hasSubstitute && rule.resource === "acl"),
@@ -168,7 +168,7 @@ describe("each method", () => {
 });
 
 describe("a dry run", () => {
-	it("asks for the same permissions, answers reads, and writes nothing", async () => {
+	it("checks the same permissions, serves reads, and writes nothing", async () => {
 		const { own, store: state, ids } = await start();
 		const parts = { datacenter: "dc1", state, filters, keyListPolicy: false };
 		const guarded = guardEndpoints(own, {

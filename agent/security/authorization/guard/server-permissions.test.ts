@@ -46,7 +46,7 @@ function start({ defaultPolicy = "deny", ...given }: Given = {}, permissionsCloc
 
 const policy = (id: string, rules: string) => ({ id, name: id, description: "", rules, datacenters: [] });
 
-describe("the rights of a token on a server", () => {
+describe("a token's permissions on a server", () => {
 	it("are those at the end of the compilation of a large policy", async () => {
 		const { permissions, tables } = start({}, hurriedClock(setImmediate));
 		const rules = (name: string) =>
@@ -96,7 +96,7 @@ describe("the rights of a token on a server", () => {
 		expect(source.permissionsOf("secret-a").permissions).toBe(source.permissionsOf("secret-b").permissions);
 	});
 
-	it("are looked up anew after a snapshot has replaced the tables", () => {
+	it("are looked up again after a snapshot has replaced the tables", () => {
 		const { source, tables, replaceTables } = start();
 		tables.tokens.set(1, token("t"), 0);
 		source.permissionsOf("secret-t");
@@ -128,7 +128,7 @@ describe("requests without a token", () => {
 		},
 	);
 
-	it("have the rights of the anonymous token", () => {
+	it("have the permissions of the anonymous token", () => {
 		const { source, tables } = start();
 		tables.policies.set(1, policy("p", 'key "a" { policy = "read" }'));
 		const anonymous: Partial<AclTokenContent> = { secretId: anonymousToken.secretId, policies: ["p"] };
@@ -136,7 +136,7 @@ describe("requests without a token", () => {
 		expect(source.permissionsOf("").permissions.allows(keyRead, "a")).toBe(true);
 	});
 
-	it("cannot use the names of built-in rights as secrets", () => {
+	it("cannot use the names of built-in permissions as secrets", () => {
 		const { source } = start({ defaultPolicy: "allow" });
 		for (const secret of ["allow", "deny", "manage"]) expect(() => source.permissionsOf(secret)).toThrow("root ACL");
 	});

@@ -23,7 +23,7 @@ it("turns access control on and off", async () => {
 	await expect(endpoints.acl?.policies(read)).rejects.toMatchObject({ code: "ACL_OFF" });
 });
 
-it("answers a request that waits as the present endpoints do", async () => {
+it("completes a blocked request the way the current endpoints would", async () => {
 	const { open } = await start();
 	let result: (value: Result<undefined>) => void = () => {};
 	const slow = () => new Promise<Result<undefined>>((resolve) => (result = resolve));

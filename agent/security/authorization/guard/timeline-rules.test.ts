@@ -36,9 +36,9 @@ test("the timeline has only changes of objects that the token may read, and says
 		return [value.changes.map(({ key, serviceName, node }) => key ?? serviceName ?? node).join(" "), filteredByAcls];
 	};
 	expect(await ask({})).toEqual(["web n1 app/a", true]);
-	// Hidden changes take no place on a page.
+	// Hidden changes do not count towards the page size.
 	expect(await ask({ limit: 2 })).toEqual(["web n1", true]);
-	// A search does not reveal the texts of hidden changes.
+	// A search does not reveal the text of hidden changes.
 	expect(await ask({ search: "secret" })).toEqual(["", true]);
 	expect(await ask({ search: "unknown" })).toEqual(["", true]);
 	expect(await ask({ service: "web" })).toEqual(["web n1", undefined]);

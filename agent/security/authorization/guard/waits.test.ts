@@ -101,7 +101,7 @@ describe("a request that waits", () => {
 		expect([value.map(({ key }) => key), filteredByAcls]).toEqual([["a"], true]);
 	});
 
-	it("returns what the token may still read when its rights change", async () => {
+	it("returns what the token may still read when its permissions change", async () => {
 		const { endpoints, clock, change } = await start();
 		change.token();
 		const { index } = await endpoints.health.service("web", asked);
@@ -142,7 +142,7 @@ describe("a request that waits", () => {
 });
 
 describe("lists", () => {
-	it("are the same object for tokens with the same rights, and the original one if nothing is hidden", async () => {
+	it("are the same object for tokens with the same permissions, and the original one if nothing is hidden", async () => {
 		const { own, endpoints, change } = await start();
 		change.token();
 		change.otherToken();

@@ -16,14 +16,14 @@ import { slowAllows, slowAllowsTree } from "./slow-permissions.ts";
 
 /** Each run checks up to 20 requests against a set of policies. */
 const numRuns = process.env["DISCO_EXPLORE"] === undefined ? 600 : 50_000;
-/** Ends a run that hangs. It does not measure speed. */
+/** Stops a run that hangs. It is not a speed requirement. */
 const timeoutMs = 900_000;
 
 function policyOf(rules: readonly RuleWords[]): Policy {
 	return parsePolicy(rules.map((rule) => ruleText(rule)).join("\n"), "smallest");
 }
 
-/** Does the same as `expect(actual).toBe(expected)`, which would take most of the time in so many comparisons. */
+/** A cheaper `expect(actual).toBe(expected)`, which would dominate the run time with this many comparisons. */
 function same(actual: unknown, expected: unknown): void {
 	if (actual !== expected) expect(actual).toBe(expected);
 }
@@ -32,7 +32,7 @@ function without<T>(items: readonly T[], index: number): T[] {
 	return items.filter((_, each) => each !== index);
 }
 
-describe("compiled rights", () => {
+describe("compiled permissions", () => {
 	it(
 		"decide as an evaluator that looks at all rules, and explain what they decide",
 		() => {
@@ -48,7 +48,8 @@ describe("compiled rights", () => {
 							same(permissions.allows(permission, name), allowed);
 							const { missing, blocking, ...explained } = explain(permissions, permission, name);
 							same(explained.allowed, allowed);
-							// The deciding rule alone leads to the same answer, and so do all rules without those that it overruled.
+							// The deciding rule alone gives the same result, and so does the full set without the rules that it
+							// overrode.
 							const { decided } = explained;
 							if (decided !== undefined) {
 								const alone = [{ name: "", rules: [decided], warnings: [] }];

@@ -25,7 +25,7 @@ it.each(["a b?#%", "a/b/", "...", "credit", "a/.b"])("%s fits into a path", (nam
 	expect(needsParameter(name)).toBe(false);
 });
 
-it("knows the folders of a name", () => {
+it("returns the folders in a key's name", () => {
 	expect(["a", "a/", "a/b", "a/b/"].map(folderOf)).toEqual(["", "", "a/", "a/"]);
 	expect(["a", "a/", "a/b", "a/b/", "a//b"].map(lastPartOf)).toEqual(["a", "a/", "b", "b/", "b"]);
 	expect(foldersAbove("a/b/c")).toEqual(["a/", "a/b/"]);

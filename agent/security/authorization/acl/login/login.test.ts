@@ -8,7 +8,7 @@ import type { AclSettings } from "../index.ts";
 import { initialManagement, policy, role, startAclServer } from "../testing/acl-server.ts";
 import type { Claims } from "./claims.ts";
 
-// The texts of errors are those of Consul 1.14.4, recorded over HTTP.
+// The expected error messages were recorded from Consul 1.14.4 over HTTP.
 
 const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
 const otherKeys = generateKeyPairSync("ec", { namedCurve: "P-256" });
@@ -255,7 +255,7 @@ describe("keys of another server", () => {
 		const outcomes = async (...kids: string[]) =>
 			(await Promise.allSettled(kids.map(login))).map(({ status }) => status);
 		expect(await outcomes("k0", "k0", "k0")).toEqual(["fulfilled", "fulfilled", "fulfilled"]);
-		// The other request came when the method was created.
+		// The other request was made when the auth method was created.
 		expect(requests).toBe(2);
 		isDown = true;
 		clock.advance(600_000);

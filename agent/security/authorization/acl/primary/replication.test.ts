@@ -8,7 +8,7 @@ import type { PrimaryDatacenter } from "../family.ts";
 import { policy, role, startAclServer, token } from "../testing/acl-server.ts";
 import { difference } from "./difference.ts";
 
-/** Starts a server in the primary datacenter `dc1`, and one in `dc2` that copies from it. */
+/** Starts a server in the primary datacenter `dc1`, and one in `dc2` that replicates from it. */
 async function startDatacenters(fields: Partial<PrimaryDatacenter> = {}) {
 	const first = await startAclServer();
 	const { clock } = first;
