@@ -22,7 +22,7 @@ import { readSnapshot } from "./snapshot/read-snapshot.ts";
 export const migrate = simpleCommand({
 	usage: "-from=ADDRESS [options]",
 	about: `Move a datacenter from Consul's servers to disco's, or back, while the other agents keep running. Without -run, the command only checks
-whether the move can begin, and prints its steps. -from is the HTTP address of the old servers' leader. The connection options must point to one of the new servers.`,
+whether the migration can begin, and prints its steps. -from is the HTTP address of the old servers' leader. The connection options must point to one of the new servers.`,
 	examples: [
 		"disco migrate -from=10.0.0.1:8500",
 		"disco migrate -from=10.0.0.1:8500 -run -stop='ssh \"$ADDRESS\" sudo systemctl stop consul'",
@@ -216,7 +216,7 @@ function planOf(from: Side, to: Side): string {
 	];
 
 	const lines = steps.map((step, at) => `  ${at + 1}. ${step}\n`);
-	return `The move can begin. Add -run to perform these steps:\n${lines.join("")}`;
+	return `The migration can begin. Add -run to perform these steps:\n${lines.join("")}`;
 }
 
 function doneText(to: Side): string {

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import type { TrafficCounts } from "../api/index.ts";
 import { countsSince, noCounts } from "./counts.ts";
-import { failsMostRequests, hasSymptoms, judge, judgeAgainst } from "./judge.ts";
+import { hasSymptoms, judge, judgeAgainst } from "./judge.ts";
 
 function served(count: number, more: Partial<TrafficCounts> = {}): TrafficCounts {
 	return { ...noCounts, Requests: count, Responses: count, ResponseMs: 20 * count, SlowestMs: 30, ...more };
@@ -51,11 +51,6 @@ it("does not mistake long polls for slow or hanging requests", () => {
 it("returns unknown for little traffic, and for missing or invalid counts", () => {
 	const route = [served(4, { ServerErrors: 4 }), undefined, served(Number.NaN), served(-9), served(50)];
 	expect(states(route)).toEqual(["unknown", "unknown", "unknown", "unknown", "good"]);
-});
-
-it("judges an only instance by the share of its failures", () => {
-	const results = [4, 5, 6].map((ServerErrors) => failsMostRequests(served(10, { ServerErrors })));
-	expect(results).toEqual([false, false, true]);
 });
 
 it("begins a period at a restart of the counters", () => {

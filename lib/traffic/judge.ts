@@ -90,15 +90,6 @@ export function hasSymptoms(counts: TrafficCounts): boolean {
 	);
 }
 
-/**
- * Returns whether most requests have failed. This needs no siblings, so it also works for a whole route or a route's
- * only instance.
- */
-export function failsMostRequests(counts: TrafficCounts): boolean {
-	const { hits, total } = failures(counts);
-	return hits >= failuresMin && hits > total / 2;
-}
-
 function judgeErrors(own: TrafficCounts, siblings: TrafficCounts, options: Options): BadJudgement | undefined {
 	const [mine, theirs] = [failures(own), failures(siblings)];
 	if (mine.hits < failuresMin || !exceeds(mine, theirs, margins.errors)) return undefined;

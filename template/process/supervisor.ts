@@ -1,3 +1,4 @@
+import { logEvents } from "../../lib/tools/log-events.ts";
 import { pause } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -130,7 +131,7 @@ export function createSupervisor(
 
 		child = program;
 		wasFile = startObstacle(invocationOf(exec.command).program, environment["PATH"]) === undefined;
-		log.info(`started program: ${shownCommand(exec.command)}`);
+		log.info(`${logEvents.programStarted} ${shownCommand(exec.command)}`);
 
 		const outcome = untilExit(program, exec, environment["PATH"]).then((exit) =>
 			program === stopped ? undefined : childEnded(exec, exit),

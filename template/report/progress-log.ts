@@ -1,3 +1,4 @@
+import { logEvents } from "../../lib/tools/log-events.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { type Command, invocationOf } from "../../lib/process/command.ts";
 
@@ -6,8 +7,8 @@ const filesMax = 10;
 
 /** Logs which files were written. */
 export function logRendered(log: Logger, destinations: readonly string[]): void {
-	if (destinations.length <= filesMax) for (const destination of destinations) log.info(`rendered ${destination}`);
-	else log.info(`rendered ${destinations.length} files, including ${destinations[0]}`);
+	if (destinations.length <= filesMax) for (const destination of destinations) log.info(`${logEvents.rendered} ${destination}`);
+	else log.info(`${logEvents.rendered} ${destinations.length} files, including ${destinations[0]}`);
 }
 
 /** Formats a command for the log. */

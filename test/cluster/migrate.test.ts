@@ -188,7 +188,7 @@ describe("disco migrate", () => {
 		expect(refused.stdout).toMatch(/^OLD_LEADER_NEEDED: /m);
 		expect(refused.exitCode).toBe(1);
 		expect(await succeed(process.execPath, disco(`-from=${leader}:8500`))).toMatch(
-			/The move can begin[\s\S]*2\. Stop Consul/,
+			/The migration can begin[\s\S]*2\. Stop Consul/,
 		);
 		const waiting = user.kv.get("later", { index: (await user.kv.get("lock")).index, waitMs: 60_000 });
 		const args = disco("-run", `-stop=${stop}`, `-file=${join(dir, "moved.snap")}`);

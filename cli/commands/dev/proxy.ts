@@ -1,3 +1,4 @@
+import { parseLogEvent } from "../../../lib/tools/log-events.ts";
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -39,19 +40,16 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 	let problem = "";
 
 	function onLine(line: string): void {
-		if (/\[(?:WARN|ERR|ERROR|ALERT)\]|^disco-template: /.test(line)) {
-			if (!line.includes("[WARN]")) problem ||= line;
+		const event = parseLogEvent(line);
+
+		if (event === "warning" || event === "error") {
+			if (event === "error") problem ||= line;
 			if (!stopping.signal.aborted) journal.report("note", line);
-		} else if (/ started program: | reloaded HAProxy$/.test(line)) {
+		} else if (event === "programStarted" || event === "haproxyReloaded") {
 			journal.report("proxy", isRunning ? "HAProxy reloaded" : `HAProxy listens on ${address}`);
 			[isRunning, problem] = [true, ""];
-		} else if (line.includes(" rendered ")) {
-			const text = config();
-			const services = text.match(/(?<=^backend )\S+(?=_backend\s*$)/gm)?.join(", ") ?? "no service";
-			journal.report(
-				"file",
-				`rendered haproxy.cfg: ${text.match(/^\s+server /gm)?.length ?? 0} servers for ${services}`,
-			);
+		} else if (event === "rendered") {
+			journal.report("file", `rendered haproxy.cfg: ${summarizeConfig(config())}`);
 		}
 	}
 
@@ -94,4 +92,11 @@ function haproxyVersion(program: string): string {
 	const shown = spawnSync(program, ["-v"], { encoding: "utf8", timeout: 5_000 });
 	if (shown.error !== undefined || shown.status !== 0) return "";
 	return /version (\d[\d.]*)/i.exec(shown.stdout)?.[1] ?? "unknown";
+}
+
+/** Returns a text such as `2 servers for api, web`. */
+function summarizeConfig(config: string): string {
+	const serverCount = config.match(/^\s+server /gm)?.length ?? 0;
+	const services = config.match(/(?<=^backend )\S+(?=_backend\s*$)/gm)?.join(", ") ?? "no service";
+	return `${serverCount} servers for ${services}`;
 }

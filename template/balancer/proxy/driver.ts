@@ -1,3 +1,4 @@
+import { logEvents } from "../../../lib/tools/log-events.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import { HaproxyMaster, isNotListening } from "../../../lib/haproxy/index.ts";
@@ -173,7 +174,7 @@ export class RouteDriver {
 			});
 
 			this.#reloads++;
-			log.info("reloaded HAProxy");
+			log.info(logEvents.haproxyReloaded);
 			this.#target.reloaded();
 		} finally {
 			reload.isRunning = false;
