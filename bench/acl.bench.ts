@@ -20,7 +20,7 @@ const names = Array.from(
 	(_, index) => `app-${index % 400}/${index % 2 === 0 ? "web" : "db"}/instance-${index}`,
 );
 
-function policyOf(ruleCount: number): string {
+function buildPolicy(ruleCount: number): string {
 	const rules = Array.from({ length: ruleCount }, (_, index) =>
 		index % 4 === 0
 			? `key "app-${index}/web/instance-${index}" { policy = "read" }`
@@ -49,7 +49,7 @@ function decisionNs(permissions: Permissions): number {
 
 console.log(`node ${process.version}, ${rounds} rounds: median (min-max)\n`);
 for (const ruleCount of [1, 5, 200, 5_000]) {
-	const text = policyOf(ruleCount);
+	const text = buildPolicy(ruleCount);
 	const parseUs: number[] = [];
 	const compileUs: number[] = [];
 	const eachNs: number[] = [];

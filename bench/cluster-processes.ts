@@ -123,7 +123,7 @@ export async function putOnce(host: string): Promise<number> {
 }
 
 /** Formats a line with the results of both sides and the ratio of each pair. */
-export function row(
+export function formatRow(
 	label: string,
 	[ours, theirs]: readonly [readonly number[], readonly number[]],
 	unit: string,

@@ -13,7 +13,7 @@
  *                                       or 1,000,000
  */
 import { catchUp } from "./catch-up.ts";
-import { type Cluster, row, startCluster } from "./cluster-processes.ts";
+import { type Cluster, formatRow, startCluster } from "./cluster-processes.ts";
 import { elections } from "./elections.ts";
 import { engines } from "./engines.ts";
 import { putAll } from "./fill.ts";
@@ -55,8 +55,8 @@ async function sideBySide(): Promise<void> {
 					processorUs[side as 0 | 1].push(((used() - beforeMs) * 1_000) / (perSecond * seconds));
 				}
 			}
-			console.log(row(name, figures, "/s"));
-			processorTimes.push(row(name, processorUs, " us"));
+			console.log(formatRow(name, figures, "/s"));
+			processorTimes.push(formatRow(name, processorUs, " us"));
 		}
 		console.log("\nprocessor time of all four agents for an answer\n");
 		for (const line of processorTimes) console.log(line);

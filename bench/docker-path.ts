@@ -76,7 +76,7 @@ export async function dockerPath(rounds: number): Promise<void> {
 		).trim();
 		const elapsed: Record<Step | "total", number[]> = { event: [], catalog: [], passing: [], rendered: [], total: [] };
 		for (let round = 0; round < rounds; round++) {
-			const timesMs = await oneStart(container, config);
+			const timesMs = await measureStart(container, config);
 			let previousMs = timesMs.issued;
 			for (const [, step] of steps) {
 				elapsed[step].push(timesMs[step] - previousMs);
@@ -100,7 +100,7 @@ export async function dockerPath(rounds: number): Promise<void> {
 }
 
 /** Starts the container and records when each step was seen, all with the same clock. */
-async function oneStart(container: string, config: string): Promise<Record<Step | "issued", number>> {
+async function measureStart(container: string, config: string): Promise<Record<Step | "issued", number>> {
 	const events = spawn("docker", ["events", "--filter", "event=start", "--format", "{{.ID}}"], {
 		stdio: ["ignore", "pipe", "ignore"],
 	});
@@ -113,8 +113,8 @@ async function oneStart(container: string, config: string): Promise<Record<Step 
 				resolve(performance.now());
 			});
 		});
-		const catalog = seen("/v1/catalog/service/api");
-		const passing = seen("/v1/health/service/api?passing");
+		const catalog = waitForFirstElement("/v1/catalog/service/api");
+		const passing = waitForFirstElement("/v1/health/service/api?passing");
 		// The event stream and the blocking queries must be waiting before the container starts.
 		await new Promise((resolve) => setTimeout(resolve, 500));
 		const issued = performance.now();
@@ -136,7 +136,7 @@ async function oneStart(container: string, config: string): Promise<Record<Step 
 }
 
 /** Returns the time at which a blocking query for `path` first returns an element. */
-async function seen(path: string): Promise<number> {
+async function waitForFirstElement(path: string): Promise<number> {
 	let index = 0;
 	for (;;) {
 		const response = await exchange(

@@ -33,7 +33,7 @@ import { formatSpread, spread } from "./statistics.ts";
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 3);
 const seconds = Number(process.env["BENCH_SECONDS"] ?? 3);
 /** Traefik waits two seconds after a change before it applies the next one. */
-const calmMs = 2_500;
+const settleMs = 2_500;
 const starts = 7;
 const patienceMs = 60_000;
 
@@ -127,7 +127,7 @@ async function startTimes(contenders: readonly Contender[], secure: boolean): Pr
 	for (let count = 0; count < starts; count++) {
 		const host = `new${created}.example.com`;
 		const container = await create(`new${created}`, host, secure ? host : undefined);
-		await sleep(calmMs);
+		await sleep(settleMs);
 		const beganMs = performance.now();
 		const [, ...responses] = await Promise.all([
 			container.start(),
@@ -156,11 +156,11 @@ async function measureReplacements(): Promise<void> {
 		for (let round = 0; round < rounds; round++) {
 			const next = await create("shop", host);
 			if (overlaps) await next.start();
-			await sleep(calmMs);
+			await sleep(settleMs);
 			await container.stop();
 			if (!overlaps) await next.start();
 			container = next;
-			await sleep(calmMs);
+			await sleep(settleMs);
 		}
 		const results = await Promise.all(loads.map((load) => load.stop()));
 		const cells = results.map(({ failed, answered }, at) => `${running[at]?.name} ${failed} of ${failed + answered}`);
@@ -214,7 +214,7 @@ async function measurePosts(): Promise<void> {
 		const host = `${name}.example.com`;
 		await (await create(name, host, undefined, ...options)).start();
 		await Promise.all(running.map((one) => firstResponse(one, host)));
-		await sleep(calmMs);
+		await sleep(settleMs);
 		writeFileSync(script, `wrk.method = "POST"\nwrk.body = string.rep("x", 200)\nwrk.headers["Host"] = "${host}"\n`);
 
 		const rates = running.map((): number[] => []);
@@ -264,7 +264,7 @@ async function measureManyRoutes(): Promise<void> {
 		const before = await status();
 		const registered: number[] = [];
 		for (let round = 0; round < starts; round++) {
-			await sleep(calmMs);
+			await sleep(settleMs);
 			const beganMs = performance.now();
 			registered.push((await firstResponse(disco, await add(), true)) - beganMs);
 		}

@@ -1,10 +1,10 @@
 import { exchange } from "./agents.ts";
-import { type Cluster, putOnce, row, startCluster, until } from "./cluster-processes.ts";
+import { type Cluster, putOnce, formatRow, startCluster, until } from "./cluster-processes.ts";
 
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 5);
 
 /** Returns the time from kill -9 of the leader until a write through the client agent succeeds. */
-export async function resumedMs(cluster: Cluster): Promise<number> {
+export async function measureFailoverMs(cluster: Cluster): Promise<number> {
 	const victim = await cluster.leader();
 	const ended = new Promise((resolve) => victim.process.once("close", resolve));
 	const begunMs = performance.now();
@@ -31,10 +31,10 @@ export async function elections(): Promise<void> {
 		const figures: [number[], number[]] = [[], []];
 		try {
 			for (let round = 0; round < rounds; round++)
-				for (const [side, cluster] of clusters.entries()) figures[side as 0 | 1].push(await resumedMs(cluster));
+				for (const [side, cluster] of clusters.entries()) figures[side as 0 | 1].push(await measureFailoverMs(cluster));
 		} finally {
 			for (const cluster of clusters) await cluster.close();
 		}
-		console.log(row(`raft_multiplier ${multiplier}`, figures, " ms"));
+		console.log(formatRow(`raft_multiplier ${multiplier}`, figures, " ms"));
 	}
 }

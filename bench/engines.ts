@@ -1,6 +1,6 @@
 import { startEtcd } from "../test/support/etcd.ts";
 import { type Cluster, startCluster } from "./cluster-processes.ts";
-import { resumedMs } from "./elections.ts";
+import { measureFailoverMs } from "./elections.ts";
 import { getsPerSecond, putsPerSecond } from "./load.ts";
 import { formatSpread, spread } from "./statistics.ts";
 
@@ -38,7 +38,7 @@ export async function engines(): Promise<void> {
 		}
 		const resumed: [number[], number[]] = [[], []];
 		for (let round = 0; round < rounds; round++)
-			for (const [side, cluster] of clusters.entries()) resumed[side as 0 | 1].push(await resumedMs(cluster));
+			for (const [side, cluster] of clusters.entries()) resumed[side as 0 | 1].push(await measureFailoverMs(cluster));
 		print("writes resume after kill -9 of the leader", resumed, " ms");
 	} finally {
 		for (const cluster of clusters) await cluster.close();

@@ -55,7 +55,7 @@ function start(): void {
 	console.log(`disco-env above it, pair by pair: ${formatSpread(spread(above), " ms")}`);
 	// On a busy machine, CPU time is more reliable than elapsed time.
 	for (const [name, words] of Object.entries(commands)) {
-		const perStart = Array.from({ length: 3 }, () => processorMs(words));
+		const perStart = Array.from({ length: 3 }, () => measureCpuMs(words));
 		console.log(`${name.padEnd(18)} ${formatSpread(spread(perStart), " ms")} of processor time`);
 	}
 }
@@ -63,7 +63,7 @@ function start(): void {
 const startsTimed = 10;
 
 /** Returns the CPU time of one start in milliseconds, including the child. A shell measures it over several starts. */
-function processorMs(words: readonly string[]): number {
+function measureCpuMs(words: readonly string[]): number {
 	const line = `for i in $(seq ${startsTimed}); do "$@" >/dev/null || exit 1; done; times`;
 	const { status, stdout, stderr } = spawnSync("sh", ["-c", line, "sh", process.execPath, ...words], { env });
 	if (status !== 0) throw new Error(`${words.join(" ")}: ${stderr}`);

@@ -7,7 +7,7 @@
  * A line on standard input fires the given number of events, or prints how many members the first one considers alive.
  */
 import { NodeDirectory } from "../agent/gossip/swim/node-directory.ts";
-import { addressBytes, nodeStateOf, type PoolNode } from "../agent/gossip/swim/pool-node.ts";
+import { addressBytes, toNodeState, type PoolNode } from "../agent/gossip/swim/pool-node.ts";
 import { gossipPort, makeMember } from "./gossip-pool.ts";
 
 const [countText = "", network = ""] = process.argv.slice(2);
@@ -23,7 +23,7 @@ const [first, ...others] = hosts.map((host, at) =>
 if (first === undefined) throw new Error("COUNT is at least 1");
 // Start as a long-established pool: the first member knows all the others, and they copy its state.
 await first.start();
-const state = nodeStateOf(first.swim.members.self as PoolNode);
+const state = toNodeState(first.swim.members.self as PoolNode);
 first.swim.members.merge(
 	hosts.slice(1).map((host, at) => ({ ...state, Name: `other-${at + 1}`, Addr: addressBytes(host) })),
 );

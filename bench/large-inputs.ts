@@ -8,9 +8,9 @@ import { devNull, tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
 import { type Agent, exchange, startAgent } from "./agents.ts";
-import { row } from "./cluster-processes.ts";
+import { formatRow } from "./cluster-processes.ts";
 import { instancePut, putAll } from "./fill.ts";
-import { slowestDuring } from "./slowest-beside.ts";
+import { worstLatencyDuring } from "./slowest-beside.ts";
 
 const rounds = 7;
 const bodyBytes = 4 * 1024 * 1024 - 64;
@@ -83,7 +83,7 @@ async function send({ host, name }: Agent, { path, status }: Input, body: string
 async function slowestMs(agent: Agent, input: Input, round: number): Promise<number> {
 	await input.prepare?.(agent, round);
 	const body = input.body?.(round);
-	return (await slowestDuring(agent.host, () => send(agent, input, body))).slowestMs;
+	return (await worstLatencyDuring(agent.host, () => send(agent, input, body))).slowestMs;
 }
 
 /** Registers a node whose checks have the longest output. */
@@ -104,7 +104,7 @@ try {
 		const times: [number[], number[]] = [[], []];
 		for (let round = 0; round < rounds; round++)
 			for (const [side, agent] of agents.entries()) times[side]?.push(await slowestMs(agent, input, round));
-		console.log(row(label, times, " ms"));
+		console.log(formatRow(label, times, " ms"));
 	}
 } finally {
 	for (const agent of agents) await agent.close();

@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { type Balancer, createBalancer, startUpstreams, type Upstreams } from "../test/support/balancer.ts";
 import { startLoad } from "../test/support/load.ts";
 import { spread } from "./statistics.ts";
-import { cpuMs, dist, end, type SourceAgent, startSource, until } from "./template-agents.ts";
+import { cpuMs, dist, stopProgram, type SourceAgent, startSource, until } from "./template-agents.ts";
 
 const events = Number(process.argv[2] ?? 1_000);
 const kind = process.argv[3] === "consul" ? "consul" : "disco";
@@ -87,7 +87,7 @@ async function measure({ name, block }: (typeof ways)[number]): Promise<void> {
 			failed > 0 ? failures : "",
 		);
 	} finally {
-		await end(renderer);
+		await stopProgram(renderer);
 		await balancer.kill();
 	}
 }

@@ -99,7 +99,7 @@ function ask(
 }
 
 /** Sends a request every 10 ms until `stop`. Requests do not wait for each other. */
-function steady<Result>(send: (count: number) => Promise<Result>) {
+function sendSteadily<Result>(send: (count: number) => Promise<Result>) {
 	const all: Promise<Result>[] = [];
 	const timer = setInterval(() => all.push(send(all.length)), 10);
 	return () => {
@@ -111,7 +111,7 @@ function steady<Result>(send: (count: number) => Promise<Result>) {
 /** Returns the time at which the last machine sent its first response, as a `performance.now` value. */
 async function servedByAll(name: string): Promise<number> {
 	const times = new Map<number, number>();
-	const stop = steady(async (count) => {
+	const stop = sendSteadily(async (count) => {
 		if ((await ask(count % 3, name)) === 200 && !times.has(count % 3)) times.set(count % 3, performance.now());
 	});
 	await eventually(`${name} at all machines`, () => times.size === 3).finally(stop);
@@ -201,7 +201,7 @@ async function replacements(): Promise<void> {
 	for (const name of ["replaced", "moved"]) {
 		let last = { machine: 1, id: await run(1, name) };
 		const containers = [last];
-		const stop = steady((count) => ask(0, name, { method: "POST", path: `/${count}` }));
+		const stop = sendSteadily((count) => ask(0, name, { method: "POST", path: `/${count}` }));
 		for (let round = 0; round < rounds; round++) {
 			await at(last.machine).docker("stop", last.id);
 			const machine = name === "moved" ? 3 - last.machine : 1;
@@ -235,7 +235,7 @@ async function power(): Promise<void> {
 	await eventually("all machines serve", isWhole, 120_000);
 	for (const [lost, container] of containers.entries()) {
 		await sleep(5_000);
-		const stop = steady(async (count) => {
+		const stop = sendSteadily(async (count) => {
 			const sentMs = performance.now();
 			const status = await ask((lost + 1 + (count % 2)) % 3, "power");
 			return status !== 200 || performance.now() - sentMs > 900 ? sentMs : 0;

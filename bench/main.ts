@@ -33,7 +33,7 @@ import { toolsDir } from "./agents.ts";
 import { dns } from "./dns.ts";
 import { dockerPath } from "./docker-path.ts";
 import { scaling } from "./scaling.ts";
-import { allowedCores, type Cores, coreSettings, moveTo } from "./table/cores.ts";
+import { allowedCores, type Cores, coreSettings, pinToCores } from "./table/cores.ts";
 import { lists } from "./table/lists.ts";
 import { latencyTable, markdownTable, writeTable } from "./table/markdown.ts";
 import { memory } from "./table/memory.ts";
@@ -62,7 +62,7 @@ const settings = coreSettings(allowed).filter(({ count }) => (chosenCores ?? [al
 const coreCounts = settings.map(({ count }) => count);
 
 /** Measurements that print their own tables. */
-const apart: Readonly<Record<string, () => Promise<void>>> = {
+const standaloneBenchmarks: Readonly<Record<string, () => Promise<void>>> = {
 	scaling: () => scaling(rounds, seconds),
 	"dns-details": () => dns(rounds, seconds),
 	"docker-path": () => dockerPath(rounds),
@@ -70,10 +70,10 @@ const apart: Readonly<Record<string, () => Promise<void>>> = {
 
 const words = process.argv.slice(2);
 const unknown = words.find(
-	(word) => !["new", "write", ...Object.keys(apart)].includes(word) && !rows.some((row) => isNamed(row, word)),
+	(word) => !["new", "write", ...Object.keys(standaloneBenchmarks)].includes(word) && !rows.some((row) => isNamed(row, word)),
 );
 if (unknown !== undefined || settings.length === 0) {
-	const names = [...rows.map(({ name }) => name), ...Object.keys(apart)];
+	const names = [...rows.map(({ name }) => name), ...Object.keys(standaloneBenchmarks)];
 	console.error(
 		unknown === undefined
 			? "bench: BENCH_CORES has no number that this machine can measure"
@@ -81,7 +81,7 @@ if (unknown !== undefined || settings.length === 0) {
 	);
 	process.exit(2);
 }
-for (const [name, measure] of Object.entries(apart)) if (words.includes(name)) await measure();
+for (const [name, measure] of Object.entries(standaloneBenchmarks)) if (words.includes(name)) await measure();
 const chosen = rows.filter((row) => words.some((word) => word === "new" || isNamed(row, word)));
 results.forget(chosen);
 if (words.length === 0 || chosen.length > 0) {
@@ -127,7 +127,7 @@ async function measureAll(): Promise<number> {
 			const wanted = stage.rows.filter((row) => isWanted(row, cores));
 			const done = new Set<Row>();
 			if (wanted.some(hasTime)) {
-				moveTo(cores.others);
+				pinToCores(cores.others);
 				await stage.measure(wanted, runOf(cores, done));
 			}
 			missing += wanted.length - done.size;

@@ -9,17 +9,17 @@
 import { spawnSync } from "node:child_process";
 import { type Agent, startCluster } from "./cluster-processes.ts";
 import { type LoadName, loadNames, runLoad } from "./overload/loads.ts";
-import { startWitness, type Testimony } from "./overload/witness.ts";
+import { startWitness, type WitnessReport } from "./overload/witness.ts";
 import { residentMb } from "./process-figures.ts";
 
 const seconds = Number(process.env["BENCH_SECONDS"] ?? 10);
 const network = "127.0.156";
 /** Time after a load within which everything should be back to normal. */
-const calmMs = 5_000;
+const recoveryMs = 5_000;
 /** Length of the last measurement. */
 const afterMs = 2_000;
 /** Matches the log lines that show that the load disturbed the cluster. */
-const notice = /EventMemberFailed|election|lost leadership|leadership lost/i;
+const disturbancePattern = /EventMemberFailed|election|lost leadership|leadership lost/i;
 
 const insideVariable = "DISCO_OVERLOAD_INSIDE";
 if (process.env[insideVariable] === undefined) {
@@ -56,7 +56,7 @@ async function measure(name: LoadName): Promise<string> {
 	const memory = watchMemory(target);
 	const { answered, refused } = await runLoad(name, { host: target.host, nodeName: nodeName(target), seconds });
 	const during = witness.report();
-	await pause(calmMs);
+	await pause(recoveryMs);
 	witness.report();
 	await pause(afterMs);
 	const after = witness.report();
@@ -65,7 +65,7 @@ async function measure(name: LoadName): Promise<string> {
 		.logs()
 		.slice(logged)
 		.split("\n")
-		.filter((line) => notice.test(line)).length;
+		.filter((line) => disturbancePattern.test(line)).length;
 	const cells = [
 		name,
 		...[answered, refused].map((count) => Math.round(count / seconds).toLocaleString("en")),
@@ -96,12 +96,12 @@ function watchMemory(agent: Agent): () => number {
 	};
 }
 
-function milliseconds({ times }: Testimony, part: number): string {
+function milliseconds({ times }: WitnessReport, part: number): string {
 	const found = times[Math.floor((times.length - 1) * part)];
 	return found === undefined ? "no answer" : `${found.toFixed(0)} ms`;
 }
 
-function failures({ failures: found }: Testimony): string {
+function failures({ failures: found }: WitnessReport): string {
 	return (
 		Object.entries(found)
 			.map(([reason, count]) => `${count} ${reason}`)

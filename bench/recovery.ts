@@ -50,7 +50,7 @@ function startServer(name: "disco" | "consul", host: string, dir: string): Serve
 }
 
 /** Waits until the key with this number can be read. With `?consistent`, all committed entries have been applied. */
-async function untilThere(host: string, number: number): Promise<void> {
+async function waitForKey(host: string, number: number): Promise<void> {
 	const { path } = keyPut(number);
 	const isThere = async () =>
 		(await exchange(host, "GET", `${path}?consistent`, undefined, { timeoutMs: 60_000 })).status === 200;
@@ -113,7 +113,7 @@ interface Recovery {
 /** Starts the server on the data in the directory and waits until its last key can be read. */
 async function recover(name: "disco" | "consul", host: string, dir: string, last: number): Promise<Recovery> {
 	const server = startServer(name, host, dir);
-	await untilThere(host, last);
+	await waitForKey(host, last);
 	const tookMs = performance.now() - server.begunMs;
 	const figures = { tookMs, processorMs: cpuMs(server.process.pid), memoryMb: residentMb(server.process.pid) };
 	await server.close("SIGKILL");
@@ -162,7 +162,7 @@ export async function recovery(): Promise<void> {
 			await first.close("SIGKILL");
 			const empty = await recover(name, host, dir, 0);
 			const filling = startServer(name, host, dir);
-			await untilThere(host, 0);
+			await waitForKey(host, 0);
 			await putAll(host, comparedCount, (at) => keyPut(at + 1));
 			await filling.close("SIGKILL");
 			print(name, comparedCount, dirMb(raft), empty, await recover(name, host, dir, comparedCount));

@@ -2,7 +2,7 @@ import { type Agent, startAgent } from "./agents.ts";
 import { instancePut, keysPut, putAll } from "./fill.ts";
 import { getsPerSecond } from "./load.ts";
 import { residentMb } from "./process-figures.ts";
-import { slowestBeside } from "./slowest-beside.ts";
+import { worstLatencyDuringRead } from "./slowest-beside.ts";
 import { formatSpread, spread } from "./statistics.ts";
 
 const questions = {
@@ -53,7 +53,7 @@ async function fillOwn(host: string): Promise<void> {
 }
 
 async function printSlowest({ host }: Agent, path: string): Promise<void> {
-	const { slowestMs, elapsedMs, sizeBytes } = await slowestBeside(host, path);
+	const { slowestMs, elapsedMs, sizeBytes } = await worstLatencyDuringRead(host, path);
 	console.log(
 		`${path.padEnd(36)}${(sizeBytes / 1e6).toFixed(1)} MB in ${Math.round(elapsedMs)} ms; slowest other answer meanwhile ${Math.round(slowestMs)} ms`,
 	);

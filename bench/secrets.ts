@@ -16,7 +16,7 @@ import { formatSpread, spread } from "./statistics.ts";
 delete process.env["NODE_EXTRA_CA_CERTS"];
 
 /** Returns the CPU time of a process, or of its children that have exited (proc(5)). */
-function processorMs(pid: number | undefined, of: "itself" | "children"): number {
+function readCpuMs(pid: number | undefined, of: "itself" | "children"): number {
 	const fields = readFileSync(`/proc/${pid}/stat`, "latin1")
 		.replace(/^.*\) /, "")
 		.split(" ");
@@ -55,15 +55,15 @@ try {
 			for (const [at, run] of runs.entries()) {
 				const { words } = run;
 				writeFileSync(destination, "old");
-				const [ownMs, vaultMs] = [processorMs(process.pid, "children"), processorMs(vault.pid, "itself")];
+				const [ownMs, vaultMs] = [readCpuMs(process.pid, "children"), readCpuMs(vault.pid, "itself")];
 				const beganMs = performance.now();
 				const { stderr } = await network.run([...words, ...args], {
 					VAULT_ADDR: "http://127.0.0.1:8200",
 					VAULT_TOKEN: rootToken,
 				});
 				times[at]?.push(performance.now() - beganMs);
-				run.ownMs += processorMs(process.pid, "children") - ownMs;
-				run.vaultMs += processorMs(vault.pid, "itself") - vaultMs;
+				run.ownMs += readCpuMs(process.pid, "children") - ownMs;
+				run.vaultMs += readCpuMs(vault.pid, "itself") - vaultMs;
 				if (readFileSync(destination, "utf8") !== expected) throw new Error(`${words.join(" ")} failed: ${stderr}`);
 			}
 		}

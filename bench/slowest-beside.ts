@@ -3,16 +3,16 @@ import { execa } from "execa";
 import { exchange } from "./agents.ts";
 
 /** Reads a large response and returns the worst latency of another request during that time. */
-export async function slowestBeside(
+export async function worstLatencyDuringRead(
 	host: string,
 	path: string,
 ): Promise<{ readonly slowestMs: number; readonly elapsedMs: number; readonly sizeBytes: number }> {
-	const { result: sizeBytes, ...times } = await slowestDuring(host, () => sizeOf(host, path));
+	const { result: sizeBytes, ...times } = await worstLatencyDuring(host, () => downloadSize(host, path));
 	return { ...times, sizeBytes };
 }
 
 /** Starts a task, and returns its result and the worst latency of a small request while it ran. */
-export async function slowestDuring<Result>(
+export async function worstLatencyDuring<Result>(
 	host: string,
 	start: () => Promise<Result>,
 ): Promise<{ readonly slowestMs: number; readonly elapsedMs: number; readonly result: Result }> {
@@ -41,7 +41,7 @@ export async function slowestDuring<Result>(
  * Reads and discards a response in a separate process, because reading many megabytes would delay the probes in this
  * one.
  */
-async function sizeOf(host: string, path: string): Promise<number> {
+async function downloadSize(host: string, path: string): Promise<number> {
 	const { stdout } = await execa("curl", [
 		"-sf",
 		"-o",

@@ -70,7 +70,7 @@ export function residentMb(child: ChildProcess): number {
 }
 
 /** Resolves when the program has used almost no CPU time for half a second. */
-export async function quiet(child: ChildProcess): Promise<void> {
+export async function waitUntilIdle(child: ChildProcess): Promise<void> {
 	for (let before = -1, now = cpuMs(child); before !== now; ) {
 		before = now;
 		await new Promise((resolve) => setTimeout(resolve, 500));
@@ -102,7 +102,7 @@ export async function inParallel(
 }
 
 /** Stops a program the way a user would. */
-export async function end(child: ChildProcess): Promise<void> {
+export async function stopProgram(child: ChildProcess): Promise<void> {
 	if (child.exitCode !== null || child.signalCode !== null) return;
 	const closed = new Promise((resolve) => child.once("close", resolve));
 	child.kill("SIGINT");

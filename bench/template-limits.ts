@@ -17,7 +17,7 @@ import { formatSpread, spread } from "./statistics.ts";
 import {
 	cpuMs,
 	dist,
-	end,
+	stopProgram,
 	inParallel,
 	residentMb,
 	type SourceAgent,
@@ -135,7 +135,7 @@ async function holds(
 		held.push(wholeMs);
 		busy.push(workMs);
 	}
-	await end(child);
+	await stopProgram(child);
 	process.stdout.write(
 		`loop: ${name}: ${(statSync(out).size / 1e6).toFixed(1)} MB, longest hold of the event loop ${formatSpread(spread(held), " ms")}, of it at work ${formatSpread(spread(busy), " ms")}\n`,
 	);
@@ -167,7 +167,7 @@ async function files({ client }: SourceAgent): Promise<void> {
 		`files: ${count} files in one process: all after ${(firstMs / 1000).toFixed(1)} s, one added and one removed after ` +
 			`${Math.round(performance.now() - changeMs)} ms (CPU ${Math.round(cpuMs(child) - cpuBefore)} ms), resident ${Math.round(residentMb(child))} MB\n`,
 	);
-	await end(child);
+	await stopProgram(child);
 }
 
 async function once({ client }: SourceAgent): Promise<void> {

@@ -5,7 +5,7 @@
  *
  *     node --expose-gc --import tsx bench/timeline.bench.ts            BENCH_ROUNDS=9
  */
-import { encodeCommand, stateMachine } from "../agent/fsm/index.ts";
+import { encodeCommand, createStateMachine } from "../agent/fsm/index.ts";
 import { StateStore, type WriteOrigin } from "../agent/state/index.ts";
 import { formatSpread, spread } from "./statistics.ts";
 
@@ -59,7 +59,7 @@ function measure(write: Write, isTimed: boolean): { readonly writeUs: number; re
 	);
 	const beforeBytes = heapBytes();
 	const store = new StateStore({ wakeSlices: (slice) => void setImmediate(slice), hashSecret: String });
-	const machine = stateMachine(store);
+	const machine = createStateMachine(store);
 	const before = process.cpuUsage();
 	commands.forEach((command, number) => {
 		machine.apply(number + 1, command);

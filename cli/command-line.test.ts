@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { runCommandLine } from "./command-line.ts";
-import { columns, fittedColumns, pairs } from "./output/columns.ts";
+import { columns, fittedColumns, formatPairs } from "./output/columns.ts";
 
 async function run(args: readonly string[], env: Record<string, string> = {}) {
 	let stdout = "";
@@ -172,8 +172,8 @@ it("columns are as wide as their widest cell, pairs are sorted", () => {
 			["longer", ""],
 		]),
 	).toBe("Node    ID\nn       123456\nlonger\n");
-	expect(pairs({ b: "2", a: "1" })).toBe("a=1, b=2");
-	expect(pairs(null)).toBe("");
+	expect(formatPairs({ b: "2", a: "1" })).toBe("a=1, b=2");
+	expect(formatPairs(null)).toBe("");
 });
 
 it("a table that is too wide for the terminal loses columns, or becomes blocks", () => {

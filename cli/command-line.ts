@@ -1,5 +1,5 @@
 import { DiscoError } from "../lib/errors.ts";
-import { type CommandEntry, type CommandIo, errorLine, isCompatible, isHelp, unknownCommand } from "./command.ts";
+import { type CommandEntry, type CommandIo, errorLine, isCompatible, isHelp, mistypedCommandError } from "./command.ts";
 import { processIo } from "./process-io.ts";
 
 /** All commands. Each has its own file, which is loaded only when the command runs. */
@@ -163,7 +163,7 @@ export async function runCommandLine(args: readonly string[], io: CommandIo = pr
 	const [given, ...rest] = args;
 	const name = given === "-v" || given === "-version" || given === "--version" ? "version" : given;
 	const help = async (all = false) =>
-		(await import("./output/overview.ts")).overviewText(commands, all || isCompatible(io));
+		(await import("./output/overview.ts")).formatHelpOverview(commands, all || isCompatible(io));
 	const wantsAll = /^(?:--?)?all$/.test(rest[0] ?? "");
 
 	// `disco help kv get` is `disco kv get -h`.
@@ -183,7 +183,7 @@ export async function runCommandLine(args: readonly string[], io: CommandIo = pr
 	const entry = name !== undefined && Object.hasOwn(commands, name) ? commands[name] : undefined;
 	if (entry === undefined) {
 		if (name === undefined) io.stderr(await help());
-		else io.stderr(unknownCommand("disco", name, commands) ?? `Error: unknown command "${name}"\n\n${await help()}`);
+		else io.stderr(mistypedCommandError("disco", name, commands) ?? `Error: unknown command "${name}"\n\n${await help()}`);
 		return exitCodeUnknown;
 	}
 

@@ -3,9 +3,9 @@ import { DiscoError } from "../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
 import { clientFlags } from "./input/connection-flags.ts";
 import { type LiteralArguments, parseCommandLine } from "./input/late-options.ts";
-import { adviceFor } from "./output/error-advice.ts";
-import { meantCommand } from "./output/meant-command.ts";
-import { outputWidth, wrapped } from "./output/wrap.ts";
+import { messageWithAdvice } from "./output/error-advice.ts";
+import { suggestCommand } from "./output/meant-command.ts";
+import { outputWidth, wrapText } from "./output/wrap.ts";
 
 /** The parts of the process that a command may use. */
 export interface CommandIo {
@@ -87,7 +87,7 @@ export function helpText(
 	// they are.
 	const paragraphs = about
 		.split("\n\n")
-		.map((text) => (text.startsWith("  ") ? `${text}\n` : wrapped(text.replaceAll("\n", " "), { indent: "", width })));
+		.map((text) => (text.startsWith("  ") ? `${text}\n` : wrapText(text.replaceAll("\n", " "), { indent: "", width })));
 
 	return [
 		`Usage: ${usage.trim()}\n`,
@@ -102,9 +102,9 @@ const connectionFlags: FlagSpecs = clientFlags;
 /** Returns the command's own options, followed by those that nearly every command has. */
 function optionGroups(flags: FlagSpecs, width: number): readonly string[] {
 	const entries = Object.entries(flags);
-	const isShared = ([name, spec]: (typeof entries)[number]) => connectionFlags[name] === spec;
-	const own = entries.filter((entry) => !isShared(entry));
-	const shared = entries.filter(isShared);
+	const isConnectionFlag = ([name, spec]: (typeof entries)[number]) => connectionFlags[name] === spec;
+	const own = entries.filter((entry) => !isConnectionFlag(entry));
+	const shared = entries.filter(isConnectionFlag);
 
 	return [
 		...(own.length === 0 ? [] : [optionLines(Object.fromEntries(own), width)]),
@@ -121,7 +121,7 @@ function optionLines(flags: FlagSpecs, width: number): string {
 		.map((line) => {
 			const [, before, text] = /^( {2}-.*? {2,}| {8,})(\S.*)$/.exec(line) ?? [];
 			if (before === undefined || text === undefined || line.length <= width) return `${line}\n`;
-			return `${before}${wrapped(text, { indent: " ".repeat(before.length), width }).trimStart()}`;
+			return `${before}${wrapText(text, { indent: " ".repeat(before.length), width }).trimStart()}`;
 		})
 		.join("");
 }
@@ -148,7 +148,7 @@ export function commandGroup(about: string, commands: Readonly<Record<string, Co
 			}
 
 			if (name === undefined) io.stderr(help);
-			else io.stderr(unknownCommand(path, name, commands) ?? `Error: unknown command "${path} ${name}"\n\n${help}`);
+			else io.stderr(mistypedCommandError(path, name, commands) ?? `Error: unknown command "${path} ${name}"\n\n${help}`);
 			return 1;
 		},
 	};
@@ -163,34 +163,34 @@ export function isHelp(word: string): boolean {
  * Returns an error line that suggests a correction for a mistyped command, or undefined if no command has a similar
  * name.
  */
-export function unknownCommand(
+export function mistypedCommandError(
 	path: string,
 	name: string,
 	commands: Readonly<Record<string, CommandEntry>>,
 ): string | undefined {
 	const known = Object.entries(commands).flatMap(([each, { hidden }]) => (hidden === true ? [] : [each]));
-	const meant = meantCommand(path, name, known);
+	const suggestion = suggestCommand(path, name, known);
 	const typed = path === "disco" ? name : `${path} ${name}`;
-	if (meant === undefined) return undefined;
+	if (suggestion === undefined) return undefined;
 
 	const listing = path === "disco" ? "disco help -all" : `${path} -h`;
-	return `Error: unknown command "${typed}"; ${meant}${meant.endsWith("?") ? "" : "."} ${listing} lists all commands\n`;
+	return `Error: unknown command "${typed}"; ${suggestion}${suggestion.endsWith("?") ? "" : "."} ${listing} lists all commands\n`;
 }
 
 /** Returns names and summaries in two columns. */
 export function commandList(commands: Readonly<Record<string, CommandEntry>>): string {
-	const shown = Object.entries(commands).filter(([, { hidden }]) => hidden !== true);
-	const width = Math.max(...shown.map(([name]) => name.length));
-	return shown.map(([name, { summary }]) => `  ${name.padEnd(width + 2)}${summary}`).join("\n");
+	const visible = Object.entries(commands).filter(([, { hidden }]) => hidden !== true);
+	const width = Math.max(...visible.map(([name]) => name.length));
+	return visible.map(([name, { summary }]) => `  ${name.padEnd(width + 2)}${summary}`).join("\n");
 }
 
 /** Fails with `ARGUMENT_INVALID` unless there are `min` to `max` arguments. `expected` describes them in the error. */
-export function requireArguments(rest: readonly string[], min: number, max: number, what: string): void {
+export function requireArguments(rest: readonly string[], min: number, max: number, expected: string): void {
 	if (rest.length > max) {
 		const hint = rest[max]?.startsWith("-") === true ? " (options come before the arguments)" : "";
-		throw new DiscoError("ARGUMENT_INVALID", `too many arguments: "${rest[max]}"; expected ${what}${hint}`);
+		throw new DiscoError("ARGUMENT_INVALID", `too many arguments: "${rest[max]}"; expected ${expected}${hint}`);
 	}
-	if (rest.length < min) throw new DiscoError("ARGUMENT_INVALID", `an argument is missing; expected ${what}`);
+	if (rest.length < min) throw new DiscoError("ARGUMENT_INVALID", `an argument is missing; expected ${expected}`);
 }
 
 /** Returns whether `DISCO_COMPAT` requests Consul's behaviour where disco's default differs. */
@@ -200,5 +200,5 @@ export function isCompatible({ env }: Pick<CommandIo, "env">): boolean {
 
 /** Formats the error line that a failing command prints last. */
 export function errorLine(error: unknown): string {
-	return `Error: ${hidePasswords(adviceFor(error))}\n`;
+	return `Error: ${hidePasswords(messageWithAdvice(error))}\n`;
 }

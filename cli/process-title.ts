@@ -11,15 +11,15 @@ export function titleWithoutSecrets(words: readonly string[]): string | undefine
 
 	// The second argument of `set-agent-token` is a secret, but no option marks it. Options may surround it, so all words
 	// after the first argument are hidden.
-	const at = words.indexOf("set-agent-token");
-	const typeAt = words.findIndex((word, position) => position > at && !word.startsWith("-"));
-	const setsToken = at >= 0 && typeAt >= 0;
-	const shown = hidden.map((word, position) => (setsToken && position > typeAt ? secretless(word) : word));
+	const commandAt = words.indexOf("set-agent-token");
+	const typeAt = words.findIndex((word, position) => position > commandAt && !word.startsWith("-"));
+	const setsToken = commandAt >= 0 && typeAt >= 0;
+	const redacted = hidden.map((word, position) => (setsToken && position > typeAt ? hideUnlessFile(word) : word));
 
-	return shown.every((word, position) => word === words[position]) ? undefined : shown.join(" ");
+	return redacted.every((word, position) => word === words[position]) ? undefined : redacted.join(" ");
 }
 
 /** Hides a word, unless it is `@FILE` or `-`, which are not secret. */
-function secretless(word: string): string {
+function hideUnlessFile(word: string): string {
 	return word === "-" || word.startsWith("@") ? word : "<hidden>";
 }

@@ -18,16 +18,16 @@ import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/re
 import { write, writeJson } from "./http/write.ts";
 
 /** The fields to send when you create or change a policy; the agent sets the others. */
-export type AclPolicyRequest = Partial<Omit<AclPolicy, Filled>>;
-export type AclRoleRequest = Partial<Omit<AclRole, Filled>>;
+export type AclPolicyRequest = Partial<Omit<AclPolicy, ServerAssignedField>>;
+export type AclRoleRequest = Partial<Omit<AclRole, ServerAssignedField>>;
 /** The fields to send for a token. `AccessorID` and `SecretID` can be set when you create it. */
 export type AclTokenRequest = Partial<Omit<AclToken, "Hash" | "CreateTime" | "CreateIndex" | "ModifyIndex">> & {
 	/** A Go duration, such as `1h`, after which the token expires. */
 	readonly ExpirationTTL?: string;
 };
 export type AclAuthMethodRequest = Partial<Omit<AclAuthMethod, "CreateIndex" | "ModifyIndex">>;
-export type AclBindingRuleRequest = Partial<Omit<AclBindingRule, Filled>>;
-type Filled = "ID" | "Hash" | "CreateIndex" | "ModifyIndex";
+export type AclBindingRuleRequest = Partial<Omit<AclBindingRule, ServerAssignedField>>;
+type ServerAssignedField = "ID" | "Hash" | "CreateIndex" | "ModifyIndex";
 
 /** Selects tokens that match all given fields. */
 export type AclTokenFilter = ReadOptions & {

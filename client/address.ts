@@ -30,55 +30,55 @@ const defaultPort = 8500;
 export function parseAgentAddress(given: string, options: { readonly tls?: boolean } = {}): AgentAddress {
 	const text = given.trim();
 	const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(text)?.[1]?.toLowerCase();
-	if (scheme === "unix") return socketAddress(text);
+	if (scheme === "unix") return parseSocketAddress(text);
 	if (scheme !== undefined && scheme !== "http" && scheme !== "https") {
-		throw invalid(text, `unknown scheme ${scheme}://`);
+		throw invalidAddress(text, `unknown scheme ${scheme}://`);
 	}
 
 	const protocol = scheme === "https" || options.tls === true ? "https" : "http";
 	const address = scheme === undefined ? text : text.slice(scheme.length + 3);
 	if (/^[^/?#]*@/.test(address))
-		throw invalid(text, "it must not contain a user or password; set CONSUL_HTTP_AUTH=USER:PASSWORD instead");
+		throw invalidAddress(text, "it must not contain a user or password; set CONSUL_HTTP_AUTH=USER:PASSWORD instead");
 
 	// A host name cannot consist of digits only, so `8500` is a port.
 	const rest = scheme === undefined && /^\d{1,5}$/.test(address) ? `:${address}` : address;
 	const parts = /^(\[[0-9a-f:.%]+\]|[^:/?#\s@]*)(?::(\d*))?(\/[^?#\s]*)?$/i.exec(rest);
-	if (parts === null) return bareIpv6(rest, protocol) ?? fail(text);
+	if (parts === null) return parseBareIpv6(rest, protocol) ?? fail(text);
 
 	const host = (parts[1] ?? "").replace(/^\[|\]$/g, "") || "127.0.0.1";
 	const schemePort = scheme === undefined ? defaultPort : scheme === "https" ? 443 : 80;
 	const port = parts[2] === undefined || parts[2] === "" ? schemePort : Number(parts[2]);
-	if (port < 1 || port > 65535) throw invalid(text, `port ${port} is not between 1 and 65535`);
+	if (port < 1 || port > 65535) throw invalidAddress(text, `port ${port} is not between 1 and 65535`);
 	return tcpAddress(protocol, host, port, (parts[3] ?? "").replace(/\/+$/, ""));
 }
 
-function socketAddress(text: string): AgentAddress {
+function parseSocketAddress(text: string): AgentAddress {
 	const socketPath = text.slice("unix://".length);
-	if (socketPath === "") throw invalid(text, "the socket path is missing");
+	if (socketPath === "") throw invalidAddress(text, "the socket path is missing");
 	return { protocol: "http", host: "", port: 0, socketPath, pathPrefix: "", text };
 }
 
-function bareIpv6(rest: string, protocol: "http" | "https"): AgentAddress | undefined {
+function parseBareIpv6(rest: string, protocol: "http" | "https"): AgentAddress | undefined {
 	// A string such as `::1:8500` is a valid IPv6 address, but was almost certainly meant as an address plus a port.
 	const [, host, port] = /^(::1|::):(\d{4,5})$/.exec(rest) ?? [];
-	if (host !== undefined) throw invalid(rest, `an IPv6 address must be in brackets: [${host}]:${port}`);
+	if (host !== undefined) throw invalidAddress(rest, `an IPv6 address must be in brackets: [${host}]:${port}`);
 	return /^[0-9a-f]*:[0-9a-f:.]+$/i.test(rest) ? tcpAddress(protocol, rest, defaultPort, "") : undefined;
 }
 
 function tcpAddress(protocol: "http" | "https", host: string, port: number, pathPrefix: string): AgentAddress {
-	const shown = host.includes(":") ? `[${host}]` : host;
-	return { protocol, host, port, pathPrefix, text: `${protocol}://${shown}:${port}${pathPrefix}` };
+	const displayText = host.includes(":") ? `[${host}]` : host;
+	return { protocol, host, port, pathPrefix, text: `${protocol}://${displayText}:${port}${pathPrefix}` };
 }
 
 function fail(text: string): never {
-	throw invalid(text, "invalid format");
+	throw invalidAddress(text, "invalid format");
 }
 
-function invalid(text: string, reason: string): DiscoError {
+function invalidAddress(text: string, reason: string): DiscoError {
 	// The text before an @ may contain a password.
-	const shown = quoteText(text.replace(/^([a-z0-9+.-]+:\/\/)?[^/]*@/i, "$1...@"));
+	const displayText = quoteText(text.replace(/^([a-z0-9+.-]+:\/\/)?[^/]*@/i, "$1...@"));
 	return new DiscoError(
 		"ADDRESS_INVALID",
-		`agent address ${shown}: ${reason}; expected host:port, http://host:port, https://host:port or unix:///path`,
+		`agent address ${displayText}: ${reason}; expected host:port, http://host:port, https://host:port or unix:///path`,
 	);
 }

@@ -11,10 +11,10 @@ import type {
 } from "../lib/api/index.ts";
 import type { AgentMetrics } from "./agent-metrics.ts";
 import { statusError } from "./errors.ts";
-import { linesOf } from "./http/lines.ts";
+import { streamLines } from "./http/lines.ts";
 import { callOptions, parseJson, type ReadOptions, read, readOptional, readResponse } from "./http/read.ts";
 import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/request.ts";
-import { streamOf } from "./http/stream.ts";
+import { openStream } from "./http/stream.ts";
 import { write, writeJson } from "./http/write.ts";
 
 /** The response of `/v1/agent/self`. */
@@ -274,8 +274,8 @@ export function createAgentClient(requester: Requester): AgentClient {
 			return response.body.toString("utf8");
 		},
 		monitor: (options) =>
-			linesOf(() =>
-				streamOf(requester, v1("agent", "monitor"), options, { loglevel: options?.level, logjson: options?.json }),
+			streamLines(() =>
+				openStream(requester, v1("agent", "monitor"), options, { loglevel: options?.level, logjson: options?.json }),
 			),
 		logLevels: (options) => get(v1("disco", "log-level"), options),
 		setLogLevels: (levels, options) => writeJson(requester, v1("disco", "log-level"), options, { json: levels }),

@@ -16,10 +16,10 @@ const checkMs = 200;
  */
 const pauseFactor = 50;
 /** An unchanged state is renewed after this time, or on the next heartbeat if the tool is idle. */
-const repeatMs = 1_500;
+const renewMs = 1_500;
 const idleBeatMs = 2_000;
 /** How often the full state is sent instead of a renewal, because the agent uses it to compare clocks. */
-const wholeMs = 60_000;
+const fullStateMs = 60_000;
 /** The agent considers the tool gone after this long without an announcement. */
 const validMs = 5_000;
 const timeoutMs = 5_000;
@@ -41,7 +41,7 @@ const bytesMax = 250_000;
 export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Requester {
 	const { name } = tool;
 	const host = hostname();
-	const own = {
+	const identity = {
 		Name: name,
 		ID: String(process.pid),
 		Host: host,
@@ -56,32 +56,32 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	let confirmedAtMs = 0;
 	const denials = new Backoff({ firstMs: 2 * reconnectMs, maxMs: deniedMsMax });
 	let version: string | undefined;
-	let isOver = false;
+	let isClosed = false;
 
-	const named = <Options extends Parameters<Requester["request"]>[0]>(options: Options): Options => ({
+	const withClientHeader = <Options extends Parameters<Requester["request"]>[0]>(options: Options): Options => ({
 		...options,
 		headers: { "x-disco-client": header, ...options.headers },
 	});
 
-	const noticed = <Response extends { readonly headers: Readonly<Record<string, unknown>> }>(
+	const startIfAdvertised = <Response extends { readonly headers: Readonly<Record<string, unknown>> }>(
 		response: Response,
 	): Response => {
-		if (timer === undefined && response.headers["x-disco-announce"] !== undefined) next(0);
+		if (timer === undefined && response.headers["x-disco-announce"] !== undefined) scheduleAnnouncement(0);
 		return response;
 	};
 
-	function next(pauseMs: number): void {
+	function scheduleAnnouncement(pauseMs: number): void {
 		clearTimeout(timer);
-		if (!isOver) timer = setTimeout(() => void announce(), pauseMs).unref();
+		if (!isClosed) timer = setTimeout(() => void announce(), pauseMs).unref();
 	}
 
 	/** Encodes an announcement. There can be many routes, so the previous encoding is reused if nothing has changed. */
 	function encode(announcement: Announcement): string {
 		const { Routes: routes, ...others } = announcement;
 		const rest = JSON.stringify(others);
-		const known = encoded?.rest === rest && isDeepStrictEqual(encoded.routes, routes) ? encoded.body : undefined;
+		const cachedBody = encoded?.rest === rest && isDeepStrictEqual(encoded.routes, routes) ? encoded.body : undefined;
 
-		encoded = { rest, routes: routes?.slice(), body: known ?? shortened(announcement) };
+		encoded = { rest, routes: routes?.slice(), body: cachedBody ?? encodeWithinLimit(announcement) };
 		return encoded.body;
 	}
 
@@ -89,16 +89,16 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		const request = { method: "PUT", path: "/v1/disco/announce", timeoutMs };
 		confirmedAtMs = nowMs;
 
-		if (sent?.body === body && sent.isRenewable && nowMs - sent.atMs < wholeMs) {
+		if (sent?.body === body && sent.isRenewable && nowMs - sent.atMs < fullStateMs) {
 			// A renewal is safe to retry, like a read. An agent that has lost the state rejects it.
-			const query = { renew: `${own.ID}-${Date.parse(own.StartedAt)}` };
-			const { status } = await requester.request(named({ ...request, query, body: "", isRead: true }));
+			const query = { renew: `${identity.ID}-${Date.parse(identity.StartedAt)}` };
+			const { status } = await requester.request(withClientHeader({ ...request, query, body: "", isRead: true }));
 			if (status === 200) return;
 		}
 
 		// Include the current time, so that the agent can compare this clock with its own.
 		const timed = `${body.slice(0, -1)},"Clock":${Date.now()}}`;
-		const { headers } = await requester.call(named({ ...request, body: timed }));
+		const { headers } = await requester.call(withClientHeader({ ...request, body: timed }));
 		sent = { body, atMs: nowMs, isRenewable: headers["x-disco-renewable"] !== undefined };
 		denials.reset();
 	}
@@ -109,8 +109,8 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			version ??= await tool.version();
 			const startMs = performance.now();
 			const state = forOlderAgents(tool.state());
-			const body = encode({ ...own, Version: version, ValidMs: validMs, ...state });
-			const pauseMs = Math.min(Math.max(checkMs, pauseFactor * (performance.now() - startMs)), repeatMs);
+			const body = encode({ ...identity, Version: version, ValidMs: validMs, ...state });
+			const pauseMs = Math.min(Math.max(checkMs, pauseFactor * (performance.now() - startMs)), renewMs);
 
 			// A problem can clear without an event, so a tool with problems is never idle.
 			const isIdle = () => tool.activity?.isIdle === true && state.Ready && !state.Problems?.length;
@@ -118,12 +118,12 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			unsubscribe = tool.activity?.onNextEvent(() => {
 				hadEvent = true;
 			});
-			if (body !== sent?.body || startMs - confirmedAtMs >= repeatMs || isIdle()) await send(body, startMs);
+			if (body !== sent?.body || startMs - confirmedAtMs >= renewMs || isIdle()) await send(body, startMs);
 			unsubscribe?.();
 
-			if (hadEvent || !isIdle()) return next(pauseMs);
-			next(untilBeatMs(idleBeatMs, nodeClock));
-			unsubscribe = tool.activity?.onNextEvent(() => next(checkMs));
+			if (hadEvent || !isIdle()) return scheduleAnnouncement(pauseMs);
+			scheduleAnnouncement(untilBeatMs(idleBeatMs, nodeClock));
+			unsubscribe = tool.activity?.onNextEvent(() => scheduleAnnouncement(checkMs));
 		} catch (error) {
 			// The tool works without its announcements, and the verdict reports that they are missing.
 			sent = undefined;
@@ -131,18 +131,18 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			if (isHttpStatus(error, 404)) timer = undefined;
 			else if (isHttpStatus(error, 403)) {
 				// An agent that is starting up may deny a token that it accepts a moment later.
-				next(denials.nextMs());
-			} else next(error instanceof HttpStatusError ? retryMs : reconnectMs);
+				scheduleAnnouncement(denials.nextMs());
+			} else scheduleAnnouncement(error instanceof HttpStatusError ? retryMs : reconnectMs);
 		}
 	}
 
 	return {
 		...requester,
-		request: async (options) => noticed(await requester.request(named(options))),
-		stream: async (options) => noticed(await requester.stream(named(options))),
-		call: async (options) => noticed(await requester.call(named(options))),
+		request: async (options) => startIfAdvertised(await requester.request(withClientHeader(options))),
+		stream: async (options) => startIfAdvertised(await requester.stream(withClientHeader(options))),
+		call: async (options) => startIfAdvertised(await requester.call(withClientHeader(options))),
 		close() {
-			isOver = true;
+			isClosed = true;
 			clearTimeout(timer);
 			unsubscribe?.();
 			requester.close();
@@ -165,7 +165,7 @@ function forOlderAgents(state: ReturnType<AnnouncedTool["state"]>): typeof state
  * of files; the data that the files use, and the times of changes; the instances of healthy routes; and finally the
  * last routes in the list.
  */
-function shortened(whole: Announcement): string {
+function encodeWithinLimit(whole: Announcement): string {
 	const steps: readonly ((announcement: Announcement) => Announcement)[] = [
 		(same) => same,
 		(given) => ({ ...given, Files: given.Files.map((file) => ({ ...file, Diff: "" })) }),
@@ -180,19 +180,19 @@ function shortened(whole: Announcement): string {
 	for (const step of steps) {
 		announcement = step(announcement);
 		// Avoid encoding thousands of routes only to find that they do not fit.
-		if (fitting(announcement.Routes ?? [], bytesMax) < (whole.Routes?.length ?? 0)) continue;
+		if (countFitting(announcement.Routes ?? [], bytesMax) < (whole.Routes?.length ?? 0)) continue;
 
 		const text = JSON.stringify(announcement);
 		if (Buffer.byteLength(text) <= bytesMax || (step === steps.at(-1) && whole.Routes === undefined)) return text;
 	}
 
 	const { Routes: routes = [], ...rest } = announcement;
-	const count = fitting(routes, bytesMax - Buffer.byteLength(JSON.stringify(rest)));
+	const count = countFitting(routes, bytesMax - Buffer.byteLength(JSON.stringify(rest)));
 	return JSON.stringify({ ...rest, Routes: routes.slice(0, count), RoutesLeftOut: routes.length - count });
 }
 
 /** Returns how many items, counted from the start, fit into a JSON array of `roomBytes`. */
-function fitting(items: readonly object[], roomBytes: number): number {
+function countFitting(items: readonly object[], roomBytes: number): number {
 	let bytes = 0;
 	for (const [at, item] of items.entries()) {
 		bytes += Buffer.byteLength(JSON.stringify(item)) + 1;

@@ -13,9 +13,9 @@ import { nodeClock } from "../lib/node/clock.ts";
 import { quietMsMin } from "./cut-off.ts";
 import type { EventClient } from "./event.ts";
 import { parseWithFlags } from "./flags-json.ts";
-import { callOptions, parseJson, readResponse, result } from "./http/read.ts";
+import { callOptions, parseJson, readResponse, toReadResult } from "./http/read.ts";
 import { type QueryValue, type Requester, v1 } from "./http/request.ts";
-import { eventsOf } from "./http/server-sent-events.ts";
+import { parseServerSentEvents } from "./http/server-sent-events.ts";
 import { streamError } from "./http/stream.ts";
 import { kvPath } from "./kv-path.ts";
 import { asDiscoError, retryDelayMs, type WatchOptions, watch } from "./watch.ts";
@@ -73,8 +73,8 @@ export interface Changes {
 
 export function createChanges(requester: Requester, event: EventClient): Changes {
 	const follow = <T>(path: string, options: ChangesOptions = {}, query: Query = {}, parse = parseJson<T>) =>
-		changes<T>(requester, { path, query: { ...query, filter: options.filter }, parse }, options);
-	const pairs = (text: string, path: string) => parseWithFlags<readonly KvPair[]>(text, path);
+		followChanges<T>(requester, { path, query: { ...query, filter: options.filter }, parse }, options);
+	const parsePairs = (text: string, path: string) => parseWithFlags<readonly KvPair[]>(text, path);
 
 	return {
 		service: (name, options) =>
@@ -95,14 +95,14 @@ export function createChanges(requester: Requester, event: EventClient): Changes
 		services: (options) => follow(v1("catalog", "services"), options),
 		instances: (service, options) => follow(v1("catalog", "service", service), options),
 		nodes: (options) => follow(v1("catalog", "nodes"), options),
-		key: (key, options) => follow(kvPath(key), options, {}, (text, path) => pairs(text, path)[0]),
-		keys: (prefix, options) => follow(kvPath(prefix), options, { recurse: true }, pairs),
+		key: (key, options) => follow(kvPath(key), options, {}, (text, path) => parsePairs(text, path)[0]),
+		keys: (prefix, options) => follow(kvPath(prefix), options, { recurse: true }, parsePairs),
 	};
 }
 
 type Query = Readonly<Record<string, QueryValue>>;
 
-interface Followed<T> {
+interface ChangeSource<T> {
 	readonly path: string;
 	readonly query: Query;
 	readonly parse: (text: string, path: string) => T;
@@ -122,9 +122,9 @@ const silenceMsMax = 90_000;
  * Yields changes from an event stream, and reconnects after failures. Falls back to blocking queries if the agent does
  * not support streams.
  */
-async function* changes<T>(
+async function* followChanges<T>(
 	requester: Requester,
-	followed: Followed<T>,
+	source: ChangeSource<T>,
 	options: ChangesOptions,
 ): AsyncGenerator<Change<T>, void, undefined> {
 	const { clock = nodeClock, random = { next: Math.random } } = options;
@@ -134,17 +134,17 @@ async function* changes<T>(
 
 	while (!signal.aborted) {
 		try {
-			if ((yield* streamed(requester, followed, loop, state)) === "no stream") {
-				yield* polled(requester, followed, loop);
+			if ((yield* streamChanges(requester, source, loop, state)) === "no stream") {
+				yield* pollChanges(requester, source, loop);
 				return;
 			}
 		} catch (thrown) {
 			if (signal.aborted) return;
 			const error = asDiscoError(thrown);
 			const retryInMs = retryDelayMs(++state.failures, loop);
-			const verdict =
+			const decision =
 				options.onError?.({ error, attempt: state.failures, retryInMs }) ?? (error.retryable ? "retry" : "stop");
-			if (verdict === "stop") throw error;
+			if (decision === "stop") throw error;
 			await pause(retryInMs, clock, signal);
 		}
 	}
@@ -154,17 +154,17 @@ async function* changes<T>(
  * Yields the changes from one stream. Returns "no stream" if the agent does not support streams. Throws when the stream
  * ends.
  */
-async function* streamed<T>(
+async function* streamChanges<T>(
 	requester: Requester,
-	{ path, query, parse }: Followed<T>,
+	{ path, query, parse }: ChangeSource<T>,
 	options: WatchOptions & ChangesOptions,
 	state: StreamState,
 ): AsyncGenerator<Change<T>, "no stream" | "ended", undefined> {
-	const ending = new AbortController();
-	const abort = () => ending.abort();
+	const streamAbort = new AbortController();
+	const abort = () => streamAbort.abort();
 	options.signal?.addEventListener("abort", abort, { once: true });
 	if (options.signal?.aborted === true) abort();
-	let silence = options.clock.after(silenceMsMax, abort);
+	let silenceTimer = options.clock.after(silenceMsMax, abort);
 
 	try {
 		const response = await requester.stream({
@@ -172,16 +172,16 @@ async function* streamed<T>(
 			query: { ...query, stream: true },
 			headers: { accept: "text/event-stream", ...(state.index === "" ? {} : { "last-event-id": state.index }) },
 			...callOptions(options),
-			signal: ending.signal,
+			signal: streamAbort.signal,
 		});
 		const openedAtMs = options.clock.monotonicMs();
 
 		try {
 			if (response.status >= 400 && response.status !== 404) throw await streamError(requester, path, response);
 			if (!/^text\/event-stream\b/.test(response.headers["content-type"] ?? "")) return "no stream";
-			for await (const { event, id, data } of eventsOf(response.body)) {
-				silence.cancel();
-				silence = options.clock.after(silenceMsMax, abort);
+			for await (const { event, id, data } of parseServerSentEvents(response.body)) {
+				silenceTimer.cancel();
+				silenceTimer = options.clock.after(silenceMsMax, abort);
 				if (event === "error")
 					throw new DiscoError("STREAM_FAILED", `the stream for ${path} failed: ${data}`, { retryable: true });
 				if (event !== "snapshot") continue;
@@ -205,7 +205,7 @@ async function* streamed<T>(
 
 		throw new DiscoError("STREAM_ENDED", `the stream for ${path} ended`, { retryable: true });
 	} catch (thrown) {
-		if (ending.signal.aborted && options.signal?.aborted !== true) {
+		if (streamAbort.signal.aborted && options.signal?.aborted !== true) {
 			throw new DiscoError("STREAM_SILENT", `the stream for ${path} stopped sending data`, {
 				cause: thrown,
 				retryable: true,
@@ -213,19 +213,19 @@ async function* streamed<T>(
 		}
 		throw thrown;
 	} finally {
-		silence.cancel();
+		silenceTimer.cancel();
 		options.signal?.removeEventListener("abort", abort);
 	}
 }
 
-async function* polled<T>(
+async function* pollChanges<T>(
 	requester: Requester,
-	{ path, query, parse }: Followed<T>,
+	{ path, query, parse }: ChangeSource<T>,
 	options: WatchOptions & ChangesOptions,
 ): AsyncGenerator<Change<T>, void, undefined> {
 	const responses = watch(async (wait) => {
 		const response = await readResponse(requester, path, { ...callOptions(options), ...wait }, query, 404);
-		return result(response, response.status === 404 ? "[]" : response.body.toString("utf8"));
+		return toReadResult(response, response.status === 404 ? "[]" : response.body.toString("utf8"));
 	}, options);
 
 	let last: string | undefined;

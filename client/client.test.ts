@@ -40,7 +40,7 @@ function listening(server: Server, where: string | number = 0): Promise<void> {
 }
 
 /** Returns the single request that a call sends. */
-async function requestOf(
+async function captureRequest(
 	call: (client: Client) => Promise<unknown>,
 	reply: unknown = null,
 	options: ClientOptions = {},
@@ -141,12 +141,12 @@ test.each<[string, (client: Client) => Promise<unknown>, unknown?]>([
 	["GET /v1/status/leader", (c) => c.status.leader()],
 	["GET /v1/status/peers", (c) => c.status.peers()],
 ])("%s", async (expected, call, response) => {
-	expect(await requestOf(call, response)).toBe(expected);
+	expect(await captureRequest(call, response)).toBe(expected);
 });
 
 test("uses the client's datacenter unless a call names another one", async () => {
-	expect(await requestOf((c) => c.kv.get("a"), [], { datacenter: "d1" })).toBe("GET /v1/kv/a?dc=d1");
-	expect(await requestOf((c) => c.kv.get("a", { datacenter: "d2" }), [], { datacenter: "d1" })).toBe(
+	expect(await captureRequest((c) => c.kv.get("a"), [], { datacenter: "d1" })).toBe("GET /v1/kv/a?dc=d1");
+	expect(await captureRequest((c) => c.kv.get("a", { datacenter: "d2" }), [], { datacenter: "d1" })).toBe(
 		"GET /v1/kv/a?dc=d2",
 	);
 });

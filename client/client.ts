@@ -60,9 +60,9 @@ export interface Client extends Requester, Locks {
  * This function itself can fail with `ADDRESS_INVALID`, `TOKEN_FILE_UNREADABLE` or `TOKEN_INVALID`.
  */
 export function createClient(options: ClientOptions = {}): Client {
-	const nameless = createRequester(options);
-	const plain = options.tool === undefined ? nameless : withAnnouncements(nameless, options.tool);
-	const requester = options.retry === undefined ? plain : withRetries(plain, options.retry);
+	const base = createRequester(options);
+	const announcing = options.tool === undefined ? base : withAnnouncements(base, options.tool);
+	const requester = options.retry === undefined ? announcing : withRetries(announcing, options.retry);
 
 	const kv = createKvClient(requester);
 	const event = createEventClient(requester);

@@ -2,7 +2,7 @@ import { DiscoError } from "../lib/errors.ts";
 import { parseBool } from "../lib/options/flags.ts";
 import type { ClientOptions, ClientTls } from "./options.ts";
 import { trustProfile } from "./profile.ts";
-import { checkedToken, readTokenFile } from "./token.ts";
+import { validateToken, readTokenFile } from "./token.ts";
 
 /**
  * Reads the environment variables that Consul's programs use (`CONSUL_HTTP_ADDR`, `_TOKEN`, `_TOKEN_FILE`, `_AUTH`,
@@ -33,20 +33,20 @@ export function clientOptionsFromEnvironment(
 	const text = (name: string) => variable(name)?.value;
 	const bool = (name: string) => {
 		const found = variable(name);
-		return found === undefined ? undefined : requiredBool(found.name, found.value);
+		return found === undefined ? undefined : requireBool(found.name, found.value);
 	};
 
 	const file = variable("HTTP_TOKEN_FILE");
 	const fileToken = tokenFromFile(file);
 	const follows = followsTokenFile && fileToken !== undefined;
 
-	const options = defined<ClientOptions>({
+	const options = omitUndefined<ClientOptions>({
 		address: text("HTTP_ADDR"),
 		token: follows ? undefined : (fileToken ?? tokenFromVariable(variable("HTTP_TOKEN"))),
 		tokenFile: follows ? file?.value : undefined,
 		basicAuth: parseBasicAuth(text("HTTP_AUTH")),
 		tlsEnabled: bool("HTTP_SSL"),
-		tls: defined<ClientTls>({
+		tls: omitUndefined<ClientTls>({
 			caFile: text("CACERT"),
 			caFolder: text("CAPATH"),
 			certFile: text("CLIENT_CERT"),
@@ -72,14 +72,14 @@ interface Variable {
 }
 
 function tokenFromVariable(variable: Variable | undefined): string | undefined {
-	return variable === undefined ? undefined : checkedToken(variable.value, variable.name);
+	return variable === undefined ? undefined : validateToken(variable.value, variable.name);
 }
 
 function tokenFromFile(file: Variable | undefined): string | undefined {
 	return file === undefined ? undefined : readTokenFile(file.value, file.name) || undefined;
 }
 
-function requiredBool(name: string, text: string): boolean {
+function requireBool(name: string, text: string): boolean {
 	const value = parseBool(text);
 	if (value === undefined) {
 		throw new DiscoError("ENVIRONMENT_INVALID", `environment variable ${name}: "${text}" is not true or false`);
@@ -88,6 +88,6 @@ function requiredBool(name: string, text: string): boolean {
 }
 
 /** Omits undefined fields, because optional properties must not be undefined (`exactOptionalPropertyTypes`). */
-function defined<T>(fields: { readonly [Name in keyof T]: T[Name] | undefined }): T {
+function omitUndefined<T>(fields: { readonly [Name in keyof T]: T[Name] | undefined }): T {
 	return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
 }

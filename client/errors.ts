@@ -9,18 +9,18 @@ export class HttpStatusError extends DiscoError {
 	readonly body: string;
 
 	constructor(status: number, body: string, what: string) {
-		const shown = body.trim().slice(0, 1000);
-		const advice = status === 403 ? refusalAdvice(shown) : "";
+		const excerpt = body.trim().slice(0, 1000);
+		const advice = status === 403 ? refusalAdvice(excerpt) : "";
 
 		super(
 			"HTTP_STATUS",
-			`${what}: ${shown === "" ? (STATUS_CODES[status] ?? "no reason given") : shown.replaceAll("\n", " ")}${advice}`,
+			`${what}: ${excerpt === "" ? (STATUS_CODES[status] ?? "no reason given") : excerpt.replaceAll("\n", " ")}${advice}`,
 			{
 				retryable: status >= 500 || status === 429,
 			},
 		);
 		this.status = status;
-		this.body = shown;
+		this.body = excerpt;
 	}
 }
 
@@ -92,7 +92,7 @@ export function isClientError(thrown: unknown, ...codes: readonly ClientErrorCod
 	return thrown instanceof DiscoError && (codes.length === 0 || codes.some((code) => code === thrown.code));
 }
 
-const unreachable: Readonly<Record<string, string>> = {
+const unreachableReasons: Readonly<Record<string, string>> = {
 	ECONNREFUSED: "connection refused; is the agent running, and is this its HTTP address?",
 	ENOTFOUND: "no such host; check the address",
 	EAI_AGAIN: "the hostname cannot be resolved at the moment",
@@ -136,7 +136,7 @@ export function transportError(thrown: unknown, address: string): DiscoError {
 		});
 	}
 
-	const reason = unreachable[code] ?? errorMessage(thrown);
+	const reason = unreachableReasons[code] ?? errorMessage(thrown);
 	return new DiscoError("AGENT_UNREACHABLE", `cannot reach the agent at ${address}: ${reason}`, {
 		cause: thrown,
 		retryable: true,

@@ -1,6 +1,6 @@
 import type { UserEvent } from "../lib/api/index.ts";
 import { BoundedMap } from "../lib/collections/bounded-map.ts";
-import { callOptions, parseJson, type ReadOptions, type ReadResult, readResponse, result } from "./http/read.ts";
+import { callOptions, parseJson, type ReadOptions, type ReadResult, readResponse, toReadResult } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
 export interface EventFireOptions extends CallOptions {
@@ -40,7 +40,7 @@ export function createEventClient(requester: Requester): EventClient {
 			...(exact === undefined ? {} : { index: exact }),
 		});
 
-		const found = result(response, parseJson<readonly UserEvent[]>(response.body.toString("utf8"), path));
+		const found = toReadResult(response, parseJson<readonly UserEvent[]>(response.body.toString("utf8"), path));
 		const index = response.headers["x-consul-index"];
 		if (typeof index === "string" && !Number.isSafeInteger(found.index)) {
 			exactIndexes.set(found.index, index);

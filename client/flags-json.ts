@@ -13,14 +13,14 @@ export function parseWithFlags<T>(text: string, path: string): T {
 	const quoted = text.replace(/(?<!\\)("Flags":\s*)(\d{16,20})/g, '$1"$2"');
 	try {
 		return JSON.parse(quoted, (key, value: unknown) =>
-			key === "Flags" && typeof value === "string" ? wholeNumber(value) : value,
+			key === "Flags" && typeof value === "string" ? parseInteger(value) : value,
 		) as T;
 	} catch (error) {
 		throw new DiscoError("ANSWER_INVALID", `the response to ${path} is not JSON`, { cause: error });
 	}
 }
 
-function wholeNumber(digits: string): number | bigint {
+function parseInteger(digits: string): number | bigint {
 	const value = BigInt(digits);
 	return value <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(value) : value;
 }

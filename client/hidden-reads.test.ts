@@ -11,7 +11,7 @@ const empty = { value: [], deniesByDefault: true };
 const hidden = { ...empty, filteredByAcls: true };
 
 /** Returns a read that receives these responses in order, from a fake agent whose verdict the test controls. */
-function scripted(hasToken: boolean, ...responses: object[]) {
+function scriptRead(hasToken: boolean, ...responses: object[]) {
 	const world = { verdict: true as boolean | Error, nowMs: 0 };
 	const authorize = async (questions: readonly AclAuthorizationRequest[]) => {
 		if (world.verdict instanceof Error) throw world.verdict;
@@ -26,7 +26,7 @@ function scripted(hasToken: boolean, ...responses: object[]) {
 }
 
 it("does not trust a client agent's cached permissions just after entries have become hidden", async () => {
-	const { world, read } = scripted(true, full, hidden, hidden, hidden, hidden);
+	const { world, read } = scriptRead(true, full, hidden, hidden, hidden, hidden);
 	await read();
 	await expect(read()).rejects.toThrow("may have lost the permission 'key:read'");
 	world.nowMs = 30_000;
@@ -36,7 +36,7 @@ it("does not trust a client agent's cached permissions just after entries have b
 });
 
 it("reads again if the right was granted between the read and the question", async () => {
-	const { world, read } = scripted(false, empty, empty, full);
+	const { world, read } = scriptRead(false, empty, empty, full);
 	world.verdict = false;
 	await expect(read()).rejects.toMatchObject({ code: "READ_DENIED" });
 	world.verdict = true;
@@ -53,7 +53,7 @@ it.each([
 ])(
 	"token %j, answer %j, question fails with %i %j: accepted is %j",
 	async (hasToken, response, status, text, accepted) => {
-		const { world, read } = scripted(hasToken, response);
+		const { world, read } = scriptRead(hasToken, response);
 		world.verdict = new HttpStatusError(status, text, "the agent");
 		const [{ status: result }] = await Promise.allSettled([read()]);
 		expect(result).toBe(accepted ? "fulfilled" : "rejected");

@@ -15,23 +15,23 @@ const cachedPermissionsMs = 35_000;
 const readsMax = 20_000;
 
 /** A read permission. Having it for any one of the names is enough. Errors show the first name. */
-interface Right {
+interface ReadPermission {
 	readonly resource: "service" | "node" | "key";
 	readonly names: readonly string[];
 }
 
 /** The permissions that a read requires. */
-interface Needs {
+interface Requirements {
 	/** The permission for the service or node that the read asks for. */
-	readonly named?: Right;
+	readonly named?: ReadPermission;
 	/** The permission for the entries in the result. Its first name is the prefix that covers all of them. */
-	readonly entries?: Right;
+	readonly entries?: ReadPermission;
 	/** Set if the token only needs permission for the entries that exist, such as the nodes of a service. */
 	readonly isIncidental?: true;
 }
 
 /** The history of one read. */
-interface Past {
+interface ReadHistory {
 	/**
 	 * An entry from the last non-empty result. A token that can still read it does not need permission for the whole
 	 * prefix.
@@ -51,77 +51,77 @@ export function refuseHiddenReads(
 	client: Client,
 	{ hasToken, clock }: { readonly hasToken: boolean; readonly clock: Pick<Clock, "monotonicMs"> },
 ): Client {
-	const pasts = new BoundedMap<string, Past>({ entriesMax: readsMax });
+	const histories = new BoundedMap<string, ReadHistory>({ entriesMax: readsMax });
 
-	function pastOf(id: string): Past {
-		const past = pasts.get(id) ?? {};
-		pasts.set(id, past);
-		return past;
+	function historyFor(id: string): ReadHistory {
+		const history = histories.get(id) ?? {};
+		histories.set(id, history);
+		return history;
 	}
 
 	/** Returns the reason why an empty result cannot be trusted, or undefined if it can. */
-	async function objection(needs: Needs, past: Past, isFiltered: boolean, options: ReadOptions) {
+	async function findDenialReason(requirements: Requirements, history: ReadHistory, isFiltered: boolean, options: ReadOptions) {
 		// Agents report that they have filtered out entries, but only to callers that send a token.
 		const isComplete = hasToken && !isFiltered;
-		const { named, entries } = needs;
-		const permissions: Right[] = named === undefined ? [] : [named];
-		if (entries !== undefined && !(isComplete && needs.isIncidental)) {
-			permissions.push({ ...entries, names: past.seen === undefined ? entries.names : [...entries.names, past.seen] });
+		const { named, entries } = requirements;
+		const permissions: ReadPermission[] = named === undefined ? [] : [named];
+		if (entries !== undefined && !(isComplete && requirements.isIncidental)) {
+			permissions.push({ ...entries, names: history.seen === undefined ? entries.names : [...entries.names, history.seen] });
 		}
 
 		const missing = await missingPermissions(client, permissions, isComplete, options);
-		if (missing.length > 0) return denialText(missing, hasToken);
+		if (missing.length > 0) return formatDenial(missing, hasToken);
 
-		if (!isFiltered || past.seen === undefined) return undefined;
-		past.hiddenSinceMs ??= clock.monotonicMs();
-		if (clock.monotonicMs() - past.hiddenSinceMs >= cachedPermissionsMs) return undefined;
-		return `all entries are now hidden from the token, which may have lost the permission ${permissions.map(rightText).join(" or ")}`;
+		if (!isFiltered || history.seen === undefined) return undefined;
+		history.hiddenSinceMs ??= clock.monotonicMs();
+		if (clock.monotonicMs() - history.hiddenSinceMs >= cachedPermissionsMs) return undefined;
+		return `all entries are now hidden from the token, which may have lost the permission ${permissions.map(formatPermission).join(" or ")}`;
 	}
 
 	/**
 	 * Performs a read, and verifies an empty result. `firstEntryName` returns the name of an entry in the result, or
 	 * undefined if it is empty.
 	 */
-	async function checked<Options extends ReadOptions, Value>(
+	async function checkedRead<Options extends ReadOptions, Value>(
 		id: string,
-		needs: Needs,
+		requirements: Requirements,
 		options: Options,
 		read: (options: Options) => Promise<ReadResult<Value>>,
-		firstOf: (value: Value) => string | undefined,
+		firstEntryName: (value: Value) => string | undefined,
 	): Promise<ReadResult<Value>> {
 		const response = await read(options);
 		if (response.deniesByDefault !== true) return response;
 
-		const past = pastOf(`${id} ${options.datacenter ?? ""}`);
-		const first = firstOf(response.value);
+		const history = historyFor(`${id} ${options.datacenter ?? ""}`);
+		const first = firstEntryName(response.value);
 		if (first !== undefined) {
-			Object.assign(past, { seen: first, hiddenSinceMs: undefined, wasRefused: false });
+			Object.assign(history, { seen: first, hiddenSinceMs: undefined, wasRefused: false });
 			return response;
 		}
 
-		const why = await objection(needs, past, response.filteredByAcls === true, options);
-		const { wasRefused = false } = past;
-		past.wasRefused = why !== undefined;
-		if (why !== undefined) throw new DiscoError("READ_DENIED", why);
+		const reason = await findDenialReason(requirements, history, response.filteredByAcls === true, options);
+		const { wasRefused = false } = history;
+		history.wasRefused = reason !== undefined;
+		if (reason !== undefined) throw new DiscoError("READ_DENIED", reason);
 
 		// The token may have been granted the permission between the read and the check, so read again after an earlier
 		// denial.
-		return wasRefused ? checked(id, needs, { ...options, index: 0 }, read, firstOf) : response;
+		return wasRefused ? checkedRead(id, requirements, { ...options, index: 0 }, read, firstEntryName) : response;
 	}
 
 	const { health, catalog, kv } = client;
-	const instances = <Options extends ReadOptions & { tags?: readonly string[]; passing?: boolean }, Value>(
+	const checkedInstances = <Options extends ReadOptions & { tags?: readonly string[]; passing?: boolean }, Value>(
 		kind: string,
 		read: (name: string, options?: Options) => Promise<ReadResult<Value>>,
-		firstOf: (value: Value) => string | undefined,
+		firstEntryName: (value: Value) => string | undefined,
 	) => {
 		return (name: string, options = {} as Options) =>
-			checked(
+			checkedRead(
 				instancesId(kind, name, options),
-				{ named: { resource: "service", names: [name] }, entries: every("node"), isIncidental: true },
+				{ named: { resource: "service", names: [name] }, entries: permissionForAll("node"), isIncidental: true },
 				options,
-				(how) => read(name, how),
-				firstOf,
+				(readOptions) => read(name, readOptions),
+				firstEntryName,
 			);
 	};
 
@@ -129,7 +129,7 @@ export function refuseHiddenReads(
 		...client,
 		health: {
 			...health,
-			service: instances("health", health.service, (value) => value[0]?.Node.Node),
+			service: checkedInstances("health", health.service, (value) => value[0]?.Node.Node),
 			// Empty lists in this result are not checked. Callers read those services again with `service`, which relies on
 			// the history recorded here.
 			async services(names, options = {}) {
@@ -137,36 +137,36 @@ export function refuseHiddenReads(
 				for (const { Service, Instances } of response.deniesByDefault === true ? response.value : []) {
 					const seen = Instances[0]?.Node.Node;
 					if (seen !== undefined)
-						pasts.set(`${instancesId("health", Service, options)} ${options.datacenter ?? ""}`, { seen });
+						histories.set(`${instancesId("health", Service, options)} ${options.datacenter ?? ""}`, { seen });
 				}
 				return response;
 			},
-			connect: instances("connect", health.connect, (value) => value?.[0]?.Node.Node),
+			connect: checkedInstances("connect", health.connect, (value) => value?.[0]?.Node.Node),
 		},
 		catalog: {
 			...catalog,
-			service: instances("catalog", catalog.service, (value) => value[0]?.Node),
+			service: checkedInstances("catalog", catalog.service, (value) => value[0]?.Node),
 			services: (options = {}) =>
-				checked("services", { entries: every("service") }, options, catalog.services, (value) => Object.keys(value)[0]),
+				checkedRead("services", { entries: permissionForAll("service") }, options, catalog.services, (value) => Object.keys(value)[0]),
 			nodes: (options = {}) =>
-				checked("nodes", { entries: every("node") }, options, catalog.nodes, (value) => value[0]?.Node),
+				checkedRead("nodes", { entries: permissionForAll("node") }, options, catalog.nodes, (value) => value[0]?.Node),
 			node: (name, options = {}) =>
-				checked(
+				checkedRead(
 					`node ${name}`,
 					{ named: { resource: "node", names: [name] } },
 					options,
-					(how) => catalog.node(name, how),
+					(readOptions) => catalog.node(name, readOptions),
 					(value) => value?.Node.Node,
 				),
 		},
 		kv: {
 			...kv,
 			list: (prefix, options = {}) =>
-				checked(
+				checkedRead(
 					`keys ${prefix}`,
-					{ entries: keysBelow(prefix) },
+					{ entries: permissionForPrefix(prefix) },
 					options,
-					(how) => kv.list(prefix, how),
+					(readOptions) => kv.list(prefix, readOptions),
 					(value) => value[0]?.Key,
 				),
 		},
@@ -177,7 +177,7 @@ function instancesId(kind: string, name: string, options: { tags?: readonly stri
 	return JSON.stringify([kind, name, options.tags, options.passing]);
 }
 
-function every(resource: Right["resource"]): Right {
+function permissionForAll(resource: ReadPermission["resource"]): ReadPermission {
 	return { resource, names: [""] };
 }
 
@@ -185,7 +185,7 @@ function every(resource: Right["resource"]): Right {
  * Returns the permission for listing a prefix. Templates use `ls "app"` for the keys that policies describe as
  * `key_prefix "app/"`.
  */
-function keysBelow(prefix: string): Right {
+function permissionForPrefix(prefix: string): ReadPermission {
 	const path = prefix.replace(/^\/+/, "");
 	return { resource: "key", names: path === "" || path.endsWith("/") ? [path] : [`${path}/`, path] };
 }
@@ -196,10 +196,10 @@ function keysBelow(prefix: string): Right {
  */
 async function missingPermissions(
 	client: Client,
-	permissions: readonly Right[],
+	permissions: readonly ReadPermission[],
 	isComplete: boolean,
 	options: ReadOptions,
-): Promise<readonly Right[]> {
+): Promise<readonly ReadPermission[]> {
 	const questions = permissions.flatMap(({ resource, names }) =>
 		names.map((name): AclAuthorizationRequest => ({ Resource: resource, Access: "read", Segment: name })),
 	);
@@ -218,18 +218,18 @@ async function missingPermissions(
 		if (isComplete) return [];
 		throw new DiscoError(
 			"READ_DENIED",
-			`the result is empty, and the client failed to check whether the token has the permission ${permissions.map(rightText).join(" and ")}: ${errorMessage(error)}`,
+			`the result is empty, and the client failed to check whether the token has the permission ${permissions.map(formatPermission).join(" and ")}: ${errorMessage(error)}`,
 			{ cause: error },
 		);
 	}
 }
 
-function rightText({ resource, names: [name = ""] }: Right): string {
+function formatPermission({ resource, names: [name = ""] }: ReadPermission): string {
 	return `'${resource}:read' on ${name === "" ? `all ${resource}s` : JSON.stringify(name)}`;
 }
 
-function denialText(missing: readonly Right[], hasToken: boolean): string {
-	const permissions = missing.map(rightText).join(" and ");
+function formatDenial(missing: readonly ReadPermission[], hasToken: boolean): string {
+	const permissions = missing.map(formatPermission).join(" and ");
 	return hasToken
 		? `the token lacks permission ${permissions}; add it to the token's policies, or use another token`
 		: `requests without a token lack permission ${permissions}; set CONSUL_HTTP_TOKEN_FILE, or with disco-edge run disco login -docker`;

@@ -6,12 +6,12 @@ import type { CatalogServiceEntry, ServiceEntry } from "../lib/api/index.ts";
  * host is returned.
  */
 export function addressOf(entry: ServiceEntry | CatalogServiceEntry): string {
-	const [own, node, port] =
+	const [serviceAddress, nodeAddress, port] =
 		"Service" in entry
 			? [entry.Service.Address, entry.Node.Address, entry.Service.Port]
 			: [entry.ServiceAddress, entry.Address, entry.ServicePort];
 
-	const host = own === "" ? node : own;
-	const shown = host.includes(":") ? `[${host}]` : host;
-	return port === 0 ? shown : `${shown}:${port}`;
+	const host = serviceAddress === "" ? nodeAddress : serviceAddress;
+	const urlHost = host.includes(":") ? `[${host}]` : host;
+	return port === 0 ? urlHost : `${urlHost}:${port}`;
 }

@@ -1,6 +1,6 @@
 import type { KvChanges, KvCheck, KvPage, KvPair, KvSyntaxError } from "../lib/api/index.ts";
 import { parseWithFlags } from "./flags-json.ts";
-import { callOptions, type ReadOptions, type ReadResult, readResponse, result } from "./http/read.ts";
+import { callOptions, type ReadOptions, type ReadResult, readResponse, toReadResult } from "./http/read.ts";
 import type { CallOptions, QueryValue, Requester } from "./http/request.ts";
 import { type KvOriginOptions, originQuery } from "./kv.ts";
 import { kvPath } from "./kv-path.ts";
@@ -54,7 +54,7 @@ export interface KvChangesClient {
 }
 
 /** Encodes an entry as JSON by hand, because `JSON.stringify` does not support bigint flags. */
-function entryText({ Key, Value, Flags }: Pick<KvPair, "Key" | "Value" | "Flags">): string {
+function encodeEntry({ Key, Value, Flags }: Pick<KvPair, "Key" | "Value" | "Flags">): string {
 	return `{"key":${JSON.stringify(Key)},"flags":${Flags},"value":${JSON.stringify(Value ?? "")}}`;
 }
 
@@ -74,7 +74,7 @@ export function createKvChangesClient(requester: Requester): KvChangesClient {
 			const { search, values, after, limit } = options;
 			const path = kvPath(prefix, "disco/keys");
 			const response = await readResponse(requester, path, options, { search, values, after, limit });
-			return result(response, parseWithFlags<KvPage>(response.body.toString("utf8"), path));
+			return toReadResult(response, parseWithFlags<KvPage>(response.body.toString("utf8"), path));
 		},
 		copy: (from, to, options = {}) =>
 			change(kvPath(from, "disco/kv-copy"), options, {
@@ -83,7 +83,7 @@ export function createKvChangesClient(requester: Requester): KvChangesClient {
 		import: (entries, options = {}) =>
 			change(kvPath(options.prefix ?? "", "disco/kv-import"), options, {
 				query: { overwrite: options.overwrite },
-				body: `[${entries.map(entryText).join(",")}]`,
+				body: `[${entries.map(encodeEntry).join(",")}]`,
 			}),
 		deleteAll: (names, options = {}) => change("/v1/disco/kv-delete", options, { body: JSON.stringify(names) }),
 		async check(value, as, options = {}) {

@@ -29,7 +29,7 @@ export function withValues(kv: KvClient): KvValuesClient {
 		...kv,
 		async getJson<T>(key: string, options?: ReadOptions) {
 			const response = await kv.get(key, options);
-			return { ...response, value: response.value && (parse(key, kvText(response.value)) as T) };
+			return { ...response, value: response.value && (parseJsonValue(key, kvText(response.value)) as T) };
 		},
 		async update(key, change, options = {}) {
 			for (let attempt = 0; attempt < attemptsMax; attempt++) {
@@ -52,7 +52,7 @@ export function withValues(kv: KvClient): KvValuesClient {
 	};
 }
 
-function parse(key: string, text: string): unknown {
+function parseJsonValue(key: string, text: string): unknown {
 	try {
 		return JSON.parse(text);
 	} catch (error) {

@@ -1,7 +1,7 @@
 import type { KvPair, KvRevision } from "../lib/api/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { parseWithFlags } from "./flags-json.ts";
-import { callOptions, type ReadOptions, type ReadResult, readOptional, readResponse, result } from "./http/read.ts";
+import { callOptions, type ReadOptions, type ReadResult, readOptional, readResponse, toReadResult } from "./http/read.ts";
 import type { CallOptions, QueryValue, Requester } from "./http/request.ts";
 import { cleanKey, kvPath } from "./kv-path.ts";
 
@@ -53,22 +53,22 @@ export interface KvClient {
 }
 
 export function createKvClient(requester: Requester): KvClient {
-	const pairs = (prefix: string, query: Readonly<Record<string, QueryValue>>, options?: ReadOptions) =>
+	const readPairs = (prefix: string, query: Readonly<Record<string, QueryValue>>, options?: ReadOptions) =>
 		readOptional<readonly KvPair[]>(requester, kvPath(prefix), options, query, (text) =>
 			parseWithFlags<readonly KvPair[]>(text, kvPath(prefix)),
 		);
 
 	return {
 		async get(key, options) {
-			const response = await pairs(required(key), {}, options);
+			const response = await readPairs(requireKey(key), {}, options);
 			return { ...response, value: response.value?.[0] };
 		},
 		async raw(key, options = {}) {
-			const response = await readResponse(requester, kvPath(required(key)), options, { raw: true }, 404);
-			return result(response, response.status === 404 ? undefined : response.body);
+			const response = await readResponse(requester, kvPath(requireKey(key)), options, { raw: true }, 404);
+			return toReadResult(response, response.status === 404 ? undefined : response.body);
 		},
 		async list(prefix, options) {
-			const response = await pairs(prefix, { recurse: true }, options);
+			const response = await readPairs(prefix, { recurse: true }, options);
 			return { ...response, value: response.value ?? [] };
 		},
 		async keys(prefix, options = {}) {
@@ -79,12 +79,12 @@ export function createKvClient(requester: Requester): KvClient {
 			return { ...response, value: response.value ?? [] };
 		},
 		async history(key, options = {}) {
-			const path = kvPath(required(key), "kv-history");
+			const path = kvPath(requireKey(key), "kv-history");
 			const response = await readResponse(requester, path, options);
-			return result(response, parseWithFlags<readonly KvRevision[]>(response.body.toString("utf8"), path));
+			return toReadResult(response, parseWithFlags<readonly KvRevision[]>(response.body.toString("utf8"), path));
 		},
 		put: async (key, value, options = {}) =>
-			change(requester, "PUT", required(key), options, {
+			writeKey(requester, "PUT", requireKey(key), options, {
 				body: value,
 				query: {
 					flags: options.flags,
@@ -95,7 +95,7 @@ export function createKvClient(requester: Requester): KvClient {
 				},
 			}),
 		delete: async (key, options = {}) =>
-			change(requester, "DELETE", options.recurse === true ? key : required(key), options, {
+			writeKey(requester, "DELETE", options.recurse === true ? key : requireKey(key), options, {
 				query: { recurse: options.recurse, cas: options.cas, ...originQuery(options) },
 			}),
 	};
@@ -115,7 +115,7 @@ export function kvText(pair: KvPair): string {
 	return kvBytes(pair).toString("utf8");
 }
 
-async function change(
+async function writeKey(
 	requester: Requester,
 	method: "PUT" | "DELETE",
 	key: string,
@@ -126,7 +126,7 @@ async function change(
 	return response.body.toString("utf8").trim() === "true";
 }
 
-function required(key: string): string {
+function requireKey(key: string): string {
 	if (cleanKey(key) === "")
 		throw new DiscoError("KV_KEY_EMPTY", "KV key is empty; specify a path such as service/api/prod");
 	return key;

@@ -63,12 +63,12 @@ export interface LockOptions {
  */
 export async function acquireLock(options: LockOptions): Promise<HeldLock | undefined> {
 	const { client, name, holders, signal } = options;
-	const wanted = {
+	const sessionRequest = {
 		Name: name,
 		TTL: `${sessionTtlMs / 1000}s`,
 		...(holders > 1 ? { Behavior: "delete" as const } : {}),
 	};
-	const session = await client.session.create(wanted, { signal }).catch((error: unknown) => {
+	const session = await client.session.create(sessionRequest, { signal }).catch((error: unknown) => {
 		if (!signal.aborted) throw error;
 		// If the agent created the session anyway, it expires after its TTL.
 		return undefined;
@@ -81,19 +81,19 @@ export async function acquireLock(options: LockOptions): Promise<HeldLock | unde
 
 	const prefix = cleanKey(options.prefix);
 	const key = `${prefix}/.lock`;
-	const taking: Taking = { ...options, prefix, key, session, contender: `${prefix}/${session}` };
+	const context: LockContext = { ...options, prefix, key, session, contender: `${prefix}/${session}` };
 	let held = false;
 	try {
-		held = holders === 1 ? await takeLock(taking) : await takeSemaphore(taking);
+		held = holders === 1 ? await takeLock(context) : await takeSemaphore(context);
 	} catch (error) {
 		if (!signal.aborted) throw error;
 	} finally {
-		if (!held) await endSession(taking, renewing, renew);
+		if (!held) await endSession(context, renewing, renew);
 	}
 	if (!held) return undefined;
 
 	const monitoring = new AbortController();
-	void monitor(taking, monitoring.signal, lost);
+	void monitor(context, monitoring.signal, lost);
 
 	let released: Promise<void> | undefined;
 	const release = () => {
@@ -101,10 +101,10 @@ export async function acquireLock(options: LockOptions): Promise<HeldLock | unde
 			monitoring.abort();
 			try {
 				if (holders === 1) await client.kv.put(key, "", { flags: lockFlags, release: session });
-				else await leaveSemaphore(taking);
+				else await leaveSemaphore(context);
 			} finally {
 				// If the release failed, the lock is freed when its session ends, at the latest after the TTL.
-				await endSession(taking, renewing, renew);
+				await endSession(context, renewing, renew);
 			}
 		})();
 		return released;
@@ -112,7 +112,7 @@ export async function acquireLock(options: LockOptions): Promise<HeldLock | unde
 	return { lost: lost.signal, release, [Symbol.asyncDispose]: release };
 }
 
-interface Taking extends LockOptions {
+interface LockContext extends LockOptions {
 	readonly key: string;
 	readonly session: string;
 	readonly contender: string;
@@ -147,31 +147,31 @@ async function renewSession(
 	}
 }
 
-async function endSession(taking: Taking, renewing: AbortController, renew: Promise<void>): Promise<void> {
-	const { client, session } = taking;
+async function endSession(context: LockContext, renewing: AbortController, renew: Promise<void>): Promise<void> {
+	const { client, session } = context;
 	renewing.abort();
 	await renew;
 	await client.session.destroy(session).catch(() => undefined);
-	await removeIfUnused(taking);
+	await removeIfUnused(context);
 }
 
-async function takeLock({ client, key, session, signal, tell }: Taking): Promise<boolean> {
+async function takeLock({ client, key, session, signal, tell }: LockContext): Promise<boolean> {
 	let index = 0;
 	let refused = false;
 	while (!signal.aborted) {
-		const { value: pair, index: seen } = await client.kv
+		const { value: pair, index: readIndex } = await client.kv
 			.get(key, { signal, index, waitMs, consistency: "consistent" })
 			.catch(unlessInterrupted(signal, index));
 		if (signal.aborted) return false;
-		if (seen === undefined) {
+		if (readIndex === undefined) {
 			index = 0;
 			continue;
 		}
 
-		if (pair !== undefined && BigInt(pair.Flags) !== lockFlags) throw conflict(key, "a lock");
+		if (pair !== undefined && BigInt(pair.Flags) !== lockFlags) throw conflictError(key, "a lock");
 		if (pair?.Session !== undefined && pair.Session !== "") {
 			if (index === 0) tell("Another process holds the lock, waiting ...");
-			index = seen;
+			index = readIndex;
 			refused = false;
 			continue;
 		}
@@ -192,23 +192,23 @@ interface SemaphoreState {
 	readonly Holders: Readonly<Record<string, boolean>>;
 }
 
-async function takeSemaphore(taking: Taking): Promise<boolean> {
-	const { client, key, session, contender, holders, signal, prefix, tell } = taking;
+async function takeSemaphore(context: LockContext): Promise<boolean> {
+	const { client, key, session, contender, holders, signal, prefix, tell } = context;
 	await client.kv.put(contender, "", { flags: semaphoreFlags, acquire: session, signal });
 
 	let index = 0;
 	while (!signal.aborted) {
-		const { value: pairs, index: seen } = await client.kv
+		const { value: pairs, index: readIndex } = await client.kv
 			.list(`${prefix}/`, { signal, index, waitMs, consistency: "consistent" })
 			.catch(unlessInterrupted(signal, index));
 		if (signal.aborted) return false;
-		if (seen === undefined) {
+		if (readIndex === undefined) {
 			index = 0;
 			continue;
 		}
 
 		const pair = pairs?.find((each) => each.Key === key);
-		if (pair !== undefined && BigInt(pair.Flags) !== semaphoreFlags) throw conflict(key, "a semaphore");
+		if (pair !== undefined && BigInt(pair.Flags) !== semaphoreFlags) throw conflictError(key, "a semaphore");
 		const state = parseState(pair?.Value ?? null, holders);
 		if (state.Limit !== holders) {
 			throw new DiscoError(
@@ -222,7 +222,7 @@ async function takeSemaphore(taking: Taking): Promise<boolean> {
 		const current = Object.keys(state.Holders).filter((holder) => alive.has(holder));
 		if (current.length >= holders) {
 			if (index === 0) tell(`${holders} other processes hold the semaphore, waiting ...`);
-			index = seen;
+			index = readIndex;
 			continue;
 		}
 
@@ -234,7 +234,7 @@ async function takeSemaphore(taking: Taking): Promise<boolean> {
 	return false;
 }
 
-async function leaveSemaphore({ client, key, session, contender, holders }: Taking): Promise<void> {
+async function leaveSemaphore({ client, key, session, contender, holders }: LockContext): Promise<void> {
 	for (;;) {
 		const pair = (await client.kv.get(key, { consistency: "consistent" })).value;
 		if (pair === undefined) break;
@@ -253,7 +253,7 @@ async function leaveSemaphore({ client, key, session, contender, holders }: Taki
  * Deletes the key if it is free. If another program locks it at the same moment, its index changes and the delete has
  * no effect.
  */
-async function removeIfUnused({ client, key, prefix, holders }: Taking): Promise<void> {
+async function removeIfUnused({ client, key, prefix, holders }: LockContext): Promise<void> {
 	try {
 		const pairs = (await client.kv.list(`${prefix}/`, { consistency: "consistent" })).value;
 		const pair = pairs.find((each) => each.Key === key);
@@ -266,8 +266,8 @@ async function removeIfUnused({ client, key, prefix, holders }: Taking): Promise
 }
 
 /** Watches the key while we hold the lock, and aborts `lost` if the session no longer owns it. */
-async function monitor(taking: Taking, signal: AbortSignal, lost: AbortController): Promise<void> {
-	const { client, key, session, contender, holders, monitorRetries } = taking;
+async function monitor(context: LockContext, signal: AbortSignal, lost: AbortController): Promise<void> {
+	const { client, key, session, contender, holders, monitorRetries } = context;
 	const watched = holders === 1 ? key : contender;
 	let index = 0;
 	let failures = 0;
@@ -305,15 +305,15 @@ function parseState(value: string | null, limit: number): SemaphoreState {
  * result.
  */
 function unlessInterrupted(signal: AbortSignal, index: number) {
-	const askedAtMs = nodeClock.monotonicMs();
+	const startedAtMs = nodeClock.monotonicMs();
 
 	return (error: unknown) => {
-		const isCutOff = mayBeCutOff(error, index, nodeClock.monotonicMs() - askedAtMs);
+		const isCutOff = mayBeCutOff(error, index, nodeClock.monotonicMs() - startedAtMs);
 		if (signal.aborted || isCutOff) return { value: undefined, index: undefined };
 		throw error;
 	};
 }
 
-function conflict(key: string, what: string): DiscoError {
+function conflictError(key: string, what: string): DiscoError {
 	return new DiscoError("LOCK_CONFLICT", `key ${key} is in use and is not ${what}; choose another prefix`);
 }

@@ -33,7 +33,7 @@ export function profilePath(env: Environment): string {
 export function readProfile(env: Environment): Profile | undefined {
 	const path = profilePath(env);
 	try {
-		const profile = parsed(readTextFileSync(path, { maxBytes: fileBytesMax }));
+		const profile = tryParseProfile(readTextFileSync(path, { maxBytes: fileBytesMax }));
 		if (typeof profile?.address !== "string" || typeof profile.token !== "string") {
 			throw new Error('expected a JSON object with the string fields "address" and "token"');
 		}
@@ -48,7 +48,7 @@ export function readProfile(env: Environment): Profile | undefined {
 }
 
 /** Returns undefined for invalid JSON, because the parser's message would quote the text, which contains the token. */
-function parsed(text: string): Partial<Profile> | undefined {
+function tryParseProfile(text: string): Partial<Profile> | undefined {
 	try {
 		return JSON.parse(text) as Partial<Profile>;
 	} catch {
@@ -65,15 +65,15 @@ export function withProfile(options: ClientOptions, env: Environment): ClientOpt
 	if (options.token !== undefined || options.tokenFile !== undefined) return trustProfile(options, env);
 
 	const profile = readProfile(env);
-	if (profile === undefined || !meansAgent(options, profile.address)) return trustProfile(options, env);
+	if (profile === undefined || !targetsAgent(options, profile.address)) return trustProfile(options, env);
 	return trustProfile({ ...options, address: profile.address, token: profile.token }, env);
 }
 
 /** Returns whether the options point to the given address, however it is spelled, or have no address at all. */
-function meansAgent({ address, tlsEnabled = false }: ClientOptions, wanted: string): boolean {
-	const spelled = (text: string) =>
+function targetsAgent({ address, tlsEnabled = false }: ClientOptions, agentAddress: string): boolean {
+	const normalize = (text: string) =>
 		parseAgentAddress(text, { tls: tlsEnabled }).text.replace(/^(https?:\/\/)localhost:/i, "$1127.0.0.1:");
-	return address === undefined || spelled(address) === spelled(wanted);
+	return address === undefined || normalize(address) === normalize(agentAddress);
 }
 
 /**

@@ -1,5 +1,5 @@
 /** The accessor ID of the anonymous token, which applies to requests without a token. */
-const anonymous = "00000000-0000-0000-0000-000000000002";
+const anonymousAccessorId = "00000000-0000-0000-0000-000000000002";
 
 /** Returns advice to append to an ACL denial message, or an empty string if there is none. */
 export function refusalAdvice(refusal: string): string {
@@ -9,13 +9,13 @@ export function refusalAdvice(refusal: string): string {
 	const [, accessor, permission, name] =
 		/token with AccessorID '([\w-]+)' lacks permission '(\w+:[\w-]+)'(?: on "(.*)")?/s.exec(refusal) ?? [];
 	if (accessor === undefined || permission === undefined) return "";
-	if (accessor === anonymous)
+	if (accessor === anonymousAccessorId)
 		return "; the request had no token: set CONSUL_HTTP_TOKEN_FILE, or with disco-edge run disco login -docker";
 
-	const words = name === undefined ? permission : `${permission} ${shellWord(name)}`;
+	const words = name === undefined ? permission : `${permission} ${quoteForShell(name)}`;
 	return `; disco acl explain -accessor-id ${accessor} ${words} shows what the token needs`;
 }
 
-function shellWord(text: string): string {
+function quoteForShell(text: string): string {
 	return /^[\w./:@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

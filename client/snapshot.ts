@@ -1,5 +1,5 @@
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
-import { streamOf } from "./http/stream.ts";
+import { openStream } from "./http/stream.ts";
 import type { StreamedAnswer } from "./http/transport.ts";
 import { write } from "./http/write.ts";
 
@@ -25,7 +25,7 @@ export interface SnapshotClient {
 export function createSnapshotClient(requester: Requester): SnapshotClient {
 	const path = v1("snapshot");
 	return {
-		save: (options) => streamOf(requester, path, options, { stale: options?.stale, format: options?.format }),
+		save: (options) => openStream(requester, path, options, { stale: options?.stale, format: options?.format }),
 		restore: (snapshot, options) => write(requester, path, options, { body: snapshot }),
 	};
 }

@@ -6,7 +6,7 @@ import { printedSecret } from "../lib/options/printed-secret.ts";
 /** Maximum size of a token file. A larger file cannot be a token file. */
 const fileBytesMax = 64 * 1024;
 
-const reasons: Readonly<Record<string, string>> = {
+const reasonsByErrorCode: Readonly<Record<string, string>> = {
 	ENOENT: "the file does not exist",
 	EACCES: "permission denied",
 	EISDIR: "it is a directory",
@@ -22,26 +22,26 @@ export function readTokenFile(path: string, what = "token file"): string {
 	try {
 		text = readTextFileSync(path, { maxBytes: fileBytesMax });
 	} catch (error) {
-		const reason = reasons[errorCode(error) ?? ""] ?? errorMessage(error).split(", open")[0];
+		const reason = reasonsByErrorCode[errorCode(error) ?? ""] ?? errorMessage(error).split(", open")[0];
 		throw new DiscoError(
 			"TOKEN_FILE_UNREADABLE",
 			`${what} ${path} cannot be read (${reason}); specify a readable file that contains only the token`,
 		);
 	}
 
-	return checkedToken(printedSecret(text) ?? text, `${what} ${path}`);
+	return validateToken(printedSecret(text) ?? text, `${what} ${path}`);
 }
 
 /**
  * Returns the trimmed token. Rejects a token that cannot be sent in a header, because it was probably copied together
  * with other text. The error (`TOKEN_INVALID`) says where the token came from, but never includes it.
  */
-export function checkedToken(text: string, where: string): string {
+export function validateToken(text: string, where: string): string {
 	const token = text.trim();
-	const strange = /[^\x21-\x7e]/u.exec(token)?.[0];
-	if (strange === undefined) return token;
+	const invalidCharacter = /[^\x21-\x7e]/u.exec(token)?.[0];
+	if (invalidCharacter === undefined) return token;
 
-	const problem = describeInvalidCharacter(strange);
+	const problem = describeInvalidCharacter(invalidCharacter);
 	throw new DiscoError("TOKEN_INVALID", `${where} ${problem}, which is not valid in a token; keep only the token`);
 }
 
@@ -59,16 +59,16 @@ function describeInvalidCharacter(character: string): string {
  * update. Only the initial read can fail, with the errors of `readTokenFile`.
  */
 export function followTokenFile(path: string, what?: string): () => string {
-	let version = versionOf(path);
+	let version = fileVersion(path);
 	let token = readTokenFile(path, what);
 
 	return () => {
-		const found = versionOf(path);
-		if (found === version) return token;
+		const currentVersion = fileVersion(path);
+		if (currentVersion === version) return token;
 
 		try {
 			token = readTokenFile(path, what) || token;
-			version = found;
+			version = currentVersion;
 		} catch {
 			// The next call tries again.
 		}
@@ -78,7 +78,7 @@ export function followTokenFile(path: string, what?: string): () => string {
 }
 
 /** Returns a string that changes when the file is written or replaced. */
-function versionOf(path: string): string {
+function fileVersion(path: string): string {
 	const stats = statSync(path, { throwIfNoEntry: false, bigint: true });
 	return stats === undefined ? "" : `${stats.ino} ${stats.size} ${stats.mtimeNs}`;
 }

@@ -2,7 +2,7 @@ import type { CheckDefinition, CheckStatus, HealthCheck, KvPair, NodeRecord, Ser
 import { statusError } from "./errors.ts";
 import { parseWithFlags } from "./flags-json.ts";
 import type { Answer } from "./http/exchange.ts";
-import { callOptions, parseJson, type ReadOptions, type ReadResult, result } from "./http/read.ts";
+import { callOptions, parseJson, type ReadOptions, type ReadResult, toReadResult } from "./http/read.ts";
 import { type CallOptions, type Requester, type RequestOptions, v1 } from "./http/request.ts";
 import { cleanKey } from "./kv-path.ts";
 
@@ -99,7 +99,7 @@ export function createTxnClient(requester: Requester): TxnClient {
 		const response = await requester.request({
 			method: "PUT",
 			path,
-			body: `[${operations.map(operationJson).join(",")}]`,
+			body: `[${operations.map(serializeOperation).join(",")}]`,
 			headers: { "content-type": "application/json" },
 			...options,
 		});
@@ -133,7 +133,7 @@ export function createTxnClient(requester: Requester): TxnClient {
 					isRead: true,
 				},
 			);
-			return result(response, withPairs(parseOutcome(response)));
+			return toReadResult(response, withPairs(parseOutcome(response)));
 		},
 	};
 }
@@ -142,8 +142,8 @@ function withPairs(outcome: TxnMixedResult): TxnResult {
 	return outcome.committed ? { committed: true, pairs: outcome.records.flatMap(({ KV }) => KV ?? []) } : outcome;
 }
 
-function operationJson(operation: TxnOperation): string {
-	if ("kv" in operation) return kvJson(operation.kv);
+function serializeOperation(operation: TxnOperation): string {
+	if ("kv" in operation) return serializeKvOperation(operation.kv);
 	if ("node" in operation) return JSON.stringify({ Node: { Verb: operation.node.verb, Node: operation.node.node } });
 	if ("check" in operation) {
 		return JSON.stringify({ Check: { Verb: operation.check.verb, Check: operation.check.check } });
@@ -157,7 +157,7 @@ function operationJson(operation: TxnOperation): string {
  * Serializes a KV operation. `Flags` is spliced into the JSON by hand, because `JSON.stringify` does not support
  * bigints.
  */
-function kvJson(operation: TxnKvOperation): string {
+function serializeKvOperation(operation: TxnKvOperation): string {
 	const fields = {
 		Verb: operation.verb,
 		Key: cleanKey(operation.key),

@@ -77,64 +77,64 @@ export async function* watch<T>(
 	const waitMs = options.waitMs ?? waitMsDefault;
 
 	let index = 0;
-	let given = -1;
+	let yieldedIndex = -1;
 	let failures = 0;
 	let quickResponses = 0;
-	let filtered = false;
+	let isFiltered = false;
 	/**
 	 * Set if the agent was unreachable. It may have lost its data, and its index would then take a long time to catch up
 	 * with ours.
 	 */
-	let wasGone = false;
+	let wasUnreachable = false;
 	let wasCutOff = false;
 
 	while (!signal.aborted) {
-		const askedAtMs = options.clock.monotonicMs();
-		const askedIndex: number = wasGone || wasCutOff ? 0 : index;
+		const startedAtMs = options.clock.monotonicMs();
+		const queryIndex: number = wasUnreachable || wasCutOff ? 0 : index;
 		wasCutOff = false;
 
 		let response: ReadResult<T>;
 		try {
 			response = await read({
-				index: askedIndex,
-				waitMs: filtered ? Math.min(waitMs, filteredWaitMs) : waitMs,
+				index: queryIndex,
+				waitMs: isFiltered ? Math.min(waitMs, filteredWaitMs) : waitMs,
 				signal,
 			});
 			failures = 0;
 		} catch (thrown) {
 			if (signal.aborted) return;
 			const error = asDiscoError(thrown);
-			wasGone ||= error.code === "AGENT_UNREACHABLE";
-			wasCutOff = mayBeCutOff(error, askedIndex, options.clock.monotonicMs() - askedAtMs);
+			wasUnreachable ||= error.code === "AGENT_UNREACHABLE";
+			wasCutOff = mayBeCutOff(error, queryIndex, options.clock.monotonicMs() - startedAtMs);
 			if (wasCutOff) continue;
 
 			failures++;
 			const retryInMs = retryDelayMs(failures, options);
-			const verdict =
+			const decision =
 				options.onError?.({ error, attempt: failures, retryInMs }) ?? (error.retryable ? "retry" : "stop");
-			if (verdict === "stop") throw error;
+			if (decision === "stop") throw error;
 			await pause(retryInMs, options.clock, signal);
 			continue;
 		}
 
-		const quick = options.clock.monotonicMs() - askedAtMs < quickMs;
-		quickResponses = quick ? quickResponses + 1 : 0;
+		const isQuick = options.clock.monotonicMs() - startedAtMs < quickMs;
+		quickResponses = isQuick ? quickResponses + 1 : 0;
 
-		const backwards = response.index < index;
+		const wentBackwards = response.index < index;
 		// If the agent has lost its data, the same index can refer to a different state.
-		if (wasGone) given = -1;
-		wasGone = false;
+		if (wasUnreachable) yieldedIndex = -1;
+		wasUnreachable = false;
 
-		const wasFiltered = filtered;
-		filtered = response.filteredByAcls === true;
-		const mayHaveChanged = response.index !== given || response.index === 0 || wasFiltered || filtered;
-		if (!backwards && mayHaveChanged) {
-			given = response.index;
+		const wasFiltered = isFiltered;
+		isFiltered = response.filteredByAcls === true;
+		const mayHaveChanged = response.index !== yieldedIndex || response.index === 0 || wasFiltered || isFiltered;
+		if (!wentBackwards && mayHaveChanged) {
+			yieldedIndex = response.index;
 			yield response;
 		}
 
-		index = backwards ? 0 : response.index;
-		if (backwards) given = -1;
+		index = wentBackwards ? 0 : response.index;
+		if (wentBackwards) yieldedIndex = -1;
 
 		if (response.index === 0) await pause(pollPauseMs, options.clock, signal);
 		else if (quickResponses > quickResponsesMax)
@@ -146,8 +146,8 @@ export async function* watch<T>(
 export function retryDelayMs(failures: number, options: Pick<WatchOptions, "backoff" | "random">): number {
 	const firstMs = options.backoff?.firstMs ?? backoffFirstMsDefault;
 	const maxMs = options.backoff?.maxMs ?? backoffMaxMsDefault;
-	const wholeMs = backoffMs({ firstMs, maxMs }, failures);
-	return wholeMs / 2 + (wholeMs / 2) * options.random.next();
+	const delayMs = backoffMs({ firstMs, maxMs }, failures);
+	return delayMs / 2 + (delayMs / 2) * options.random.next();
 }
 
 /** Converts any thrown value to a `DiscoError`. */

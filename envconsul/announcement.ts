@@ -10,13 +10,13 @@ import type { Source } from "./source.ts";
  */
 export function announcedState(
 	{ sources, command, file }: Pick<Config, "sources" | "command" | "file">,
-	answered: { has(id: string): boolean },
+	loaded: { has(id: string): boolean },
 	latest: { readonly atMs: number; readonly cause: string } | undefined,
 	problem?: string,
 ): ReturnType<AnnouncedTool["state"]> {
-	const missing = sources.filter(({ id }) => !answered.has(id));
+	const missing = sources.filter(({ id }) => !loaded.has(id));
 	const isReady = missing.length === 0;
-	const program = programOf(command?.words ?? []);
+	const program = programName(command?.words ?? []);
 	const destination = file === undefined || file.path === "-" ? "" : file.path;
 
 	return {
@@ -27,8 +27,8 @@ export function announcedState(
 				Name: program === "" ? "environment" : `environment of ${program}`,
 				Destination: destination,
 				State: problem !== undefined ? "failed" : isReady ? "rendered" : "waiting",
-				WaitsFor: missing.map(nameOf),
-				Uses: sources.flatMap((source) => useOf(source) ?? []),
+				WaitsFor: missing.map(describeSource),
+				Uses: sources.flatMap((source) => toUse(source) ?? []),
 				ChangedAt: latest === undefined ? "" : new Date(latest.atMs).toISOString(),
 				Cause: latest?.cause ?? "",
 				Error: problem ?? "",
@@ -42,12 +42,12 @@ export function announcedState(
  * Returns the name of the program. Returns an empty string if the command line starts with anything other than a plain
  * path, because that may be a variable assignment with a secret (`TOKEN=... ./run`).
  */
-function programOf([first = "", ...others]: readonly string[]): string {
+function programName([first = "", ...others]: readonly string[]): string {
 	const path = others.length > 0 ? first : (first.trim().split(/\s/, 1)[0] ?? "");
 	return /^[\w./+-]+$/.test(path) ? basename(path) : "";
 }
 
-export function nameOf(source: Source): string {
+export function describeSource(source: Source): string {
 	switch (source.kind) {
 		case "prefix":
 			return `keys under ${source.prefix}`;
@@ -62,7 +62,7 @@ export function nameOf(source: Source): string {
 }
 
 /** Returns what a source reads, if it is in the agent's own datacenter. */
-function useOf(source: Source): Use | undefined {
+function toUse(source: Source): Use | undefined {
 	if (source.kind === "secret" || source.datacenter !== undefined) return undefined;
 	switch (source.kind) {
 		case "prefix":

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { AppliedVariables } from "./applied-variables.ts";
-import type { Wanted } from "./wanted.ts";
+import type { WantedVariables } from "./wanted.ts";
 
-function wanted(values: Readonly<Record<string, string>>): Wanted {
+function wanted(values: Readonly<Record<string, string>>): WantedVariables {
 	const child = new Map(Object.entries(values));
 	return { child, forFile: child, sources: child, version: "" };
 }

@@ -5,7 +5,7 @@ import { nodeClock } from "../lib/node/clock.ts";
 import { parseCommandLine } from "./command-line.ts";
 import { configFrom } from "./config.ts";
 import { parseOnChange } from "./on-change.ts";
-import { parseReadyProbe, untilReady } from "./ready.ts";
+import { parseReadyProbe, waitUntilReady } from "./ready.ts";
 import { parseMapping, parseServiceLinks } from "./source.ts";
 
 const config = (...args: string[]) =>
@@ -75,11 +75,11 @@ test("ready means a 2xx response or an open port, before the timeout and before 
 	const { port } = server.address() as AddressInfo;
 	const { signal } = new AbortController();
 	const options = { timeoutMs: 30_000, clock: nodeClock, signal };
-	expect(await untilReady(parseReadyProbe(`http://:${port}/`), options)).toBe(true);
+	expect(await waitUntilReady(parseReadyProbe(`http://:${port}/`), options)).toBe(true);
 	expect(asked).toBe(3);
-	expect(await untilReady(parseReadyProbe(`tcp://:${port}`), options)).toBe(true);
+	expect(await waitUntilReady(parseReadyProbe(`tcp://:${port}`), options)).toBe(true);
 	await new Promise((resolve) => server.close(resolve));
-	expect(await untilReady(parseReadyProbe(`tcp://:${port}`), { ...options, timeoutMs: 300 })).toBe(false);
+	expect(await waitUntilReady(parseReadyProbe(`tcp://:${port}`), { ...options, timeoutMs: 300 })).toBe(false);
 	const gone = { ...options, signal: AbortSignal.abort() };
-	expect(await untilReady(parseReadyProbe(`http://:${port}/`), gone)).toBe(false);
+	expect(await waitUntilReady(parseReadyProbe(`http://:${port}/`), gone)).toBe(false);
 });

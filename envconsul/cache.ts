@@ -56,10 +56,10 @@ export function readCache(path: string, sources: readonly string[]): Variables |
 		);
 	}
 
-	return new Map(file.variables.map(([name, value]): [string, Value] => [name, cachedValue(value, path)]));
+	return new Map(file.variables.map(([name, value]): [string, Value] => [name, decodeValue(value, path)]));
 }
 
-function cachedValue(value: unknown, path: string): Value {
+function decodeValue(value: unknown, path: string): Value {
 	if (typeof value === "string") return value;
 	const base64 = (value as { readonly base64?: unknown } | null)?.base64;
 	if (typeof base64 === "string") return Buffer.from(base64, "base64");

@@ -3,7 +3,7 @@ import { type Clock, pause } from "../lib/env/index.ts";
 import { errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import { CommandAttempts, type CommandOutcome, exhaustedText } from "../lib/process/attempts.ts";
-import { invocationOf } from "../lib/process/command.ts";
+import { toInvocation } from "../lib/process/command.ts";
 import { exitAdvice } from "../lib/process/start-failure.ts";
 import type { SupervisedProgram } from "../lib/process/supervisor.ts";
 import { startProgram } from "./child.ts";
@@ -11,7 +11,7 @@ import type { Config } from "./config.ts";
 import type { Variables } from "./environment.ts";
 import type { Outputs } from "./outputs.ts";
 import { checkVariables } from "./start-check.ts";
-import type { Wanted } from "./wanted.ts";
+import type { WantedVariables } from "./wanted.ts";
 
 interface Dependencies {
 	readonly path: string | undefined;
@@ -22,7 +22,7 @@ interface Dependencies {
 
 interface Change {
 	readonly line: string;
-	readonly next: Wanted;
+	readonly next: WantedVariables;
 	readonly config: Config;
 	/** Returns whether a newer change has replaced this one. */
 	readonly isSuperseded: () => boolean;
@@ -43,7 +43,7 @@ export class ChangeCommand {
 	#running: SupervisedProgram | undefined;
 	#applying: Promise<Outcome> | undefined;
 	/** Cuts the delay before a retry short if the retry is no longer needed. */
-	#review: (() => void) | undefined;
+	#wakeIfObsolete: (() => void) | undefined;
 	#hasFailed = false;
 
 	constructor(dependencies: Dependencies) {
@@ -71,7 +71,7 @@ export class ChangeCommand {
 
 	/** Reports new data, so that a newer change does not wait for the next retry of an older one. */
 	dataArrived(): void {
-		this.#review?.();
+		this.#wakeIfObsolete?.();
 	}
 
 	kill(): void {
@@ -81,7 +81,7 @@ export class ChangeCommand {
 	/** Stops a running command, which may need time to undo its work, and resolves when it has exited. */
 	async close(): Promise<void> {
 		this.#isClosing = true;
-		this.#review?.();
+		this.#wakeIfObsolete?.();
 		await Promise.allSettled([this.#running?.stop(), this.#applying]);
 	}
 
@@ -131,13 +131,13 @@ export class ChangeCommand {
 
 	async #pauseUnless(isObsolete: () => boolean, pauseMs: number): Promise<void> {
 		const waiting = new AbortController();
-		this.#review = () => {
+		this.#wakeIfObsolete = () => {
 			if (isObsolete()) waiting.abort();
 		};
 
-		this.#review();
+		this.#wakeIfObsolete();
 		await pause(pauseMs, this.#dependencies.clock, waiting.signal);
-		this.#review = undefined;
+		this.#wakeIfObsolete = undefined;
 	}
 
 	/** Runs the command once. Daemons that it has started keep running. */
@@ -160,13 +160,13 @@ export class ChangeCommand {
 		await program.cleanUp();
 		this.#running = undefined;
 
-		if (program.wasAskedToEnd) {
+		if (program.wasAskedToExit) {
 			const reason = `the -on-change command did not finish within ${formatDuration(timeoutMs)} (exec.timeout)`;
 			return { outcome: "unknown", reason };
 		}
 		if (code === 0) return { outcome: "applied", reason: "" };
 
-		const advice = exitAdvice(invocationOf({ text: line }), code, path);
+		const advice = exitAdvice(toInvocation({ text: line }), code, path);
 		const outcome = signal !== null || this.#isClosing ? "unknown" : "failed";
 		return { outcome, reason: `the -on-change command exited with ${signal ?? code}${advice}` };
 	}

@@ -1,12 +1,12 @@
 import type { Clock } from "../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
-import { type Invocation, invocationOf } from "../lib/process/command.ts";
-import { groupEnded } from "../lib/process/group.ts";
+import { type Invocation, toInvocation } from "../lib/process/command.ts";
+import { waitForGroupExit } from "../lib/process/group.ts";
 import { commandObstacle, startAdvice, startObstacle } from "../lib/process/start-failure.ts";
 import { type ChildEnd, type StopScope, SupervisedProgram } from "../lib/process/supervisor.ts";
 import type { Command } from "./config.ts";
 import type { Variables } from "./environment.ts";
-import { execution } from "./exec-arguments.ts";
+import { buildExecution } from "./exec-arguments.ts";
 import { findExecutable } from "./executable.ts";
 import { checkSize, checkVariables } from "./start-check.ts";
 
@@ -33,12 +33,12 @@ export async function startProgram(options: StartOptions): Promise<SupervisedPro
 	const { command, variables, path, scope, clock } = options;
 	const { killSignal, killTimeoutMs } = command;
 	const { shell } = commandInvocation(command);
-	const { file, spawnOptions } = prepare(command, variables, path);
+	const { file, spawnOptions } = prepareExecution(command, variables, path);
 
 	try {
 		return await SupervisedProgram.start({ ...spawnOptions, shell, scope, killSignal, killTimeoutMs }, clock);
 	} catch (error) {
-		throw notStarted(file, error);
+		throw startError(file, error);
 	}
 }
 
@@ -52,11 +52,11 @@ export function checkStart(
 	path: string | undefined,
 	running?: Child,
 ): void {
-	prepare(command, variables, path);
+	prepareExecution(command, variables, path);
 
 	const invocation = commandInvocation(command);
 	const wasFile = running?.fileName === invocation.program;
-	const obstacle = commandObstacle(invocation, invocation.shell ? pathIn(variables) : path, wasFile);
+	const obstacle = commandObstacle(invocation, invocation.shell ? shellSearchPath(variables) : path, wasFile);
 	if (obstacle !== undefined) throw new DiscoError("COMMAND_NOT_STARTED", `command ${invocation.program}: ${obstacle}`);
 }
 
@@ -64,18 +64,18 @@ export function checkStart(
  * Finds the executable and builds its arguments and environment. Errors: `COMMAND_NOT_FOUND`, `COMMAND_NOT_EXECUTABLE`,
  * `VARIABLE_UNUSABLE`.
  */
-function prepare(command: Pick<Command, "words">, variables: Variables, path: string | undefined) {
+function prepareExecution(command: Pick<Command, "words">, variables: Variables, path: string | undefined) {
 	const { file: name, args } = commandInvocation(command);
 	checkVariables(variables);
 
 	const file = findExecutable(name.trim(), path);
-	const spawnOptions = execution(file, args, variables, () => findExecutable("env", path));
+	const spawnOptions = buildExecution(file, args, variables, () => findExecutable("env", path));
 	checkSize(spawnOptions, variables);
 	return { file, spawnOptions };
 }
 
 /** Returns the PATH that the shell uses to look up the programs in a command line. */
-function pathIn(variables: Variables): string | undefined {
+function shellSearchPath(variables: Variables): string | undefined {
 	const path = variables.get("PATH");
 	return typeof path === "string" ? path : undefined;
 }
@@ -90,21 +90,21 @@ export async function startChild(options: StartOptions): Promise<Child> {
 
 		// Give the background jobs of a shell command time to finish their work.
 		const awaitsJobs = commandInvocation(command).shell && scope !== "child";
-		if (awaitsJobs) await groupEnded(program.pid, command.killTimeoutMs, clock);
+		if (awaitsJobs) await waitForGroupExit(program.pid, command.killTimeoutMs, clock);
 		return end;
 	});
 
 	const name = commandInvocation(command).program;
-	const isFile = startObstacle(name, pathIn(options.variables)) === undefined;
+	const isFile = startObstacle(name, shellSearchPath(options.variables)) === undefined;
 	return { program, ended, fileName: isFile ? name : undefined };
 }
 
 /** Determines how to invoke the command. A single word may be a whole command line. */
 export function commandInvocation({ words }: Pick<Command, "words">): Invocation {
-	return invocationOf(words.length === 1 ? { text: words[0] ?? "" } : { argv: words });
+	return toInvocation(words.length === 1 ? { text: words[0] ?? "" } : { argv: words });
 }
 
-function notStarted(file: string, error: unknown): DiscoError {
+function startError(file: string, error: unknown): DiscoError {
 	const reason = describeStartFailure(file, error);
 	return new DiscoError("COMMAND_NOT_STARTED", `command ${file} cannot be started: ${reason}`, { cause: error });
 }

@@ -4,7 +4,7 @@ import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/
 import { ignoredOptions } from "../lib/options/ignored-options.ts";
 import { withQuotingAdvice } from "../lib/options/quoting-advice.ts";
 import { isNoSignal } from "../lib/process/signal-name.ts";
-import { vaultFlags, vaultLayerOf } from "../lib/secrets/flags.ts";
+import { vaultFlags, vaultFlagsToLayer } from "../lib/secrets/flags.ts";
 import { type Layer, parseWait } from "./config-schema.ts";
 import { parseSignal } from "./signal-name.ts";
 
@@ -265,12 +265,12 @@ export function parseCommandLine(args: readonly string[], compatByDefault: boole
 		once: values.once ?? false,
 		compat,
 		configPaths: values.config ?? [],
-		layer: layerOf(flags, compat),
-		warnings: [...ignoredOptions(flags.inOrder, specs), ...unusedArguments(flags)],
+		layer: flagsToLayer(flags, compat),
+		warnings: [...ignoredOptions(flags.inOrder, specs), ...unusedArgumentWarnings(flags)],
 	};
 }
 
-function* unusedArguments({ values, rest }: ParsedFlags<typeof specs>): Iterable<string> {
+function* unusedArgumentWarnings({ values, rest }: ParsedFlags<typeof specs>): Iterable<string> {
 	if (values.exec !== undefined && rest.length > 0) {
 		yield "the arguments after the options are ignored because -exec is set; quote the whole command, or omit -exec";
 	}
@@ -287,7 +287,7 @@ function parseOptions(args: readonly string[]): ParsedFlags<typeof specs> {
 	}
 }
 
-function layerOf(flags: ParsedFlags<typeof specs>, compat: boolean): Layer {
+function flagsToLayer(flags: ParsedFlags<typeof specs>, compat: boolean): Layer {
 	const { values } = flags;
 	const words = commandWords(flags, compat);
 	const basicAuth = parseBasicAuth(values["consul-auth"]);
@@ -303,11 +303,11 @@ function layerOf(flags: ParsedFlags<typeof specs>, compat: boolean): Layer {
 			path: path.replace(/^\//, ""),
 			...(noPrefix === undefined ? {} : { no_prefix: noPrefix }),
 		})),
-		vault: vaultLayerOf(values),
+		vault: vaultFlagsToLayer(values),
 		cache_secrets: values["cache-secrets"],
 		syslog: Object.keys(syslog).length === 0 ? undefined : syslog,
-		prefix: prefixesOf(flags),
-		service: servicesOf(flags),
+		prefix: collectPrefixes(flags),
+		service: collectServiceQueries(flags),
 		service_links: values.service,
 		map: values.map,
 		default: values.default,
@@ -316,14 +316,14 @@ function layerOf(flags: ParsedFlags<typeof specs>, compat: boolean): Layer {
 		format: values.format,
 		on_change: values["on-change"],
 		command_retry: values["command-retry"],
-		restart: restartOf(values),
+		restart: collectRestartOptions(values),
 		separator: values.separator,
 		keep_existing: values["keep-existing"],
 		sanitize: values.sanitize,
 		upcase: values.upcase,
 		pristine: values.pristine,
-		kill_signal: checkedSignal(values["kill-signal"], "kill-signal"),
-		reload_signal: checkedSignal(values["reload-signal"], "reload-signal"),
+		kill_signal: validateSignal(values["kill-signal"], "kill-signal"),
+		reload_signal: validateSignal(values["reload-signal"], "reload-signal"),
 		wait: values.wait === undefined ? undefined : parseWait(values.wait, "option -wait"),
 		max_stale: values["max-stale"],
 		log_level: values["log-level"],
@@ -333,7 +333,7 @@ function layerOf(flags: ParsedFlags<typeof specs>, compat: boolean): Layer {
 		exec: compact<NonNullable<Layer["exec"]>>({
 			command: words,
 			enabled: words === undefined ? undefined : true,
-			kill_signal: checkedSignal(values["exec-kill-signal"], "exec-kill-signal"),
+			kill_signal: validateSignal(values["exec-kill-signal"], "exec-kill-signal"),
 			kill_timeout: values["exec-kill-timeout"],
 			splay: values["exec-splay"],
 		}),
@@ -379,7 +379,7 @@ function commandWords(flags: ParsedFlags<typeof specs>, compat: boolean): readon
 type ServiceLayer = NonNullable<Layer["service"]>[number];
 type ServiceFormats = Omit<ServiceLayer, "query">;
 
-function prefixesOf({ values, inOrder }: ParsedFlags<typeof specs>): Layer["prefix"] | undefined {
+function collectPrefixes({ values, inOrder }: ParsedFlags<typeof specs>): Layer["prefix"] | undefined {
 	const noPrefix = values["no-prefix"];
 	const prefixes = inOrder
 		.filter(({ name }) => name === "prefix" || name === "optional-prefix")
@@ -391,7 +391,7 @@ function prefixesOf({ values, inOrder }: ParsedFlags<typeof specs>): Layer["pref
 	return prefixes.length === 0 ? undefined : prefixes;
 }
 
-function restartOf(values: ParsedFlags<typeof specs>["values"]): Layer["restart"] | undefined {
+function collectRestartOptions(values: ParsedFlags<typeof specs>["values"]): Layer["restart"] | undefined {
 	const restart = compact<NonNullable<Layer["restart"]>>({
 		lock: values["restart-lock"],
 		limit: values["restart-limit"],
@@ -403,7 +403,7 @@ function restartOf(values: ParsedFlags<typeof specs>["values"]): Layer["restart"
 }
 
 /** Returns the service queries. Each format applies to the query before it. */
-function servicesOf(flags: ParsedFlags<typeof specs>): readonly ServiceLayer[] | undefined {
+function collectServiceQueries(flags: ParsedFlags<typeof specs>): readonly ServiceLayer[] | undefined {
 	const services: ServiceLayer[] = [];
 	for (const { name, text } of flags.inOrder) {
 		if (name === "service-query") services.push({ query: text });
@@ -424,7 +424,7 @@ function servicesOf(flags: ParsedFlags<typeof specs>): readonly ServiceLayer[] |
 	return services.length === 0 ? undefined : services;
 }
 
-function checkedSignal(text: string | undefined, flag: string): string | undefined {
+function validateSignal(text: string | undefined, flag: string): string | undefined {
 	return text === undefined || isNoSignal(text) ? text : parseSignal(text, `option -${flag}`);
 }
 

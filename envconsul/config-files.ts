@@ -37,21 +37,21 @@ const ignored = new Map([
 export function readConfigFiles(paths: readonly string[], warnings: string[] = []): Layer[] {
 	const warn = (message: string) => warnings.push(message);
 	const layers: Layer[] = [];
-	for (const path of paths.flatMap(filesBelow)) {
-		const text = readable(path, () => readTextFileSync(path, { maxBytes: fileBytesMax }));
+	for (const path of paths.flatMap(listFiles)) {
+		const text = withReadError(path, () => readTextFileSync(path, { maxBytes: fileBytesMax }));
 		const file = normalizeToolFile(withoutPause(readLenientConfig(text, path)), { ignored, warn });
 		layers.push(decodeObject(file, configSchema));
 	}
 	return layers;
 }
 
-function filesBelow(path: string): string[] {
-	if (!readable(path, () => statSync(path)).isDirectory()) return [path];
-	const names = readable(path, () => configNames(path));
-	return names.flatMap((name) => filesBelow(join(path, name)));
+function listFiles(path: string): string[] {
+	if (!withReadError(path, () => statSync(path)).isDirectory()) return [path];
+	const names = withReadError(path, () => configNames(path));
+	return names.flatMap((name) => listFiles(join(path, name)));
 }
 
-function readable<T>(path: string, read: () => T): T {
+function withReadError<T>(path: string, read: () => T): T {
 	try {
 		return read();
 	} catch (error) {

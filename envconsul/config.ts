@@ -80,18 +80,18 @@ export interface Config {
  * Lists to which each layer adds its elements. For all other settings, the value of a later layer replaces the earlier
  * one.
  */
-const appended: ReadonlySet<string> = new Set(["prefix", "secret", "service", "service_links", "map", "default"]);
+const appendedKeys: ReadonlySet<string> = new Set(["prefix", "secret", "service", "service_links", "map", "default"]);
 
 /** Merges layers key by key; later ones override earlier ones, and lists of sources are concatenated. */
 export function mergeLayers(layers: readonly Layer[]): Layer {
 	return layers.reduce<Record<string, unknown>>((merged, layer) => merge(merged, layer), {}) as Layer;
 }
 
-function merge(base: Readonly<Record<string, unknown>>, over: object): Record<string, unknown> {
+function merge(base: Readonly<Record<string, unknown>>, override: object): Record<string, unknown> {
 	const merged: Record<string, unknown> = { ...base };
-	for (const [key, value] of Object.entries(over)) {
+	for (const [key, value] of Object.entries(override)) {
 		const before = merged[key];
-		if (appended.has(key) && Array.isArray(before)) merged[key] = [...before, ...(value as unknown[])];
+		if (appendedKeys.has(key) && Array.isArray(before)) merged[key] = [...before, ...(value as unknown[])];
 		else if (isObject(before) && isObject(value)) merged[key] = merge(before, value);
 		else if (value !== undefined) merged[key] = value;
 	}
@@ -122,12 +122,12 @@ export function configFrom(
 	const filter = layer.exec?.env;
 	const retry = layer.consul?.retry;
 
-	const sources = sourcesOf(layer, environment, compat);
-	const file = fileOf(layer);
+	const sources = parseSources(layer, environment, compat);
+	const file = parseOutputFile(layer);
 	// Standard output cannot be rewritten after a change, so it is written once.
 	const once = options.once || file?.path === "-";
 	const onChange = parseOnChange(layer.on_change ?? "restart");
-	const command = commandOf(layer, file !== undefined);
+	const command = parseCommand(layer, file !== undefined);
 
 	if (command === undefined && onChange.kind === "signal") {
 		throw new DiscoError("CONFIG_COMMAND_MISSING", "on-change signal=NAME needs a command to send the signal to");
@@ -175,19 +175,19 @@ export function configFrom(
 		file,
 		cachePath: layer.cache ? expandHome(layer.cache) : undefined,
 		cachesSecrets: layer.cache_secrets ?? false,
-		defaults: defaultsOf(layer.default ?? []),
-		rolling: rollingOf(layer.restart),
+		defaults: parseDefaults(layer.default ?? []),
+		rolling: parseRollingConfig(layer.restart),
 		once,
 		killSignal: optionalSignal(layer.kill_signal ?? "SIGINT", "kill_signal"),
 		reloadSignal: optionalSignal(layer.reload_signal ?? "SIGHUP", "reload_signal"),
-		wait: waitOf(layer.wait),
+		wait: resolveWait(layer.wait),
 		retry: {
 			attemptsMax: retry?.enabled === false ? 1 : attemptsMax(retry?.attempts ?? 12),
 			firstMs: retry?.backoff ?? layer.retry ?? 250,
 			maxMs: retry?.max_backoff ?? 60_000,
 		},
 		maxStaleMs: layer.max_stale ?? 2_000,
-		logLevel: logLevelOf(
+		logLevel: requireLogLevel(
 			// With -once, disco-env often runs as part of another command, whose output should not be cluttered with log
 			// lines.
 			layer.log_level ?? environment["CT_LOG"] ?? environment["ENVCONSUL"] ?? (once || compat ? "WARN" : "INFO"),
@@ -205,7 +205,7 @@ function attemptsMax(attempts: number): number {
 	return attempts <= 0 ? Number.POSITIVE_INFINITY : attempts + 1;
 }
 
-function sourcesOf(
+function parseSources(
 	layer: Layer,
 	environment: Readonly<Record<string, string | undefined>>,
 	stringPrefix: boolean,
@@ -245,7 +245,7 @@ function sourcesOf(
 }
 
 /** Returns the file to write. `-format` without a file prints to standard output. */
-function fileOf({ file, format }: Layer): Config["file"] {
+function parseOutputFile({ file, format }: Layer): Config["file"] {
 	if (!file && format === undefined) return undefined;
 	const known = variableFormats.find((each) => each === (format ?? "dotenv"));
 	if (known === undefined) {
@@ -254,7 +254,7 @@ function fileOf({ file, format }: Layer): Config["file"] {
 	return { path: expandHome(file || "-"), format: known };
 }
 
-function defaultsOf(texts: readonly string[]): Variables {
+function parseDefaults(texts: readonly string[]): Variables {
 	return new Map(
 		texts.map((text): [string, string] => {
 			const equals = text.indexOf("=");
@@ -267,7 +267,7 @@ function defaultsOf(texts: readonly string[]): Variables {
 const killTimeoutMsDefault = 30_000;
 const readyTimeoutMsDefault = 60_000;
 
-function rollingOf(restart: Layer["restart"]): RollingConfig | undefined {
+function parseRollingConfig(restart: Layer["restart"]): RollingConfig | undefined {
 	if (restart === undefined) return undefined;
 	const { limit = 1, abort_after: abortAfter = 1 } = restart;
 	const lock = (restart.lock ?? "").replace(/^\/+|\/+$/g, "");
@@ -292,7 +292,7 @@ function rollingOf(restart: Layer["restart"]): RollingConfig | undefined {
 }
 
 /** Returns the command, or undefined if it is optional and none is configured. */
-function commandOf(layer: Layer, optional: boolean): Command | undefined {
+function parseCommand(layer: Layer, optional: boolean): Command | undefined {
 	const exec = layer.exec ?? {};
 	const words = exec.enabled === false ? [] : (exec.command ?? []);
 	if (words.length === 0 && optional) return undefined;
@@ -315,12 +315,12 @@ function optionalSignal(text: string, what: string): NodeJS.Signals | undefined 
 	return isNoSignal(text) ? undefined : parseSignal(text, what);
 }
 
-function waitOf(wait: Layer["wait"]): Config["wait"] {
+function resolveWait(wait: Layer["wait"]): Config["wait"] {
 	if (wait?.min === undefined || wait.min <= 0) return undefined;
 	return { minMs: wait.min, maxMs: wait.max ?? wait.min * 4 };
 }
 
-function logLevelOf(text: string): LogLevel {
+function requireLogLevel(text: string): LogLevel {
 	const level = parseLogLevel(text);
 	if (level === undefined) {
 		throw new DiscoError("CONFIG_LOG_LEVEL", `log level "${text}" is not one of ${logLevels.join(", ")}`);
@@ -333,9 +333,9 @@ function logLevelOf(text: string): LogLevel {
  * precedence over a token.
  */
 function tokenOptions(layer: Layer, { token, tokenFile }: ClientOptions): Pick<ClientOptions, "token" | "tokenFile"> {
-	const given = layer.consul?.token ?? layer.token;
+	const configured = layer.consul?.token ?? layer.token;
 	if (layer.consul?.token_file) return { tokenFile: layer.consul.token_file };
-	if (given) return { token: given };
+	if (configured) return { token: configured };
 	if (tokenFile !== undefined) return { tokenFile };
 	return token === undefined ? {} : { token };
 }

@@ -2,14 +2,14 @@
 type Reader = "sh" | "node" | "npm" | "python" | "docker";
 
 /** A way to quote a value, and the programs that read it back unchanged. */
-interface Spelling {
+interface QuotingStyle {
 	readonly quote: string;
 	readonly readers: (value: string) => readonly Reader[];
 }
 
 const interpolated = /\$\{/;
 
-const spellings: readonly Spelling[] = [
+const quotingStyles: readonly QuotingStyle[] = [
 	{
 		quote: "",
 		readers(value) {
@@ -55,12 +55,12 @@ const preferences: readonly (readonly Reader[])[] = [
  * no quoting style works with both npm's dotenv and Node.
  */
 export function dotenvLine(name: string, value: string): string | undefined {
-	for (const wanted of preferences) {
-		const spelling = spellings.find(({ readers }) => {
-			const found = readers(value);
-			return wanted.every((reader) => found.includes(reader));
+	for (const required of preferences) {
+		const style = quotingStyles.find(({ readers }) => {
+			const supported = readers(value);
+			return required.every((reader) => supported.includes(reader));
 		});
-		if (spelling !== undefined) return `${name}=${spelling.quote}${value}${spelling.quote}`;
+		if (style !== undefined) return `${name}=${style.quote}${value}${style.quote}`;
 	}
 	return undefined;
 }

@@ -61,13 +61,13 @@ export function environmentFrom(responses: readonly SourceResponse[], options: N
 	for (const response of responses) {
 		if (response.kind === "prefix") {
 			for (const pair of response.pairs) {
-				const name = prefixName(response.source, pair.key, options);
+				const name = prefixVariableName(response.source, pair.key, options);
 				if (name !== undefined) variables.set(name, textOrBytes(pair.value));
 			}
 		} else if (response.kind === "service") {
 			for (const instance of response.instances) {
 				for (const [field, value] of serviceFields(instance)) {
-					variables.set(serviceName(response.source, instance, field, options), value);
+					variables.set(serviceVariableName(response.source, instance, field, options), value);
 				}
 			}
 		} else if (response.kind === "links") {
@@ -86,11 +86,11 @@ export function environmentFrom(responses: readonly SourceResponse[], options: N
  * Returns a version string that identifies the responses without revealing any value. It is the same for all programs
  * that received the same responses from the same sources, and differs after every change.
  */
-export function versionOf(responses: readonly SourceResponse[]): string {
-	return responses.map((response) => [response.source.id, ...partsOf(response)].join("\n")).join("\n\n");
+export function responsesVersion(responses: readonly SourceResponse[]): string {
+	return responses.map((response) => [response.source.id, ...versionParts(response)].join("\n")).join("\n\n");
 }
 
-function partsOf(response: SourceResponse): readonly string[] {
+function versionParts(response: SourceResponse): readonly string[] {
 	switch (response.kind) {
 		case "prefix":
 			return response.pairs.map(({ key, modifyIndex }) => `${key} ${modifyIndex}`);
@@ -110,10 +110,10 @@ function partsOf(response: SourceResponse): readonly string[] {
  * That matches recordings of envconsul (which has no separator). Returns undefined for keys that end in a slash and for
  * empty names.
  */
-function prefixName(source: PrefixSource, key: string, options: NameOptions): string | undefined {
-	const bare = (key.startsWith(source.prefix) ? key.slice(source.prefix.length) : key).replace(/^\/+/, "");
-	if (bare.trim() === "" || (bare.endsWith("/") && options.folders !== true)) return undefined;
-	return variableName(source, bare, options);
+function prefixVariableName(source: PrefixSource, key: string, options: NameOptions): string | undefined {
+	const relativeKey = (key.startsWith(source.prefix) ? key.slice(source.prefix.length) : key).replace(/^\/+/, "");
+	if (relativeKey.trim() === "" || (relativeKey.endsWith("/") && options.folders !== true)) return undefined;
+	return variableName(source, relativeKey, options);
 }
 
 /** Returns the variables of a secret. Values that are not strings are serialized as JSON. */
@@ -129,20 +129,20 @@ function secretVariables(
 		const blocks = source.keys?.filter(({ name }) => name === key);
 		if (blocks?.length === 0) return [];
 
-		const renamed = (blocks ?? []).flatMap(({ format }) => (format ? formatted(format, key) : []));
+		const renamed = (blocks ?? []).flatMap(({ format }) => (format ? applyFormat(format, key) : []));
 		const names = (renamed.length === 0 ? [key] : renamed).map((name) => variableName(source, name, options));
 		return names.map((name) => [name, isText ? value : exactJson(value)] as const);
 	});
 }
 
-function formatted(format: string, key: string): string {
+function applyFormat(format: string, key: string): string {
 	return fillTemplate(format, { key, replaceKey: (from = "", to = "", piped = "") => (piped === from ? to : piped) });
 }
 
 function variableName({ namePrefix, format }: PrefixSource | SecretSource, key: string, options: NameOptions): string {
-	let name = separated(format === undefined ? namePrefix + key : formatted(format, namePrefix + key), options);
-	if (options.sanitize) name = sanitized(name);
-	return options.upcase ? upcased(name) : name;
+	let name = replaceSlashes(format === undefined ? namePrefix + key : applyFormat(format, namePrefix + key), options);
+	if (options.sanitize) name = sanitizeName(name);
+	return options.upcase ? upcaseName(name) : name;
 }
 
 type ServiceField = keyof ServiceSource["formats"];
@@ -161,7 +161,7 @@ function serviceFields(instance: CatalogServiceEntry): readonly (readonly [Servi
  * Returns the variable name for a field of a service. For services, upcase is applied before sanitize, as in recordings
  * of envconsul.
  */
-function serviceName(
+function serviceVariableName(
 	source: ServiceSource,
 	instance: CatalogServiceEntry,
 	field: ServiceField,
@@ -171,21 +171,21 @@ function serviceName(
 	const format = source.formats[field];
 	const filled = format === undefined ? `${service}/${field}` : fillTemplate(format, { service, key: field });
 
-	const name = separated(filled, options);
-	const cased = options.upcase ? upcased(name) : name;
-	return options.sanitize ? sanitized(cased) : cased;
+	const name = replaceSlashes(filled, options);
+	const cased = options.upcase ? upcaseName(name) : name;
+	return options.sanitize ? sanitizeName(cased) : cased;
 }
 
-function separated(name: string, { separator }: NameOptions): string {
+function replaceSlashes(name: string, { separator }: NameOptions): string {
 	return separator === undefined ? name : name.replaceAll("/", separator);
 }
 
-function sanitized(name: string): string {
+function sanitizeName(name: string): string {
 	return name.replace(/[^A-Za-z0-9_]/gu, "_");
 }
 
 /** Converts each character separately, as Go does: characters that would become two (ß) stay unchanged. */
-function upcased(name: string): string {
+function upcaseName(name: string): string {
 	return Array.from(name, (character) => {
 		const upper = character.toUpperCase();
 		return Array.from(upper).length === 1 ? upper : character;
@@ -213,7 +213,7 @@ export function sameVariables(a: Variables, b: Variables): boolean {
 	return true;
 }
 
-const namesShown = 5;
+const loggedNamesMax = 5;
 
 /** Describes which variables differ, for the log. It lists only names, because values can be secret. */
 export function changedNames(before: Variables | undefined, after: Variables): string {
@@ -223,8 +223,8 @@ export function changedNames(before: Variables | undefined, after: Variables): s
 		return old === undefined || now === undefined ? old !== now : !sameValue(old, now);
 	});
 
-	const more = changed.length - namesShown;
-	return `${changed.slice(0, namesShown).join(", ")}${more > 0 ? ` and ${more} more` : ""} changed`;
+	const more = changed.length - loggedNamesMax;
+	return `${changed.slice(0, loggedNamesMax).join(", ")}${more > 0 ? ` and ${more} more` : ""} changed`;
 }
 
 function sameValue(a: Value, b: Value): boolean {
@@ -233,7 +233,7 @@ function sameValue(a: Value, b: Value): boolean {
 }
 
 /** Returns the responses in the order of the sources, skipping sources that have not responded yet. */
-export function answeredSources(
+export function orderedResponses(
 	sources: readonly Source[],
 	responses: ReadonlyMap<string, SourceResponse>,
 ): readonly SourceResponse[] {

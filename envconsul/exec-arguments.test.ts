@@ -2,16 +2,16 @@ import { spawnSync } from "node:child_process";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Value } from "./environment.ts";
-import { execution } from "./exec-arguments.ts";
+import { buildExecution } from "./exec-arguments.ts";
 
 /** Starts a program and returns the environment that it actually receives. */
-function environmentOf(variables: ReadonlyMap<string, Value>, args: readonly string[] = []) {
+function captureEnvironment(variables: ReadonlyMap<string, Value>, args: readonly string[] = []) {
 	const script = 'process.stdout.write(require("fs").readFileSync("/proc/self/environ"))';
 	const {
 		file,
 		args: all,
 		env,
-	} = execution(process.execPath, ["-e", script, ...args], variables, () => "/usr/bin/env");
+	} = buildExecution(process.execPath, ["-e", script, ...args], variables, () => "/usr/bin/env");
 	const { stdout, status } = spawnSync(file, all, { env });
 	expect(status).toBe(0);
 	const entries = stdout
@@ -27,7 +27,7 @@ function environmentOf(variables: ReadonlyMap<string, Value>, args: readonly str
 }
 
 test("passes text directly", () => {
-	expect(execution("/bin/x", ["a b"], new Map([["k/1", "v"]]), () => "env")).toEqual({
+	expect(buildExecution("/bin/x", ["a b"], new Map([["k/1", "v"]]), () => "env")).toEqual({
 		file: "/bin/x",
 		args: ["a b"],
 		env: { "k/1": "v" },
@@ -36,7 +36,7 @@ test("passes text directly", () => {
 
 test.runIf(process.platform === "linux")("passes bytes that are not UTF-8, together with all other variables", () => {
 	const bytes = Buffer.from([0xff, 0xfe, 0x27, 0x22, 0x5c, 0x25, 0x24, 0x0a, 0x0a]);
-	const seen = environmentOf(
+	const seen = captureEnvironment(
 		new Map<string, Value>([
 			["b", bytes],
 			["db/host", "h é\n"],
@@ -58,7 +58,7 @@ test.runIf(process.platform === "linux")("passes all bytes except NUL", () => {
 	fc.assert(
 		fc.property(fc.uint8Array({ min: 1, maxLength: 40 }), (bytes) => {
 			const value = Buffer.from([0xff, ...bytes]);
-			expect(environmentOf(new Map([["b", value]])).get("b")).toEqual(value);
+			expect(captureEnvironment(new Map([["b", value]])).get("b")).toEqual(value);
 		}),
 		{ numRuns: 5 },
 	);

@@ -19,7 +19,7 @@ const shellName = /^[A-Za-z_]\w*$/;
  *
  * `findEnv` returns the path of the `env` program.
  */
-export function execution(
+export function buildExecution(
 	file: string,
 	args: readonly string[],
 	variables: Variables,
@@ -42,7 +42,7 @@ export function execution(
 
 	const script = [
 		...assignments.map(([name, value], index) => `v${index}=$(printf '${octal(name)}=${octal(value)}x')`),
-		`exec ${quoted(findEnv())} ${assignments.map((_, index) => `"\${v${index}%x}"`).join(" ")} "$@"`,
+		`exec ${quoteForShell(findEnv())} ${assignments.map((_, index) => `"\${v${index}%x}"`).join(" ")} "$@"`,
 	].join("\n");
 	return { file: "/bin/sh", args: ["-c", script, "sh", file, ...args], env: texts };
 }
@@ -52,6 +52,6 @@ function octal(value: Value): string {
 	return Array.from(Buffer.from(value), (byte) => `\\${byte.toString(8).padStart(3, "0")}`).join("");
 }
 
-function quoted(word: string): string {
+function quoteForShell(word: string): string {
 	return `'${word.replaceAll("'", "'\\''")}'`;
 }

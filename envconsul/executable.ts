@@ -29,12 +29,12 @@ export function findExecutable(name: string, path: string | undefined, platform 
  * PATHEXT.
  */
 function findOnWindows(name: string, path: string | undefined): string {
-	const endings = ["", ...(process.env["PATHEXT"] ?? ".COM;.EXE;.BAT;.CMD").split(";")];
+	const extensions = ["", ...(process.env["PATHEXT"] ?? ".COM;.EXE;.BAT;.CMD").split(";")];
 	const dirs = /[\\/]/.test(name) ? [""] : [".", ...(path ?? "").split(delimiter)];
 
 	for (const dir of dirs) {
-		for (const ending of endings) {
-			const file = dir === "" ? name + ending : join(dir, name + ending);
+		for (const extension of extensions) {
+			const file = dir === "" ? name + extension : join(dir, name + extension);
 			if (/\.[^\\/.]+$/.test(file) && existsSync(file)) return file;
 		}
 	}

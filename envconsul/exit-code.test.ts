@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { DiscoError } from "../lib/errors.ts";
-import { exitCodeOfChild, exitCodeOfError } from "./exit-code.ts";
+import { exitCodeForChild, exitCodeForError } from "./exit-code.ts";
 
 test.each<[string, number]>([
 	["FLAG_UNKNOWN", 13],
@@ -10,15 +10,15 @@ test.each<[string, number]>([
 	["AGENT_UNREACHABLE", 14],
 	["TEMPLATE_INVALID", 14],
 ])("%s ends with %i", (code, expected) => {
-	expect(exitCodeOfError(new DiscoError(code, "x"))).toBe(expected);
+	expect(exitCodeForError(new DiscoError(code, "x"))).toBe(expected);
 });
 
 test("unknown errors end with 11", () => {
-	expect(exitCodeOfError(new Error("bug"))).toBe(11);
+	expect(exitCodeForError(new Error("bug"))).toBe(11);
 });
 
 test("returns the child's code; for a signal that of a shell, or with -compat that of envconsul", () => {
-	expect(exitCodeOfChild({ code: 7, signal: null }, false)).toBe(7);
-	expect(exitCodeOfChild({ code: null, signal: "SIGKILL" }, false)).toBe(137);
-	expect(exitCodeOfChild({ code: null, signal: "SIGKILL" }, true)).toBe(255);
+	expect(exitCodeForChild({ code: 7, signal: null }, false)).toBe(7);
+	expect(exitCodeForChild({ code: null, signal: "SIGKILL" }, false)).toBe(137);
+	expect(exitCodeForChild({ code: null, signal: "SIGKILL" }, true)).toBe(255);
 });

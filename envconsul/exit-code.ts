@@ -6,7 +6,7 @@ import { signalNumber } from "./signal-name.ts";
 export const exitCode = { general: 11, interrupted: 12, options: 13, runner: 14, configuration: 15 } as const;
 
 /** Returns the exit code for a fatal error. */
-export function exitCodeOfError(thrown: unknown): number {
+export function exitCodeForError(thrown: unknown): number {
 	if (!(thrown instanceof DiscoError)) return exitCode.general;
 	if (thrown.code.startsWith("FLAG_")) return exitCode.options;
 	if (thrown.code.startsWith("CONFIG_")) return exitCode.configuration;
@@ -19,7 +19,7 @@ export function exitCodeOfError(thrown: unknown): number {
  * Returns the exit code to use after the child has exited. If a signal killed it, that is 128 plus the signal number,
  * as in shells (in compat mode it is always 255, as in envconsul).
  */
-export function exitCodeOfChild(end: ChildEnd, compat: boolean): number {
+export function exitCodeForChild(end: ChildEnd, compat: boolean): number {
 	if (end.signal === null) return end.code ?? exitCode.general;
 	return compat ? 255 : 128 + signalNumber(end.signal);
 }

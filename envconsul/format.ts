@@ -27,26 +27,26 @@ const dockerLineBytesMax = 65_000;
  * Error: `VARIABLE_NOT_WRITABLE`, with the variable's name in its message.
  */
 export function formatVariables(variables: Variables, format: VariableFormat): Buffer {
-	for (const [name, value] of variables) refuseNul(name, value);
+	for (const [name, value] of variables) rejectNulBytes(name, value);
 
 	if (format === "json") {
-		const entries = [...variables].map(([name, value]) => [name, text(name, value, format)] as const);
+		const entries = [...variables].map(([name, value]) => [name, requireText(name, value, format)] as const);
 		// Unlike assignment, `Object.fromEntries` also handles a variable named __proto__.
 		return Buffer.from(`${JSON.stringify(Object.fromEntries(entries), null, "\t")}\n`);
 	}
 
 	const lines: Uint8Array[] = [];
 	for (const [name, value] of variables) {
-		const problem = problemOfName(name, format);
-		if (problem !== undefined) throw refusal(name, format, problem);
+		const problem = findNameProblem(name, format);
+		if (problem !== undefined) throw notWritableError(name, format, problem);
 
 		if (format === "shell") {
-			lines.push(Buffer.from(`export ${name}=`), shellWord(value), Buffer.from("\n"));
+			lines.push(Buffer.from(`export ${name}=`), quoteForShell(value), Buffer.from("\n"));
 			continue;
 		}
 
-		const line = writers[format](name, text(name, value, format));
-		if (typeof line !== "string") throw refusal(name, format, line.refused);
+		const line = writers[format](name, requireText(name, value, format));
+		if (typeof line !== "string") throw notWritableError(name, format, line.refused);
 		lines.push(Buffer.from(`${line}\n`));
 	}
 
@@ -75,7 +75,7 @@ const writers: Readonly<Record<Exclude<VariableFormat, "json" | "shell">, LineWr
  * Returns what is wrong with a name, if anything. Docker treats everything before the first equals sign as the name,
  * but does not allow spaces. The other formats must follow shell rules, because shells read them too.
  */
-function problemOfName(name: string, format: VariableFormat): string | undefined {
+function findNameProblem(name: string, format: VariableFormat): string | undefined {
 	if (/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) return undefined;
 	if (format === "docker")
 		return /[\s=]|^#/.test(name) ? "its name contains whitespace, = or #; use -sanitize" : undefined;
@@ -84,18 +84,18 @@ function problemOfName(name: string, format: VariableFormat): string | undefined
 }
 
 /** Wraps a value in single quotes, inside which only the single quote itself needs escaping. */
-function shellWord(value: Value): Uint8Array {
+function quoteForShell(value: Value): Uint8Array {
 	// latin1 maps every byte to one character and back.
 	const bytes = Buffer.from(value).toString("latin1");
 	return Buffer.from(`'${bytes.replaceAll("'", "'\\''")}'`, "latin1");
 }
 
-function text(name: string, value: Value, format: VariableFormat): string {
+function requireText(name: string, value: Value, format: VariableFormat): string {
 	if (typeof value === "string") return value;
-	throw refusal(name, format, "it is not UTF-8 text; use -format shell");
+	throw notWritableError(name, format, "it is not UTF-8 text; use -format shell");
 }
 
-function refuseNul(name: string, value: Value): void {
+function rejectNulBytes(name: string, value: Value): void {
 	if (!name.includes("\0") && !(typeof value === "string" ? value.includes("\0") : value.includes(0))) return;
 	throw new DiscoError(
 		"VARIABLE_NOT_WRITABLE",
@@ -103,7 +103,7 @@ function refuseNul(name: string, value: Value): void {
 	);
 }
 
-function refusal(name: string, format: VariableFormat, reason: string): DiscoError {
+function notWritableError(name: string, format: VariableFormat, reason: string): DiscoError {
 	return new DiscoError(
 		"VARIABLE_NOT_WRITABLE",
 		`variable ${JSON.stringify(name)} cannot be written as ${format}: ${reason}`,

@@ -1,5 +1,5 @@
 import {
-	familiesOf,
+	buildMetricFamilies,
 	type MetricFamily,
 	type MetricTable,
 	processMetrics,
@@ -35,9 +35,9 @@ export interface EnvStatus {
 	readonly counts: { readonly starts: number; readonly notifications: number; readonly refused: number };
 }
 
-export function envFamilies({ isReady, isRunning, expiries, counts }: EnvStatus): readonly MetricFamily[] {
+export function envMetricFamilies({ isReady, isRunning, expiries, counts }: EnvStatus): readonly MetricFamily[] {
 	return [
-		...familiesOf(envMetrics, {
+		...buildMetricFamilies(envMetrics, {
 			disco_env_command_running: Number(isRunning),
 			disco_env_notifications_total: counts.notifications,
 			disco_env_ready: Number(isReady),
@@ -48,6 +48,6 @@ export function envFamilies({ isReady, isRunning, expiries, counts }: EnvStatus)
 			})),
 			disco_env_starts_total: counts.starts,
 		}),
-		...familiesOf(processMetrics, processReadings()),
+		...buildMetricFamilies(processMetrics, processReadings()),
 	];
 }

@@ -5,7 +5,7 @@ import type { Config } from "./config.ts";
 import { sameVariables, type Variables } from "./environment.ts";
 import { formatVariables } from "./format.ts";
 import type { VariablesFile } from "./variables-file.ts";
-import { isCached, type Wanted } from "./wanted.ts";
+import { isCached, type WantedVariables } from "./wanted.ts";
 
 /** A file that has been written, but whose `-on-change` command has not succeeded yet. */
 interface Trial {
@@ -33,7 +33,7 @@ export class Outputs {
 	}
 
 	/** Writes the file and the cache, each only if its content has changed since it was last written. */
-	async write(wanted: Wanted, config: Config): Promise<void> {
+	async write(wanted: WantedVariables, config: Config): Promise<void> {
 		await this.#writeFile(wanted, config, false);
 		await this.#writeCache(wanted, config);
 	}
@@ -42,7 +42,7 @@ export class Outputs {
 	 * Writes the file, but defers the cache until the commit, so that the cache never holds a value that made the command
 	 * fail.
 	 */
-	async writeOnTrial(wanted: Wanted, config: Config): Promise<Trial> {
+	async writeOnTrial(wanted: WantedVariables, config: Config): Promise<Trial> {
 		const file = await this.#open(config);
 		const previous = file?.read();
 		await this.#writeFile(wanted, config, true);
@@ -65,7 +65,7 @@ export class Outputs {
 	 * Returns the record that stores a command's attempts with these variables, or undefined if there is no regular file
 	 * to keep it next to.
 	 */
-	async attemptsFor(command: string, { forFile }: Wanted, config: Config) {
+	async attemptsFor(command: string, { forFile }: WantedVariables, config: Config) {
 		const file = await this.#open(config);
 		if (file === undefined || config.file === undefined || file.isStream()) return undefined;
 
@@ -77,7 +77,7 @@ export class Outputs {
 	 * Compares the file that an earlier run left behind with the wanted content. The file also counts as outdated if its
 	 * command never succeeded.
 	 */
-	async compare({ forFile }: Wanted, config: Config): Promise<"missing" | "outdated" | "current"> {
+	async compare({ forFile }: WantedVariables, config: Config): Promise<"missing" | "outdated" | "current"> {
 		const file = await this.#open(config);
 		if (file === undefined || config.file === undefined) return "current";
 
@@ -95,7 +95,7 @@ export class Outputs {
 		return this.#file;
 	}
 
-	async #writeFile({ forFile }: Wanted, config: Config, isPending: boolean): Promise<void> {
+	async #writeFile({ forFile }: WantedVariables, config: Config, isPending: boolean): Promise<void> {
 		if (config.file === undefined) return;
 		const { path, format } = config.file;
 
@@ -111,7 +111,7 @@ export class Outputs {
 		this.#written = { path, content };
 	}
 
-	async #writeCache({ sources: variables }: Wanted, config: Config): Promise<void> {
+	async #writeCache({ sources: variables }: WantedVariables, config: Config): Promise<void> {
 		const path = config.cachePath;
 		if (path === undefined || variables === undefined) return;
 		if (this.#cached?.path === path && sameVariables(this.#cached.variables, variables)) return;

@@ -8,23 +8,23 @@ import { textOrBytes, type Value, type Variables } from "./environment.ts";
  * environment of process 1 is used instead, because shells drop variables whose names they consider invalid.
  */
 export function ownVariables(): Variables {
-	const own = allVariables(isProcessOne() && process.pid !== 1 ? "1" : "self");
+	const own = readVariables(isProcessOne() && process.pid !== 1 ? "1" : "self");
 	own.delete(reaperMark);
 	return own;
 }
 
-function allVariables(of: "self" | "1"): Map<string, Value> {
+function readVariables(pid: "self" | "1"): Map<string, Value> {
 	const variables = new Map<string, Value>();
 	for (const [name, value] of Object.entries(process.env)) variables.set(name, value ?? "");
 
-	const damaged = [...variables.values()].some((value) => (value as string).includes("\ufffd"));
-	return (damaged || of === "1" ? rawVariables(of) : undefined) ?? variables;
+	const hasInvalidUtf8 = [...variables.values()].some((value) => (value as string).includes("\ufffd"));
+	return (hasInvalidUtf8 || pid === "1" ? readRawVariables(pid) : undefined) ?? variables;
 }
 
-function rawVariables(of: "self" | "1"): Map<string, Value> | undefined {
+function readRawVariables(pid: "self" | "1"): Map<string, Value> | undefined {
 	try {
 		const variables = new Map<string, Value>();
-		for (const entry of readFileSync(`/proc/${of}/environ`, "latin1").split("\0")) {
+		for (const entry of readFileSync(`/proc/${pid}/environ`, "latin1").split("\0")) {
 			const equals = entry.indexOf("=");
 			if (equals < 1) continue;
 			const name = Buffer.from(entry.slice(0, equals), "latin1").toString("utf8");

@@ -10,14 +10,14 @@ import { onSignal } from "../lib/process/terminal-signals.ts";
 import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { type CommandLine, parseCommandLine, usage } from "./command-line.ts";
 import { type Config, configFrom, mergeLayers } from "./config.ts";
-import { exitCode, exitCodeOfError } from "./exit-code.ts";
+import { exitCode, exitCodeForError } from "./exit-code.ts";
 import { findMistakes } from "./mistakes.ts";
 import { ownVariables } from "./own-variables.ts";
-import { type Runner, run } from "./runner.ts";
+import { type Runner, startRunner } from "./runner.ts";
 import { forwardedSignals } from "./signal-name.ts";
 
 /** Runs disco-env with the given arguments and returns the exit code. */
-export async function program(args: readonly string[]): Promise<number> {
+export async function runProgram(args: readonly string[]): Promise<number> {
 	try {
 		const commandLine = parseCommandLine(args, parseBool(process.env["DISCO_COMPAT"] ?? "") ?? false);
 		if (commandLine.action === "help") {
@@ -31,18 +31,18 @@ export async function program(args: readonly string[]): Promise<number> {
 			return 0;
 		}
 
-		return await runUntilEnd(commandLine);
+		return await runUntilExit(commandLine);
 	} catch (error) {
-		sayError(errorMessage(error));
-		return exitCodeOfError(error);
+		printError(errorMessage(error));
+		return exitCodeForError(error);
 	}
 }
 
-async function runUntilEnd(commandLine: CommandLine): Promise<number> {
+async function runUntilExit(commandLine: CommandLine): Promise<number> {
 	const { config, warnings } = await readConfig(commandLine);
 
-	const syslog = config.syslog && openSyslog(config.syslog.facility, sayError, config.syslog.name);
-	const lines = createLogger({
+	const syslog = config.syslog && openSyslog(config.syslog.facility, printError, config.syslog.name);
+	const baseLogger = createLogger({
 		level: config.logLevel,
 		format: config.logFormat,
 		clock: nodeClock,
@@ -54,7 +54,7 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 	});
 
 	const random = { next: Math.random };
-	const secrets = new ProcessSecrets(config.secrets, { clock: nodeClock, random, log: lines, variables: process.env });
+	const secrets = new ProcessSecrets(config.secrets, { clock: nodeClock, random, log: baseLogger, variables: process.env });
 	const logger = secrets.log;
 
 	for (const warning of warnings) logger.warn(warning);
@@ -63,7 +63,7 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 	const closePidFile = openPidFile(config.pidFile);
 	let stopReports = async () => {};
 	try {
-		const runner = run(config, {
+		const runner = startRunner(config, {
 			own: ownVariables(),
 			path: process.env["PATH"],
 			clock: nodeClock,
@@ -72,9 +72,9 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 			logger,
 			print: (bytes) => writeSync(1, bytes),
 			onError(message) {
-				const safe = secrets.redactor.redact(message);
-				sayError(safe);
-				syslog?.write(`${new Date().toISOString()} [ERROR] ${safe.replaceAll("\n", " ")}\n`);
+				const redacted = secrets.redactor.redact(message);
+				printError(redacted);
+				syslog?.write(`${new Date().toISOString()} [ERROR] ${redacted.replaceAll("\n", " ")}\n`);
 			},
 		});
 
@@ -88,7 +88,7 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 				logger.error(`configuration not reloaded: ${errorMessage(error)}`);
 			}
 		});
-		keepNoOrphan(runner, config.compat);
+		preventOrphanedChild(runner, config.compat);
 
 		stopReports = await startReports(config, runner, logger);
 		return await runner.finished;
@@ -107,7 +107,7 @@ async function startReports(config: Config, runner: Runner, logger: Logger): Pro
 	const isSending = (process.env["DISCO_TELEMETRY"] ?? "") !== "";
 	if (config.http === undefined && !isSending) return async () => {};
 
-	const [{ startStatusServer }, { envFamilies }, { startTelemetry }] = await Promise.all([
+	const [{ startStatusServer }, { envMetricFamilies }, { startTelemetry }] = await Promise.all([
 		import("./status-server.ts"),
 		import("./metrics.ts"),
 		import("../lib/telemetry/start.ts"),
@@ -117,7 +117,7 @@ async function startReports(config: Config, runner: Runner, logger: Logger): Pro
 		config.http === undefined ? () => {} : await startStatusServer(config.http, () => runner.status(), logger);
 	const stopTelemetry = await startTelemetry(process.env, {
 		name: "disco-env",
-		load: async () => () => envFamilies(runner.status()),
+		load: async () => () => envMetricFamilies(runner.status()),
 		clock: nodeClock,
 		logger,
 	});
@@ -175,12 +175,12 @@ function listenToSignals(runner: Runner, config: Config, reload: () => Promise<v
  * Kills the child whenever this process exits (unless by SIGKILL), except in compat mode, because envconsul leaves it
  * running. Also exits on uncaught errors.
  */
-function keepNoOrphan(runner: Runner, compat: boolean): void {
+function preventOrphanedChild(runner: Runner, compat: boolean): void {
 	if (!compat) process.on("exit", () => runner.killChild());
 
 	for (const event of ["uncaughtException", "unhandledRejection"] as const) {
 		process.on(event, (error: unknown) => {
-			sayError(`internal error: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
+			printError(`internal error: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
 			process.exit(exitCode.general);
 		});
 	}
@@ -197,6 +197,6 @@ function openPidFile(path: string | undefined): () => void {
 	return () => rmSync(path, { force: true });
 }
 
-function sayError(message: string): void {
+function printError(message: string): void {
 	process.stderr.write(`disco-env: ${message.replaceAll("\n", " ")}\n`);
 }

@@ -16,15 +16,15 @@ export interface ReadyProbe {
 /** Delays between attempts. The first one is short, because most commands are ready immediately. */
 const retryDelay = { firstMs: 25, maxMs: 400 };
 /** Timeout of one attempt. */
-const attemptMs = 5_000;
+const attemptTimeoutMs = 5_000;
 
 /**
  * Parses `http://[HOST]:PORT/PATH`, `https://...` or `tcp://[HOST]:PORT`. The default host is 127.0.0.1. Error:
  * `CONFIG_READY_INVALID`.
  */
 export function parseReadyProbe(text: string): ReadyProbe {
-	const filled = text.replace(/^(https?|tcp):\/\/:/, "$1://127.0.0.1:");
-	const url = URL.canParse(filled) ? new URL(filled) : undefined;
+	const withHost = text.replace(/^(https?|tcp):\/\/:/, "$1://127.0.0.1:");
+	const url = URL.canParse(withHost) ? new URL(withHost) : undefined;
 	const port = Number(url?.port || (url?.protocol === "https:" ? 443 : url?.protocol === "http:" ? 80 : 0));
 
 	if (url === undefined || !/^(?:https?|tcp):$/.test(url.protocol) || url.hostname === "" || port === 0) {
@@ -38,7 +38,7 @@ export function parseReadyProbe(text: string): ReadyProbe {
 		kind: url.protocol === "tcp:" ? "tcp" : "http",
 		host: url.hostname.replace(/^\[|\]$/g, ""),
 		port,
-		url: filled,
+		url: withHost,
 	};
 }
 
@@ -46,7 +46,7 @@ export function parseReadyProbe(text: string): ReadyProbe {
  * Retries the probe until it gets a 2xx response (or, for TCP, a connection), and then returns true. Returns false
  * after `timeoutMs`, or when `signal` is aborted.
  */
-export async function untilReady(
+export async function waitUntilReady(
 	probe: ReadyProbe,
 	{ timeoutMs, clock, signal }: { readonly timeoutMs: number; readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<boolean> {
@@ -54,17 +54,17 @@ export async function untilReady(
 	const backoff = new Backoff(retryDelay);
 
 	while (!signal.aborted) {
-		const restMs = deadlineMs - clock.monotonicMs();
-		if (restMs <= 0) return false;
+		const remainingMs = deadlineMs - clock.monotonicMs();
+		if (remainingMs <= 0) return false;
 
-		const runProbe = probe.kind === "tcp" ? connects : responses;
-		if (await runProbe(probe, Math.min(restMs, attemptMs))) return !signal.aborted;
+		const runProbe = probe.kind === "tcp" ? probeTcp : probeHttp;
+		if (await runProbe(probe, Math.min(remainingMs, attemptTimeoutMs))) return !signal.aborted;
 		await backoff.wait(clock, signal);
 	}
 	return false;
 }
 
-function connects(probe: ReadyProbe, timeoutMs: number): Promise<boolean> {
+function probeTcp(probe: ReadyProbe, timeoutMs: number): Promise<boolean> {
 	return new Promise((resolve) => {
 		const socket = connect({ host: probe.host, port: probe.port, timeout: timeoutMs });
 		const end = (ready: boolean) => {
@@ -76,7 +76,7 @@ function connects(probe: ReadyProbe, timeoutMs: number): Promise<boolean> {
 	});
 }
 
-async function responses(probe: ReadyProbe, timeoutMs: number): Promise<boolean> {
+async function probeHttp(probe: ReadyProbe, timeoutMs: number): Promise<boolean> {
 	// `node:https` is loaded lazily, because that takes about 15 ms. The certificate is not verified, because the probe
 	// only tests whether the child responds.
 	const request = probe.url.startsWith("https:")
@@ -84,9 +84,9 @@ async function responses(probe: ReadyProbe, timeoutMs: number): Promise<boolean>
 		: get(probe.url, { agent: false });
 
 	return new Promise((resolve) => {
-		const late = setTimeout(() => request.destroy(new Error("timeout")), timeoutMs);
+		const timer = setTimeout(() => request.destroy(new Error("timeout")), timeoutMs);
 		const end = (ready: boolean) => {
-			clearTimeout(late);
+			clearTimeout(timer);
 			request.destroy();
 			resolve(ready);
 		};

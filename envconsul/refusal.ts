@@ -9,7 +9,7 @@ import { sameVariables, type Variables } from "./environment.ts";
  */
 const valueErrors: ReadonlySet<string | undefined> = new Set(["VARIABLE_UNUSABLE", "VARIABLE_NOT_WRITABLE"]);
 
-interface Refused {
+interface RefusedChange {
 	readonly variables: Variables;
 	readonly reason: string;
 	readonly attempts: CommandAttempts;
@@ -21,7 +21,7 @@ interface Refused {
  */
 export class Refusal {
 	readonly #clock: Clock;
-	#refused: Refused | undefined;
+	#refused: RefusedChange | undefined;
 	#timer: Timer | undefined;
 
 	constructor(clock: Clock) {
@@ -49,7 +49,7 @@ export class Refusal {
 		this.#refused = undefined;
 	}
 
-	#matching(variables: Variables | undefined): Refused | undefined {
+	#matching(variables: Variables | undefined): RefusedChange | undefined {
 		const refused = this.#refused;
 		return refused && variables && sameVariables(refused.variables, variables) ? refused : undefined;
 	}

@@ -4,7 +4,7 @@ import { errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import type { Child } from "./child.ts";
 import type { Config } from "./config.ts";
-import { untilReady } from "./ready.ts";
+import { waitUntilReady } from "./ready.ts";
 import { takeTurn } from "./rolling.ts";
 
 /** The period during which this program may restart its child while other programs wait. */
@@ -28,9 +28,9 @@ export interface Restarts {
 	close(): Promise<void>;
 }
 
-const closeMs = 3_000;
+const closeTimeoutMs = 3_000;
 
-const always: RestartTurn = {
+const uncoordinatedTurn: RestartTurn = {
 	isAborted: async () => false,
 	awaitReady: async () => {},
 	recordFailure: async () => {},
@@ -39,16 +39,16 @@ const always: RestartTurn = {
 
 export function createRestarts(clock: Clock, logger: Logger): Restarts {
 	const closing = new AbortController();
-	let current: Promise<void> = Promise.resolve();
+	let turnEnded: Promise<void> = Promise.resolve();
 	let settled: Promise<void> = Promise.resolve();
 
-	const rollingTurn = async (
+	const takeRollingTurn = async (
 		config: Config,
 		rolling: NonNullable<Config["rolling"]>,
 		due: AbortSignal,
 	): Promise<RestartTurn> => {
 		let resolveTurnEnded: () => void = () => {};
-		current = new Promise((resolve) => {
+		turnEnded = new Promise((resolve) => {
 			resolveTurnEnded = resolve;
 		});
 
@@ -78,7 +78,7 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 			}
 		};
 
-		const wait = async (version: string, child: Child | undefined) => {
+		const awaitReadiness = async (version: string, child: Child | undefined) => {
 			const probe = rolling.ready;
 			if (turn === undefined || probe === undefined) return;
 
@@ -88,7 +88,7 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 			closing.signal.addEventListener("abort", abort, { once: true });
 
 			const signal = ended.signal;
-			const isReady = await untilReady(probe, { timeoutMs: rolling.readyTimeoutMs, clock, signal });
+			const isReady = await waitUntilReady(probe, { timeoutMs: rolling.readyTimeoutMs, clock, signal });
 			closing.signal.removeEventListener("abort", abort);
 
 			if (!isReady && !closing.signal.aborted) await recordFailure(version, "not ready after the restart");
@@ -104,7 +104,7 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 				}
 			},
 			awaitReady(version, child) {
-				settled = wait(version, child);
+				settled = awaitReadiness(version, child);
 				return settled;
 			},
 			recordFailure: (version) => recordFailure(version, "the -on-change command failed"),
@@ -118,12 +118,12 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 
 	return {
 		turn: async ({ rolling, ...config }, due) =>
-			rolling === undefined ? always : rollingTurn({ ...config, rolling }, rolling, due),
+			rolling === undefined ? uncoordinatedTurn : takeRollingTurn({ ...config, rolling }, rolling, due),
 		settling: () => settled,
 		async close() {
 			closing.abort();
 			const timeout = new AbortController();
-			await Promise.race([current, pause(closeMs, clock, timeout.signal)]);
+			await Promise.race([turnEnded, pause(closeTimeoutMs, clock, timeout.signal)]);
 			timeout.abort();
 		},
 	};

@@ -59,7 +59,7 @@ export async function takeTurn(options: {
 				signal,
 				tell: (text) => logger.info(text, { lock: config.lock }),
 			});
-			if (held !== undefined) return turnWith(held, client, config.lock, config.abortAfter);
+			if (held !== undefined) return createTurn(held, client, config.lock, config.abortAfter);
 		} catch (error) {
 			if (signal.aborted) break;
 			logger.warn(`restart-lock ${config.lock}: ${errorMessage(error)}; retrying`);
@@ -70,7 +70,7 @@ export async function takeTurn(options: {
 	return undefined;
 }
 
-function turnWith(held: HeldLock, client: Client, lock: string, abortAfter: number): Turn {
+function createTurn(held: HeldLock, client: Client, lock: string, abortAfter: number): Turn {
 	const key = `${lock}/.waves`;
 	const read = async (): Promise<{ readonly waves: readonly Wave[]; readonly cas: number }> => {
 		const pair = (await client.kv.get(key, { consistency: "consistent" })).value;

@@ -8,14 +8,14 @@ import { ChangeCommand } from "./change-command.ts";
 import { type Child, checkStart, commandInvocation, startChild } from "./child.ts";
 import type { Command, Config } from "./config.ts";
 import { sameVariables, type Variables } from "./environment.ts";
-import { exitCode, exitCodeOfChild, exitCodeOfError } from "./exit-code.ts";
+import { exitCode, exitCodeForChild, exitCodeForError } from "./exit-code.ts";
 import { LeaseDeadline } from "./lease-deadline.ts";
 import type { EnvStatus } from "./metrics.ts";
 import { Outputs } from "./outputs.ts";
 import { Refusal } from "./refusal.ts";
 import { createRestarts, type Restarts, type RestartTurn } from "./restarts.ts";
 import { openSession, type Session } from "./session.ts";
-import { type Wanted, type WantedSource, wantedFrom } from "./wanted.ts";
+import { type WantedVariables, type ComputeWanted, createComputeWanted } from "./wanted.ts";
 
 export interface RunnerOptions {
 	/** disco-env's own environment. */
@@ -51,14 +51,14 @@ export interface Runner {
 /**
  * Starts the child once every source has responded, restarts it when the variables change, and finishes when it exits.
  */
-export function run(first: Config, options: RunnerOptions): Runner {
-	return new ChildRunner(first, options);
+export function startRunner(config: Config, options: RunnerOptions): Runner {
+	return new ChildRunner(config, options);
 }
 
 class ChildRunner implements Runner {
 	readonly finished: Promise<number>;
 	readonly #options: RunnerOptions;
-	readonly #wantedNow: WantedSource;
+	readonly #computeWanted: ComputeWanted;
 	readonly #outputs: Outputs;
 	readonly #restarts: Restarts;
 	readonly #changeCommand: ChangeCommand;
@@ -76,7 +76,7 @@ class ChildRunner implements Runner {
 	/** Whether SIGTERM was forwarded to the child. A change must not restart it while it is shutting down. */
 	#isTerminating = false;
 	/** The exit code, once disco-env has decided to exit. Nothing is started after that. */
-	#endCode: number | undefined;
+	#exitCode: number | undefined;
 	#resolveFinished: (code: number) => void = () => {};
 
 	constructor(config: Config, options: RunnerOptions) {
@@ -84,7 +84,7 @@ class ChildRunner implements Runner {
 		this.#options = options;
 		this.#config = config;
 
-		this.#wantedNow = wantedFrom(options.own, logger);
+		this.#computeWanted = createComputeWanted(options.own, logger);
 		this.#outputs = new Outputs(logger, options.print);
 		this.#restarts = createRestarts(clock, logger);
 		this.#changeCommand = new ChangeCommand({ ...options, outputs: this.#outputs });
@@ -98,11 +98,11 @@ class ChildRunner implements Runner {
 			this.#resolveFinished = resolve;
 		});
 
-		this.#follow(config);
+		this.#watchSources(config);
 	}
 
 	/** Starts watching the sources of a configuration, and stops watching the previous ones. */
-	#follow(config: Config): void {
+	#watchSources(config: Config): void {
 		const { clock, random, logger, secrets } = this.#options;
 		secrets.keepToken();
 
@@ -125,8 +125,8 @@ class ChildRunner implements Runner {
 		this.#config = config;
 	}
 
-	#wanted(): Wanted | undefined {
-		return this.#wantedNow(this.#session, this.#config);
+	#wanted(): WantedVariables | undefined {
+		return this.#computeWanted(this.#session, this.#config);
 	}
 
 	/** Returns whether the current variables are known and must be applied. */
@@ -141,7 +141,7 @@ class ChildRunner implements Runner {
 
 		this.#isUpdating = true;
 		try {
-			while (this.#endCode === undefined && this.#isOutdated()) {
+			while (this.#exitCode === undefined && this.#isOutdated()) {
 				if (!(await this.#applyNext())) break;
 			}
 			if (this.#deadline.signal.aborted) this.#deadline.clear();
@@ -155,7 +155,7 @@ class ChildRunner implements Runner {
 	/** Applies the current variables once. Returns false if there is nothing more to do. */
 	async #applyNext(): Promise<boolean> {
 		const config = this.#config;
-		if (this.#child !== undefined) return this.#change(this.#child);
+		if (this.#child !== undefined) return this.#applyChange(this.#child);
 		if (config.command !== undefined || config.onChange.kind !== "exec") return this.#begin();
 
 		const next = this.#wanted();
@@ -167,7 +167,7 @@ class ChildRunner implements Runner {
 
 		// Like the first start of a child, the first write of the file does not wait for the lock.
 		if (file === "missing") await this.#runChangeCommand(config.onChange.command, next);
-		else await this.#change(undefined);
+		else await this.#applyChange(undefined);
 
 		if (config.once) this.#finish(this.#variables.last === undefined ? exitCode.runner : 0);
 		return true;
@@ -189,7 +189,7 @@ class ChildRunner implements Runner {
 	 * Starts the replacement for a stopped child. `checked` has passed all checks under `config`, and has already been
 	 * written to the files.
 	 */
-	async #resume(checked: Wanted, config: Config): Promise<void> {
+	async #resume(checked: WantedVariables, config: Config): Promise<void> {
 		// Include changes that arrived while the old process was stopping, unless they would leave us without a child.
 		const newest = this.#wanted();
 		const isUsable = newest !== undefined && this.#canStart(newest, undefined) && (await this.#rewrite(newest));
@@ -201,12 +201,12 @@ class ChildRunner implements Runner {
 	}
 
 	/** Starts the child with variables that are already in the files. Returns false if there is nothing more to do. */
-	async #activate(next: Wanted, config: Config): Promise<boolean> {
+	async #activate(next: WantedVariables, config: Config): Promise<boolean> {
 		this.#variables.apply(next);
 		this.#refusal.clear();
 		this.#deadline.clear();
 
-		if (this.#endCode !== undefined) return false;
+		if (this.#exitCode !== undefined) return false;
 		if (config.command !== undefined) await this.#start(config.command, next.child);
 		else if (config.once) this.#finish(0);
 
@@ -225,30 +225,30 @@ class ChildRunner implements Runner {
 		this.#counts.starts++;
 		logger.info(`started ${programName(command)}`, { pid: child.program.pid });
 		void child.ended.then(async (end) => {
-			if (this.#isRestarting || this.#endCode !== undefined) return;
+			if (this.#isRestarting || this.#exitCode !== undefined) return;
 			await this.#restarts.settling();
-			if (this.#endCode !== undefined) return;
+			if (this.#exitCode !== undefined) return;
 
 			// Forget the child, so that daemons it deliberately left running survive `killChild`.
 			this.#child = undefined;
 			logger.info(`exiting because ${programName(command)} exited with ${end.signal ?? `status ${end.code}`}`);
-			this.#finish(exitCodeOfChild(end, compat));
+			this.#finish(exitCodeForChild(end, compat));
 		});
-		if (this.#endCode !== undefined) await this.#stopChild(child, this.#endCode);
+		if (this.#exitCode !== undefined) await this.#stopChild(child, this.#exitCode);
 	}
 
 	/**
 	 * Applies changed variables to a running application when it is our turn. Returns false if there is nothing more to
 	 * do.
 	 */
-	async #change(child: Child | undefined): Promise<boolean> {
+	async #applyChange(child: Child | undefined): Promise<boolean> {
 		const variables = this.#variables;
 		const due = this.#deadline.signal;
-		if (await this.#isEnding(child)) return false;
+		if (await this.#isShuttingDown(child)) return false;
 
 		const turn = await this.#restarts.turn(this.#config, due);
 		try {
-			if (await this.#isEnding(child)) return false;
+			if (await this.#isShuttingDown(child)) return false;
 
 			// The change was reverted while other programs had their turn.
 			const next = this.#wanted();
@@ -271,10 +271,10 @@ class ChildRunner implements Runner {
 
 			const config = this.#config;
 			const reason = variables.reasonFor(next);
-			const restarts = variables.isForced || onChange.kind === "restart";
-			if ((restarts && !this.#canStart(next, child)) || !(await this.#rewrite(next))) return true;
+			const needsRestart = variables.isForced || onChange.kind === "restart";
+			if ((needsRestart && !this.#canStart(next, child)) || !(await this.#rewrite(next))) return true;
 
-			if (restarts) {
+			if (needsRestart) {
 				if (!(await this.#stopForRestart(child, reason))) return false;
 				await this.#resume(next, config);
 			} else {
@@ -296,17 +296,17 @@ class ChildRunner implements Runner {
 	 * Returns whether disco-env or its child is shutting down. A change must neither cut that short nor start a
 	 * replacement.
 	 */
-	async #isEnding(child: Child | undefined): Promise<boolean> {
+	async #isShuttingDown(child: Child | undefined): Promise<boolean> {
 		const program = child?.program;
-		const hasEnded = this.#config.compat ? program?.hasExited === true : (await program?.continues()) === false;
-		return hasEnded || this.#isTerminating || this.#endCode !== undefined;
+		const hasExited = this.#config.compat ? program?.hasExited === true : (await program?.continues()) === false;
+		return hasExited || this.#isTerminating || this.#exitCode !== undefined;
 	}
 
 	/**
 	 * Returns whether the child can be started with these variables, and rejects them if not. Compat mode skips the
 	 * check, like envconsul.
 	 */
-	#canStart(next: Wanted, running: Child | undefined): boolean {
+	#canStart(next: WantedVariables, running: Child | undefined): boolean {
 		const { command, compat } = this.#config;
 		try {
 			if (command !== undefined && !compat) checkStart(command, next.child, this.#options.path, running);
@@ -321,7 +321,7 @@ class ChildRunner implements Runner {
 	 * Applies the variables by running the `-on-change` command. The turn is held through all retries, so that a bad
 	 * value affects only one machine.
 	 */
-	async #runChangeCommand(line: string, next: Wanted, turn?: RestartTurn): Promise<void> {
+	async #runChangeCommand(line: string, next: WantedVariables, turn?: RestartTurn): Promise<void> {
 		const variables = this.#variables;
 		this.#options.logger.info(`running the -on-change command because ${variables.reasonFor(next)}`);
 		this.#counts.notifications++;
@@ -349,7 +349,7 @@ class ChildRunner implements Runner {
 		}
 	}
 
-	#refuse(next: Wanted, error: unknown): void {
+	#refuse(next: WantedVariables, error: unknown): void {
 		const variables = this.#variables;
 		const wasForced = variables.isForced;
 		variables.refuse(next);
@@ -378,7 +378,7 @@ class ChildRunner implements Runner {
 	 * Writes the files after a change. Returns false if that fails; the child then keeps running with its old variables,
 	 * and the next change is attempted as usual.
 	 */
-	async #rewrite(next: Wanted): Promise<boolean> {
+	async #rewrite(next: WantedVariables): Promise<boolean> {
 		try {
 			await this.#outputs.write(next, this.#config);
 			return true;
@@ -395,7 +395,7 @@ class ChildRunner implements Runner {
 		if (splayMs > 0) await pause(splayMs, clock);
 
 		// The child has exited on its own, or disco-env is shutting down. Both cases are handled elsewhere.
-		if (await this.#isEnding(child)) return false;
+		if (await this.#isShuttingDown(child)) return false;
 		logger.info(`restarting ${programName(this.#config.command)} because ${reason}`, { pid: child.program.pid });
 
 		this.#isRestarting = true;
@@ -405,8 +405,8 @@ class ChildRunner implements Runner {
 		this.#isRestarting = false;
 		this.#child = undefined;
 
-		if (this.#endCode !== undefined) this.#finish(this.#endCode);
-		return this.#endCode === undefined;
+		if (this.#exitCode !== undefined) this.#finish(this.#exitCode);
+		return this.#exitCode === undefined;
 	}
 
 	/** Sends the `-on-change` signal to the running child, whose environment does not change. */
@@ -423,7 +423,7 @@ class ChildRunner implements Runner {
 		if (signal === killSignal) void this.#stop(exitCode.interrupted);
 		else if (this.#child === undefined || this.#isRestarting) {
 			// In compat mode, ignore the signal and keep waiting, like envconsul.
-			const isStop = endsProcesses.has(signal) || mayMeanStop(signal, command?.killSignal);
+			const isStop = terminatingSignals.has(signal) || mayMeanStop(signal, command?.killSignal);
 			if (!compat && isStop) void this.#stop(exitCode.interrupted);
 		} else if (compat && signal === command?.killSignal) void this.#stop(127);
 		else {
@@ -433,9 +433,9 @@ class ChildRunner implements Runner {
 	}
 
 	reload(config: Config): void {
-		if (this.#endCode !== undefined) return;
+		if (this.#exitCode !== undefined) return;
 		this.#options.secrets.configure(config.secrets);
-		this.#follow(config);
+		this.#watchSources(config);
 		this.#variables.force(true);
 	}
 
@@ -457,12 +457,12 @@ class ChildRunner implements Runner {
 
 	/** Stops the command and then disco-env. A second call kills the command. */
 	async #stop(code: number): Promise<void> {
-		if (this.#endCode !== undefined) {
+		if (this.#exitCode !== undefined) {
 			this.killChild();
 			return;
 		}
 
-		this.#endCode = code;
+		this.#exitCode = code;
 		this.#session?.close();
 
 		const child = this.#child;
@@ -482,11 +482,11 @@ class ChildRunner implements Runner {
 	#fail(error: unknown): void {
 		this.#options.onError(errorMessage(error));
 		this.#child?.program.kill();
-		this.#finish(exitCodeOfError(error));
+		this.#finish(exitCodeForError(error));
 	}
 
 	#finish(code: number): void {
-		this.#endCode ??= code;
+		this.#exitCode ??= code;
 		this.#session?.close();
 		this.#deadline.clear();
 		this.#refusal.clear();
@@ -496,7 +496,7 @@ class ChildRunner implements Runner {
 }
 
 /** Signals that terminate a process unless it handles them. */
-const endsProcesses: ReadonlySet<NodeJS.Signals> = new Set(["SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP"]);
+const terminatingSignals: ReadonlySet<NodeJS.Signals> = new Set(["SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP"]);
 
 /** Returns the program's name without its arguments, which may contain secrets. */
 function programName(command: Command | undefined): string {

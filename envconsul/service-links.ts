@@ -12,7 +12,7 @@ export interface Instance {
  * a new instance does not cause a restart; otherwise the one with the lowest ID is used. Returns undefined if there are
  * no instances.
  */
-export function chooseInstance(entries: readonly ServiceEntry[], before: Instance | undefined): Instance | undefined {
+export function chooseInstance(entries: readonly ServiceEntry[], previous: Instance | undefined): Instance | undefined {
 	const instances = entries
 		.map(({ Node, Service }) => ({
 			id: `${Node.Node}/${Service.ID}`,
@@ -20,7 +20,7 @@ export function chooseInstance(entries: readonly ServiceEntry[], before: Instanc
 			port: Service.Port,
 		}))
 		.sort((a, b) => (a.id < b.id ? -1 : 1));
-	return instances.find(({ id }) => id === before?.id) ?? instances[0];
+	return instances.find(({ id }) => id === previous?.id) ?? instances[0];
 }
 
 /**

@@ -3,9 +3,9 @@ import { type Clock, createQuiescence, type Random } from "../lib/env/index.ts";
 import type { Logger } from "../lib/log/index.ts";
 import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { hiddenEntriesLog } from "../lib/tools/hidden-entries.ts";
-import { announcedState, nameOf } from "./announcement.ts";
+import { announcedState, describeSource } from "./announcement.ts";
 import type { Config } from "./config.ts";
-import { answeredSources, type SourceResponse } from "./environment.ts";
+import { orderedResponses, type SourceResponse } from "./environment.ts";
 import { watchSecrets } from "./watch-secrets.ts";
 import { type SourceWatcher, watchSources } from "./watch-sources.ts";
 
@@ -21,7 +21,7 @@ export interface Session {
 	 */
 	isDegraded(): boolean;
 	/** Returns Vault's responses, or undefined until there is one for every secret. */
-	secretAnswers(): readonly SourceResponse[] | undefined;
+	secretResponses(): readonly SourceResponse[] | undefined;
 	close(): void;
 }
 
@@ -49,7 +49,7 @@ export function openSession(options: {
 
 	const onFailure = (error: unknown) => {
 		try {
-			if (trouble && options.hasFallback()) return;
+			if (hasFailedRead && options.hasFallback()) return;
 		} catch {
 			// The original error is reported below.
 		}
@@ -70,13 +70,13 @@ export function openSession(options: {
 		...(config.once || config.compat ? {} : { tool }),
 	});
 
-	let trouble = false;
-	const answered = () => {
-		const all = answeredSources(config.sources, responses);
+	let hasFailedRead = false;
+	const allResponses = () => {
+		const all = orderedResponses(config.sources, responses);
 		return all.length > 0 && all.length === config.sources.length ? all : undefined;
 	};
 
-	const touchIfItMatters = () => {
+	const scheduleUpdateIfNeeded = () => {
 		try {
 			if (options.needsUpdate()) quiescence.touch();
 		} catch (error) {
@@ -89,14 +89,14 @@ export function openSession(options: {
 
 	const onResponse = (id: string, response: SourceResponse) => {
 		responses.set(id, response);
-		latest = { atMs: options.clock.nowMs(), cause: nameOf(response.source) };
-		touchIfItMatters();
+		latest = { atMs: options.clock.nowMs(), cause: describeSource(response.source) };
+		scheduleUpdateIfNeeded();
 	};
 
 	const onTrouble = () => {
-		if (trouble || answered() !== undefined) return;
-		trouble = true;
-		touchIfItMatters();
+		if (hasFailedRead || allResponses() !== undefined) return;
+		hasFailedRead = true;
+		scheduleUpdateIfNeeded();
 	};
 
 	const secretSources = config.sources.filter(({ kind }) => kind === "secret");
@@ -123,10 +123,10 @@ export function openSession(options: {
 	});
 
 	return {
-		responses: answered,
-		isDegraded: () => trouble && answered() === undefined,
-		secretAnswers() {
-			const all = answeredSources(secretSources, responses);
+		responses: allResponses,
+		isDegraded: () => hasFailedRead && allResponses() === undefined,
+		secretResponses() {
+			const all = orderedResponses(secretSources, responses);
 			return all.length === secretSources.length ? all : undefined;
 		},
 		close() {

@@ -142,9 +142,9 @@ export function parsePrefix(
 		throw new DiscoError("PREFIX_INVALID", `prefix "${text}" is not a path or PATH@DATACENTER`);
 	}
 
-	const given = match[1] ?? "";
-	const prefix = options.stringPrefix || given === "" || given.endsWith("/") ? given : `${given}/`;
-	const path = options.stringPrefix ? given : prefix.replace(/\/+$/, "");
+	const rawPath = match[1] ?? "";
+	const prefix = options.stringPrefix || rawPath === "" || rawPath.endsWith("/") ? rawPath : `${rawPath}/`;
+	const path = options.stringPrefix ? rawPath : prefix.replace(/\/+$/, "");
 	return {
 		kind: "prefix",
 		id: `prefix ${prefix}@${match[2] ?? ""}`,

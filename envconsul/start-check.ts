@@ -10,12 +10,12 @@ const reservedBytes = 4096;
 export function checkVariables(variables: Variables): void {
 	for (const [name, value] of variables) {
 		if (name.includes("\0") || Buffer.from(value).includes(0)) {
-			throw refusal(name, "has a NUL byte, which environment variables cannot contain");
+			throw unusableError(name, "has a NUL byte, which environment variables cannot contain");
 		}
 
-		const bytes = sizeOf(name, value);
+		const bytes = variableBytes(name, value);
 		if (process.platform === "linux" && bytes >= stringBytesMax) {
-			throw refusal(name, `is ${bytes} bytes including its name, which is too large (the limit is 128 KiB)`);
+			throw unusableError(name, `is ${bytes} bytes including its name, which is too large (the limit is 128 KiB)`);
 		}
 	}
 }
@@ -25,7 +25,7 @@ export function checkSize({ file, args, env }: Execution, variables: Variables):
 	// Values that are not UTF-8 are passed in one argument.
 	const binary = [...variables].filter(([, value]) => typeof value !== "string");
 	if (binary.length > 0 && args.some((argument) => Buffer.byteLength(argument) >= stringBytesMax)) {
-		throw refusal(largestName(binary), "is not UTF-8 text, and such values are limited to about 30 KB in total");
+		throw unusableError(largestVariableName(binary), "is not UTF-8 text, and such values are limited to about 30 KB in total");
 	}
 
 	const entries = Object.entries(env).map(([name, value]) => `${name}=${value}`);
@@ -33,19 +33,19 @@ export function checkSize({ file, args, env }: Execution, variables: Variables):
 	const limit = totalBytesMax();
 	if (bytes > limit) {
 		const reason = `is the largest in an environment of ${bytes} bytes, but the limit for all variables is ${limit}`;
-		throw refusal(largestName([...variables]), reason);
+		throw unusableError(largestVariableName([...variables]), reason);
 	}
 }
 
-function sizeOf(name: string, value: Value): number {
+function variableBytes(name: string, value: Value): number {
 	return Buffer.byteLength(name) + "=".length + Buffer.byteLength(value);
 }
 
-function largestName(variables: readonly (readonly [string, Value])[]): string {
-	const sizes = variables.map(([name, value]) => ({ name, bytes: sizeOf(name, value) }));
+function largestVariableName(variables: readonly (readonly [string, Value])[]): string {
+	const sizes = variables.map(([name, value]) => ({ name, bytes: variableBytes(name, value) }));
 	return sizes.sort((left, right) => right.bytes - left.bytes)[0]?.name ?? "";
 }
 
-function refusal(name: string, reason: string): DiscoError {
+function unusableError(name: string, reason: string): DiscoError {
 	return new DiscoError("VARIABLE_UNUSABLE", `variable ${JSON.stringify(name)} ${reason}; change or exclude the key`);
 }

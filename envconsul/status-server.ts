@@ -2,7 +2,7 @@ import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import { tryParseListenAddress } from "../lib/net/listen-address.ts";
 import { type Page, plainPage, serveStatus } from "../lib/tools/status-server.ts";
-import { type EnvStatus, envFamilies } from "./metrics.ts";
+import { type EnvStatus, envMetricFamilies } from "./metrics.ts";
 
 /**
  * Serves `/health` (200 while disco-env is running), `/ready` (200 once the command has its variables, otherwise 503)
@@ -19,15 +19,15 @@ export async function startStatusServer(address: string, status: () => EnvStatus
 		host,
 		port,
 		logger,
-		page: (path) => pageOf(path, status()),
-		metrics: () => envFamilies(status()),
+		page: (path) => renderPage(path, status()),
+		metrics: () => envMetricFamilies(status()),
 		listenError: (error) =>
 			new DiscoError("HTTP_LISTEN", `-http: cannot listen on ${host}:${port}: ${errorMessage(error)}`),
 	});
 	return () => void server.close();
 }
 
-function pageOf(path: string, { isReady }: EnvStatus): Page {
+function renderPage(path: string, { isReady }: EnvStatus): Page {
 	switch (path) {
 		case "/health":
 			return plainPage(200, "ok\n");

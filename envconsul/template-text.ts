@@ -6,7 +6,7 @@ export interface TemplateScope {
 }
 
 /** Matches a name, a string in double quotes or backquotes, or the pipe between two steps. */
-const tokens = /\s*(?:([A-Za-z_]\w*)|"((?:[^"\\]|\\.)*)"|`([^`]*)`|(\|))/y;
+const tokenPattern = /\s*(?:([A-Za-z_]\w*)|"((?:[^"\\]|\\.)*)"|`([^`]*)`|(\|))/y;
 
 /**
  * Expands the one-line templates used in prefixes and formats. They may contain `{{ name }}`,
@@ -25,14 +25,14 @@ export function fillTemplate(template: string, scope: TemplateScope): string {
 
 function evaluate(expression: string, scope: TemplateScope): string {
 	let piped: string | undefined;
-	for (const step of steps(expression)) {
+	for (const step of parseSteps(expression)) {
 		const [head, ...rest] = step;
-		if (head === undefined) throw invalid(expression, "an expression is empty");
+		if (head === undefined) throw templateError(expression, "an expression is empty");
 
 		const args = [...rest.map((part) => partValue(part, expression, scope)), ...(piped === undefined ? [] : [piped])];
 		const found = head.name === undefined ? undefined : lookup(head.name, expression, scope);
 		if (typeof found === "function") piped = found(...args);
-		else if (args.length > 0) throw invalid(expression, `${head.name ?? "a string"} does not accept an argument`);
+		else if (args.length > 0) throw templateError(expression, `${head.name ?? "a string"} does not accept an argument`);
 		else piped = found ?? head.text ?? "";
 	}
 
@@ -45,38 +45,38 @@ interface Part {
 }
 
 /** Splits an expression at its pipes into steps, and each step into its parts. */
-function steps(expression: string): Part[][] {
-	const cut: Part[][] = [[]];
-	tokens.lastIndex = 0;
+function parseSteps(expression: string): Part[][] {
+	const parsed: Part[][] = [[]];
+	tokenPattern.lastIndex = 0;
 
-	while (expression.slice(tokens.lastIndex).trim() !== "") {
-		const match = tokens.exec(expression);
-		if (match === null) throw invalid(expression, "expected a name, a quoted string or |");
+	while (expression.slice(tokenPattern.lastIndex).trim() !== "") {
+		const match = tokenPattern.exec(expression);
+		if (match === null) throw templateError(expression, "expected a name, a quoted string or |");
 
 		const [, name, quoted, raw, bar] = match;
-		if (bar !== undefined) cut.push([]);
-		else if (name !== undefined) cut.at(-1)?.push({ name });
-		else cut.at(-1)?.push({ text: raw ?? (quoted ?? "").replace(/\\(.)/g, "$1") });
+		if (bar !== undefined) parsed.push([]);
+		else if (name !== undefined) parsed.at(-1)?.push({ name });
+		else parsed.at(-1)?.push({ text: raw ?? (quoted ?? "").replace(/\\(.)/g, "$1") });
 	}
 
-	return cut;
+	return parsed;
 }
 
 function partValue(part: Part, expression: string, scope: TemplateScope): string {
 	if (part.name === undefined) return part.text ?? "";
 	const found = lookup(part.name, expression, scope);
-	if (typeof found === "function") throw invalid(expression, `${part.name} is a function; put it first, or after |`);
+	if (typeof found === "function") throw templateError(expression, `${part.name} is a function; put it first, or after |`);
 	return found;
 }
 
 function lookup(name: string, expression: string, scope: TemplateScope): TemplateScope[string] {
 	const found = Object.hasOwn(scope, name) ? scope[name] : undefined;
 	if (found === undefined) {
-		throw invalid(expression, `unknown name ${name}; known names are ${Object.keys(scope).join(", ")}`);
+		throw templateError(expression, `unknown name ${name}; known names are ${Object.keys(scope).join(", ")}`);
 	}
 	return found;
 }
 
-function invalid(expression: string, reason: string): DiscoError {
+function templateError(expression: string, reason: string): DiscoError {
 	return new DiscoError("TEMPLATE_INVALID", `template {{${expression}}}: ${reason}`);
 }

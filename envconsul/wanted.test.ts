@@ -5,7 +5,7 @@ import { parseCommandLine } from "./command-line.ts";
 import { configFrom } from "./config.ts";
 import type { SourceResponse } from "./environment.ts";
 import type { Session } from "./session.ts";
-import { wantedFrom } from "./wanted.ts";
+import { createComputeWanted } from "./wanted.ts";
 
 const args = ["-prefix", "app", "env"];
 const configWith = (compat: boolean) =>
@@ -16,13 +16,13 @@ function sessionWith(keys: readonly string[], compat: boolean): Session {
 	if (source?.kind !== "prefix") throw new Error("no prefix");
 	const pairs = keys.map((key) => ({ key: `app/${key}`, value: Buffer.from("v"), modifyIndex: 1 }));
 	const responses: readonly SourceResponse[] = [{ kind: "prefix", source, pairs }];
-	return { responses: () => responses, secretAnswers: () => [], isDegraded: () => false, close() {} };
+	return { responses: () => responses, secretResponses: () => [], isDegraded: () => false, close() {} };
 }
 
 test("a key with an equals sign does not become another variable, and is logged once", () => {
 	const lines: string[] = [];
 	const logger = createLogger({ level: "warn", clock: nodeClock, write: (line) => void lines.push(line) });
-	const wanted = wantedFrom(new Map([["HOME", "/h"]]), logger);
+	const wanted = createComputeWanted(new Map([["HOME", "/h"]]), logger);
 	const session = sessionWith(["a=b", "c"], false);
 	for (const _ of [1, 2]) {
 		const found = wanted(session, configWith(false));

@@ -3,12 +3,12 @@ import type { Logger } from "../lib/log/index.ts";
 import { childEnvironment } from "../lib/process/environment.ts";
 import { readCache } from "./cache.ts";
 import type { Config } from "./config.ts";
-import { environmentFrom, type Variables, versionOf } from "./environment.ts";
+import { environmentFrom, type Variables, responsesVersion } from "./environment.ts";
 import type { Session } from "./session.ts";
 import type { Source } from "./source.ts";
 
 /** The variables that the command and the file should currently have. */
-export interface Wanted {
+export interface WantedVariables {
 	/** The child's complete environment. */
 	readonly child: Variables;
 	/** The variables to write to the file, which exclude disco-env's own environment. */
@@ -26,16 +26,16 @@ export interface Wanted {
  * Returns the wanted variables. Returns undefined until every source has responded, unless a source cannot be read and
  * the cache or the defaults can be used instead.
  */
-export type WantedSource = (session: Session | undefined, config: Config) => Wanted | undefined;
+export type ComputeWanted = (session: Session | undefined, config: Config) => WantedVariables | undefined;
 
 /** Creates the function that computes the wanted variables. `own` is disco-env's own environment. */
-export function wantedFrom(own: Variables, logger: Logger): WantedSource {
+export function createComputeWanted(own: Variables, logger: Logger): ComputeWanted {
 	/** The cache file's contents, read only when needed and at most once per configuration. */
 	let cached: { readonly config: Config; readonly variables: Variables | undefined } | undefined;
 	const fallback = (session: Session, config: Config): Variables | undefined => {
-		if (cached?.config !== config) cached = { config, variables: cachedVariables(config, logger) };
+		if (cached?.config !== config) cached = { config, variables: loadCachedVariables(config, logger) };
 
-		const secrets = session.secretAnswers();
+		const secrets = session.secretResponses();
 		// Defaults never replace a secret.
 		if (secrets === undefined) return config.cachesSecrets ? cached.variables : undefined;
 		if (cached.variables === undefined && config.defaults.size === 0) return undefined;
@@ -43,31 +43,31 @@ export function wantedFrom(own: Variables, logger: Logger): WantedSource {
 	};
 
 	/** Invalid names that have already been logged. */
-	const refused = new Set<string>();
+	const warnedNames = new Set<string>();
 
 	/**
 	 * Removes variables whose names contain an equals sign, because `a=b` with the value `c` would reach the command as
 	 * `a` with the value `b=c`.
 	 */
 	const withoutEquals = (variables: Variables): Variables => {
-		const wrong = [...variables.keys()].filter((name) => name.includes("="));
-		for (const name of wrong.filter((each) => !refused.has(each))) {
-			refused.add(name);
+		const invalidNames = [...variables.keys()].filter((name) => name.includes("="));
+		for (const name of invalidNames.filter((each) => !warnedNames.has(each))) {
+			warnedNames.add(name);
 			logger.warn(`ignored the key ${JSON.stringify(name)} because variable names cannot contain =; use -sanitize`);
 		}
-		return wrong.length === 0 ? variables : new Map([...variables].filter(([name]) => !name.includes("=")));
+		return invalidNames.length === 0 ? variables : new Map([...variables].filter(([name]) => !name.includes("=")));
 	};
 
 	return (session, config) => {
 		const responses = session?.responses();
 		const sources = responses && environmentFrom(responses, config.names);
-		const read = sources ?? (session?.isDegraded() === true ? fallback(session, config) : undefined);
-		if (read === undefined) return undefined;
+		const loaded = sources ?? (session?.isDegraded() === true ? fallback(session, config) : undefined);
+		if (loaded === undefined) return undefined;
 
 		const { pristine, filter } = config;
 		// Programs read the file on top of their environment, so with -keep-existing, existing variables must be left out
 		// of the file too.
-		const variables = config.keepExisting && !pristine ? without(read, own) : read;
+		const variables = config.keepExisting && !pristine ? without(loaded, own) : loaded;
 		const withDefaults = (base: Variables) =>
 			childEnvironment({ variables: [...base, ...variables], filter, globs: "go" });
 		const child = withDefaults(pristine ? config.defaults : new Map([...config.defaults, ...own]));
@@ -82,7 +82,7 @@ export function wantedFrom(own: Variables, logger: Logger): WantedSource {
 							config.names,
 						)
 					: sources,
-			version: responses === undefined ? "" : versionOf(responses),
+			version: responses === undefined ? "" : responsesVersion(responses),
 		};
 	};
 }
@@ -96,7 +96,7 @@ function without(variables: Variables, names: Variables): Variables {
 	return new Map([...variables].filter(([name]) => !names.has(name)));
 }
 
-function cachedVariables(config: Config, logger: Logger): Variables | undefined {
+function loadCachedVariables(config: Config, logger: Logger): Variables | undefined {
 	const { cachePath } = config;
 	const sources = config.sources.filter((source) => isCached(source, config));
 	if (cachePath === undefined) return undefined;

@@ -19,7 +19,7 @@ interface Options {
 
 /** Watches the sources that are in Vault. */
 export function watchSecrets(options: Options): SourceWatcher {
-	const stops = options.config.sources.flatMap((source) => (source.kind === "secret" ? follow(source, options) : []));
+	const stops = options.config.sources.flatMap((source) => (source.kind === "secret" ? watchSecret(source, options) : []));
 	return {
 		close() {
 			for (const stop of stops) stop.abort("closed");
@@ -27,13 +27,13 @@ export function watchSecrets(options: Options): SourceWatcher {
 	};
 }
 
-function follow(source: SecretSource, { config, secrets, onResponse, onTrouble, onFailure }: Options): AbortController {
+function watchSecret(source: SecretSource, { config, secrets, onResponse, onTrouble, onFailure }: Options): AbortController {
 	const stop = new AbortController();
 	let last: Secret | null | undefined;
 	let changes = 0;
 
 	// The cache covers for a Vault that is not responding, not for a missing permission or secret.
-	const troubled = (error: DiscoError) => {
+	const reportTrouble = (error: DiscoError) => {
 		if (config.cachesSecrets && error.retryable) onTrouble();
 	};
 
@@ -47,11 +47,11 @@ function follow(source: SecretSource, { config, secrets, onResponse, onTrouble, 
 		onResponse({ kind: "secret", source, secret, version: JSON.stringify(version) }, previousEndMs);
 	};
 
-	const failed = (error: DiscoError) => {
-		troubled(error);
+	const reportFailure = (error: DiscoError) => {
+		reportTrouble(error);
 		onFailure(error);
 	};
 
-	secrets.follow(source.request, { onValue, onTrouble: troubled, onFailure: failed }, stop.signal);
+	secrets.follow(source.request, { onValue, onTrouble: reportTrouble, onFailure: reportFailure }, stop.signal);
 	return stop;
 }

@@ -36,8 +36,8 @@ export function watchSources(options: {
 	const closing = new AbortController();
 	const refusals = createRefusals();
 
-	const follow = async (source: AgentSource) => {
-		let answered = false;
+	const watchSource = async (source: AgentSource) => {
+		let hasResponded = false;
 		let wasEmpty = false;
 		let instance: Instance | undefined;
 
@@ -49,8 +49,8 @@ export function watchSources(options: {
 			onError({ error, attempt, retryInMs }) {
 				if (isOptional(source) && !error.retryable) {
 					// Once the source has been read, its last keys stay in use until it can be read again.
-					if (!answered) options.onResponse(source.id, { kind: "prefix", source, pairs: [] });
-					answered = true;
+					if (!hasResponded) options.onResponse(source.id, { kind: "prefix", source, pairs: [] });
+					hasResponded = true;
 					if (config.once) return "stop";
 				}
 
@@ -86,11 +86,11 @@ export function watchSources(options: {
 			if (response.kind === "prefix" && !isOptional(source) && !config.compat) {
 				// Keys that end in a slash are KV folders, which do not become variables.
 				const isEmpty = response.pairs.every(({ key }) => key.endsWith("/"));
-				if (isEmpty && !wasEmpty) logger.warn(emptyPrefixText(response.source));
+				if (isEmpty && !wasEmpty) logger.warn(emptyPrefixWarning(response.source));
 				wasEmpty = isEmpty;
 			}
 
-			answered = true;
+			hasResponded = true;
 			options.onResponse(source.id, response);
 			if (config.once) return;
 		}
@@ -98,7 +98,7 @@ export function watchSources(options: {
 
 	for (const source of config.sources) {
 		if (source.kind === "secret") continue;
-		follow(source).catch((error: DiscoError) => {
+		watchSource(source).catch((error: DiscoError) => {
 			// This source was already treated as empty in `onError`.
 			if (!(isOptional(source) && !error.retryable)) options.onFailure(error);
 		});
@@ -111,7 +111,7 @@ function isOptional(source: AgentSource): source is PrefixSource & { readonly op
 	return source.kind === "prefix" && source.optional === true;
 }
 
-function emptyPrefixText({ prefix, datacenter }: PrefixSource): string {
+function emptyPrefixWarning({ prefix, datacenter }: PrefixSource): string {
 	const place = datacenter === undefined ? "" : ` in datacenter ${datacenter}`;
 	return `the prefix ${JSON.stringify(prefix)} has no keys${place}, so it sets no variables; check its spelling, or use -optional-prefix if it may be empty`;
 }
@@ -125,8 +125,8 @@ async function readSource(
 	source: AgentSource,
 	query: { readonly index: number; readonly waitMs: number; readonly signal: AbortSignal },
 	maxStaleMs: number,
-): Promise<ReadResult<SourceResponse | Entries>> {
-	const read = async (consistency: "stale" | "default"): Promise<ReadResult<SourceResponse | Entries>> => {
+): Promise<ReadResult<SourceResponse | HealthyInstances>> {
+	const read = async (consistency: "stale" | "default"): Promise<ReadResult<SourceResponse | HealthyInstances>> => {
 		const options = {
 			...query,
 			consistency,
@@ -153,26 +153,26 @@ type Query = Parameters<Client["kv"]["list"]>[1];
 
 async function readPrefix(client: Client, source: PrefixSource, query: Query): Promise<ReadResult<SourceResponse>> {
 	const response = await client.kv.list(source.prefix, query);
-	return { ...response, value: { kind: "prefix", source, pairs: response.value.map(pairOf) } };
+	return { ...response, value: { kind: "prefix", source, pairs: response.value.map(toPair) } };
 }
 
-function pairOf(pair: KvPair): Pair {
+function toPair(pair: KvPair): Pair {
 	return { key: pair.Key, value: kvBytes(pair), modifyIndex: pair.ModifyIndex };
 }
 
 async function readKey(client: Client, source: KeySource, query: Query): Promise<ReadResult<SourceResponse>> {
 	const response = await client.kv.get(source.key, query);
-	return { ...response, value: { kind: "key", source, pair: response.value && pairOf(response.value) } };
+	return { ...response, value: { kind: "key", source, pair: response.value && toPair(response.value) } };
 }
 
 /** The healthy instances of a service, from which one is chosen. */
-interface Entries {
+interface HealthyInstances {
 	readonly kind: "entries";
 	readonly source: LinksSource;
 	readonly entries: readonly ServiceEntry[];
 }
 
-async function readInstances(client: Client, source: LinksSource, query: Query): Promise<ReadResult<Entries>> {
+async function readInstances(client: Client, source: LinksSource, query: Query): Promise<ReadResult<HealthyInstances>> {
 	const response = await client.health.service(source.name, {
 		...query,
 		passing: true,

@@ -1,14 +1,14 @@
 import { nodeClock } from "../lib/node/index.ts";
 import {
 	agentAddress,
-	agentListens,
+	isAgentListening,
 	childProgram,
 	type Environment,
-	userOf,
+	lookUpUser,
 	waitingForDocker,
 	waitingForPorts,
 } from "./child.ts";
-import { agentProblem, haproxyProblem } from "./health.ts";
+import { probeAgent, probeHaproxy } from "./health.ts";
 import { type Image, whenReady } from "./supervisor.ts";
 import { sharedVariables } from "./variables.ts";
 
@@ -26,7 +26,7 @@ export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: E
 		["disco", "agent", ...server, "-bind=0.0.0.0", "-client=0.0.0.0", "-ui", ...args],
 		{
 			env: { ...sharedVariables(env, args), DISCO_NOTIFY, DISCO_CONTAINER_OWNER: owner },
-			user: userOf("disco"),
+			user: lookUpUser("disco"),
 		},
 	);
 
@@ -39,14 +39,14 @@ export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: E
 		}),
 		childProgram("balancer", ["by-name.sh", "balancer", "-by-name", "-data-dir=/data/balancer"], {
 			env: { ...env, ...waitingForPorts },
-			user: userOf("disco"),
+			user: lookUpUser("disco"),
 		}),
 	];
 
 	return {
 		agent,
-		tools: tools.map((tool) => whenReady(tool, agentListens, nodeClock)),
+		tools: tools.map((tool) => whenReady(tool, isAgentListening, nodeClock)),
 		healthSocket: "/run/disco/health.sock",
-		probes: [agentProblem, () => haproxyProblem("/run/disco/haproxy.sock")],
+		probes: [probeAgent, () => probeHaproxy("/run/disco/haproxy.sock")],
 	};
 }

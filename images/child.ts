@@ -25,10 +25,10 @@ export const waitingForPorts = { DISCO_BALANCER_WAIT_FOR_PORTS: "true" };
  * Node flags that reduce memory use. The Maglev compiler is disabled because it costs memory, and TurboFan still
  * optimizes hot functions. Sparkplug stays enabled, because it saves CPU time when idle.
  */
-export const smallNode = ["--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", ...safeExitFlags];
+export const lowMemoryNodeFlags = ["--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", ...safeExitFlags];
 
 /** A program that hangs is killed this long after it was asked to stop. Docker kills the whole container after 10 s. */
-const stopMs = 7_000;
+const stopTimeoutMs = 7_000;
 
 export interface ChildOptions {
 	readonly env: Environment;
@@ -56,19 +56,19 @@ export function startChild(
 }
 
 /** Waits for a child to exit, and resolves with the reason. `requestExit` is called when `stop` is aborted. */
-export function childEnded(child: ChildProcess, stop: AbortSignal, askToEnd: () => void): Promise<string> {
+export function waitForExit(child: ChildProcess, stop: AbortSignal, requestExit: () => void): Promise<string> {
 	return new Promise((resolve, reject) => {
 		let timer: NodeJS.Timeout | undefined;
-		const end = () => {
-			askToEnd();
-			timer = setTimeout(() => child.kill("SIGKILL"), stopMs);
+		const onStop = () => {
+			requestExit();
+			timer = setTimeout(() => child.kill("SIGKILL"), stopTimeoutMs);
 		};
 
-		if (stop.aborted) end();
-		else stop.addEventListener("abort", end);
+		if (stop.aborted) onStop();
+		else stop.addEventListener("abort", onStop);
 
 		child.on("error", reject).once("exit", (code, signal) => {
-			stop.removeEventListener("abort", end);
+			stop.removeEventListener("abort", onStop);
 			clearTimeout(timer);
 			resolve(signal ?? `exit code ${code}`);
 		});
@@ -81,7 +81,7 @@ export function childProgram(name: string, command: readonly string[], options: 
 		name,
 		async run(stop) {
 			const child = startChild(command, options);
-			const reason = await childEnded(child, stop, () =>
+			const reason = await waitForExit(child, stop, () =>
 				child.kill(stop.reason === handoverReason ? "SIGINT" : "SIGTERM"),
 			);
 
@@ -93,14 +93,14 @@ export function childProgram(name: string, command: readonly string[], options: 
 }
 
 /** Looks up a user in /etc/passwd. Error: `USER_UNKNOWN`. */
-export function userOf(name: string): User {
+export function lookUpUser(name: string): User {
 	const lines = readFileSync("/etc/passwd", "utf8").split("\n");
 	const [, , uid, gid] = lines.find((line) => line.startsWith(`${name}:`))?.split(":") ?? [];
 	if (gid === undefined) throw new DiscoError("USER_UNKNOWN", `user ${name} is not in /etc/passwd`);
 	return { uid: Number(uid), gid: Number(gid) };
 }
 
-export function agentListens(): Promise<boolean> {
+export function isAgentListening(): Promise<boolean> {
 	return accepts({ port: agentPort, host: "127.0.0.1" });
 }
 

@@ -12,7 +12,7 @@ import type { WantedEntry } from "../registrator/reconcile/types.ts";
  */
 export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; confirmed: [] }> {
 	#containers: LocalContainers;
-	#isDue = false;
+	#isScheduled = false;
 
 	/** No container is trusted until the first update. */
 	constructor(node: string) {
@@ -22,10 +22,10 @@ export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; con
 
 	/** Schedules an update, so that changes that arrive together are batched. */
 	updateSoon(read: () => LocalContainers): void {
-		if (this.#isDue) return;
-		this.#isDue = true;
+		if (this.#isScheduled) return;
+		this.#isScheduled = true;
 		setImmediate(() => {
-			this.#isDue = false;
+			this.#isScheduled = false;
 			this.update(read());
 		});
 	}
@@ -59,7 +59,7 @@ export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; con
 }
 
 /** Converts one of the registrator's entries to the form that the balancer expects. */
-export function containerService({ service, drainingUntilMs }: WantedEntry): ContainerService {
+export function toContainerService({ service, drainingUntilMs }: WantedEntry): ContainerService {
 	const { id, name, meta, tags, tagOverride, health, check } = service;
 	const { address, port } = service.local ?? service;
 	const status = health?.status === "critical" ? "critical" : drainingUntilMs === undefined ? "passing" : "maintenance";

@@ -6,7 +6,7 @@ import { errorMessage } from "../lib/errors.ts";
  * Returns a function that saves the containers for `disco routes`. No route depends on this file, so it is written
  * without fsync.
  */
-export function containersFile(path: string, log: (line: string) => void): (containers: LocalContainers) => void {
+export function containersFileWriter(path: string, log: (line: string) => void): (containers: LocalContainers) => void {
 	let isFailing = false;
 
 	return (containers) => {

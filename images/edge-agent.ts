@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { type Client, createClient, isClientError } from "../client/index.ts";
-import { balancersOf, mergeRoutes } from "../lib/routes/index.ts";
+import { findBalancers, mergeRoutes } from "../lib/routes/index.ts";
 import { agentAddress } from "./child.ts";
 
 export const agentDir = "/data/agent";
@@ -26,27 +26,27 @@ export function nodeName(): string {
  * tools' tokens.
  */
 export async function ownAddress(): Promise<string | undefined> {
-	const members = await ask((client, signal) => client.agent.members({ signal }));
+	const members = await queryAgent((client, signal) => client.agent.members({ signal }));
 	const name = members && nodeName();
 	return members?.find(({ Name }) => Name === name)?.Addr;
 }
 
 export async function hasLeader(): Promise<boolean> {
-	return Boolean(await ask((client, signal) => client.status.leader({ signal })));
+	return Boolean(await queryAgent((client, signal) => client.status.leader({ signal })));
 }
 
 /** Returns the internal names that the cluster's balancers serve. The set is empty while the agent is not ready. */
 export async function internalNames(): Promise<ReadonlySet<string>> {
-	const tools = await ask((client, signal) => client.consumers.tools({ signal }), "balancer.token");
-	const routes = mergeRoutes(balancersOf(tools ?? []));
+	const tools = await queryAgent((client, signal) => client.consumers.tools({ signal }), "balancer.token");
+	const routes = mergeRoutes(findBalancers(tools ?? []));
 	return new Set(routes.flatMap(({ Address }) => /[\w.-]+\.internal(?![\w.-])/.exec(Address) ?? []));
 }
 
 /** Runs a call against the local agent. Returns undefined if the agent is not ready. */
-async function ask<Response>(
-	call: (client: Client, signal: AbortSignal) => Promise<Response>,
+async function queryAgent<Result>(
+	call: (client: Client, signal: AbortSignal) => Promise<Result>,
 	tokenName = "template.token",
-): Promise<Response | undefined> {
+): Promise<Result | undefined> {
 	if (!hasIdentity()) return undefined;
 
 	const client = createClient({ address: agentAddress, tokenFile: clusterFile(tokenName) });

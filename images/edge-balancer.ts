@@ -11,10 +11,10 @@ import {
 	type ToBalancer,
 } from "../lib/process/edge-start.ts";
 import { signalGroup } from "../lib/process/group.ts";
-import { childEnded, type Environment, smallNode, startChild, waitingForPorts } from "./child.ts";
+import { waitForExit, type Environment, lowMemoryNodeFlags, startChild, waitingForPorts } from "./child.ts";
 import type { ContainerFeed } from "./container-feed.ts";
 import { clusterFile } from "./edge-agent.ts";
-import { isQuiet, routesLog } from "./edge-log.ts";
+import { isQuiet, formatRoutesLog } from "./edge-log.ts";
 import type { Fence } from "./haproxy/fence.ts";
 import type { HaproxyProcesses } from "./haproxy/processes.ts";
 import { handoverReason, type Program } from "./supervisor.ts";
@@ -90,12 +90,12 @@ async function run(settings: Settings, stop: AbortSignal): Promise<string> {
 		if (message.kind === "start-haproxy" && !stop.aborted)
 			starting = startHaproxy(message.command, message.ports).catch((error: unknown) => kill(errorMessage(error)));
 		if (message.kind !== "routes") return;
-		for (const line of routesLog(message.lines, !hasRoutes)) log(line);
+		for (const line of formatRoutesLog(message.lines, !hasRoutes)) log(line);
 		hasRoutes = true;
 	});
 
 	const askToExit = () => send({ kind: "exit", reason: stop.reason === handoverReason ? "release" : "stop" });
-	const reason = await childEnded(child, stop, askToExit);
+	const reason = await waitForExit(child, stop, askToExit);
 	child.removeAllListeners("message");
 	if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
 
@@ -119,7 +119,7 @@ function startBalancer({ env, level }: Settings, start: EdgeStart): ChildProcess
 			[edgeStartVariable]: start,
 			[edgeContainersVariable]: "true",
 		},
-		nodeOptions: smallNode,
+		nodeOptions: lowMemoryNodeFlags,
 		stdio: ["ignore", "inherit", "inherit", "ipc"],
 	});
 }

@@ -3,7 +3,7 @@ import { DiscoError } from "../lib/errors.ts";
 import { silentLogger } from "../lib/log/index.ts";
 import { dockerAddress } from "../registrator/docker/address.ts";
 import { connectDocker } from "../registrator/docker/events.ts";
-import { type ChildOptions, childEnded, startChild, userOf } from "./child.ts";
+import { type ChildOptions, waitForExit, startChild, lookUpUser } from "./child.ts";
 import { hasIdentity } from "./edge-agent.ts";
 import { balancerCommand, balancerDir } from "./edge-balancer.ts";
 import type { EdgeSettings } from "./edge-settings.ts";
@@ -39,10 +39,10 @@ export async function checkEdge(
 		const hasRoutes = existsSync(saved);
 		if (hasRoutes) copyFileSync(saved, `${scratch}/routes.json`);
 
-		const rendering = ["-dry", hasRoutes ? "-once" : "-parse-only", "-log-level=error"];
+		const dryRunArgs = ["-dry", hasRoutes ? "-once" : "-parse-only", "-log-level=error"];
 		const problems = await Promise.all([
-			problemOf("agent", [...agentCommand, "-prepare"], { env: agentEnv, user: userOf("disco") }),
-			problemOf("balancer", [...balancerCommand(scratch), ...rendering], {
+			runCheck("agent", [...agentCommand, "-prepare"], { env: agentEnv, user: lookUpUser("disco") }),
+			runCheck("balancer", [...balancerCommand(scratch), ...dryRunArgs], {
 				env: { ...env, DISCO_METRICS_SOCKETS: undefined },
 			}),
 		]);
@@ -55,10 +55,10 @@ export async function checkEdge(
 }
 
 /** Runs a program that only checks its options, and returns the problem, if any. */
-async function problemOf(name: string, command: readonly string[], options: ChildOptions): Promise<string | undefined> {
+async function runCheck(name: string, command: readonly string[], options: ChildOptions): Promise<string | undefined> {
 	const child = startChild(command, { ...options, stdio: ["ignore", "ignore", "inherit"] });
 	const limit = AbortSignal.timeout(timeoutMs);
-	await childEnded(child, limit, () => child.kill("SIGKILL"));
+	await waitForExit(child, limit, () => child.kill("SIGKILL"));
 	if (limit.aborted) return `the ${name} did not finish checking its options within ${timeoutMs / 1000} s`;
 	return child.exitCode === 0 ? undefined : `the ${name} rejected its options`;
 }

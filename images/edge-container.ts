@@ -6,7 +6,7 @@ import { nodeClock } from "../lib/node/index.ts";
 import { type EdgeStart, handedChecksFile } from "../lib/process/edge-start.ts";
 import { tryFlock } from "../lib/process/flock.ts";
 import { version } from "../lib/version.ts";
-import { accepts, agentListens, type Environment } from "./child.ts";
+import { accepts, isAgentListening, type Environment } from "./child.ts";
 import { edgePrograms } from "./edge.ts";
 import { agentDir } from "./edge-agent.ts";
 import { checkEdge } from "./edge-check.ts";
@@ -16,7 +16,7 @@ import { type Turn, Turns } from "./handover/turns.ts";
 import { Fence } from "./haproxy/fence.ts";
 import { HaproxyProcesses, haproxySocket } from "./haproxy/processes.ts";
 import { nodeHaproxySystem } from "./haproxy/system.ts";
-import { agentProblem, endedProbe, haproxyProblem, serveHealth } from "./health.ts";
+import { probeAgent, exitedProgramsProbe, probeHaproxy, serveHealth } from "./health.ts";
 import { handoverReason, type Probe, supervise, waitFor } from "./supervisor.ts";
 
 const dir = "/data/handover";
@@ -31,10 +31,10 @@ const trialMs = 60_000;
  * Maximum wait for requests to finish before a restart. The ports are closed meanwhile, and no `docker stop -t` limits
  * the wait.
  */
-const restartPatienceMs = 5_000;
+const restartTimeoutMs = 5_000;
 const lockPollMs = 200;
 
-const waiting: readonly Probe[] = [async () => "another container is still serving from this volume"];
+const waitingProbes: readonly Probe[] = [async () => "another container is still serving from this volume"];
 
 /** Process 1 of disco-edge: runs the programs whenever it is this container's turn. */
 export class EdgeContainer {
@@ -48,7 +48,7 @@ export class EdgeContainer {
 		log: (line) => this.#log(line),
 	});
 	readonly #restart = new AbortController();
-	#probes = waiting;
+	#probes = waitingProbes;
 
 	constructor(args: readonly string[], env: Environment, log: (line: string) => void) {
 		this.#args = args;
@@ -99,7 +99,7 @@ export class EdgeContainer {
 		const failures = new Map<string, string>();
 		// Store the mode only when taking charge, because the old container needs the previous mode if this one fails.
 		const takeCharge = () => {
-			this.#probes = [endedProbe(failures), agentProblem, () => haproxyProblem(haproxySocket)];
+			this.#probes = [exitedProgramsProbe(failures), probeAgent, () => probeHaproxy(haproxySocket)];
 			return storeMode(settings.mode);
 		};
 
@@ -125,15 +125,15 @@ export class EdgeContainer {
 		const selfRestart = (reason: DiscoError) => this.#exitForRestart(reason);
 		const programs = edgePrograms(settings, { start, fence, haproxies, selfRestart, onListening, log });
 
-		const givenUp = new AbortController();
-		const stop = AbortSignal.any([turn.stop, givenUp.signal]);
+		const giveUp = new AbortController();
+		const stop = AbortSignal.any([turn.stop, giveUp.signal]);
 		const ended = supervise(programs, { clock: nodeClock, log, stop, failures });
-		const failure = await upgradeFailure(start, failures, stop);
-		if (failure !== undefined) givenUp.abort(handoverReason);
+		const failure = await watchUpgrade(start, failures, stop);
+		if (failure !== undefined) giveUp.abort(handoverReason);
 
 		await ended;
 		fence.close();
-		this.#probes = waiting;
+		this.#probes = waitingProbes;
 		if (failure !== undefined) throw new DiscoError("HANDOVER_FAILED", failure);
 	}
 
@@ -141,7 +141,7 @@ export class EdgeContainer {
 	#exitForRestart(reason: DiscoError): void {
 		this.#log(reason.message);
 		process.exitCode = 1;
-		nodeClock.after(restartPatienceMs, () => process.exit());
+		nodeClock.after(restartTimeoutMs, () => process.exit());
 		this.#restart.abort();
 	}
 
@@ -161,8 +161,8 @@ export class EdgeContainer {
 			if (typeof lock === "number") closeSync(lock);
 
 			// If file locks are unavailable, the agent's own lock file and its open port show that it is running.
-			const runs = lock === undefined && existsSync(`${agentDir}/lock`) && (await agentListens());
-			if (lock !== "taken" && !runs) return;
+			const isRunning = lock === undefined && existsSync(`${agentDir}/lock`) && (await isAgentListening());
+			if (lock !== "taken" && !isRunning) return;
 
 			// The agent of a killed container may outlive its process 1 for a moment.
 			if (attempt === 3) {
@@ -180,7 +180,7 @@ export class EdgeContainer {
  * Waits for an upgrade to finish. Resolves with the reason to give up, or with undefined once the old container has
  * stopped serving.
  */
-async function upgradeFailure(
+async function watchUpgrade(
 	start: () => Promise<EdgeStart>,
 	failures: ReadonlyMap<string, string>,
 	stop: AbortSignal,

@@ -37,10 +37,10 @@ export function copyUnlessRoutine(input: Readable | null): void {
 }
 
 /** Returns the log lines for new routes. The first batch ends with a hint about which command to run next. */
-export function routesLog(lines: readonly string[], isFirst: boolean): readonly string[] {
+export function formatRoutesLog(lines: readonly string[], isFirst: boolean): readonly string[] {
 	// Replace control characters, because the names come from container labels.
-	const shown = lines.slice(0, routeLinesMax).map((line) => line.replace(/\p{C}/gu, "?"));
-	if (lines.length > shown.length) shown.push(`and ${lines.length - shown.length} more routes`);
-	if (lines.length === 0) shown.push("no routes yet; start a container with -e SERVICE_<port>_ROUTE=<domain>");
-	return isFirst ? [...shown, "next: docker exec disco disco routes"] : shown;
+	const output = lines.slice(0, routeLinesMax).map((line) => line.replace(/\p{C}/gu, "?"));
+	if (lines.length > output.length) output.push(`and ${lines.length - output.length} more routes`);
+	if (lines.length === 0) output.push("no routes yet; start a container with -e SERVICE_<port>_ROUTE=<domain>");
+	return isFirst ? [...output, "next: docker exec disco disco routes"] : output;
 }

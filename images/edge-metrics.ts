@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { readdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../lib/errors.ts";
-import { familiesOf, type MetricFamily, type MetricTable, processMetrics } from "../lib/metrics/index.ts";
+import { buildMetricFamilies, type MetricFamily, type MetricTable, processMetrics } from "../lib/metrics/index.ts";
 import { metricsSocket, readMetrics } from "../lib/metrics/socket.ts";
 import { plainPage, serveStatus } from "../lib/tools/status-server.ts";
 
@@ -51,20 +51,20 @@ export async function serveMetrics({ host, port, prefix, log }: Settings, stop: 
 
 /** Reads and merges the metrics of all programs. Process metrics get a `program` label. */
 async function readAll(prefix: string): Promise<readonly MetricFamily[]> {
-	const responses = await Promise.allSettled(
+	const results = await Promise.allSettled(
 		Object.values(programs).map((name) => readMetrics(metricsSocket(prefix, name))),
 	);
 
 	const merged = new Map<string, MetricFamily>();
 	const up = Object.keys(programs).map((program, at) => {
-		const response = responses[at];
-		for (const family of response?.status === "fulfilled" ? response.value : []) {
-			const own = Object.hasOwn(processMetrics, family.name) && { program };
-			const points = family.points.map(({ labels, value }) => ({ labels: { ...labels, ...own }, value }));
+		const result = results[at];
+		for (const family of result?.status === "fulfilled" ? result.value : []) {
+			const programLabel = Object.hasOwn(processMetrics, family.name) && { program };
+			const points = family.points.map(({ labels, value }) => ({ labels: { ...labels, ...programLabel }, value }));
 			merged.set(family.name, { ...family, points: [...(merged.get(family.name)?.points ?? []), ...points] });
 		}
-		return { labels: { program }, value: Number(response?.status === "fulfilled") };
+		return { labels: { program }, value: Number(result?.status === "fulfilled") };
 	});
 
-	return [...merged.values(), ...familiesOf(edgeMetrics, { disco_edge_program_up: up })];
+	return [...merged.values(), ...buildMetricFamilies(edgeMetrics, { disco_edge_program_up: up })];
 }

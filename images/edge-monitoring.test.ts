@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { offerMetrics, readMetrics } from "../lib/metrics/socket.ts";
+import { serveMetricsOnSocket, readMetrics } from "../lib/metrics/socket.ts";
 import { edgeMonitoring } from "./edge-monitoring.ts";
 
 it.each([
@@ -34,7 +34,7 @@ it("reads a program's metrics until it stops", async () => {
 	const families = [
 		{ name: "a", type: "gauge", help: "", points: [{ labels: { a: "ü" }, value: Number.NaN }] },
 	] as const;
-	const stop = await offerMetrics(path, () => families, console);
+	const stop = await serveMetricsOnSocket(path, () => families, console);
 	expect(await readMetrics(path)).toEqual(families);
 	stop();
 	await expect(readMetrics(path)).rejects.toThrow("ENOENT");

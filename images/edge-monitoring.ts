@@ -7,7 +7,7 @@ import { routeAddressText } from "../lib/routes/address.ts";
 import { namedNetworks, parseNetwork } from "../lib/routes/network.ts";
 import { outsideHeader, parseUiAddress } from "../lib/routes/web-ui.ts";
 import { quoteShort } from "../lib/text/index.ts";
-import { type Environment, userOf } from "./child.ts";
+import { type Environment, lookUpUser } from "./child.ts";
 import type { Program } from "./supervisor.ts";
 
 const uiFile = "/data/edge-ui";
@@ -26,8 +26,8 @@ interface Monitoring {
 }
 
 /** Parses and validates the monitoring variables, without side effects. Errors: `OPTION_INVALID`, `CONFIG_INVALID`. */
-export function edgeMonitoring(given: Environment): Monitoring {
-	const { DISCO_NOTIFY, ...env } = given;
+export function edgeMonitoring(containerEnv: Environment): Monitoring {
+	const { DISCO_NOTIFY, ...env } = containerEnv;
 	parseReceivers(DISCO_NOTIFY);
 	const ui = parseUiAddress(env["DISCO_UI"]);
 	const allowed = allowedClients(env["DISCO_UI_ALLOW"]);
@@ -74,20 +74,20 @@ export function edgeMonitoring(given: Environment): Monitoring {
  */
 function createSocketsDir(): void {
 	mkdirSync(socketsDir, { recursive: true, mode: 0o700 });
-	chownSync(socketsDir, -1, userOf("disco").gid);
+	chownSync(socketsDir, -1, lookUpUser("disco").gid);
 	chmodSync(socketsDir, 0o1770);
 }
 
 function allowedClients(text = ""): string {
 	const names: readonly string[] = text.match(/[^\s,]+/g) ?? ["lan"];
-	const wrong = names.find((name) => !namedNetworks.has(name.toLowerCase()) && parseNetwork(name) === undefined);
-	if (wrong !== undefined)
-		throw invalid(
-			`DISCO_UI_ALLOW: ${quoteShort(wrong)} is not an IP address, a network such as 10.0.0.0/8, or one of lan, cloudflare and tailscale`,
+	const invalidName = names.find((name) => !namedNetworks.has(name.toLowerCase()) && parseNetwork(name) === undefined);
+	if (invalidName !== undefined)
+		throw optionError(
+			`DISCO_UI_ALLOW: ${quoteShort(invalidName)} is not an IP address, a network such as 10.0.0.0/8, or one of lan, cloudflare and tailscale`,
 		);
 
 	if (names.join().length > metaLengthMax)
-		throw invalid(`DISCO_UI_ALLOW is longer than ${metaLengthMax} characters; combine addresses into networks`);
+		throw optionError(`DISCO_UI_ALLOW is longer than ${metaLengthMax} characters; combine addresses into networks`);
 	return names.join();
 }
 
@@ -98,14 +98,14 @@ function metricsAddress(env: Environment): ReturnType<typeof tryParseListenAddre
 	const address = tryParseListenAddress(text.replace(/^localhost:/, ""));
 	// A user who sets "1" means "on", not port 1.
 	if (address === undefined || address.port <= 1 || isIP(address.host) === 0)
-		throw invalid(`DISCO_METRICS: ${quoteShort(text)} is not an IP address with a port, such as 127.0.0.1:9480`);
+		throw optionError(`DISCO_METRICS: ${quoteShort(text)} is not an IP address with a port, such as 127.0.0.1:9480`);
 
 	const taken = [...clusterPorts, Number(env["DISCO_HTTP_PORT"] || 80), Number(env["DISCO_HTTPS_PORT"] || 443)];
 	if (taken.includes(address.port))
-		throw invalid(`DISCO_METRICS: disco-edge needs port ${address.port} itself; choose another one, such as 9480`);
+		throw optionError(`DISCO_METRICS: disco-edge needs port ${address.port} itself; choose another one, such as 9480`);
 	return address;
 }
 
-function invalid(text: string): DiscoError {
+function optionError(text: string): DiscoError {
 	return new DiscoError("OPTION_INVALID", text);
 }

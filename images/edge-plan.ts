@@ -30,21 +30,21 @@ These commands install disco, disco-template, disco-env and disco-registrator on
  * agent's last address in the cluster. Error: `USAGE`.
  */
 export function edgePlan(
-	given: readonly string[],
+	args: readonly string[],
 	previous: EdgeMode | undefined,
 	interfaces: Interfaces,
 	lastAddress?: string,
 ): EdgePlan {
 	// Users paste the whole line that `disco cluster token create` prints.
-	const words = given.slice(given[0] === "disco" ? 1 : 0).filter((word, at) => at > 0 || word !== "cluster");
+	const words = args.slice(args[0] === "disco" ? 1 : 0).filter((word, at) => at > 0 || word !== "cluster");
 	const [first = "-"] = words;
 	if (first !== "init" && first !== "join" && !first.startsWith("-")) {
-		throw usage(first.startsWith("disco-join-") ? "put join before the token" : `"${first}" is neither init nor join`);
+		throw usageError(first.startsWith("disco-join-") ? "put join before the token" : `"${first}" is neither init nor join`);
 	}
 
 	const command = first === "init" || first === "join" ? first : undefined;
 	if (command === "join" && previous !== undefined && previous !== "join") {
-		throw usage(
+		throw usageError(
 			"the volume already holds the data of another disco-edge setup; join with an empty volume, or use init on this machine",
 		);
 	}
@@ -84,7 +84,7 @@ function clusterAddress(interfaces: Interfaces, last: string | undefined): strin
 		"add -bind=ADDRESS with the address at which the other machines reach it, or -advertise=ADDRESS if it is behind NAT";
 	// The private network may come up later than Docker.
 	if (last !== undefined && !isPublicAddress(last))
-		throw usage(`this machine has no private address, but has used ${last} before; ${advice}`);
+		throw usageError(`this machine has no private address, but has used ${last} before; ${advice}`);
 
 	// A Tailscale address counts as a choice too, because the user probably wants that one.
 	const ipv4 = all.filter((address) => isIPv4(address) && !/^(127|169\.254)\./.test(address));
@@ -92,11 +92,11 @@ function clusterAddress(interfaces: Interfaces, last: string | undefined): strin
 	const [only = ""] = choices;
 	if (choices.length === 1 && isPublicAddress(only)) return only;
 
-	throw usage(
+	throw usageError(
 		`this machine has no private address, and ${choices.length > 0 ? `could use ${choices.join(" or ")}` : "no public one"}; ${advice}`,
 	);
 }
 
-function usage(message: string): DiscoError {
+function usageError(message: string): DiscoError {
 	return new DiscoError("USAGE", message);
 }

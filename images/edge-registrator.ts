@@ -11,7 +11,7 @@ import { main as runRegistrator } from "../registrator/program.ts";
 import { Callers } from "../registrator/sync/callers.ts";
 import type { Embedding } from "../registrator/sync/sync.ts";
 import { agentAddress, type Environment, waitingForDocker } from "./child.ts";
-import { type ContainerFeed, containerService } from "./container-feed.ts";
+import { type ContainerFeed, toContainerService } from "./container-feed.ts";
 import { clusterFile, hasIdentity, nodeName, ownAddress } from "./edge-agent.ts";
 import { keepsAddress } from "./edge-plan.ts";
 import { withHostWarnings } from "./host-warnings.ts";
@@ -21,7 +21,7 @@ import { withdrawContainers } from "./withdraw.ts";
 /** Stores the agent's last address in a cluster, because a restarted agent cannot report it until there is a leader. */
 const addressFile = "/data/edge-address";
 const tokenFile = clusterFile("registrator.token");
-const withdrawMs = 3_000;
+const withdrawTimeoutMs = 3_000;
 
 interface Settings {
 	readonly isSingle: boolean;
@@ -52,24 +52,24 @@ async function run(
 	const ended = new AbortController();
 	const signal = AbortSignal.any([stop, ended.signal]);
 
-	const answered = waitFor(ownAddress, nodeClock, signal);
-	const address = isSingle ? "127.0.0.1" : (storedAddress(agentCommand) ?? (await answered));
+	const agentAddressReady = waitFor(ownAddress, nodeClock, signal);
+	const address = isSingle ? "127.0.0.1" : (storedAddress(agentCommand) ?? (await agentAddressReady));
 	if (address === undefined) return "stopped";
 
-	const registryReady = answered.then(async (present) => {
-		if (isSingle || present === undefined) return;
-		if (present !== address) ended.abort(`the agent's address is now ${present}`);
-		if (present === lastAddress()) return;
-		await writeFileAtomic(addressFile, `${present}\n`, { mode: 0o600 }).catch((error: unknown) =>
+	const registryReady = agentAddressReady.then(async (current) => {
+		if (isSingle || current === undefined) return;
+		if (current !== address) ended.abort(`the agent's address is now ${current}`);
+		if (current === lastAddress()) return;
+		await writeFileAtomic(addressFile, `${current}\n`, { mode: 0o600 }).catch((error: unknown) =>
 			log(`failed to write ${addressFile}: ${errorMessage(error)}`),
 		);
 	});
 
-	const joining = env["DISCO_JOIN_NETWORKS"];
+	const joinNetworks = env["DISCO_JOIN_NETWORKS"];
 	const args = [
 		...(isSingle ? ["-internal"] : []),
 		...[`-ip=${address}`, "-explicit", `-owner=${owner}`, `-labels=${labels}`, `-token-file=${tokenFile}`],
-		...(joining && !isOff(joining) ? ["-join-networks"] : []),
+		...(joinNetworks && !isOff(joinNetworks) ? ["-join-networks"] : []),
 		`-log-level=${level}`,
 		`consul://${agentAddress}`,
 	];
@@ -87,7 +87,7 @@ async function run(
 		onChange: ({ wanted, overview }) =>
 			containers.updateSoon(() => {
 				gateway ||= gatewayAddress();
-				const services = wanted().map(containerService);
+				const services = wanted().map(toContainerService);
 				return { node: owner, services, callers: callers.among(overview().containers), existing, gateway };
 			}),
 		onListed,
@@ -116,7 +116,7 @@ function storedAddress(agentCommand: readonly string[]): string | undefined {
 }
 
 async function withdraw(owner: string, log: Settings["log"]): Promise<void> {
-	const client = createClient({ address: agentAddress, tokenFile, timeoutMs: withdrawMs });
+	const client = createClient({ address: agentAddress, tokenFile, timeoutMs: withdrawTimeoutMs });
 	try {
 		await withdrawContainers(client, owner);
 	} catch (error) {

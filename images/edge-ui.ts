@@ -9,7 +9,7 @@ import { clusterFile, ownAddress } from "./edge-agent.ts";
 import { waitFor } from "./supervisor.ts";
 
 const service = "disco-ui";
-const repeatMs = 30_000;
+const refreshMs = 30_000;
 
 type Meta = Readonly<Record<string, string>>;
 
@@ -26,7 +26,7 @@ export async function keepUiRoute(meta: Meta | undefined, markFile: string, stop
 			rmSync(markFile, { force: true });
 			break;
 		}
-		await pause(repeatMs, nodeClock, stop);
+		await pause(refreshMs, nodeClock, stop);
 	}
 
 	if (!stop.aborted) await once(stop, "abort");
@@ -42,8 +42,8 @@ async function register(Meta: Meta | undefined, signal: AbortSignal): Promise<vo
 	const [Address = "", port] = agentAddress.split(":");
 
 	try {
-		const present = (await client.agent.services({ signal }))[service];
-		if (isDeepStrictEqual(present && { ...present.Meta }, Meta)) return;
+		const current = (await client.agent.services({ signal }))[service];
+		if (isDeepStrictEqual(current && { ...current.Meta }, Meta)) return;
 		if (Meta === undefined) await client.agent.deregisterService(service, { signal });
 		else await client.agent.registerService({ Name: service, Address, Port: Number(port), Meta }, { signal });
 	} finally {

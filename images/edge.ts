@@ -3,9 +3,9 @@ import { localContainersFile } from "../lib/catalog/container-instances.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { type EdgeStart, edgeStartVariable } from "../lib/process/edge-start.ts";
 import type { SelfRestart } from "../registrator/outage/index.ts";
-import { agentListens, childProgram, smallNode, userOf } from "./child.ts";
+import { isAgentListening, childProgram, lowMemoryNodeFlags, lookUpUser } from "./child.ts";
 import { ContainerFeed } from "./container-feed.ts";
-import { containersFile } from "./containers-file.ts";
+import { containersFileWriter } from "./containers-file.ts";
 import { agentDir, hasIdentity, hasLeader, nodeName, ownAddress } from "./edge-agent.ts";
 import { balancerDir, edgeBalancer } from "./edge-balancer.ts";
 import { edgeRegistrator } from "./edge-registrator.ts";
@@ -18,7 +18,7 @@ import { type Program, type Programs, whenReady } from "./supervisor.ts";
  * While the previous HAProxy is serving, the balancer waits this long for a leader. After that it starts with the saved
  * routes.
  */
-const leaderMs = 10_000;
+const leaderWaitMs = 10_000;
 
 interface Dependencies {
 	/** Returns the start mode for a program that starts now. */
@@ -38,7 +38,7 @@ export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Progra
 	const { env, labels, level, isNew, mode, agentCommand, agentEnv } = settings;
 	const { start, fence, selfRestart, log } = deps;
 
-	const user = userOf("disco");
+	const user = lookUpUser("disco");
 	mkdirSync(agentDir, { recursive: true, mode: 0o700 });
 	chownSync(agentDir, user.uid, user.gid);
 	if (isNew && existsSync("/data/raft"))
@@ -49,14 +49,14 @@ export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Progra
 	const owner = isNew ? "" : nodeName();
 	const containers = new ContainerFeed(owner)
 		.on("change", ({ services }) => fence.containersChanged(services))
-		.on("change", containersFile(`${balancerDir}/${localContainersFile}`, log))
+		.on("change", containersFileWriter(`${balancerDir}/${localContainersFile}`, log))
 		.on("confirmed", () => fence.confirmed());
 
 	const agent: Program = {
 		name: "agent",
 		async run(stop) {
 			const variables = { ...agentEnv, DISCO_CONTAINER_OWNER: owner, [edgeStartVariable]: await start() };
-			const nodeOptions = ["--optimize-for-size", ...smallNode];
+			const nodeOptions = ["--optimize-for-size", ...lowMemoryNodeFlags];
 			return childProgram("agent", agentCommand, { env: variables, user, nodeOptions }).run(stop);
 		},
 	};
@@ -74,9 +74,9 @@ export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Progra
 		if (kind === "fresh") return !isNew || (await ownAddress()) !== undefined;
 
 		// The previous HAProxy is still serving, so the new one can afford to wait for complete data.
-		const isLate = waitedMs > leaderMs;
+		const isLate = waitedMs > leaderWaitMs;
 		if (isLate && kind === "resume") return true;
-		if (!isListed || !(await agentListens())) return false;
+		if (!isListed || !(await isAgentListening())) return false;
 		return isLate || ((await hasLeader()) && (await ownAddress()) !== undefined);
 	};
 

@@ -21,10 +21,10 @@ export function serveHealth(path: string, probes: () => readonly Probe[], log: (
 
 	rmSync(path, { force: true });
 	return createServer((socket) => {
-		const gone = new AbortController();
-		socket.on("error", () => socket.destroy()).on("close", () => gone.abort());
+		const disconnected = new AbortController();
+		socket.on("error", () => socket.destroy()).on("close", () => disconnected.abort());
 
-		const client = { signal: gone.signal, keepAlive: () => void socket.write(".") };
+		const client = { signal: disconnected.signal, keepAlive: () => void socket.write(".") };
 		void checks.run(client).then((problems) => socket.end(`${problems || "ok"}\n`));
 	})
 		.on("error", (error) => log(`the health check will fail, because its socket cannot be opened: ${error.message}`))
@@ -32,7 +32,7 @@ export function serveHealth(path: string, probes: () => readonly Probe[], log: (
 }
 
 /** Returns a probe that reports the programs in the supervisor's `failures`. */
-export function endedProbe(failures: ReadonlyMap<string, string>): Probe {
+export function exitedProgramsProbe(failures: ReadonlyMap<string, string>): Probe {
 	return async () => [...failures].map(([name, reason]) => `the ${name} exited (${reason})`).join("\n") || undefined;
 }
 
@@ -40,7 +40,7 @@ export function endedProbe(failures: ReadonlyMap<string, string>): Probe {
  * Checks that the agent responds. Any response counts, because this request needs neither a token nor a leader. It uses
  * a raw socket, because an HTTP client would cost several times as much.
  */
-export function agentProblem(): Promise<string | undefined> {
+export function probeAgent(): Promise<string | undefined> {
 	const { hostname: host, port } = new URL(`http://${agentAddress}`);
 
 	return new Promise((resolve) => {
@@ -56,7 +56,7 @@ export function agentProblem(): Promise<string | undefined> {
  * Checks HAProxy through its own socket, because another program may hold its ports. HAProxy replies there only after
  * it has opened all of them.
  */
-export async function haproxyProblem(path: string): Promise<string | undefined> {
+export async function probeHaproxy(path: string): Promise<string | undefined> {
 	try {
 		await nodeHaproxyClient.ask({ path }, "show info", timeoutMs);
 		return undefined;

@@ -29,7 +29,7 @@ export class HeldChecks {
 	#lastEndMs = -Infinity;
 	#isHolding = false;
 	/** Whether Docker waits for a held check to complete. Undefined until the first held check shows whether it does. */
-	#isPatient: boolean | undefined;
+	#dockerWaits: boolean | undefined;
 
 	constructor(findProblems: () => Promise<string>, clock: Clock) {
 		this.#findProblems = findProblems;
@@ -43,7 +43,7 @@ export class HeldChecks {
 		const isRegular = gapMs >= intervalMs && gapMs <= intervalMs + startMsMax;
 
 		let problems = await this.#findProblems();
-		const mayHold = isRegular && this.#passes >= passesMin && !this.#isHolding && this.#isPatient !== false;
+		const mayHold = isRegular && this.#passes >= passesMin && !this.#isHolding && this.#dockerWaits !== false;
 		if (problems === "" && mayHold) problems = await this.#hold(client);
 
 		this.#passes = problems === "" && isRegular ? this.#passes + 1 : 0;
@@ -66,7 +66,7 @@ export class HeldChecks {
 		this.#isHolding = false;
 		// If Docker gave up early, the container has a shorter timeout. Stop holding checks then, so that no second one
 		// fails.
-		if (problems === "") this.#isPatient ??= !client.signal.aborted;
+		if (problems === "") this.#dockerWaits ??= !client.signal.aborted;
 		return problems;
 	}
 }

@@ -6,7 +6,7 @@ import { safeExitFlags } from "../lib/start/exit-flags.ts";
 import { allPrograms } from "./all.ts";
 import { EdgeContainer } from "./edge-container.ts";
 import { edgeUsage } from "./edge-plan.ts";
-import { endedProbe, serveHealth } from "./health.ts";
+import { exitedProgramsProbe, serveHealth } from "./health.ts";
 import { supervise } from "./supervisor.ts";
 
 for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1", ...safeExitFlags]) setFlagsFromString(flag);
@@ -15,7 +15,7 @@ for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1", ...sa
  * Docker kills the container 10 s after SIGTERM, so exit before that. The kernel then kills all other processes in the
  * container.
  */
-const patienceMs = 8_000;
+const stopTimeoutMs = 8_000;
 
 const [image, ...args] = process.argv.slice(2);
 const isTools = image === "edge" && args[0] === "tools";
@@ -37,10 +37,10 @@ async function run(): Promise<void> {
 	if (isTools) return (await import("./tools.ts")).writeTools(args.slice(1), stop.signal);
 	if (image === "edge") return new EdgeContainer(args, process.env, log).run(stop.signal);
 
-	stop.signal.addEventListener("abort", () => setTimeout(() => process.exit(0), patienceMs));
+	stop.signal.addEventListener("abort", () => setTimeout(() => process.exit(0), stopTimeoutMs));
 	const programs = allPrograms(args, process.env);
 	const failures = new Map<string, string>();
-	const health = serveHealth(programs.healthSocket, () => [endedProbe(failures), ...programs.probes], log);
+	const health = serveHealth(programs.healthSocket, () => [exitedProgramsProbe(failures), ...programs.probes], log);
 	await supervise(programs, { clock: nodeClock, log, stop: stop.signal, failures });
 	health.close();
 }

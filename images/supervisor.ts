@@ -51,7 +51,7 @@ export async function supervise(
 	{ agent, tools }: Programs,
 	{ clock, log, stop, failures }: Dependencies,
 ): Promise<void> {
-	const keep = (program: Program, end: AbortSignal) => {
+	const superviseProgram = (program: Program, end: AbortSignal) => {
 		const backoff = new Backoff(restartDelay);
 		// Skip the shortest delay, which is only for a program that has been running for a long time.
 		backoff.nextMs();
@@ -67,8 +67,8 @@ export async function supervise(
 	};
 
 	const agentEnd = new AbortController();
-	const agentEnded = keep(agent, agentEnd.signal);
-	await Promise.all(tools.map((tool) => keep(tool, stop)));
+	const agentEnded = superviseProgram(agent, agentEnd.signal);
+	await Promise.all(tools.map((tool) => superviseProgram(tool, stop)));
 	agentEnd.abort(stop.reason);
 	await agentEnded;
 }
@@ -78,8 +78,8 @@ export function whenReady(program: Program, isReady: (waitedMs: number) => Promi
 	return {
 		name: program.name,
 		async run(stop) {
-			const beganMs = clock.monotonicMs();
-			const isDue = await waitFor(() => isReady(clock.monotonicMs() - beganMs), clock, stop);
+			const startedAtMs = clock.monotonicMs();
+			const isDue = await waitFor(() => isReady(clock.monotonicMs() - startedAtMs), clock, stop);
 			return isDue ? program.run(stop) : "stopped";
 		},
 	};
@@ -87,13 +87,13 @@ export function whenReady(program: Program, isReady: (waitedMs: number) => Promi
 
 /** Polls until the result is truthy, and returns it. Returns undefined if `stop` is aborted. */
 export async function waitFor<Value>(
-	ask: () => Promise<Value>,
+	poll: () => Promise<Value>,
 	clock: Clock,
 	stop: AbortSignal,
 ): Promise<Value | undefined> {
 	for (let pauseMs = 50; !stop.aborted; pauseMs = Math.min(pauseMs * 1.1, 1_000)) {
-		const response = await ask();
-		if (response && !stop.aborted) return response;
+		const result = await poll();
+		if (result && !stop.aborted) return result;
 		await pause(pauseMs, clock, stop);
 	}
 	return undefined;

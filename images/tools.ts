@@ -31,32 +31,32 @@ async function* archive(): AsyncGenerator<Uint8Array> {
 	const builtMs = statSync("/opt/disco/disco.js").mtimeMs;
 
 	yield tarFrame(`${library}/`, 0, builtMs, 0o755).before;
-	yield* copied(process.execPath, `${library}/node`);
-	yield* copied("/opt/disco", `${library}/dist`);
+	yield* copyEntries(process.execPath, `${library}/node`);
+	yield* copyEntries("/opt/disco", `${library}/dist`);
 	for (const name of ["examples", "LICENSE", "LICENSE.node"]) {
-		if (existsSync(`/opt/${name}`)) yield* copied(`/opt/${name}`, `${library}/${name}`);
+		if (existsSync(`/opt/${name}`)) yield* copyEntries(`/opt/${name}`, `${library}/${name}`);
 	}
 
 	const manifest = JSON.stringify({ name: "disco", version, type: "module" });
-	yield* generated(`${library}/package.json`, `${manifest}\n`, builtMs, 0o644);
+	yield* textEntry(`${library}/package.json`, `${manifest}\n`, builtMs, 0o644);
 
 	// The launchers come last, so that an interrupted installation puts nothing on the PATH.
-	for (const program of programs) yield* generated(`bin/${program}`, launcher(program), builtMs, 0o755);
+	for (const program of programs) yield* textEntry(`bin/${program}`, launcherScript(program), builtMs, 0o755);
 	yield* encodeTar([], builtMs);
 }
 
-function launcher(program: string): string {
+function launcherScript(program: string): string {
 	return `#!/bin/sh
 disco_library="$(dirname "$(readlink -f "$0")")/../${library}"
 exec "$disco_library/node" "$disco_library/dist/${program}.js" "$@"
 `;
 }
 
-async function* copied(path: string, name: string): AsyncGenerator<Uint8Array> {
+async function* copyEntries(path: string, name: string): AsyncGenerator<Uint8Array> {
 	const stats = statSync(path);
 	if (stats.isDirectory()) {
 		yield tarFrame(`${name}/`, 0, stats.mtimeMs, 0o755).before;
-		for (const child of readdirSync(path)) yield* copied(`${path}/${child}`, `${name}/${child}`);
+		for (const child of readdirSync(path)) yield* copyEntries(`${path}/${child}`, `${name}/${child}`);
 		return;
 	}
 
@@ -67,7 +67,7 @@ async function* copied(path: string, name: string): AsyncGenerator<Uint8Array> {
 	yield after;
 }
 
-function generated(name: string, text: string, modifiedMs: number, mode: number): readonly Uint8Array[] {
+function textEntry(name: string, text: string, modifiedMs: number, mode: number): readonly Uint8Array[] {
 	const content = Buffer.from(text);
 	const { before, after } = tarFrame(name, content.length, modifiedMs, mode);
 	return [before, content, after];

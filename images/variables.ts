@@ -6,6 +6,6 @@ import type { Environment } from "./child.ts";
  * for an agent that may need them to discover its cluster.
  */
 export function sharedVariables(env: Environment, agentArgs: readonly string[] = []): Environment {
-	const mayAskAws = agentArgs.some((arg) => /provider=|^--?config-(?:file|dir)/.test(arg));
-	return withoutBalancerSecrets(mayAskAws ? undefined : env["DISCO_DNS_PROVIDER"]?.trim().toLowerCase(), env);
+	const mayQueryAws = agentArgs.some((arg) => /provider=|^--?config-(?:file|dir)/.test(arg));
+	return withoutBalancerSecrets(mayQueryAws ? undefined : env["DISCO_DNS_PROVIDER"]?.trim().toLowerCase(), env);
 }

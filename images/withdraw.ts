@@ -1,5 +1,5 @@
 import type { Client } from "../client/index.ts";
-import { isContainerOf, unconfirmedCheck, unconfirmedPrefix } from "../lib/catalog/container-instances.ts";
+import { isOwnedContainer, unconfirmedCheck, unconfirmedPrefix } from "../lib/catalog/container-instances.ts";
 
 /**
  * Keeps other machines from routing to an owner's containers until they are registered again. disco-edge does this when
@@ -8,7 +8,7 @@ import { isContainerOf, unconfirmedCheck, unconfirmedPrefix } from "../lib/catal
  */
 export async function withdrawContainers(client: Client, owner: string): Promise<void> {
 	const services = Object.values(await client.agent.services()).filter(({ ID, Meta }) =>
-		isContainerOf(owner, ID, Meta),
+		isOwnedContainer(owner, ID, Meta),
 	);
 
 	const check = { Name: unconfirmedCheck.name, Notes: unconfirmedCheck.notes, TTL: "1h", Status: "critical" } as const;

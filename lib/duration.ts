@@ -22,12 +22,12 @@ const lengthMax = 65_536;
 export function tryParseDurationMs(text: string): number | undefined {
 	if (text.length > lengthMax) return undefined;
 
-	const signless = text.replace(/^[+-]/, "");
-	if (signless === "0") return 0;
-	if (!/^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(signless)) return undefined;
+	const unsigned = text.replace(/^[+-]/, "");
+	if (unsigned === "0") return 0;
+	if (!/^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(unsigned)) return undefined;
 
 	let totalNs = 0;
-	for (const [, amount, unit] of signless.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)) {
+	for (const [, amount, unit] of unsigned.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)) {
 		totalNs += Number(amount) * (unitNs[unit ?? ""] ?? 0);
 	}
 	return ((text.startsWith("-") ? -1 : 1) * totalNs) / 1e6;
@@ -54,18 +54,18 @@ export function formatDuration(durationMs: number): string {
 
 	const sign = durationMs < 0 ? "-" : "";
 	if (totalNs < 1e3) return `${sign}${totalNs}ns`;
-	if (totalNs < 1e6) return `${sign}${trimmed(totalNs / 1e3)}\u00b5s`;
-	if (totalNs < 1e9) return `${sign}${trimmed(totalNs / 1e6)}ms`;
+	if (totalNs < 1e6) return `${sign}${formatDecimal(totalNs / 1e3)}\u00b5s`;
+	if (totalNs < 1e9) return `${sign}${formatDecimal(totalNs / 1e6)}ms`;
 
 	const hours = Math.floor(totalNs / 3600e9);
 	const minutes = Math.floor((totalNs % 3600e9) / 60e9);
-	const seconds = trimmed((totalNs % 60e9) / 1e9);
+	const seconds = formatDecimal((totalNs % 60e9) / 1e9);
 	if (hours > 0) return `${sign}${hours}h${minutes}m${seconds}s`;
 	if (minutes > 0) return `${sign}${minutes}m${seconds}s`;
 	return `${sign}${seconds}s`;
 }
 
 /** Formats a number with at most nine decimals and no trailing zeros. */
-function trimmed(value: number): string {
+function formatDecimal(value: number): string {
 	return value.toFixed(9).replace(/\.?0+$/, "");
 }

@@ -7,15 +7,15 @@ import { main } from "./program.ts";
 for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1", ...safeExitFlags]) setFlagsFromString(flag);
 
 /** How long to wait at exit for Docker calls that are still pending. */
-const endMsMax = 500;
+const exitWaitMsMax = 500;
 
 // The program that reads our log may exit (EPIPE), and the registry must still be kept up to date.
 process.stderr.on("error", () => {});
 
-const end = new AbortController();
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => end.abort());
+const shutdown = new AbortController();
+for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => shutdown.abort());
 
-void main(process.argv.slice(2), process.env, end.signal).then((exitCode) => {
+void main(process.argv.slice(2), process.env, shutdown.signal).then((exitCode) => {
 	process.exitCode = exitCode;
-	setTimeout(() => process.exit(), endMsMax).unref();
+	setTimeout(() => process.exit(), exitWaitMsMax).unref();
 });

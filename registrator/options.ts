@@ -2,7 +2,7 @@ import { DiscoError } from "../lib/errors.ts";
 import { type LogFormat, type LogLevel, logLevels, parseLogFormat, parseLogLevel } from "../lib/log/index.ts";
 import { tryParseListenAddress } from "../lib/net/listen-address.ts";
 import { type FlagSpecs, flagsHelp, parseFlags } from "../lib/options/flags.ts";
-import { type LabelDialect, parseDialects, type TraefikSettings, traefikSettings } from "./mapping/labels/index.ts";
+import { type LabelDialect, parseDialects, type TraefikSettings, parseTraefikSettings } from "./mapping/labels/index.ts";
 import { type MetadataSpelling, metadataSpelling } from "./mapping/metadata.ts";
 import { type ContainerPattern, parsePattern } from "./mapping/selection.ts";
 import { parseSource, type SourceOption } from "./sources/source-option.ts";
@@ -194,8 +194,8 @@ export function parseCommandLine(
 	args: readonly string[],
 	environment: Readonly<Record<string, string | undefined>>,
 ): CommandLine {
-	const alone = args.filter((arg) => !/^--?compat(=|$)/.test(arg));
-	if (alone.length === 1 && alone[0] === "--version") return { kind: "version" };
+	const argsWithoutCompat = args.filter((arg) => !/^--?compat(=|$)/.test(arg));
+	if (argsWithoutCompat.length === 1 && argsWithoutCompat[0] === "--version") return { kind: "version" };
 
 	const isDiff = args[0] === "diff";
 	const { values, rest, help } = parseFlags(isDiff ? args.slice(1) : args, specs);
@@ -251,7 +251,7 @@ export function parseCommandLine(
 			source: parseSource(values.source ?? "docker"),
 			spelling: metadataSpelling(values.prefix ?? [], compat),
 			dialects: dialects(values.labels ?? "", compat),
-			traefik: traefikSettings(environment),
+			traefik: parseTraefikSettings(environment),
 			only: (values.only ?? []).map((text) => parsePattern("only", text)),
 			exclude: (values.exclude ?? []).map((text) => parsePattern("exclude", text)),
 			tags: values.tags ?? "",

@@ -5,10 +5,10 @@ import { createLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { startTelemetry } from "../lib/telemetry/start.ts";
 import { version } from "../lib/version.ts";
-import { dryBackend } from "./backends/dry.ts";
+import { createDryRunBackend } from "./backends/dry.ts";
 import { openBackend } from "./backends/open.ts";
 import { isOff } from "./mapping/metadata.ts";
-import { type ForcedTags, serviceSource } from "./mapping/service-source.ts";
+import { type ForcedTags, createServiceSource } from "./mapping/service-source.ts";
 import { helpText, type Options, parseCommandLine, unusedOptions } from "./options.ts";
 import { protectFromOutages, type SelfRestart } from "./outage/index.ts";
 import type { Overview } from "./reconcile/types.ts";
@@ -18,10 +18,10 @@ import { createStatus } from "./report/status.ts";
 import { openSites, type Site } from "./sites.ts";
 import { withContainerMark } from "./sync/container-mark.ts";
 import { JoinedNetworks } from "./sync/join-networks.ts";
-import { difference, runOnce } from "./sync/once.ts";
+import { computeDifference, runOnce } from "./sync/once.ts";
 import { type Embedding, reachDocker, reachRegistry, runSync, type SyncOptions } from "./sync/sync.ts";
 
-const always = async () => true;
+const alwaysReachable = async () => true;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -32,14 +32,14 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const reconcileMs = 10_000;
 
 /**
- * The exit status of `diff` when there are differences. It is distinct from those of a failure (1) and a usage error
+ * The exit status of `printDifferences` when there are differences. It is distinct from those of a failure (1) and a usage error
  * (2).
  */
-const differentStatus = 3;
+const differencesExitStatus = 3;
 
 /**
  * Runs the program and resolves with its exit status: 0 after a signal, 1 after a fatal error, and 2 for a usage error.
- * `-once` also exits with 1 if something could not be corrected, and `diff` exits with 3 if there are differences.
+ * `-once` also exits with 1 if something could not be corrected, and `printDifferences` exits with 3 if there are differences.
  */
 export async function main(
 	args: readonly string[],
@@ -61,9 +61,9 @@ export async function main(
 				return await start(commandLine.kind, commandLine.options, environment, signal, embedding);
 		}
 	} catch (error) {
-		const usage = errorCode(error)?.startsWith("FLAG_") === true || errorCode(error) === "USAGE";
-		process.stderr.write(`disco-registrator: ${errorMessage(error)}${usage ? " (-h shows all options)" : ""}\n`);
-		return usage ? 2 : 1;
+		const isUsageError = errorCode(error)?.startsWith("FLAG_") === true || errorCode(error) === "USAGE";
+		process.stderr.write(`disco-registrator: ${errorMessage(error)}${isUsageError ? " (-h shows all options)" : ""}\n`);
+		return isUsageError ? 2 : 1;
 	}
 }
 
@@ -85,7 +85,7 @@ async function start(
 	for (const warning of unusedOptions(options)) logger.warn(warning);
 
 	const overviews = new Map<unknown, () => Overview>();
-	const isLasting = kind === "run" && !options.once && !options.dry && !options.compat;
+	const isLongRunning = kind === "run" && !options.once && !options.dry && !options.compat;
 	const times = new ContainerTimes(nodeClock);
 	const announced: AnnouncedSource[] = [];
 	const activity = new Activity(nodeClock);
@@ -98,13 +98,13 @@ async function start(
 		version: async () => version,
 		state: () => ({ ...announcedState(announced), Changes: times.log.changes }),
 	};
-	const opened = openBackend(options.uri, environment, { ...options, ...(isLasting ? { tool } : {}) });
-	const backend = options.dry ? dryBackend(opened) : opened;
+	const opened = openBackend(options.uri, environment, { ...options, ...(isLongRunning ? { tool } : {}) });
+	const backend = options.dry ? createDryRunBackend(opened) : opened;
 
 	const exit = new AbortController();
 	const selfRestart: SelfRestart = embedding?.selfRestart ?? ((reason) => exit.abort(reason));
 	const sites = (await openSites(options, environment, logger)).map((site) => {
-		const socketPath = isLasting ? site.socketPath : undefined;
+		const socketPath = isLongRunning ? site.socketPath : undefined;
 		const protection = { socketPath, isLocal: embedding !== undefined, selfRestart, clock: nodeClock, logger, signal };
 		return { ...site, ...protectFromOutages(site.docker, protection), status: createStatus() };
 	});
@@ -112,7 +112,7 @@ async function start(
 	const sources = sites.map((site) => {
 		const { owner, status } = site;
 		const { address, answers } = site.docker;
-		return { owner, address, status, answers: answers ?? always, overview: () => overviews.get(site)?.() };
+		return { owner, address, status, answers: answers ?? alwaysReachable, overview: () => overviews.get(site)?.() };
 	});
 	announced.push(...sources);
 
@@ -129,36 +129,36 @@ async function start(
 	const stopTelemetry = await startTelemetry(environment, {
 		name: "disco-registrator",
 		load: async () => {
-			const { familiesOfSources } = await import("./report/status-server.ts");
-			return () => familiesOfSources(sources);
+			const { collectSourceMetrics } = await import("./report/status-server.ts");
+			return () => collectSourceMetrics(sources);
 		},
 		clock: nodeClock,
 		logger,
 	});
 
 	try {
-		const tags = await forcedTags(options.tags);
-		const marks = isLasting && options.source.kind === "docker" && backend.watch !== undefined;
-		const servicesOf = (site: Site) => {
-			const plain = serviceSource(tags, {
+		const tags = await loadForcedTags(options.tags);
+		const marksContainers = isLongRunning && options.source.kind === "docker" && backend.watch !== undefined;
+		const createSiteSource = (site: Site) => {
+			const plain = createServiceSource(tags, {
 				...options,
 				...site,
 				hasLink: embedding?.hasLink === true,
 				isBridged: embedding?.isBridged,
 			});
-			const marked = marks ? withContainerMark(plain, site.owner) : plain;
+			const marked = marksContainers ? withContainerMark(plain, site.owner) : plain;
 			return embedding?.adapt?.(marked) ?? marked;
 		};
 
-		const waits = !isOff(environment["DISCO_REGISTRATOR_WAIT_FOR_DOCKER"] || "false");
+		const waitForDocker = !isOff(environment["DISCO_REGISTRATOR_WAIT_FOR_DOCKER"] || "false");
 		const syncs = sites.map(
 			(site): SyncOptions => ({
 				...site,
 				backend,
-				...(isLasting ? { times, activity } : {}),
+				...(isLongRunning ? { times, activity } : {}),
 				clock: nodeClock,
 				logger,
-				servicesOf: site.recording(servicesOf(site)),
+				servicesOf: site.recording(createSiteSource(site)),
 				deregistration: options.deregistration,
 				resyncMs: options.resyncMs,
 				refreshMs: /^consul/i.test(options.uri) ? 0 : options.ttlRefreshMs,
@@ -167,17 +167,17 @@ async function start(
 				cleanup: options.cleanup && /^consul(-tls|-unix)?:/i.test(options.uri),
 				retry: options.retry,
 				embedding,
-				waitsForDocker: waits || sites.length > 1 || options.source.kind !== "docker",
+				waitsForDocker: waitForDocker || sites.length > 1 || options.source.kind !== "docker",
 				dry: options.dry,
 				onRunning: (overview) => overviews.set(site, overview),
 			}),
 		);
 
-		if (kind === "diff") return await diff(syncs, signal);
-		if (options.once) return await once(syncs, signal);
+		if (kind === "diff") return await printDifferences(syncs, signal);
+		if (options.once) return await runAllOnce(syncs, signal);
 
 		const stop = AbortSignal.any([signal, exit.signal]);
-		await (options.joinsNetworks ? runJoining(syncs[0] as SyncOptions, stop) : runAll(syncs, stop));
+		await (options.joinsNetworks ? runWithJoinedNetworks(syncs[0] as SyncOptions, stop) : runAll(syncs, stop));
 		exit.signal.throwIfAborted();
 		return 0;
 	} finally {
@@ -190,14 +190,14 @@ async function start(
 /** Runs all sync loops, and resolves when they have all stopped. If one stops or fails, the others are stopped too. */
 async function runAll(syncs: readonly SyncOptions[], signal: AbortSignal): Promise<void> {
 	const stop = new AbortController();
-	const both = AbortSignal.any([signal, stop.signal]);
-	const ends = syncs.map((sync) => runSync(sync, both).finally(() => stop.abort()));
-	await Promise.allSettled(ends);
-	await Promise.all(ends);
+	const combinedSignal = AbortSignal.any([signal, stop.signal]);
+	const runs = syncs.map((sync) => runSync(sync, combinedSignal).finally(() => stop.abort()));
+	await Promise.allSettled(runs);
+	await Promise.all(runs);
 }
 
 /** Runs the sync loop with `-join-networks`, which connects this container to the networks of other containers. */
-async function runJoining(sync: SyncOptions, signal: AbortSignal): Promise<void> {
+async function runWithJoinedNetworks(sync: SyncOptions, signal: AbortSignal): Promise<void> {
 	// Contact the registry while waiting for Docker. Once the agent has responded, it receives announcements, which
 	// report that Docker is missing.
 	sync.embedding?.registryReady
@@ -207,8 +207,8 @@ async function runJoining(sync: SyncOptions, signal: AbortSignal): Promise<void>
 	await reachDocker(sync, signal);
 	if (signal.aborted) return;
 
-	const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
-	const networks = await JoinedNetworks.open(sync.docker, own, sync.logger);
+	const ownAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
+	const networks = await JoinedNetworks.open(sync.docker, ownAddresses, sync.logger);
 	try {
 		await runSync({ ...sync, docker: networks.docker, servicesOf: networks.joining(sync.servicesOf) }, signal);
 	} finally {
@@ -216,22 +216,22 @@ async function runJoining(sync: SyncOptions, signal: AbortSignal): Promise<void>
 	}
 }
 
-async function once(syncs: readonly SyncOptions[], signal: AbortSignal): Promise<number> {
-	const undone = await Promise.all(syncs.map((sync) => runOnce(sync, signal)));
-	return undone.every((count) => count === 0) ? 0 : 1;
+async function runAllOnce(syncs: readonly SyncOptions[], signal: AbortSignal): Promise<number> {
+	const uncorrectedCounts = await Promise.all(syncs.map((sync) => runOnce(sync, signal)));
+	return uncorrectedCounts.every((count) => count === 0) ? 0 : 1;
 }
 
-async function diff(syncs: readonly SyncOptions[], signal: AbortSignal): Promise<number> {
-	const found = await Promise.all(syncs.map((sync) => difference(sync, signal)));
-	const lines = found.flatMap((each) => each.lines);
+async function printDifferences(syncs: readonly SyncOptions[], signal: AbortSignal): Promise<number> {
+	const results = await Promise.all(syncs.map((sync) => computeDifference(sync, signal)));
+	const lines = results.flatMap((each) => each.lines);
 	process.stdout.write(lines.map((line) => `${line}\n`).join(""));
 
-	if (found.some(({ undecided }) => undecided > 0)) return 1;
-	return lines.length === 0 ? 0 : differentStatus;
+	if (results.some(({ undecided }) => undecided > 0)) return 1;
+	return lines.length === 0 ? 0 : differencesExitStatus;
 }
 
 /** Creates the renderer for `-tags`. The template engine is loaded only if the value is a template. */
-async function forcedTags(text: string): Promise<ForcedTags> {
+async function loadForcedTags(text: string): Promise<ForcedTags> {
 	if (!text.includes("{{")) return { render: async () => text };
 
 	const [{ tagsTemplate }, { httpDocument, sharedDocuments }] = await Promise.all([

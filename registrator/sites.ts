@@ -1,11 +1,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import type { Logger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
-import { dockerAddress, namedDockerAddresses } from "./docker/address.ts";
+import { dockerAddress, parseNamedDockerAddresses } from "./docker/address.ts";
 import type { Docker } from "./docker/docker.ts";
 import { connectDocker } from "./docker/events.ts";
-import { doubtHostAddress } from "./docker/host-address-warning.ts";
-import { addressOfHost, thisHost } from "./docker/this-host.ts";
+import { findHostAddressWarning } from "./docker/host-address-warning.ts";
+import { resolveHostAddress, detectThisHost } from "./docker/this-host.ts";
 import type { Options } from "./options.ts";
 import type { SourceOption } from "./sources/source-option.ts";
 
@@ -19,7 +19,7 @@ export interface Site {
 	/** The address at which its published ports can be reached, or empty if unknown. */
 	readonly hostAddress: string;
 	/** The reason why `hostAddress` is probably not the host's real address. */
-	readonly hostAddressDoubt?: string | undefined;
+	readonly hostAddressWarning?: string | undefined;
 	/** True if only this machine can reach the containers, in which case a loopback address is correct. */
 	readonly localOnly: boolean;
 }
@@ -39,7 +39,7 @@ export async function openSites(
 	// The other sources describe programs that run next to the registrator, so its own address is the right one.
 	const hasContainers = options.source.kind === "docker" || options.source.kind === "compose";
 	if (!hasContainers || options.compat || options.ip !== "") return sites;
-	return sites.map((site) => ({ ...site, hostAddressDoubt: doubtHostAddress(site.hostAddress) }));
+	return sites.map((site) => ({ ...site, hostAddressWarning: findHostAddressWarning(site.hostAddress) }));
 }
 
 async function connectSites(
@@ -47,29 +47,29 @@ async function connectSites(
 	environment: Readonly<Record<string, string | undefined>>,
 	logger: Logger,
 ): Promise<readonly Site[]> {
-	const host = await thisHost(options.compat);
-	const here = { owner: options.owner || host.name, hostAddress: host.address, localOnly: host.inVirtualMachine };
-	if (host.inVirtualMachine) adviseOnMac(options, host.address, logger);
+	const host = await detectThisHost(options.compat);
+	const localSite = { owner: options.owner || host.name, hostAddress: host.address, localOnly: host.inVirtualMachine };
+	if (host.inVirtualMachine) logMacAdvice(options, host.address, logger);
 
-	if (options.source.kind !== "docker") return [{ ...here, docker: await openSource(options, environment) }];
+	if (options.source.kind !== "docker") return [{ ...localSite, docker: await openSource(options, environment) }];
 	if (options.dockerHosts.length === 0) {
 		const address = dockerAddress(environment, files, options.compat);
 		const socketPath = address.kind === "socket" ? address.path : undefined;
-		return [{ ...here, socketPath, docker: await connectDocker(address, { logger }) }];
+		return [{ ...localSite, socketPath, docker: await connectDocker(address, { logger }) }];
 	}
 
 	return Promise.all(
-		namedDockerAddresses(options.dockerHosts, environment).map(async ({ owner, address }) => ({
+		parseNamedDockerAddresses(options.dockerHosts, environment).map(async ({ owner, address }) => ({
 			docker: await connectDocker(address, { logger }),
-			owner: owner || here.owner,
-			hostAddress: address.kind === "tcp" ? await addressOfHost(address.host) : here.hostAddress,
-			localOnly: address.kind === "socket" && here.localOnly,
+			owner: owner || localSite.owner,
+			hostAddress: address.kind === "tcp" ? await resolveHostAddress(address.host) : localSite.hostAddress,
+			localOnly: address.kind === "socket" && localSite.localOnly,
 		})),
 	);
 }
 
 /** Explains which addresses work on macOS, where containers run in a virtual machine. */
-function adviseOnMac({ internal, network, ip }: Options, address: string, logger: Logger): void {
+function logMacAdvice({ internal, network, ip }: Options, address: string, logger: Logger): void {
 	if (internal || network !== "") {
 		const option = internal ? "-internal" : "-network";
 		logger.warn(
@@ -84,12 +84,12 @@ function adviseOnMac({ internal, network, ip }: Options, address: string, logger
 
 async function openSource({ source }: Options, environment: Readonly<Record<string, string | undefined>>) {
 	if (source.kind === "docker") throw new Error("Docker cannot be opened as a polled source");
-	const { polledSource, readerOf } = await import("./sources/index.ts");
-	return polledSource(addressOf(source), readerOf(source, environment), nodeClock);
+	const { polledSource, createSourceReader } = await import("./sources/index.ts");
+	return polledSource(describeSource(source), createSourceReader(source, environment), nodeClock);
 }
 
 /** Returns a source's name for messages. */
-function addressOf(source: Exclude<SourceOption, { readonly kind: "docker" }>): string {
+function describeSource(source: Exclude<SourceOption, { readonly kind: "docker" }>): string {
 	switch (source.kind) {
 		case "exec":
 			return `the command ${source.command}`;

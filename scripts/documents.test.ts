@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { expect, it } from "vitest";
-import { blocksOf, commandOf } from "../test/documents/pages.ts";
+import { readBlocks, findPageCommand } from "../test/documents/pages.ts";
 import { projectFiles } from "./test/suites.ts";
 
 // Documents become outdated unless a test connects them with the code: every path and anchor in them must exist.
@@ -49,11 +49,11 @@ it("the manual's index lists every page", () => {
 // The tests with Docker run the commands of docs/start/domains.md.
 it("the README and the guides start disco-edge like docs/start/domains.md", () => {
 	const guide = "docs/start/domains.md";
-	const run = commandOf(guide, "docker run");
-	expect(blocksOf("README.md", "yaml")).toEqual(blocksOf(guide, "yaml"));
-	expect(blocksOf("README.md", "sh")).toContain(blocksOf(guide, "bash")[0]);
-	expect(commandOf("docs/start/three-machines.md", "docker run")).toBe(`${run} init`);
-	expect(commandOf("docs/start/move.md", "docker run").replace(/ -e DISCO_LABELS=\S+/, "")).toBe(run);
+	const run = findPageCommand(guide, "docker run");
+	expect(readBlocks("README.md", "yaml")).toEqual(readBlocks(guide, "yaml"));
+	expect(readBlocks("README.md", "sh")).toContain(readBlocks(guide, "bash")[0]);
+	expect(findPageCommand("docs/start/three-machines.md", "docker run")).toBe(`${run} init`);
+	expect(findPageCommand("docs/start/move.md", "docker run").replace(/ -e DISCO_LABELS=\S+/, "")).toBe(run);
 });
 
 it("comments refer only to documents in the repository", () => {

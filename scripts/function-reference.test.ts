@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { silentLogger } from "../lib/log/index.ts";
 import { functionNames } from "../template/functions/index.ts";
 import { builtins } from "../template/gotmpl/index.ts";
-import { eachHelper, logHelper, scratchHelpers } from "../template/handlebars/helpers.ts";
+import { blockHelpers, logHelper, scratchHelpers } from "../template/handlebars/helpers.ts";
 import { readSpec, type SpecCase } from "../template/spec/read-spec.ts";
 import { runCase } from "../template/spec/run-case.ts";
 import { loadTemplate } from "../template/units/load-template.ts";
@@ -52,7 +52,7 @@ it("has one entry for each function, and no others", async () => {
 	const helpers = {
 		...scratchHelpers(() => new Map()),
 		...logHelper(silentLogger, ""),
-		...eachHelper({ roundsLeft: 0 }),
+		...blockHelpers({ iterationsLeft: 0 }),
 	};
 	const ofHandlebarsItself = ["if", "unless", "with", "lookup"];
 	const all = [...builtins.keys(), ...(await functionNames()), ...Object.keys(helpers), ...ofHandlebarsItself];

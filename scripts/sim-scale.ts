@@ -5,7 +5,7 @@
  * 10,000 members (`convergence 10000`).
  */
 
-import { falseDeaths } from "../agent/sim/false-deaths.ts";
+import { measureFalseDeaths } from "../agent/sim/false-deaths.ts";
 import { runLargePool } from "../agent/sim/large-pool.ts";
 import { spreadShares } from "../agent/sim/spread.ts";
 
@@ -49,8 +49,8 @@ async function jams(nodeCount: number): Promise<void> {
 	);
 	const base = { nodeCount, jammedShare: 0.05, freeMs: 50, minutes: 10, seed: 7 };
 	for (const jamMs of [2_000, 8_000, 16_000, 32_000]) {
-		const withIt = await falseDeaths({ ...base, jamMs, lifeguard: true });
-		const without = await falseDeaths({ ...base, jamMs, lifeguard: false });
+		const withIt = await measureFalseDeaths({ ...base, jamMs, lifeguard: true });
+		const without = await measureFalseDeaths({ ...base, jamMs, lifeguard: false });
 		const pair = (a: number, b: number) => `${a.toFixed(2)}, ${b.toFixed(2)}`;
 		console.log(
 			`| 5 % | ${jamMs / 1000} s, then free for ${base.freeMs / 1000} s | ${pair(withIt.byAnybody, without.byAnybody)} | ${pair(withIt.byOthers, without.byOthers)} |`,

@@ -10,10 +10,10 @@ async function report(seed: number): Promise<SeedReport> {
 	const before = process.cpuUsage();
 	const result = await runSeed(seed);
 	const { user, system } = process.cpuUsage(before);
-	let { breach } = result;
-	if (breach === undefined && seed % twiceEvery === 0 && (await runSeed(seed)).hash !== result.hash)
-		breach = "the second run of this seed differs from the first one";
-	return { ...result, breach, seed, cpuMs: (user + system) / 1_000 };
+	let { violation } = result;
+	if (violation === undefined && seed % twiceEvery === 0 && (await runSeed(seed)).hash !== result.hash)
+		violation = "the second run of this seed differs from the first one";
+	return { ...result, violation, seed, cpuMs: (user + system) / 1_000 };
 }
 
 /** Runs each seed that `sim-seeds.ts` sends, and sends its result back. */

@@ -79,7 +79,7 @@ function runSeeds(program: string): Promise<void> {
 			child.on("message", (report: SeedReport) => {
 				done++;
 				for (const name of Object.keys(sums) as (keyof typeof sums)[]) sums[name] += report[name];
-				if (report.breach !== undefined) violated(report.seed, report.breach);
+				if (report.violation !== undefined) violated(report.seed, report.violation);
 				runNext();
 			});
 			child.on("exit", (code, signal) => {

@@ -41,7 +41,7 @@ const report = await runGossipScenario({
 	delayMsMax: rates.delay,
 	faults,
 	formed: Number(values.nodes) >= formedFrom,
-	troubleSeconds: Number(values.seconds),
+	faultSeconds: Number(values.seconds),
 });
 for (const violation of report.violations) console.log(`violated: ${violation}`);
 console.log(`simulated        ${report.simulatedSeconds} s, ${report.eventCount} events`);

@@ -1,5 +1,5 @@
 import { hideAddressSecrets } from "../../lib/net/url-secrets.ts";
-import { withoutEnds } from "../../lib/text/index.ts";
+import { trimMatching } from "../../lib/text/index.ts";
 
 /** An error whose text is copied unchanged into the check's output. */
 export class CheckUrlError extends Error {}
@@ -15,31 +15,31 @@ const invisible = /[\s\u200b\u2060\ufeff]/;
  * corrects some mistakes (`http:/host`) and reports all others as "Invalid URL". As in Go, a URL without a host name
  * (`http://:8080/`) refers to this machine.
  */
-export function parseCheckUrl(given: string): URL {
-	const text = withoutEnds(given, invisible);
+export function parseCheckUrl(input: string): URL {
+	const text = trimMatching(input, invisible);
 	const [, scheme] = /^([a-z][a-z0-9+.-]*):/i.exec(text) ?? [];
 	const isHttp = scheme !== undefined && /^https?$/i.test(scheme);
 	if (!isHttp) {
-		const hasCa = text.includes("://");
-		const advice = hasCa
+		const hasAuthority = text.includes("://");
+		const advice = hasAuthority
 			? "use http:// or https://"
 			: `add the scheme: http://${hideAddressSecrets(text).replace(/^\/+/, "")}`;
 		// `localhost:8080` would parse as the scheme "localhost". Naming that scheme would confuse users.
-		throw new CheckUrlError(`unsupported protocol scheme "${hasCa ? (scheme ?? "") : ""}"; ${advice}`);
+		throw new CheckUrlError(`unsupported protocol scheme "${hasAuthority ? (scheme ?? "") : ""}"; ${advice}`);
 	}
 
 	const rest = text.slice(scheme.length + 1);
 	if (!/^\/\/[^/?#\\]/.test(rest)) throw new CheckUrlError(`no Host in request URL; use ${scheme}://HOST:PORT/PATH`);
 
-	const ca = /^\/\/([^/?#]*)/.exec(rest)?.[1] ?? "";
-	const address = ca.slice(ca.lastIndexOf("@") + 1);
-	const whole = address.startsWith(":") ? text.replace(address, `localhost${address}`) : text;
-	if (URL.canParse(whole)) return new URL(whole);
+	const authority = /^\/\/([^/?#]*)/.exec(rest)?.[1] ?? "";
+	const address = authority.slice(authority.lastIndexOf("@") + 1);
+	const withHost = address.startsWith(":") ? text.replace(address, `localhost${address}`) : text;
+	if (URL.canParse(withHost)) return new URL(withHost);
 
-	throw new CheckUrlError(hostProblem(address, ca !== address));
+	throw new CheckUrlError(describeInvalidHost(address, authority !== address));
 }
 
-function hostProblem(address: string, hasUser: boolean): string {
+function describeInvalidHost(address: string, hasUser: boolean): string {
 	const [, port] = /^(?:\[[^\]]*\]|[^:]*):(.*)$/.exec(address) ?? [];
 	if (!address.startsWith("[") && address.split(":").length > 2)
 		return `too many colons in address ${address}; put an IPv6 address in brackets: http://[::1]:8080/`;

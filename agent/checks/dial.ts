@@ -1,7 +1,7 @@
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { clientTls } from "../../lib/tls/index.ts";
-import { connectOptions, type OwnTls, type ProbePlan } from "./plan.ts";
+import { connectOptions, type AgentTls, type ProbePlan } from "./plan.ts";
 import type { Target } from "./target.ts";
 
 /**
@@ -12,7 +12,7 @@ export function dial(
 	plan: Pick<ProbePlan, "tls" | "timeoutMs">,
 	{ host, port }: Target,
 	limit: AbortSignal,
-	own: OwnTls | undefined,
+	agentTls: AgentTls | undefined,
 	protocols?: readonly string[],
 ): Promise<Socket> {
 	const { tls } = plan;
@@ -26,7 +26,7 @@ export function dial(
 							host,
 							port,
 							...connectOptions(plan),
-							...clientTls(own),
+							...clientTls(agentTls),
 							...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
 							rejectUnauthorized: !tls.skipVerify,
 							...(tls.serverName === "" ? {} : { servername: tls.serverName }),

@@ -1,10 +1,10 @@
 import type Docker from "dockerode";
-import { createLimit } from "../../lib/async/timeout-signal.ts";
+import { createTimeoutSignal } from "../../lib/async/timeout-signal.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import { createExecOutput } from "./docker-output.ts";
+import { createExecOutputDecoder } from "./docker-output.ts";
 import { type Outcome, outputSizeBytesDefault, type Probe, type ProbePlan, timeoutMsDefault } from "./plan.ts";
-import { capturedText, createTailBuffer } from "./tail-buffer.ts";
+import { formatCapturedOutput, createTailBuffer } from "./tail-buffer.ts";
 
 /**
  * Checks a container.
@@ -18,14 +18,14 @@ import { capturedText, createTailBuffer } from "./tail-buffer.ts";
 export const dockerCheck: Probe = async (plan, signal) => {
 	const containerId = plan.docker?.containerId ?? "";
 	const timeoutMs = plan.timeoutMs || timeoutMsDefault;
-	const { signal: limit, end } = createLimit(signal, timeoutMs);
+	const { signal: limit, end } = createTimeoutSignal(signal, timeoutMs);
 
 	try {
 		const engine = await connectEngine();
 		const container = engine.getContainer(containerId);
 		return plan.args === undefined
-			? await ownHealth(container, limit)
-			: await execOutcome(plan, plan.args, engine, container, limit);
+			? await readContainerHealth(container, limit)
+			: await runInContainer(plan, plan.args, engine, container, limit);
 	} catch (error) {
 		if (limit.aborted) return critical(`Timed out (${formatDuration(timeoutMs)}) running check`);
 		const { statusCode } = error as { readonly statusCode?: number };
@@ -45,7 +45,7 @@ async function connectEngine(): Promise<Docker> {
 	return new Dockerode();
 }
 
-async function execOutcome(
+async function runInContainer(
 	plan: ProbePlan,
 	args: readonly string[],
 	engine: Docker,
@@ -64,8 +64,8 @@ async function execOutcome(
 	// An error after the last read would have no other listener and would crash the process.
 	stream.on("error", () => {});
 
-	const kept = createTailBuffer(plan.outputSizeBytesMax || outputSizeBytesDefault);
-	const output = createExecOutput((chunk) => kept.write(chunk));
+	const tail = createTailBuffer(plan.outputSizeBytesMax || outputSizeBytesDefault);
+	const output = createExecOutputDecoder((chunk) => tail.write(chunk));
 	const stop = () => stream.destroy();
 	limit.addEventListener("abort", stop, { once: true });
 
@@ -80,12 +80,12 @@ async function execOutcome(
 	const { ExitCode: exitCode } = await engine.getExec(exec.id).inspect({ abortSignal: limit });
 	return {
 		status: exitCode === 0 ? "passing" : exitCode === 1 ? "warning" : "critical",
-		output: capturedText(kept),
+		output: formatCapturedOutput(tail),
 	};
 }
 
 /** Reads the result of Docker's most recent health check, without running a new one. */
-async function ownHealth(container: Docker.Container, limit: AbortSignal): Promise<Outcome> {
+async function readContainerHealth(container: Docker.Container, limit: AbortSignal): Promise<Outcome> {
 	const { State: state } = await container.inspect({ abortSignal: limit });
 	if (!state.Running) return critical(`the container is not running: ${state.Status}`);
 

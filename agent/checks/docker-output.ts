@@ -8,30 +8,30 @@ const headerBytes = 8;
  * Decodes the output stream of a command in a container (the "attach" stream format of Docker's Engine API). Like
  * Consul, it passes only standard output to `write`.
  */
-export function createExecOutput(write: (chunk: Buffer) => void): { write(chunk: Buffer): void } {
+export function createExecOutputDecoder(write: (chunk: Buffer) => void): { write(chunk: Buffer): void } {
 	let header = Buffer.alloc(0);
-	let leftBytes = 0;
-	let isOutput = false;
+	let remainingBytes = 0;
+	let isStdout = false;
 
 	return {
 		write(chunk) {
 			let rest = chunk;
 			while (rest.length > 0) {
-				if (leftBytes === 0) {
+				if (remainingBytes === 0) {
 					const missing = headerBytes - header.length;
 					header = Buffer.concat([header, rest.subarray(0, missing)]);
 					rest = rest.subarray(missing);
 					if (header.length < headerBytes) return;
 
-					isOutput = header[0] === 1;
-					leftBytes = header.readUInt32BE(4);
+					isStdout = header[0] === 1;
+					remainingBytes = header.readUInt32BE(4);
 					header = Buffer.alloc(0);
 					continue;
 				}
 
-				const piece = rest.subarray(0, leftBytes);
-				if (isOutput) write(piece);
-				leftBytes -= piece.length;
+				const piece = rest.subarray(0, remainingBytes);
+				if (isStdout) write(piece);
+				remainingBytes -= piece.length;
 				rest = rest.subarray(piece.length);
 			}
 		},

@@ -1,7 +1,7 @@
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 
 /** Go's messages for system errors. Existing tools search check output for them. */
-const words: Readonly<Record<string, string>> = {
+const goMessages: Readonly<Record<string, string>> = {
 	ECONNREFUSED: "connect: connection refused",
 	EHOSTUNREACH: "connect: no route to host",
 	ENETUNREACH: "connect: network is unreachable",
@@ -14,12 +14,12 @@ const words: Readonly<Record<string, string>> = {
  * Formats a connection error as Consul does: `dial tcp 10.0.0.1:80: connect: connection refused`. Any other error keeps
  * its own message.
  */
-export function dialText(network: "tcp" | "udp", target: string, error: unknown): string {
+export function formatDialError(network: "tcp" | "udp", target: string, error: unknown): string {
 	const code = errorCode(error);
 
 	// An `AggregateError` means that every address of the host was tried. The first error is the most useful one.
 	const first = error instanceof AggregateError ? (error.errors[0] as unknown) : undefined;
-	if (first !== undefined) return dialText(network, target, first);
+	if (first !== undefined) return formatDialError(network, target, first);
 
 	if (code === "ENOTFOUND" || code === "EAI_AGAIN") {
 		const host = (error as { readonly hostname?: string }).hostname ?? target;
@@ -30,6 +30,6 @@ export function dialText(network: "tcp" | "udp", target: string, error: unknown)
 	if (errorMessage(error).includes("wrong version number"))
 		return "tls: first record does not look like a TLS handshake";
 
-	const reason = code === undefined ? undefined : words[code];
+	const reason = code === undefined ? undefined : goMessages[code];
 	return reason === undefined ? errorMessage(error) : `dial ${network} ${target}: ${reason}`;
 }

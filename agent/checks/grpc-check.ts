@@ -2,9 +2,9 @@ import type { ServiceError } from "@grpc/grpc-js";
 import { errorMessage } from "../../lib/errors.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { clientTls } from "../../lib/tls/index.ts";
-import { dialText } from "./go-errors.ts";
-import { type Outcome, type OwnTls, type ProbePlan, type TlsProbe, timeoutMsDefault } from "./plan.ts";
-import { splitHostPort, type Target, targetText } from "./target.ts";
+import { formatDialError } from "./go-errors.ts";
+import { type Outcome, type AgentTls, type ProbePlan, type TlsProbe, timeoutMsDefault } from "./plan.ts";
+import { splitHostPort, type Target, describeInvalidTarget } from "./target.ts";
 
 /** Names of `grpc.health.v1.HealthCheckResponse.ServingStatus`, by number. */
 const servingStatuses = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"] as const;
@@ -13,7 +13,7 @@ const servingStatuses = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"]
  * Calls the health service of the gRPC health checking protocol. `host:port/service` checks one service, and
  * `host:port` checks the whole server. SERVING is passing; everything else is critical.
  */
-export const grpcCheck: TlsProbe = async (plan, signal, own) => {
+export const grpcCheck: TlsProbe = async (plan, signal, agentTls) => {
 	const target = plan.target ?? "";
 	const slash = target.indexOf("/");
 	const server = slash < 0 ? target : target.slice(0, slash);
@@ -21,30 +21,30 @@ export const grpcCheck: TlsProbe = async (plan, signal, own) => {
 
 	const address = splitHostPort(server);
 	if (address === undefined) {
-		return critical(`rpc error: code = Unavailable desc = ${connecting(targetText("tcp", server))}`);
+		return critical(`rpc error: code = Unavailable desc = ${formatTransportError(describeInvalidTarget("tcp", server))}`);
 	}
 
 	try {
-		const status = await ask(plan, { address, service }, signal, own);
+		const status = await fetchServingStatus(plan, { address, service }, signal, agentTls);
 		if (status === "SERVING") return { status: "passing", output: `gRPC check ${target}: success` };
 		return critical(`gRPC ${target} serving status: ${status}`);
 	} catch (error) {
-		return critical(await failureText(server, error));
+		return critical(await formatGrpcError(server, error));
 	}
 };
 
 /** Loads the gRPC library on first use, because it is large and most agents have no gRPC checks. */
-async function grpc() {
+async function loadGrpc() {
 	return (await import("@grpc/grpc-js")).default;
 }
 
-async function ask(
+async function fetchServingStatus(
 	plan: ProbePlan,
 	{ address, service }: { readonly address: Target; readonly service: string },
 	signal: AbortSignal,
-	own: OwnTls | undefined,
+	agentTls: AgentTls | undefined,
 ): Promise<string> {
-	const { Client, credentials } = await grpc();
+	const { Client, credentials } = await loadGrpc();
 	const { tls } = plan;
 	const { host, port } = address;
 
@@ -52,7 +52,7 @@ async function ask(
 		hostPort(host, port),
 		tls === undefined
 			? credentials.createInsecure()
-			: credentials.createFromSecureContext(clientTls(own).secureContext, {
+			: credentials.createFromSecureContext(clientTls(agentTls).secureContext, {
 					rejectUnauthorized: !tls.skipVerify,
 				}),
 		{
@@ -112,15 +112,15 @@ function decodeResponse(bytes: Buffer): string {
 }
 
 /** Formats an error like Go's gRPC library: `rpc error: code = NotFound desc = unknown service`. */
-async function failureText(server: string, error: unknown): Promise<string> {
-	const { status } = await grpc();
+async function formatGrpcError(server: string, error: unknown): Promise<string> {
+	const { status } = await loadGrpc();
 	const { code, details } = error as Partial<ServiceError>;
 	if (code === undefined) return errorMessage(error);
 
 	const name = (status[code] ?? String(code))
 		.toLowerCase()
 		.replaceAll(/(?:^|_)([a-z])/g, (_, letter: string) => letter.toUpperCase());
-	const reason = name === "DeadlineExceeded" ? "context deadline exceeded" : connectionText(server, details ?? "");
+	const reason = name === "DeadlineExceeded" ? "context deadline exceeded" : extractConnectionError(server, details ?? "");
 	return `rpc error: code = ${name} desc = ${reason}`;
 }
 
@@ -128,23 +128,23 @@ async function failureText(server: string, error: unknown): Promise<string> {
  * Extracts the underlying connection error from a grpc-js message. The full message includes a timestamp, which would
  * change the check's output on every probe.
  */
-function connectionText(server: string, details: string): string {
-	const last =
+function extractConnectionError(server: string, details: string): string {
+	const lastError =
 		/^No connection established\. Last error: (?:Error: )?(.*?)(?: \(\d{4}-[^)]*\))?\.? Resolution note: /s.exec(
 			details,
 		)?.[1];
-	if (last === undefined) return details;
+	if (lastError === undefined) return details;
 
-	const refused = /connect (E[A-Z]+) /.exec(last)?.[1];
-	if (refused !== undefined)
-		return connecting(dialText("tcp", server, Object.assign(new Error(last), { code: refused })));
+	const systemCode = /connect (E[A-Z]+) /.exec(lastError)?.[1];
+	if (systemCode !== undefined)
+		return formatTransportError(formatDialError("tcp", server, Object.assign(new Error(lastError), { code: systemCode })));
 
-	if (!last.includes("SSL")) return last.trim();
-	const reason = dialText("tcp", server, new Error(last.trim()));
+	if (!lastError.includes("SSL")) return lastError.trim();
+	const reason = formatDialError("tcp", server, new Error(lastError.trim()));
 	return `connection error: desc = ${JSON.stringify(`transport: authentication handshake failed: ${reason}`)}`;
 }
 
-function connecting(reason: string): string {
+function formatTransportError(reason: string): string {
 	return `connection error: desc = ${JSON.stringify(`transport: Error while dialing ${reason}`)}`;
 }
 

@@ -1,29 +1,29 @@
 import type { ClientHttp2Session } from "node:http2";
 import type { Socket } from "node:net";
-import { createLimit } from "../../lib/async/timeout-signal.ts";
+import { createTimeoutSignal } from "../../lib/async/timeout-signal.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { hideAddressSecrets } from "../../lib/net/url-secrets.ts";
 import { dial } from "./dial.ts";
-import { dialText } from "./go-errors.ts";
+import { formatDialError } from "./go-errors.ts";
 import { type Outcome, type TlsProbe, timeoutMsDefault } from "./plan.ts";
-import { splitHostPort, targetText } from "./target.ts";
+import { splitHostPort, describeInvalidTarget } from "./target.ts";
 
 /** Reports passing if an HTTP/2 connection can be opened and the server replies to a ping. */
-export const h2pingCheck: TlsProbe = async (plan, signal, own) => {
+export const h2pingCheck: TlsProbe = async (plan, signal, agentTls) => {
 	const target = plan.target ?? "";
 	const address = splitHostPort(target);
 	if (address === undefined) {
-		return critical(`Failed to dial to ${hideAddressSecrets(target)}: ${targetText("tcp", target)}`);
+		return critical(`Failed to dial to ${hideAddressSecrets(target)}: ${describeInvalidTarget("tcp", target)}`);
 	}
 
 	const timeoutMs = plan.timeoutMs || timeoutMsDefault;
-	const { signal: limit, end } = createLimit(signal, timeoutMs);
+	const { signal: limit, end } = createTimeoutSignal(signal, timeoutMs);
 	let socket: Socket | undefined;
 	try {
-		socket = await dial(plan, address, limit, own, ["h2"]);
+		socket = await dial(plan, address, limit, agentTls, ["h2"]);
 	} catch (error) {
 		end();
-		return critical(`Failed to dial to ${target}: ${limit.aborted ? "i/o timeout" : dialText("tcp", target, error)}`);
+		return critical(`Failed to dial to ${target}: ${limit.aborted ? "i/o timeout" : formatDialError("tcp", target, error)}`);
 	}
 
 	try {

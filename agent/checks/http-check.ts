@@ -1,16 +1,16 @@
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { Duplex } from "node:stream";
-import { createLimit } from "../../lib/async/timeout-signal.ts";
+import { createTimeoutSignal } from "../../lib/async/timeout-signal.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { hideAddressSecrets } from "../../lib/net/url-secrets.ts";
 import { clientTls } from "../../lib/tls/index.ts";
 import { CheckUrlError, parseCheckUrl } from "./check-url.ts";
-import { dialText } from "./go-errors.ts";
+import { formatDialError } from "./go-errors.ts";
 import {
 	connectOptions,
 	type Outcome,
-	type OwnTls,
+	type AgentTls,
 	outputSizeBytesDefault,
 	type ProbePlan,
 	type TlsProbe,
@@ -37,7 +37,7 @@ interface Hop {
 	readonly body: string;
 }
 
-interface Response {
+interface HopResult {
 	readonly response: IncomingMessage;
 	readonly body: AsyncIterable<unknown> | Iterable<unknown>;
 }
@@ -46,78 +46,78 @@ interface Response {
  * Reports 2xx as passing, 429 as warning, and any other status or error as critical. Follows redirects unless the check
  * disables them.
  */
-export const httpCheck: TlsProbe = async (plan, signal, own) => {
+export const httpCheck: TlsProbe = async (plan, signal, agentTls) => {
 	const http = plan.http;
 	if (http === undefined) return { status: "critical", output: "the check has no URL" };
 
 	const method = http.method === "" ? "GET" : http.method;
-	const { signal: limit, end } = createLimit(signal, plan.timeoutMs || timeoutMsDefault);
+	const { signal: limit, end } = createTimeoutSignal(signal, plan.timeoutMs || timeoutMsDefault);
 	/** The URL of the last request, for the error message. */
-	let asked: URL | undefined;
+	let lastUrl: URL | undefined;
 
 	try {
 		let hop: Hop = { url: parseCheckUrl(http.url), method, body: http.body };
 		for (let redirects = 0; ; redirects++) {
-			asked = hop.url;
-			const result = await send(hop, http, { signal: limit, ...connectOptions(plan) }, own);
-			const next = http.disableRedirects ? undefined : redirected(hop, result.response);
-			if (next === undefined) return await outcome(plan, method, result);
+			lastUrl = hop.url;
+			const result = await send(hop, http, { signal: limit, ...connectOptions(plan) }, agentTls);
+			const next = http.disableRedirects ? undefined : followRedirect(hop, result.response);
+			if (next === undefined) return await readOutcome(plan, method, result);
 
 			result.response.resume();
 			if (redirects >= redirectsMax) throw new Error(`stopped after ${redirectsMax} redirects`);
 			hop = next;
 		}
 	} catch (error) {
-		const shown = hideAddressSecrets(http.url);
-		return { status: "critical", output: `${goMethod(method)} "${shown}": ${failureText(asked, limit, error)}` };
+		const redactedUrl = hideAddressSecrets(http.url);
+		return { status: "critical", output: `${capitalizeMethod(method)} "${redactedUrl}": ${formatRequestError(lastUrl, limit, error)}` };
 	} finally {
 		end();
 	}
 };
 
 /** Turns `GET` into `Get`, which is how Go's client spells the method in its errors. */
-function goMethod(method: string): string {
+function capitalizeMethod(method: string): string {
 	return method.slice(0, 1).toUpperCase() + method.slice(1).toLowerCase();
 }
 
-function failureText(url: URL | undefined, limit: AbortSignal, error: unknown): string {
+function formatRequestError(url: URL | undefined, limit: AbortSignal, error: unknown): string {
 	if (limit.aborted) return "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
 	if (url === undefined || error instanceof CheckUrlError) return errorMessage(error);
 
 	const { host, hostname, port, protocol } = url;
 	const address = port === "" ? `${hostname}:${protocol === "https:" ? 443 : 80}` : host;
-	return dialText("tcp", address, error);
+	return formatDialError("tcp", address, error);
 }
 
 function send(
 	hop: Hop,
 	http: NonNullable<ProbePlan["http"]>,
 	limits: { readonly signal: AbortSignal } & ReturnType<typeof connectOptions>,
-	own: OwnTls | undefined,
-): Promise<Response> {
+	agentTls: AgentTls | undefined,
+): Promise<HopResult> {
 	const headers: Record<string, string | string[]> = {
 		"User-Agent": "Consul Health Check",
 		Accept: "text/plain, text/*, */*",
 	};
 	for (const [name, values] of Object.entries(http.header)) {
-		const known = Object.keys(headers).find((header) => header.toLowerCase() === name.toLowerCase());
-		if (known !== undefined) delete headers[known];
+		const existing = Object.keys(headers).find((header) => header.toLowerCase() === name.toLowerCase());
+		if (existing !== undefined) delete headers[existing];
 		headers[name] = name.toLowerCase() === "host" ? (values[0] ?? "") : [...values];
 	}
 	if (hop.body !== "") headers["Content-Length"] = String(Buffer.byteLength(hop.body));
 
 	// Each probe opens a new connection, because it has to prove that one can be made.
-	const shared = { method: hop.method, headers, agent: false, ...limits, ...lenientParser };
+	const requestOptions = { method: hop.method, headers, agent: false, ...limits, ...lenientParser };
 	return new Promise((resolve, reject) => {
 		const request =
 			hop.url.protocol === "https:"
 				? httpsRequest(hop.url, {
-						...shared,
-						...clientTls(own),
+						...requestOptions,
+						...clientTls(agentTls),
 						rejectUnauthorized: !http.tlsSkipVerify,
 						...(http.tlsServerName === "" ? {} : { servername: http.tlsServerName }),
 					})
-				: httpRequest(hop.url, shared);
+				: httpRequest(hop.url, requestOptions);
 
 		request.on("response", (response) => {
 			// The connection may break after we stop reading. Without this listener, that error would crash the process.
@@ -143,7 +143,7 @@ function send(
  * Returns the next request of a redirect, or undefined if the response is not a redirect. 307 and 308 keep the method
  * and the body; the others become a GET.
  */
-function redirected(hop: Hop, response: IncomingMessage): Hop | undefined {
+function followRedirect(hop: Hop, response: IncomingMessage): Hop | undefined {
 	const location = response.headers.location;
 	const status = response.statusCode ?? 0;
 	if (location === undefined || ![301, 302, 303, 307, 308].includes(status)) return undefined;
@@ -157,22 +157,22 @@ function redirected(hop: Hop, response: IncomingMessage): Hop | undefined {
 	return { url, method: hop.method === "HEAD" ? "HEAD" : "GET", body: "" };
 }
 
-async function outcome(plan: ProbePlan, method: string, { response, body }: Response): Promise<Outcome> {
-	const kept = createTailBuffer(plan.outputSizeBytesMax || outputSizeBytesDefault);
+async function readOutcome(plan: ProbePlan, method: string, { response, body }: HopResult): Promise<Outcome> {
+	const tail = createTailBuffer(plan.outputSizeBytesMax || outputSizeBytesDefault);
 	try {
 		for await (const chunk of body) {
-			kept.write(chunk as Buffer);
+			tail.write(chunk as Buffer);
 			// The status is known, so there is no need to read an endless body. Leaving the loop closes the connection.
-			if (kept.writtenBytes > bodySizeBytesMax) break;
+			if (tail.writtenBytes > bodySizeBytesMax) break;
 		}
 	} catch {
 		// As in Consul, the status code decides the outcome even if the body is cut off or takes too long.
 	}
 
 	const code = response.statusCode ?? 0;
-	const line = `HTTP ${method} ${hideAddressSecrets(plan.http?.url ?? "")}: ${code} ${response.statusMessage ?? ""}`;
+	const summary = `HTTP ${method} ${hideAddressSecrets(plan.http?.url ?? "")}: ${code} ${response.statusMessage ?? ""}`;
 	return {
 		status: code >= 200 && code <= 299 ? "passing" : code === 429 ? "warning" : "critical",
-		output: `${line} Output: ${kept.text()}`,
+		output: `${summary} Output: ${tail.text()}`,
 	};
 }

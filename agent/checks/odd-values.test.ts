@@ -8,7 +8,7 @@ import { probePlan } from "./testing/probe-plan.ts";
 
 const never = new AbortController().signal;
 
-async function outputOf(kind: string, change: Partial<ProbePlan>): Promise<string> {
+async function probeOutput(kind: string, change: Partial<ProbePlan>): Promise<string> {
 	const outcome = await probes[kind]?.(probePlan({ kind, timeoutMs: 500, ...change }), never);
 	expect(outcome?.status).toBe("critical");
 	return outcome?.output ?? "";
@@ -47,7 +47,7 @@ describe("an address that cannot be right is explained", () => {
 		for (const kind of ["tcp", "udp", "h2ping", "grpc"]) {
 			// In the target of a gRPC check, the text after a slash is the name of a service.
 			if (kind === "grpc" && target.includes("/")) continue;
-			const output = await outputOf(kind, { target });
+			const output = await probeOutput(kind, { target });
 			expect(kind === "grpc" ? output.replaceAll("\\", "") : output).toContain(reason);
 			expect(output).not.toContain("secret");
 		}
@@ -72,7 +72,7 @@ describe("an address that cannot be right is explained", () => {
 		["http://user:se/cret@host/", "percent-encode any special characters in the password"],
 		["user:secret@host/", "add the scheme: http://user:***@host/"],
 	])("HTTP %j", async (url, reason) => {
-		const output = await outputOf("http", http(url));
+		const output = await probeOutput("http", http(url));
 		expect(output).toContain(reason);
 		expect(output).not.toMatch(/secret|cret@/);
 	});
@@ -87,7 +87,7 @@ describe("values that Node refuses are the result of the check", () => {
 		[[], "no command"],
 		[["/"], "fork/exec /: "],
 	])("script %#", async (args, reason) => {
-		const output = await outputOf("script", { args });
+		const output = await probeOutput("script", { args });
 		expect(output).toContain(reason);
 		expect(output).not.toContain("secret");
 	});
@@ -97,7 +97,7 @@ describe("values that Node refuses are the result of the check", () => {
 		["127.0.0.1:0", /port 0/],
 		["a..b:514", /^dial udp: lookup a\.\.b|^getaddrinfo/],
 	])("UDP %s", async (target, reason) => {
-		expect(await outputOf("udp", { target })).toMatch(reason);
+		expect(await probeOutput("udp", { target })).toMatch(reason);
 	});
 
 	it.each([
@@ -105,7 +105,7 @@ describe("values that Node refuses are the result of the check", () => {
 		["a header's value", { header: { a: ["b\nc"] } }],
 		["a method", { method: "NO METHOD" }],
 	])("%s of an HTTP check", async (_, change) => {
-		expect(await outputOf("http", http("http://127.0.0.1:1/", change))).toMatch(
+		expect(await probeOutput("http", http("http://127.0.0.1:1/", change))).toMatch(
 			/^\w+[^"]* "http:\/\/127\.0\.0\.1:1\/": /,
 		);
 	});
@@ -129,7 +129,7 @@ describe("an HTTP check whose server behaves oddly", () => {
 		["HTTP/1.1 302 Found\r\nLocation: ftp://u:secret@h/\r\n\r\n", 'unsupported protocol scheme "ftp"'],
 		["HTTP/1.1 302 Found\r\nLocation: http://h:x/\r\n\r\n", "an invalid URL"],
 	])("%j", async (response, reason) => {
-		await serving(response, async (url) => expect(await outputOf("http", http(url))).toContain(reason));
+		await serving(response, async (url) => expect(await probeOutput("http", http(url))).toContain(reason));
 	});
 
 	it("uses the status of a response whose body is truncated", async () => {

@@ -15,37 +15,37 @@ export const osServiceCheck: Probe = async (plan, signal) => {
 	}
 
 	const timeoutMs = plan.timeoutMs || timeoutMsDefault;
-	const systemd = await ask("systemctl", ["is-active", name], timeoutMs, signal);
+	const systemd = await runCommand("systemctl", ["is-active", name], timeoutMs, signal);
 	// Exit code 3 means that the service is not running, and 4 that it is unknown. Other failures come from systemctl
 	// itself.
 	if (systemd.exitCode === 0) return { status: "passing", output: `service ${name}: ${systemd.text}` };
-	const isResponse = /^(?:in)?active|^failed|^(?:de)?activating|^reloading|^maintenance|^unknown/.test(systemd.text);
-	if (isResponse && systemd.exitCode !== undefined) {
+	const isUnitState = /^(?:in)?active|^failed|^(?:de)?activating|^reloading|^maintenance|^unknown/.test(systemd.text);
+	if (isUnitState && systemd.exitCode !== undefined) {
 		return { status: "critical", output: `service ${name}: ${systemd.text}` };
 	}
 
-	const sysv = await ask("service", [name, "status"], timeoutMs, signal);
+	const sysv = await runCommand("service", [name, "status"], timeoutMs, signal);
 	if (sysv.exitCode === 0) return { status: "passing", output: `service ${name}: ${sysv.text || "running"}` };
 	const reason =
 		sysv.exitCode === undefined ? `no service manager responded: ${systemd.text}; ${sysv.text}` : sysv.text;
 	return critical(`service ${name}: ${reason || `exit code ${sysv.exitCode}`}`);
 };
 
-interface Response {
+interface CommandResult {
 	/** Undefined if the program was not found, was killed, or took too long. */
 	readonly exitCode: number | undefined;
 	readonly text: string;
 }
 
-async function ask(
+async function runCommand(
 	program: string,
 	args: readonly string[],
 	timeoutMs: number,
 	signal: AbortSignal,
-): Promise<Response> {
+): Promise<CommandResult> {
 	const release = await processTurns.next();
 
-	return new Promise<Response>((resolve) => {
+	return new Promise<CommandResult>((resolve) => {
 		execFile(
 			program,
 			args,

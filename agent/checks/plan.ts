@@ -18,9 +18,9 @@ export interface Outcome {
 export type Probe = (plan: ProbePlan, signal: AbortSignal) => Promise<Outcome>;
 
 /** A `Probe` that can use TLS, optionally with the agent's own certificate and CA. */
-export type TlsProbe = (plan: ProbePlan, signal: AbortSignal, own?: OwnTls) => Promise<Outcome>;
+export type TlsProbe = (plan: ProbePlan, signal: AbortSignal, agentTls?: AgentTls) => Promise<Outcome>;
 
-export type OwnTls = Pick<TlsFiles, "ca" | "cert" | "key">;
+export type AgentTls = Pick<TlsFiles, "ca" | "cert" | "key">;
 
 /** Default timeout of one attempt, for kinds of checks that have no default of their own. */
 export const timeoutMsDefault = 10_000;

@@ -3,7 +3,7 @@ import { grpcCheck } from "./grpc-check.ts";
 import { h2pingCheck } from "./h2ping-check.ts";
 import { httpCheck } from "./http-check.ts";
 import { osServiceCheck } from "./os-service-check.ts";
-import type { OwnTls, Probe, TlsProbe } from "./plan.ts";
+import type { AgentTls, Probe, TlsProbe } from "./plan.ts";
 import { scriptCheck } from "./script-check.ts";
 import { tcpCheck } from "./tcp-check.ts";
 import { udpCheck } from "./udp-check.ts";
@@ -24,11 +24,11 @@ export const probes: Readonly<Record<string, Probe>> = {
  * Returns `probes` with the agent's own certificate and CA added to the kinds that use TLS
  * (`enable_agent_tls_for_checks`). Calls `getTls` on every attempt, because the files may change.
  */
-export function probesWithOwnTls(own: () => OwnTls): Readonly<Record<string, Probe>> {
-	const withOwn =
+export function probesWithAgentTls(getTls: () => AgentTls): Readonly<Record<string, Probe>> {
+	const withAgentTls =
 		(probe: TlsProbe): Probe =>
 		(plan, signal) => {
-			const { ca, cert, key } = own();
+			const { ca, cert, key } = getTls();
 			return probe(plan, signal, {
 				...(ca === undefined ? {} : { ca }),
 				...(cert === undefined ? {} : { cert }),
@@ -38,9 +38,9 @@ export function probesWithOwnTls(own: () => OwnTls): Readonly<Record<string, Pro
 
 	return {
 		...probes,
-		http: withOwn(httpCheck),
-		tcp: withOwn(tcpCheck),
-		grpc: withOwn(grpcCheck),
-		h2ping: withOwn(h2pingCheck),
+		http: withAgentTls(httpCheck),
+		tcp: withAgentTls(tcpCheck),
+		grpc: withAgentTls(grpcCheck),
+		h2ping: withAgentTls(h2pingCheck),
 	};
 }

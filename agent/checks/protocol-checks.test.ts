@@ -8,7 +8,7 @@ import grpc from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createCertificate } from "../../lib/x509/index.ts";
 import type { ProbePlan } from "./plan.ts";
-import { probes, probesWithOwnTls } from "./probes.ts";
+import { probes, probesWithAgentTls } from "./probes.ts";
 import { probePlan } from "./testing/probe-plan.ts";
 
 const host = "127.0.0.1";
@@ -167,7 +167,7 @@ describe("HTTP/2 ping", () => {
 
 describe("the agent's own TLS", () => {
 	it("is presented, and its CA is trusted, by HTTPS and HTTP/2 checks", async () => {
-		const own = probesWithOwnTls(() => ({ ca: [cert.toString()], cert: cert.toString(), key: key.toString() }));
+		const own = probesWithAgentTls(() => ({ ca: [cert.toString()], cert: cert.toString(), key: key.toString() }));
 		const strict = { serverName: "checked.test", skipVerify: false };
 		const options = { key, cert, ca: [cert], requestCert: true, rejectUnauthorized: true };
 		const https = createHttpsServer(options, (_, response) => response.end("seen")).listen(0, host);

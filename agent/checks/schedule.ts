@@ -54,7 +54,7 @@ export interface CheckSchedule {
  * The delay after the first failed probe of a check that has never succeeded. It doubles after each failure, up to the
  * interval.
  */
-const eagerPauseMsFirst = 100;
+const eagerDelayMsFirst = 100;
 const concurrencyMaxDefault = 256;
 /** A probe that runs longer than this moves to the second pool, so that quick probes do not wait for it. */
 const slowAfterMs = 500;
@@ -62,7 +62,7 @@ const slowAfterMs = 500;
  * Size of the second pool relative to the first. 1,000 checks that each hang for 5 of every 15 seconds need 333 slots,
  * more than the first pool's 256.
  */
-const slowPlacesPerQuick = 4;
+const slowPoolFactor = 4;
 /** Cap on the count of slow failures, so that checks that always hang take turns and none starves. */
 const slowFailuresMax = 5;
 /** Prevents a busy loop when an interval of a few nanoseconds was configured by mistake. */
@@ -83,21 +83,21 @@ interface RunningCheck {
 export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedule {
 	const { clock, random, probes, report } = options;
 	const running = new Map<string, RunningCheck>();
-	const quick = createPlaces(options.concurrencyMax ?? concurrencyMaxDefault);
-	const slow = createPlaces(slowPlacesPerQuick * (options.concurrencyMax ?? concurrencyMaxDefault));
+	const quickPool = createPool(options.concurrencyMax ?? concurrencyMaxDefault);
+	const slowPool = createPool(slowPoolFactor * (options.concurrencyMax ?? concurrencyMaxDefault));
 
 	/** Waits for a free slot and runs the probe once. Returns undefined if the check was stopped in the meantime. */
-	async function inTurn(check: RunningCheck, attempt: () => Promise<Outcome>): Promise<Outcome | undefined> {
-		let place = check.slowFailures > 0 ? slow : quick;
-		await place.take(check.slowFailures);
+	async function runInPool(check: RunningCheck, attempt: () => Promise<Outcome>): Promise<Outcome | undefined> {
+		let pool = check.slowFailures > 0 ? slowPool : quickPool;
+		await pool.take(check.slowFailures);
 
 		const startedMs = clock.monotonicMs();
-		const moved = clock.after(slowAfterMs, () => {
+		const slowTimer = clock.after(slowAfterMs, () => {
 			// If the second pool is full, the probe keeps its slot in the first, so that the number of open sockets stays
 			// bounded.
-			if (place === slow || !slow.tryTake()) return;
-			quick.release();
-			place = slow;
+			if (pool === slowPool || !slowPool.tryTake()) return;
+			quickPool.release();
+			pool = slowPool;
 		});
 
 		try {
@@ -105,12 +105,12 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 			const outcome = await attempt();
 
 			// Slow successes do not count, because on a busy machine every probe is slow for a while.
-			const isSlow = outcome.status === "critical" && clock.monotonicMs() - startedMs > slowAfterMs;
-			check.slowFailures = isSlow ? Math.min(slowFailuresMax, check.slowFailures + 1) : 0;
+			const isSlowFailure = outcome.status === "critical" && clock.monotonicMs() - startedMs > slowAfterMs;
+			check.slowFailures = isSlowFailure ? Math.min(slowFailuresMax, check.slowFailures + 1) : 0;
 			return outcome;
 		} finally {
-			moved.cancel();
-			place.release();
+			slowTimer.cancel();
+			pool.release();
 		}
 	}
 
@@ -118,29 +118,29 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 		const intervalMs = Math.max(intervalMsMin, plan.intervalMs);
 		const threshold = createThreshold(plan);
 		const eager = options.eagerStart && !restored;
-		let isSpread = !eager;
-		let eagerness =
+		let isStaggered = !eager;
+		let eagerBackoff =
 			eager && plan.content.status === "critical"
-				? new Backoff({ firstMs: eagerPauseMsFirst, maxMs: intervalMs })
+				? new Backoff({ firstMs: eagerDelayMsFirst, maxMs: intervalMs })
 				: undefined;
 
 		const attempt = async (): Promise<void> => {
-			const outcome = await inTurn(check, () => {
+			const outcome = await runInPool(check, () => {
 				check.probe = new AbortController();
-				return guarded(probe, plan, check.probe.signal);
+				return runProbeSafely(probe, plan, check.probe.signal);
 			});
 			check.probe = undefined;
 			if (outcome === undefined || check.isStopped) return;
 
 			const counted = threshold(outcome);
 			if (counted !== undefined) report(plan.content.checkId, counted.status, counted.output);
-			if (counted?.status === "passing") eagerness = undefined;
+			if (counted?.status === "passing") eagerBackoff = undefined;
 
-			const pauseMs = eagerness?.nextMs() ?? intervalMs;
+			const pauseMs = eagerBackoff?.nextMs() ?? intervalMs;
 			// Shorten the first regular delay by a random amount. Otherwise checks that were registered together would always
 			// be probed together.
-			const isFirstRegular = !isSpread && pauseMs === intervalMs;
-			isSpread ||= isFirstRegular;
+			const isFirstRegular = !isStaggered && pauseMs === intervalMs;
+			isStaggered ||= isFirstRegular;
 			scheduleNext(isFirstRegular ? pauseMs * (0.5 + random.next() / 2) : pauseMs);
 		};
 
@@ -208,26 +208,26 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 /**
  * Runs a probe and turns any error into a critical outcome. Hides URL passwords in the output and limits its length.
  */
-async function guarded(probe: Probe, plan: ProbePlan, signal: AbortSignal): Promise<Outcome> {
-	const shown = (output: string) => withoutMiddle(hideUrlSecrets(output), plan.outputSizeBytesMax);
+async function runProbeSafely(probe: Probe, plan: ProbePlan, signal: AbortSignal): Promise<Outcome> {
+	const sanitize = (output: string) => truncateMiddle(hideUrlSecrets(output), plan.outputSizeBytesMax);
 	try {
 		const { status, output } = await probe(plan, signal);
-		return { status, output: shown(output) };
+		return { status, output: sanitize(output) };
 	} catch (error) {
-		return { status: "critical", output: shown(`the check failed to run: ${errorMessage(error)}`) };
+		return { status: "critical", output: sanitize(`the check failed to run: ${errorMessage(error)}`) };
 	}
 }
 
 /** Room for the text that a probe puts in front of the captured output. Only a very long address exceeds it. */
 const headLengthMax = 2_048;
 
-function withoutMiddle(output: string, outputSizeBytesMax: number): string {
+function truncateMiddle(output: string, outputSizeBytesMax: number): string {
 	const tailLength = outputSizeBytesMax || outputSizeBytesDefault;
 	if (output.length <= headLengthMax + tailLength) return output;
 	return `${output.slice(0, headLengthMax)}...${output.slice(-tailLength)}`;
 }
 
-interface Places {
+interface Pool {
 	/** Waits for a slot. Callers with a lower rank go first. */
 	take(rank: number): Promise<void>;
 	/** Takes a slot without waiting. Returns false if all slots are in use. */
@@ -236,7 +236,7 @@ interface Places {
 }
 
 /** Creates a pool of `count` slots. Callers with the same rank are served in order of arrival. */
-function createPlaces(count: number): Places {
+function createPool(count: number): Pool {
 	let free = count;
 	/** Waiting callers, by rank. */
 	const waiting: (() => void)[][] = [];

@@ -4,7 +4,7 @@ import { signalGroup } from "../../lib/process/group.ts";
 import { startScript } from "../../lib/process/start-script.ts";
 import { processTurns } from "../../lib/process/turns.ts";
 import { type Outcome, outputSizeBytesDefault, type Probe, type ProbePlan } from "./plan.ts";
-import { capturedText, createTailBuffer } from "./tail-buffer.ts";
+import { formatCapturedOutput, createTailBuffer } from "./tail-buffer.ts";
 
 /** As in Consul, scripts get a longer default timeout than other checks. */
 const scriptTimeoutMsDefault = 30_000;
@@ -13,10 +13,10 @@ const scriptTimeoutMsDefault = 30_000;
  * After this much output, reading is throttled to about 10 MB/s, so that a script that writes endlessly does not keep
  * the agent busy.
  */
-const unhurriedBytes = 1024 * 1024;
-const floodPauseMs = 5;
+const throttleAfterBytes = 1024 * 1024;
+const throttlePauseMs = 5;
 
-const reasons: Readonly<Record<string, string>> = {
+const spawnErrorMessages: Readonly<Record<string, string>> = {
 	ENOENT: "no such file or directory",
 	// Node's own message would show the argument, which may be a secret.
 	ERR_INVALID_ARG_VALUE: "invalid argument: an element of Args contains a NUL byte",
@@ -35,7 +35,7 @@ export const scriptCheck: Probe = async (plan, signal) => {
 	try {
 		return signal.aborted ? { status: "critical", output: "" } : await runScript(plan, command, args, signal);
 	} catch (error) {
-		const reason = reasons[errorCode(error) ?? ""] ?? errorMessage(error);
+		const reason = spawnErrorMessages[errorCode(error) ?? ""] ?? errorMessage(error);
 		return { status: "critical", output: `fork/exec ${command}: ${reason}` };
 	} finally {
 		release();
@@ -79,15 +79,15 @@ async function runScript(
 		for (const stream of outputs) {
 			stream.on("data", (chunk: Buffer) => {
 				output.write(chunk);
-				if (output.writtenBytes <= unhurriedBytes) return;
+				if (output.writtenBytes <= throttleAfterBytes) return;
 				stream.pause();
-				setTimeout(() => stream.resume(), floodPauseMs);
+				setTimeout(() => stream.resume(), throttlePauseMs);
 			});
 		}
 
 		void closed.then(({ code }) => {
 			const status = code === 0 ? "passing" : code === 1 ? "warning" : "critical";
-			end({ status, output: capturedText(output) });
+			end({ status, output: formatCapturedOutput(output) });
 		});
 	});
 }

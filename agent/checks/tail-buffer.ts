@@ -29,7 +29,7 @@ export function createTailBuffer(sizeBytesMax: number): TailBuffer {
  * Returns the buffered output. If part of it was dropped, the first line shows the captured and the total size, as in
  * Consul.
  */
-export function capturedText(buffer: TailBuffer): string {
+export function formatCapturedOutput(buffer: TailBuffer): string {
 	const kept = buffer.text();
 	const keptBytes = Buffer.byteLength(kept);
 	return buffer.writtenBytes > keptBytes ? `Captured ${keptBytes} of ${buffer.writtenBytes} bytes\n...\n${kept}` : kept;

@@ -18,34 +18,34 @@ export function splitHostPort(target: string): Target | undefined {
  * Explains, for a check's output, why `target` is not a valid `host:port`. The message starts like the error of Go's
  * `net.Dial`, which existing tools search for, and then says how to fix the address.
  */
-export function targetText(network: "tcp" | "udp", target: string): string {
-	const shown = hideAddressSecrets(target);
-	const dial = `dial ${network}: `;
-	if (target === "") return `${dial}missing address`;
+export function describeInvalidTarget(network: "tcp" | "udp", target: string): string {
+	const redacted = hideAddressSecrets(target);
+	const prefix = `dial ${network}: `;
+	if (target === "") return `${prefix}missing address`;
 
 	const scheme = /^[a-z][a-z0-9+.-]*:\/\//i.exec(target)?.[0];
 	if (scheme !== undefined)
-		return `${dial}address ${shown}: too many colons in address; use HOST:PORT without ${scheme}`;
-	if (/\s/.test(target)) return `${dial}address ${JSON.stringify(shown)}: contains a space or a line break`;
-	if (target.includes("@")) return `${dial}address ${shown}: use HOST:PORT without a user name or password`;
-	if (target.startsWith("[") && !target.includes("]")) return `${dial}address ${shown}: missing ']' in address`;
-	if (isIPv6(target.replace(/^\[|\]$/g, "")) && !/^[^[].*:\d+$/.test(target)) return missingPort(dial, shown);
+		return `${prefix}address ${redacted}: too many colons in address; use HOST:PORT without ${scheme}`;
+	if (/\s/.test(target)) return `${prefix}address ${JSON.stringify(redacted)}: contains a space or a line break`;
+	if (target.includes("@")) return `${prefix}address ${redacted}: use HOST:PORT without a user name or password`;
+	if (target.startsWith("[") && !target.includes("]")) return `${prefix}address ${redacted}: missing ']' in address`;
+	if (isIPv6(target.replace(/^\[|\]$/g, "")) && !/^[^[].*:\d+$/.test(target)) return missingPort(prefix, redacted);
 
-	const [host = "", port] = splitLast(target);
-	if (port === undefined) return missingPort(dial, shown);
+	const [host = "", port] = splitAtLastColon(target);
+	if (port === undefined) return missingPort(prefix, redacted);
 	if (!host.startsWith("[") && host.includes(":"))
-		return `${dial}address ${shown}: too many colons in address; put an IPv6 address in brackets: [${host}]:${port}`;
-	if (/^-?\d+$/.test(port)) return `${dial}address ${port}: invalid port; the highest port is 65535`;
-	if (port === "") return missingPort(dial, shown);
-	return `${dial}lookup ${network}/${port}: unknown port; use HOST:PORT with a numeric port`;
+		return `${prefix}address ${redacted}: too many colons in address; put an IPv6 address in brackets: [${host}]:${port}`;
+	if (/^-?\d+$/.test(port)) return `${prefix}address ${port}: invalid port; the highest port is 65535`;
+	if (port === "") return missingPort(prefix, redacted);
+	return `${prefix}lookup ${network}/${port}: unknown port; use HOST:PORT with a numeric port`;
 }
 
-function missingPort(dial: string, shown: string): string {
-	return `${dial}address ${shown}: missing port in address`;
+function missingPort(prefix: string, redacted: string): string {
+	return `${prefix}address ${redacted}: missing port in address`;
 }
 
 /** Splits `a:b:c` into `a:b` and `c`. Returns the text unsplit if it has no colon outside of IPv6 brackets. */
-function splitLast(target: string): readonly [string, string?] {
+function splitAtLastColon(target: string): readonly [string, string?] {
 	const colon = target.lastIndexOf(":");
 	return colon < 0 || colon < target.lastIndexOf("]") ? [target] : [target.slice(0, colon), target.slice(colon + 1)];
 }

@@ -1,9 +1,9 @@
 import { createSocket, type Socket } from "node:dgram";
 import { lookup } from "node:dns/promises";
 import { isIPv6 } from "node:net";
-import { dialText } from "./go-errors.ts";
+import { formatDialError } from "./go-errors.ts";
 import { type Outcome, type Probe, timeoutMsDefault } from "./plan.ts";
-import { splitHostPort, type Target, targetText } from "./target.ts";
+import { splitHostPort, type Target, describeInvalidTarget } from "./target.ts";
 
 /**
  * Reports critical only if the host signals that the port is closed (ICMP port unreachable), because most UDP services
@@ -11,21 +11,21 @@ import { splitHostPort, type Target, targetText } from "./target.ts";
  */
 export const udpCheck: Probe = async (plan, signal) => {
 	const target = plan.target ?? "";
-	const given = splitHostPort(target);
-	if (given === undefined) return { status: "critical", output: targetText("udp", target) };
-	if (given.port === 0) {
+	const parsed = splitHostPort(target);
+	if (parsed === undefined) return { status: "critical", output: describeInvalidTarget("udp", target) };
+	if (parsed.port === 0) {
 		return { status: "critical", output: `dial udp ${target}: port 0 cannot be reached; specify the service's port` };
 	}
 
 	try {
-		return await exchange(plan, signal, target, { host: await addressOf(given.host), port: given.port });
+		return await exchange(plan, signal, target, { host: await resolveHost(parsed.host), port: parsed.port });
 	} catch (error) {
-		return { status: "critical", output: dialText("udp", target, error) };
+		return { status: "critical", output: formatDialError("udp", target, error) };
 	}
 };
 
 /** Resolves a host name. Prefers IPv4, for compatibility with older versions of disco. */
-async function addressOf(host: string): Promise<string> {
+async function resolveHost(host: string): Promise<string> {
 	const addresses = await lookup(host, { all: true });
 	const chosen = addresses.find(({ family }) => family === 4) ?? addresses[0];
 	return chosen?.address ?? host;
@@ -45,16 +45,16 @@ function exchange(
 	const socket = createSocket(isIPv6(host) ? "udp6" : "udp4");
 	let timer: NodeJS.Timeout | undefined;
 	let end: (outcome: Outcome) => void = () => {};
-	let isOver = false;
+	let isFinished = false;
 	const abort = () => end(passing);
 
-	const answered = new Promise<Outcome>((resolve, reject) => {
+	const result = new Promise<Outcome>((resolve, reject) => {
 		end = resolve;
 		let isOpen = false;
 
 		// This listener stays until the socket is closed, because a late error without a listener would crash the process.
 		socket.on("error", (error) => {
-			if (isOpen) resolve({ status: "critical", output: refusedText(socket, target) });
+			if (isOpen) resolve({ status: "critical", output: formatRefusedError(socket, target) });
 			else reject(error);
 		});
 		socket.on("message", () => resolve(passing));
@@ -62,7 +62,7 @@ function exchange(
 		socket.connect(port, host, (error?: Error) => {
 			// Node passes an error to this callback, although its types do not say so.
 			if (error !== undefined && error !== null) return reject(error);
-			if (isOver) return;
+			if (isFinished) return;
 			isOpen = true;
 			socket.send(new Uint8Array(), () => undefined);
 		});
@@ -76,8 +76,8 @@ function exchange(
 		if (signal.aborted) abort();
 	});
 
-	return answered.finally(() => {
-		isOver = true;
+	return result.finally(() => {
+		isFinished = true;
 		clearTimeout(timer);
 		signal.removeEventListener("abort", abort);
 		socket.close();
@@ -85,7 +85,7 @@ function exchange(
 }
 
 /** Formats a closed port as a read error, as Consul does. */
-function refusedText(socket: Socket, target: string): string {
+function formatRefusedError(socket: Socket, target: string): string {
 	const { address, port } = socket.address();
 	return `read udp ${address}:${port}->${target}: read: connection refused`;
 }

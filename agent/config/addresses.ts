@@ -42,7 +42,7 @@ function addressAdvice(given: string): string {
 }
 
 /** Parses exactly one address, by the same rules as `parseAddresses`. */
-export function singleAddress(key: string, text: string): string {
+export function parseSingleAddress(key: string, text: string): string {
 	const [first, second] = parseAddresses(key, text);
 	if (first === undefined || second !== undefined) {
 		throw new DiscoError("CONFIG_INVALID", `${key}: expected one address, found ${JSON.stringify(text)}`);

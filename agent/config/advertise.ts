@@ -1,6 +1,6 @@
 import { isIPv4, isIPv6 } from "node:net";
 import { DiscoError } from "../../lib/errors.ts";
-import { hostAddresses, isAnyAddress, singleAddress } from "./addresses.ts";
+import { hostAddresses, isAnyAddress, parseSingleAddress } from "./addresses.ts";
 import type { Fragment } from "./keys.ts";
 
 /** The addresses at which other agents can reach this one. */
@@ -17,7 +17,7 @@ export interface AdvertisedAddresses {
  * Keys whose addresses are used elsewhere. They are validated here, because a mistake would otherwise only show up
  * later.
  */
-const checkedOnly = ["serf_lan", "serf_wan"] as const;
+const validateOnlyKeys = ["serf_lan", "serf_wan"] as const;
 
 /**
  * Returns the addresses to advertise. The default is the bind address or, if the agent binds to all addresses, the
@@ -26,28 +26,28 @@ const checkedOnly = ["serf_lan", "serf_wan"] as const;
 export function advertisedAddresses(
 	given: Fragment,
 	bindAddress: string,
-	known: readonly string[] = hostAddresses(),
+	machineAddresses: readonly string[] = hostAddresses(),
 ): AdvertisedAddresses {
-	for (const key of checkedOnly) {
+	for (const key of validateOnlyKeys) {
 		const text = given[key] ?? "";
-		if (text !== "" && !isAnyAddress(text)) singleAddress(key, text);
+		if (text !== "" && !isAnyAddress(text)) parseSingleAddress(key, text);
 	}
 
-	const lan = reachable("advertise_addr", given.advertise_addr) ?? ownAddress(bindAddress, known);
-	const wan = reachable("advertise_addr_wan", given.advertise_addr_wan) ?? lan;
+	const lan = parseReachableAddress("advertise_addr", given.advertise_addr) ?? defaultAdvertiseAddress(bindAddress, machineAddresses);
+	const wan = parseReachableAddress("advertise_addr_wan", given.advertise_addr_wan) ?? lan;
 
 	return {
 		advertiseAddress: lan,
 		advertiseWanAddress: wan,
-		taggedAddresses: { ...given.tagged_addresses, ...tagged("lan", lan, given), ...tagged("wan", wan, given) },
+		taggedAddresses: { ...given.tagged_addresses, ...poolTaggedAddresses("lan", lan, given), ...poolTaggedAddresses("wan", wan, given) },
 	};
 }
 
 /** Returns the tagged addresses of a pool: the address itself, and one for each address family that the node has. */
-function tagged(pool: "lan" | "wan", address: string, given: Fragment): Record<string, string> {
+function poolTaggedAddresses(pool: "lan" | "wan", address: string, given: Fragment): Record<string, string> {
 	const prefix = pool === "lan" ? "advertise_addr" : "advertise_addr_wan";
-	const ipv4 = ofFamily(`${prefix}_ipv4`, given[`${prefix}_ipv4`], isIPv4, "IPv4") ?? (isIPv4(address) ? address : "");
-	const ipv6 = ofFamily(`${prefix}_ipv6`, given[`${prefix}_ipv6`], isIPv6, "IPv6") ?? (isIPv6(address) ? address : "");
+	const ipv4 = parseFamilyAddress(`${prefix}_ipv4`, given[`${prefix}_ipv4`], isIPv4, "IPv4") ?? (isIPv4(address) ? address : "");
+	const ipv6 = parseFamilyAddress(`${prefix}_ipv6`, given[`${prefix}_ipv6`], isIPv6, "IPv6") ?? (isIPv6(address) ? address : "");
 	return {
 		[pool]: address,
 		...(ipv4 === "" ? {} : { [`${pool}_ipv4`]: ipv4 }),
@@ -55,21 +55,21 @@ function tagged(pool: "lan" | "wan", address: string, given: Fragment): Record<s
 	};
 }
 
-function ofFamily(
+function parseFamilyAddress(
 	key: string,
 	text: string | undefined,
-	isOne: (address: string) => boolean,
+	isInFamily: (address: string) => boolean,
 	family: string,
 ): string | undefined {
-	const address = reachable(key, text);
-	if (address !== undefined && !isOne(address)) throw invalid(`${key}: ${address} is not an ${family} address`);
+	const address = parseReachableAddress(key, text);
+	if (address !== undefined && !isInFamily(address)) throw invalid(`${key}: ${address} is not an ${family} address`);
 	return address;
 }
 
 /** Returns an address that other agents can connect to, or undefined if the key is not set. */
-function reachable(key: string, text: string | undefined): string | undefined {
+function parseReachableAddress(key: string, text: string | undefined): string | undefined {
 	if (text === undefined || text.trim() === "") return undefined;
-	const address = singleAddress(key, text);
+	const address = parseSingleAddress(key, text);
 	if (isAnyAddress(address))
 		throw invalid(
 			`${key}: other agents cannot connect to the wildcard address ${address}; use a specific address of this machine`,
@@ -77,9 +77,9 @@ function reachable(key: string, text: string | undefined): string | undefined {
 	return address;
 }
 
-function ownAddress(bindAddress: string, known: readonly string[]): string {
+function defaultAdvertiseAddress(bindAddress: string, machineAddresses: readonly string[]): string {
 	if (!isAnyAddress(bindAddress)) return bindAddress;
-	const [first] = known;
+	const [first] = machineAddresses;
 	if (first !== undefined) return first;
 	throw invalid(
 		"advertise_addr is missing, and this machine has only a loopback address; set advertise_addr (-advertise) or bind_addr (-bind)",

@@ -23,7 +23,7 @@ export function allowedHosts(given: readonly string[]): readonly string[] {
  * Returns the hosts that the CORS headers in `response_headers` already allow to write: the host of
  * `Access-Control-Allow-Origin`, or all hosts if that header is `*` and `Access-Control-Allow-Methods` is also set.
  */
-export function hostsOfCors(headers: Readonly<Record<string, string>>): readonly string[] {
+export function corsAllowedHosts(headers: Readonly<Record<string, string>>): readonly string[] {
 	const origin = headers["Access-Control-Allow-Origin"] ?? "";
 	if (origin === "*") return headers["Access-Control-Allow-Methods"] === undefined ? [] : ["*"];
 	return URL.canParse(origin) ? [new URL(origin).hostname] : [];

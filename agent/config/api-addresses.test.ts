@@ -7,7 +7,7 @@ import { clientAddresses, listenConfig } from "./listen.ts";
 const identity = { kind: "client" } as Identity;
 
 /** Returns where the API listens: `http ADDRESS:PORT` or `https ADDRESS:PORT`. */
-function listening(given: Fragment, by: Identity | undefined): readonly string[] {
+function listenAddresses(given: Fragment, by: Identity | undefined): readonly string[] {
 	const api = listenConfig(
 		given,
 		clientAddresses(given, () => {}),
@@ -36,11 +36,11 @@ it.each<[string, Fragment, readonly string[]]>([
 	],
 	["nothing", { client_addr: "" }, []],
 ])("the API of a secure cluster listens on %s", (_, given, expected) => {
-	expect(listening(given, identity)).toEqual(expected);
+	expect(listenAddresses(given, identity)).toEqual(expected);
 });
 
 it("leaves the addresses of open clusters as they are", () => {
 	const given = { client_addr: "10.0.0.5" };
-	expect(listening(given, undefined)).toEqual(["http 10.0.0.5:8500"]);
-	expect(listening(given, { ...identity, stage: "enforced" })).toEqual(["http 10.0.0.5:8500"]);
+	expect(listenAddresses(given, undefined)).toEqual(["http 10.0.0.5:8500"]);
+	expect(listenAddresses(given, { ...identity, stage: "enforced" })).toEqual(["http 10.0.0.5:8500"]);
 });

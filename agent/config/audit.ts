@@ -14,31 +14,31 @@ export function auditConfig({
 }: Fragment): AuditFileConfig | undefined {
 	if (!enabled) return undefined;
 
-	const [only, ...more] = sinks;
-	if (only === undefined || more.length > 0)
+	const [sink, ...more] = sinks;
+	if (sink === undefined || more.length > 0)
 		throw invalid('audit must have one sink, as in sink "file" { path = "/var/log/disco/audit.json" }');
 
-	const { path = "", type = "file", format = "json", delivery_guarantee: guarantee = "best-effort" } = only.content;
+	const { path = "", type = "file", format = "json", delivery_guarantee: guarantee = "best-effort" } = sink.content;
 	const {
 		rotate_bytes: sizeBytesMax = 0,
 		rotate_duration: ageMsMax = 0,
 		rotate_max_files: filesMax = 0,
-	} = only.content;
-	const { mode = modeDefault } = only.content;
+	} = sink.content;
+	const { mode = modeDefault } = sink.content;
 
-	const at = `audit.sink.${only.label}`;
-	if (path === "") throw invalid(`${at}.path is missing; set it to the path of the log file`);
-	for (const [key, given, wanted] of [
+	const keyPrefix = `audit.sink.${sink.label}`;
+	if (path === "") throw invalid(`${keyPrefix}.path is missing; set it to the path of the log file`);
+	for (const [key, given, expected] of [
 		["type", type, "file"],
 		["format", format, "json"],
 		["delivery_guarantee", guarantee, "best-effort"],
 	] as const)
-		if (given !== wanted) throw invalid(`${at}.${key}: "${given}" is unknown; use "${wanted}"`);
+		if (given !== expected) throw invalid(`${keyPrefix}.${key}: "${given}" is unknown; use "${expected}"`);
 	if (sizeBytesMax < 0)
-		throw invalid(`${at}.rotate_bytes: ${sizeBytesMax} is negative; use a size in bytes, or 0 for no limit`);
+		throw invalid(`${keyPrefix}.rotate_bytes: ${sizeBytesMax} is negative; use a size in bytes, or 0 for no limit`);
 	if (!/^[0-7]{3,4}$/.test(mode))
-		throw invalid(`${at}.mode: "${mode}" is not a file mode; use octal digits, such as "${modeDefault}"`);
-	if (!/^0?[0-7]{3}$/.test(mode)) throw invalid(`${at}.mode: "${mode}" is not octal; use permissions such as "0640"`);
+		throw invalid(`${keyPrefix}.mode: "${mode}" is not a file mode; use octal digits, such as "${modeDefault}"`);
+	if (!/^0?[0-7]{3}$/.test(mode)) throw invalid(`${keyPrefix}.mode: "${mode}" is not octal; use permissions such as "0640"`);
 
 	return {
 		path: path.endsWith("/") ? `${resolve(path)}/audit.json` : resolve(path),

@@ -30,7 +30,7 @@ export function checkSettings(given: Fragment): CheckSettings {
  * Accepts the deprecated `script` key of a check, with a warning that shows the equivalent `args`. Consul 1.14 rejects
  * the key, and so does `-compat`.
  */
-export function acceptScriptTexts(given: Fragment, compat: boolean, warn: (text: string) => void): void {
+export function checkDeprecatedScripts(given: Fragment, compat: boolean, warn: (text: string) => void): void {
 	const services = [...(given.service ?? []), ...(given.services ?? [])];
 	const checks = [
 		...(given.check ?? []),
@@ -42,8 +42,8 @@ export function acceptScriptTexts(given: Fragment, compat: boolean, warn: (text:
 		if (script === undefined) continue;
 
 		const args = `args = ["/bin/sh", "-c", ${JSON.stringify(script)}]`;
-		const which = name ?? id ?? "of a service";
-		if (compat) throw new DiscoError("CONFIG_INVALID", `check ${which}: invalid config key script; use ${args}`);
-		warn(`check ${which}: the "script" field is deprecated; use ${args}`);
+		const label = name ?? id ?? "of a service";
+		if (compat) throw new DiscoError("CONFIG_INVALID", `check ${label}: invalid config key script; use ${args}`);
+		warn(`check ${label}: the "script" field is deprecated; use ${args}`);
 	}
 }

@@ -48,18 +48,18 @@ export function checkContradictions(given: Fragment): void {
  * Rejects a configuration in which two interfaces listen on the same address and port. Fails with a `CONFIG_INVALID`
  * error that mentions both.
  */
-export function checkListening(config: RuntimeConfig): void {
+export function checkPortConflicts(config: RuntimeConfig): void {
 	const { dnsListen, http, https, ports, bindAddress, server } = config;
-	const pool = [bindAddress];
+	const bindAddresses = [bindAddress];
 	const taken: { readonly name: string; readonly address: string; readonly port: number }[] = [];
 
 	for (const [name, addresses, port] of [
 		["ports.dns", dnsListen.addresses, dnsListen.port],
 		["ports.http", http.addresses, http.port],
 		["ports.https", https.addresses, https.port],
-		["ports.serf_lan", pool, ports.serfLan],
-		["ports.server", pool, server ? ports.server : -1],
-		["ports.serf_wan", pool, server ? ports.serfWan : -1],
+		["ports.serf_lan", bindAddresses, ports.serfLan],
+		["ports.server", bindAddresses, server ? ports.server : -1],
+		["ports.serf_wan", bindAddresses, server ? ports.serfWan : -1],
 	] as const) {
 		if (port <= 0) continue;
 

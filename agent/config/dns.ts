@@ -73,7 +73,7 @@ export function dnsConfig(given: Fragment, datacenter: string): DnsConfig {
 		throw invalid(`dns_config.recursor_strategy: "${strategy}" is unknown; use sequential or random`);
 	}
 
-	const altDomain = domainName(given.alt_domain ?? "");
+	const altDomain = normalizeDomain(given.alt_domain ?? "");
 	const firstLabel = altDomain.split(".")[0] ?? "";
 	if (["service", "connect", "virtual", "ingress", "node", "query", "addr", datacenter].includes(firstLabel)) {
 		throw invalid(
@@ -82,7 +82,7 @@ export function dnsConfig(given: Fragment, datacenter: string): DnsConfig {
 	}
 
 	return {
-		domain: domainName(given.domain ?? "consul"),
+		domain: normalizeDomain(given.domain ?? "consul"),
 		altDomain,
 		nodeTtlMs: dns.node_ttl ?? 0,
 		serviceTtlMs: Object.fromEntries(
@@ -118,7 +118,7 @@ export function dnsConfig(given: Fragment, datacenter: string): DnsConfig {
 }
 
 /** Returns a configured domain in lower case, without leading or trailing dots. */
-export function domainName(text: string): string {
+export function normalizeDomain(text: string): string {
 	return text.toLowerCase().replaceAll(/^\.+|\.+$/g, "");
 }
 

@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import {
-	checkFieldsOf,
+	toCheckFields,
 	loadAgentConfig,
 	type RuntimeConfig,
 	readFragments,
-	serviceFieldsOf,
+	toServiceFields,
 	validateFragments,
 } from "./index.ts";
 
@@ -92,8 +92,8 @@ describe("values that are written in other ways", () => {
 		};
 		const { dns, join: joining, nodeMeta, services, checks } = validate(JSON.stringify(json));
 		expect([dns.recursors.length, joining.retry, nodeMeta]).toEqual([1, [], { a: "" }]);
-		expect(services.map((each) => serviceFieldsOf(each))).toEqual([{ Name: "a", Tags: ["x"], TaggedAddresses: {} }]);
-		expect(checks.map((each) => checkFieldsOf(each).Header)).toEqual([{ b: ["1"] }]);
+		expect(services.map((each) => toServiceFields(each))).toEqual([{ Name: "a", Tags: ["x"], TaggedAddresses: {} }]);
+		expect(checks.map((each) => toCheckFields(each).Header)).toEqual([{ b: ["1"] }]);
 	});
 
 	it.each([

@@ -38,7 +38,7 @@ const valueBytesMax = 768 * 1024;
  */
 export function engineConfig(
 	given: Fragment,
-	facts: {
+	context: {
 		readonly dev: boolean;
 		readonly datacenter: string;
 		/** Whether the user set `bootstrap` explicitly, as opposed to the cluster identity implying it. */
@@ -48,25 +48,25 @@ export function engineConfig(
 ): EtcdEngineConfig | undefined {
 	const address = (given.engine ?? "").trim();
 	if (usesRaft(given)) {
-		refuseUnused(given);
+		rejectEtcdKeys(given);
 		return undefined;
 	}
 
 	// This is only a warning, because agents often share a file, and `disco cluster init` may turn this agent into a
 	// server later.
 	if (given.server !== true) {
-		facts.warn("engine has no effect, because this agent is not a server; set server = true (-server), or remove it");
+		context.warn("engine has no effect, because this agent is not a server; set server = true (-server), or remove it");
 		return undefined;
 	}
 
-	checkRole(given, facts);
-	const { endpoints, prefix } = parseAddress(address, facts.datacenter);
+	checkRole(given, context);
+	const { endpoints, prefix } = parseAddress(address, context.datacenter);
 	const tls = engineTls(given.engine_tls);
 	const login = engineLogin(given);
 	if (login !== undefined && tls === undefined && endpoints.some(({ host }) => !isLoopback(host)))
-		facts.warn("engine_user: the password is sent to etcd without encryption; set engine_tls");
+		context.warn("engine_user: the password is sent to etcd without encryption; set engine_tls");
 
-	return { endpoints, prefix, tls, login, leaseMs: engineLease(given.engine_lease) };
+	return { endpoints, prefix, tls, login, leaseMs: validateLease(given.engine_lease) };
 }
 
 /** Returns whether the configuration selects Raft, which is the default engine. */
@@ -84,7 +84,7 @@ export function checkEngineLimits({ kvValueBytesMax, txnBytesMax }: HttpSettings
 			throw invalid(`limits.${key}: ${bytes} is too large for the etcd engine; use at most ${valueBytesMax}`);
 }
 
-function refuseUnused(given: Fragment): void {
+function rejectEtcdKeys(given: Fragment): void {
 	for (const key of ["engine_tls", "engine_user", "engine_password_file", "engine_lease"] as const)
 		if (given[key] !== undefined)
 			throw invalid(`${key} works only with the etcd engine; set engine = "etcd://HOST:2379", or remove ${key}`);
@@ -103,20 +103,20 @@ function checkRole(given: Fragment, { dev, isBootstrapSet, warn }: Parameters<ty
 }
 
 function parseAddress(address: string, datacenter: string): Pick<EtcdEngineConfig, "endpoints" | "prefix"> {
-	const form = "use etcd://HOST:PORT,HOST:PORT/PREFIX";
+	const formatHint = "use etcd://HOST:PORT,HOST:PORT/PREFIX";
 	if (address.includes("@"))
 		throw invalid(
 			"engine: the address must not contain a user name or password; set engine_user and engine_password_file",
 		);
 
 	const match = /^etcd:\/\/([^/]*)(?:\/(.*))?$/.exec(address);
-	if (match === null) throw invalid(`engine: ${JSON.stringify(address)} is unknown; ${form}, or "raft"`);
+	if (match === null) throw invalid(`engine: ${JSON.stringify(address)} is unknown; ${formatHint}, or "raft"`);
 	const [, hosts = "", path = ""] = match;
-	if (hosts === "") throw invalid(`engine: the address of etcd is missing; ${form}`);
+	if (hosts === "") throw invalid(`engine: the address of etcd is missing; ${formatHint}`);
 
 	const endpoints = hosts.split(",").map((text) => {
 		const endpoint = parseEndpoint(text.trim());
-		if (endpoint === undefined) throw invalid(`engine: ${JSON.stringify(text)} is not an address; ${form}`);
+		if (endpoint === undefined) throw invalid(`engine: ${JSON.stringify(text)} is not an address; ${formatHint}`);
 		return endpoint;
 	});
 	if (endpoints.length > endpointsMax)
@@ -171,7 +171,7 @@ function engineLogin({
 	return user === "" ? undefined : { user, passwordFile };
 }
 
-function engineLease(leaseMs = leaseMsDefault): number {
+function validateLease(leaseMs = leaseMsDefault): number {
 	if (leaseMs >= leaseMsMin && leaseMs <= leaseMsMax && leaseMs % 1_000 === 0) return leaseMs;
 	throw invalid(
 		`engine_lease: etcd leases are in whole seconds; use a value from "${leaseMsMin / 1_000}s" to "${leaseMsMax / 1_000}s"`,

@@ -2,7 +2,7 @@ import { expandAddresses, type InterfaceAddress } from "../../lib/address-templa
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Fragment } from "./keys.ts";
 
-const single = [
+const addressKeys = [
 	"bind_addr",
 	"client_addr",
 	"advertise_addr",
@@ -15,7 +15,7 @@ const single = [
 	"serf_wan",
 ] as const;
 
-const lists = ["recursors", "retry_join", "retry_join_wan", "start_join", "start_join_wan"] as const;
+const addressListKeys = ["recursors", "retry_join", "retry_join_wan", "start_join", "start_join_wan"] as const;
 
 /**
  * Replaces address templates with the addresses that they select from `interfaces` (default: this machine's). Fails
@@ -24,27 +24,27 @@ const lists = ["recursors", "retry_join", "retry_join_wan", "start_join", "start
  */
 export function withAddressesExpanded(
 	given: Fragment,
-	known?: readonly InterfaceAddress[],
-	onNone?: (text: string) => void,
+	interfaces?: readonly InterfaceAddress[],
+	onNoMatch?: (text: string) => void,
 ): Fragment {
 	const expand = (key: string, text: string): string | undefined => {
 		try {
-			return expandAddresses(key, text, known);
+			return expandAddresses(key, text, interfaces);
 		} catch (error) {
-			if (onNone === undefined || errorCode(error) !== "ADDRESS_NONE") throw error;
-			onNone(errorMessage(error));
+			if (onNoMatch === undefined || errorCode(error) !== "ADDRESS_NONE") throw error;
+			onNoMatch(errorMessage(error));
 			return undefined;
 		}
 	};
 
 	const { addresses = {}, ...rest } = given;
 	const expanded: Record<string, unknown> = { ...rest };
-	for (const key of single) replace(expanded, key, given[key] && expand(key, given[key]));
+	for (const key of addressKeys) setOrDelete(expanded, key, given[key] && expand(key, given[key]));
 
-	for (const key of lists) {
+	for (const key of addressListKeys) {
 		// A template may select several addresses.
 		const all = given[key]?.flatMap((text) => (text.includes("{{") ? (expand(key, text)?.split(/\s+/) ?? []) : [text]));
-		replace(expanded, key, all);
+		setOrDelete(expanded, key, all);
 	}
 
 	for (const [key, text] of Object.entries(addresses)) {
@@ -55,7 +55,7 @@ export function withAddressesExpanded(
 	return expanded;
 }
 
-function replace(fields: Record<string, unknown>, key: string, value: unknown): void {
+function setOrDelete(fields: Record<string, unknown>, key: string, value: unknown): void {
 	if (value === undefined) delete fields[key];
 	else fields[key] = value;
 }

@@ -187,7 +187,7 @@ export type AgentFlags = ReturnType<typeof parseFlags<typeof agentFlags>>["value
 
 /** Returns the options that have a configuration key, as a fragment that overrides the files. */
 export function flagsFragment(flags: AgentFlags): Fragment {
-	return compact({
+	return omitUndefined({
 		server: flags.server,
 		bootstrap: flags.bootstrap,
 		bootstrap_expect: flags["bootstrap-expect"],
@@ -198,12 +198,12 @@ export function flagsFragment(flags: AgentFlags): Fragment {
 		datacenter: flags.datacenter,
 		node_name: flags.node,
 		node_id: flags["node-id"],
-		node_meta: flags["node-meta"] === undefined ? undefined : nodeMeta(flags["node-meta"]),
+		node_meta: flags["node-meta"] === undefined ? undefined : parseNodeMeta(flags["node-meta"]),
 		bind_addr: flags.bind,
 		advertise_addr: flags.advertise,
 		advertise_addr_wan: flags["advertise-wan"],
 		client_addr: flags.client,
-		ports: compact({
+		ports: omitUndefined({
 			http: flags["http-port"],
 			https: flags["https-port"],
 			dns: flags["dns-port"],
@@ -221,7 +221,7 @@ export function flagsFragment(flags: AgentFlags): Fragment {
 		check_output_max_size: flags.check_output_max_size,
 		default_query_time: flags["default-query-time"],
 		max_query_time: flags["max-query-time"],
-		http_config: compact({ allow_write_http_from: flags["allow-write-http-from"] }),
+		http_config: omitUndefined({ allow_write_http_from: flags["allow-write-http-from"] }),
 		log_level: flags["log-level"],
 		log_json: flags["log-json"],
 		log_format: flags["log-format"],
@@ -230,7 +230,7 @@ export function flagsFragment(flags: AgentFlags): Fragment {
 		log_rotate_duration: flags["log-rotate-duration"],
 		log_rotate_max_files: flags["log-rotate-max-files"],
 		pid_file: flags["pid-file"],
-		ui_config: compact({ enabled: flags.ui, content_path: flags["ui-content-path"], dir: flags["ui-dir"] }),
+		ui_config: omitUndefined({ enabled: flags.ui, content_path: flags["ui-content-path"], dir: flags["ui-dir"] }),
 		encrypt: flags.encrypt,
 		disable_keyring_file: flags["disable-keyring-file"],
 		disable_host_node_id: flags["disable-host-node-id"],
@@ -257,7 +257,7 @@ export function flagsFragment(flags: AgentFlags): Fragment {
 }
 
 /** Parses `key:value` pairs, splitting each at its first colon. */
-function nodeMeta(pairs: readonly string[]): Record<string, string> {
+function parseNodeMeta(pairs: readonly string[]): Record<string, string> {
 	return Object.fromEntries(
 		pairs.map((pair) => {
 			const colon = pair.indexOf(":");
@@ -267,7 +267,7 @@ function nodeMeta(pairs: readonly string[]): Record<string, string> {
 }
 
 /** Leaves out options that were not given, so that they do not override the files. */
-function compact<Fields extends object>(fields: Fields): { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> } {
+function omitUndefined<Fields extends object>(fields: Fields): { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> } {
 	return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
 		[Name in keyof Fields]?: Exclude<Fields[Name], undefined>;
 	};

@@ -1,5 +1,5 @@
-import { allowedHosts, hostsOfCors } from "./allowed-hosts.ts";
-import { domainName } from "./dns.ts";
+import { allowedHosts, corsAllowedHosts } from "./allowed-hosts.ts";
+import { normalizeDomain } from "./dns.ts";
 import type { Fragment } from "./keys.ts";
 import { responseHeaders } from "./response-headers.ts";
 
@@ -87,8 +87,8 @@ export function httpSettings(given: Fragment, warn: (text: string) => void): Htt
 	const headers = responseHeaders(http.response_headers ?? {}, warn);
 	return {
 		responseHeaders: headers,
-		allowedHosts: [...allowedHosts(http.allowed_hosts ?? []), ...hostsOfCors(headers)],
-		dnsDomains: [given.domain ?? "consul", given.alt_domain ?? ""].map(domainName).filter((domain) => domain !== ""),
+		allowedHosts: [...allowedHosts(http.allowed_hosts ?? []), ...corsAllowedHosts(headers)],
+		dnsDomains: [given.domain ?? "consul", given.alt_domain ?? ""].map(normalizeDomain).filter((domain) => domain !== ""),
 		allowWriteFrom: http.allow_write_http_from ?? [],
 		blockEndpoints: http.block_endpoints ?? [],
 		headerBytesMax: headerBytes <= 0 ? undefined : headerBytes + headerBytesSlop,

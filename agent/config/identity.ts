@@ -34,14 +34,14 @@ export function withIdentity(given: Fragment, identity: Identity | undefined, wa
 	if (given.encrypt !== undefined && given.encrypt !== gossipKey)
 		warn(`encrypt: the key differs from the one in the data directory's ${file}; remove encrypt`);
 
-	const below: Fragment = {
+	const defaults: Fragment = {
 		datacenter,
 		domain,
 		node_name: node,
 		node_id: nodeId,
 		server: kind === "server",
 		encrypt: gossipKey,
-		...(stage === undefined || given.encrypt !== undefined ? {} : gossipIn(stage)),
+		...(stage === undefined || given.encrypt !== undefined ? {} : gossipForStage(stage)),
 		// Enabling the web UI is safe: it is served only where the API is, and shows only what the user's token may read.
 		...(stage === undefined ? { ui_config: { enabled: true } } : {}),
 		...(stage === undefined ? { backup: { enabled: true } } : {}),
@@ -49,17 +49,17 @@ export function withIdentity(given: Fragment, identity: Identity | undefined, wa
 		...(primary === undefined ? {} : { primary_datacenter: primary.datacenter }),
 		...(primary === undefined || kind !== "server" ? {} : { retry_join_wan: [...primary.join] }),
 		...(founding === undefined || stage !== undefined ? {} : { bootstrap: true }),
-		...(stage === undefined || includesStage(stage, "counted") ? { acl: aclOf(identity) } : {}),
+		...(stage === undefined || includesStage(stage, "counted") ? { acl: aclFragment(identity) } : {}),
 	};
 
-	return mergeFragments(below, given);
+	return mergeFragments(defaults, given);
 }
 
 /**
  * Returns the access control settings. The agents of a cluster that started out unsecured get them only once every
  * connection is encrypted, because they make the agents send tokens.
  */
-function aclOf({ tokens, founding, primary }: Identity): NonNullable<Fragment["acl"]> {
+function aclFragment({ tokens, founding, primary }: Identity): NonNullable<Fragment["acl"]> {
 	return {
 		enabled: true,
 		default_policy: "deny",
@@ -78,7 +78,7 @@ function aclOf({ tokens, founding, primary }: Identity): NonNullable<Fragment["a
 /**
  * Returns the gossip encryption settings for a stage. Every agent receives the key before any agent starts to use it.
  */
-function gossipIn(stage: ClusterStage): Fragment {
+function gossipForStage(stage: ClusterStage): Fragment {
 	return {
 		encrypt_verify_outgoing: includesStage(stage, "used"),
 		encrypt_verify_incoming: includesStage(stage, "required"),
@@ -133,12 +133,12 @@ export function tlsWithIdentity(given: TlsConfig, identity: Identity | undefined
 	if (identity === undefined) return given;
 
 	const { certFile, caFile, caFolder } = given.https;
-	const hasOwn = certFile !== "" || caFile !== "" || caFolder !== "";
-	const tls = hasOwn ? given : { ...given, https: { ...given.https, texts: textsOf(identity) } };
+	const hasConfiguredFiles = certFile !== "" || caFile !== "" || caFolder !== "";
+	const tls = hasConfiguredFiles ? given : { ...given, https: { ...given.https, texts: identityPems(identity) } };
 
 	const { internalRpc } = tls;
 	const { stage } = identity;
-	if (stage !== undefined) return { ...tls, internalRpc: tlsIn(stage, internalRpc, identity) };
+	if (stage !== undefined) return { ...tls, internalRpc: tlsForStage(stage, internalRpc, identity) };
 
 	// Certificates without any `verify_*` setting are meant for the API (`tls.defaults`). Using them here would open the
 	// server port to everyone.
@@ -153,7 +153,7 @@ export function tlsWithIdentity(given: TlsConfig, identity: Identity | undefined
 			caFolder: "",
 			certFile: "",
 			keyFile: "",
-			texts: textsOf(identity),
+			texts: identityPems(identity),
 			verifyIncoming: true,
 			verifyOutgoing: true,
 			verifyServerHostname: true,
@@ -165,7 +165,7 @@ export function tlsWithIdentity(given: TlsConfig, identity: Identity | undefined
  * Returns the identity's PEM data. The certificate chain includes the CA, because new agents recognize the cluster by
  * it.
  */
-function textsOf({ authorities, certificate, privateKey }: Identity) {
+function identityPems({ authorities, certificate, privateKey }: Identity) {
 	return { ca: authorities, cert: certificate + authorities.join(""), key: privateKey };
 }
 
@@ -173,13 +173,13 @@ function textsOf({ authorities, certificate, privateKey }: Identity) {
  * Returns the internal RPC TLS settings of a cluster that started out unsecured. The configured `verify_*` settings
  * stay on, and the configured CA stays trusted, because other agents may still use certificates that it issued.
  */
-function tlsIn(stage: ClusterStage, own: TlsConfig["internalRpc"], identity: Identity): TlsConfig["internalRpc"] {
+function tlsForStage(stage: ClusterStage, configured: TlsConfig["internalRpc"], identity: Identity): TlsConfig["internalRpc"] {
 	const isUsed = includesStage(stage, "used");
 	return {
-		...own,
-		texts: textsOf(identity),
-		verifyIncoming: own.verifyIncoming || includesStage(stage, "required"),
-		verifyOutgoing: own.verifyOutgoing || isUsed,
-		verifyServerHostname: own.verifyServerHostname || isUsed,
+		...configured,
+		texts: identityPems(identity),
+		verifyIncoming: configured.verifyIncoming || includesStage(stage, "required"),
+		verifyOutgoing: configured.verifyOutgoing || isUsed,
+		verifyServerHostname: configured.verifyServerHostname || isUsed,
 	};
 }

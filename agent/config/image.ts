@@ -20,9 +20,9 @@ interface ConfigSources {
 }
 
 /** Returns the sources of the configuration. `flagPaths` holds the values of `-config-file` and `-config-dir`. */
-export function configSources(named: readonly string[], env: Variables): ConfigSources {
+export function configSources(flagPaths: readonly string[], env: Variables): ConfigSources {
 	const command = env["DISCO_IMAGE_COMMAND"];
-	if (!command) return { paths: named };
+	if (!command) return { paths: flagPaths };
 
 	const dir = resolve(env["CONSUL_CONFIG_DIR"] || "/consul/config");
 	const text = env["CONSUL_LOCAL_CONFIG"];
@@ -30,9 +30,9 @@ export function configSources(named: readonly string[], env: Variables): ConfigS
 
 	// Consul's image does not read the directory when the command is `consul agent`, so that command can pick one of
 	// several files in it.
-	if (command === "consul" && named.length > 0) return { paths: named, ...local };
-	const own = existsSync(dir) ? dir : local.local?.path;
-	return { paths: own === undefined ? named : [own, ...named.filter((path) => resolve(path) !== own)], ...local };
+	if (command === "consul" && flagPaths.length > 0) return { paths: flagPaths, ...local };
+	const imagePath = existsSync(dir) ? dir : local.local?.path;
+	return { paths: imagePath === undefined ? flagPaths : [imagePath, ...flagPaths.filter((path) => resolve(path) !== imagePath)], ...local };
 }
 
 /** The facts about the machine that the image's conventions depend on. */
@@ -67,7 +67,7 @@ export function imageFragment(
 	return {
 		...(bind === undefined ? {} : { bind_addr: bind }),
 		...(client === undefined ? {} : { client_addr: client }),
-		...(needsDir ? { data_dir: dataDir(configured, host, warn) } : {}),
+		...(needsDir ? { data_dir: chooseDataDir(configured, host, warn) } : {}),
 	};
 }
 
@@ -91,18 +91,18 @@ function interfaceAddress(variable: string, host: ImageHost): string | undefined
  * work. The configured directory is used only if it is writable and in a volume, where it may already hold disco's
  * state.
  */
-function dataDir(
+function chooseDataDir(
 	configured: string | undefined,
-	{ env, dirFacts = factsOf }: ImageHost,
+	{ env, dirFacts = inspectDir }: ImageHost,
 	warn: (text: string) => void,
 ): string {
-	const chosen = env["CONSUL_DATA_DIR"];
-	if (!chosen && configured !== undefined) {
+	const fromEnv = env["CONSUL_DATA_DIR"];
+	if (!fromEnv && configured !== undefined) {
 		const { isWritable, isInVolume } = dirFacts(configured);
 		if (isWritable && isInVolume) return configured;
 	}
 
-	const dir = chosen || "/consul/data";
+	const dir = fromEnv || "/consul/data";
 	if (!dirFacts(dir).isWritable) {
 		const advice = `make the container's user the owner of the mounted directory with chown -R ${process.getuid?.()}, or use a named volume`;
 		throw new DiscoError("CONFIG_INVALID", `cannot write to the data directory ${dir}; ${advice}`);
@@ -113,7 +113,7 @@ function dataDir(
 	return dir;
 }
 
-function factsOf(path: string) {
+function inspectDir(path: string) {
 	let existing = resolve(path);
 	while (!existsSync(existing)) existing = dirname(existing);
 	const isInVolume = statSync(existing).dev !== statSync("/").dev;

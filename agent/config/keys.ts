@@ -12,11 +12,11 @@ import {
 	networks,
 	number,
 	positive,
-	share,
+	fraction,
 	text,
 	textMap,
 	texts,
-	wordOrTexts,
+	textOrTexts,
 } from "./strict-fields.ts";
 
 /** Accepts any value, and returns it as plain data with all `null` members removed. */
@@ -33,7 +33,7 @@ function withoutNull(value: unknown): unknown {
 }
 
 /** Rejects `ports.rpc` (8400 in Consul before 0.8) with a hint, because old files may still set it. */
-const previousRpcPort: Field<number> = {
+const obsoleteRpcPort: Field<number> = {
 	decode(entries, path) {
 		const { value } = entries.at(-1) as ConfigEntry;
 		throw invalidValue(value, path, "supported any more; remove it, because the command line uses ports.http");
@@ -68,7 +68,7 @@ export const checkFields = Object.fromEntries(
 const localityFields = { region: text, zone: text } satisfies Fields;
 
 /** Names in the API that differ from the key in the file by more than underscores and case. */
-const otherCheckNames = { checkid: "id" } as const;
+const checkKeyAliases = { checkid: "id" } as const;
 
 /** The fields that services and their sidecars have in common. */
 const commonServiceFields = {
@@ -82,8 +82,8 @@ const commonServiceFields = {
 	ports: blocks({ name: text, port: int, default: bool }),
 	locality: block(localityFields),
 	socket_path: text,
-	check: blocks(checkFields, otherCheckNames),
-	checks: blocks(checkFields, otherCheckNames),
+	check: blocks(checkFields, checkKeyAliases),
+	checks: blocks(checkFields, checkKeyAliases),
 	token: text,
 	weights: block({ passing: int, warning: int }),
 	enable_tag_override: bool,
@@ -105,7 +105,7 @@ export const watchFields = {
 	key: text,
 	prefix: text,
 	service: text,
-	tag: wordOrTexts,
+	tag: textOrTexts,
 	passingonly: bool,
 	state: text,
 	name: text,
@@ -114,7 +114,7 @@ export const watchFields = {
 	stale: bool,
 	handler_type: text,
 	handler: text,
-	args: wordOrTexts,
+	args: textOrTexts,
 	filter: text,
 	http_handler_config: block({ path: text, method: text, timeout: text, header: any, tls_skip_verify: bool }),
 } satisfies Fields;
@@ -208,7 +208,7 @@ const tlsFields = {
 	cert_file: text,
 	key_file: text,
 	tls_cipher_suites: text,
-	tls_ecdh_curves: wordOrTexts,
+	tls_ecdh_curves: textOrTexts,
 	tls_min_version: text,
 	use_auto_cert: bool,
 	verify_incoming: bool,
@@ -294,7 +294,7 @@ export const keys = {
 		entry_fetch_rate: positive,
 	}),
 	cert_file: text,
-	check: blocks(checkFields, otherCheckNames),
+	check: blocks(checkFields, checkKeyAliases),
 	/** Minimum for `deregister_critical_service_after`. Consul has this key, too, but users cannot change it there. */
 	check_deregister_interval_min: durationMs,
 	check_output_max_size: intBetween(
@@ -303,7 +303,7 @@ export const keys = {
 		"a whole number above 0; to keep no output, set discard_check_output",
 	),
 	check_update_interval: durationMs,
-	checks: blocks(checkFields, otherCheckNames),
+	checks: blocks(checkFields, checkKeyAliases),
 	client_addr: text,
 	data_dir: text,
 	datacenter: text,
@@ -423,7 +423,7 @@ export const keys = {
 		https: int,
 		proxy_max_port: int,
 		proxy_min_port: int,
-		rpc: previousRpcPort,
+		rpc: obsoleteRpcPort,
 		serf_lan: int,
 		serf_wan: int,
 		server: int,
@@ -432,7 +432,7 @@ export const keys = {
 	}),
 	primary_datacenter: text,
 	protocol: int,
-	protect: share,
+	protect: fraction,
 	raft_protocol: intBetween(3, 3, "the supported version 3"),
 	raft_snapshot_interval: durationMs,
 	raft_snapshot_threshold: int,

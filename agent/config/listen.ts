@@ -19,19 +19,19 @@ export function listenConfig(
 		if ((port ?? -1) > 65535) throw invalid(`ports.${key}: ${port} is not a port; use 1 to 65535, or -1 to disable it`);
 	}
 
-	const addressesOf = (key: keyof typeof addresses) => {
+	const resolveAddresses = (key: keyof typeof addresses) => {
 		const text = addresses[key] ?? "";
 		return text === "" ? defaultAddresses : parseAddresses(`addresses.${key}`, text);
 	};
 
 	// disco does not listen for gRPC, but these addresses must still be valid.
-	for (const key of ["grpc", "grpc_tls"] as const) addressesOf(key);
+	for (const key of ["grpc", "grpc_tls"] as const) resolveAddresses(key);
 	if (/(?:^|\s)unix:/.test(addresses.dns ?? "")) {
 		throw invalid("addresses.dns: DNS does not work over Unix sockets; use IP addresses");
 	}
 
 	const listen = (key: "http" | "https" | "dns", portDefault: number): ListenConfig => ({
-		addresses: addressesOf(key),
+		addresses: resolveAddresses(key),
 		// 0 disables the interface, as a negative number does.
 		port: (ports[key] ?? portDefault) || -1,
 	});

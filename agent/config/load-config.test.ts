@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { checkFieldsOf, loadAgentConfig, type RuntimeConfig, serviceFieldsOf } from "./index.ts";
+import { toCheckFields, loadAgentConfig, type RuntimeConfig, toServiceFields } from "./index.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "disco-config-"));
 afterAll(() => rmSync(dir, { recursive: true }));
@@ -114,7 +114,7 @@ describe("agent configuration", () => {
 			check { name = "mem" args = ["true"] interval = "5s" }`,
 		);
 		const config = load(["-dev", "-config-file", hcl]);
-		expect(config.services.map((each) => serviceFieldsOf(each))).toEqual([
+		expect(config.services.map((each) => toServiceFields(each))).toEqual([
 			{
 				ID: "api-1",
 				Name: "api",
@@ -130,7 +130,7 @@ describe("agent configuration", () => {
 			},
 			{ Name: "b" },
 		]);
-		expect(config.checks.map((each) => checkFieldsOf(each))).toEqual([
+		expect(config.checks.map((each) => toCheckFields(each))).toEqual([
 			{ Name: "mem", Args: ["true"], Interval: 5_000 },
 		]);
 	});

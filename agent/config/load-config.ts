@@ -5,13 +5,13 @@ import { parseReceivers } from "../../lib/notify/receivers.ts";
 import { parseFlags } from "../../lib/options/flags.ts";
 import type { Identity } from "../security/identity/index.ts";
 import { aclConfig } from "./acl.ts";
-import { hostAddresses, singleAddress } from "./addresses.ts";
+import { hostAddresses, parseSingleAddress } from "./addresses.ts";
 import { advertisedAddresses } from "./advertise.ts";
 import { auditConfig } from "./audit.ts";
 import { backupConfig } from "./backup.ts";
-import { acceptScriptTexts, checkSettings } from "./checks.ts";
+import { checkDeprecatedScripts, checkSettings } from "./checks.ts";
 import { clusterConfig } from "./cluster.ts";
-import { checkContradictions, checkListening } from "./contradictions.ts";
+import { checkContradictions, checkPortConflicts } from "./contradictions.ts";
 import { dnsConfig } from "./dns.ts";
 import { checkEngineLimits, engineConfig } from "./engine.ts";
 import { withAddressesExpanded } from "./expand-keys.ts";
@@ -28,7 +28,7 @@ import { logConfig } from "./log.ts";
 import { mergeFragments } from "./merge.ts";
 import { datacenterName, nodeId, nodeLocality, nodeName } from "./node.ts";
 import { withoutOlderKeys } from "./older-keys.ts";
-import { opennessWarnings } from "./openness.ts";
+import { securityWarnings } from "./openness.ts";
 import { roleConfig } from "./role.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 import { withShortFormsExpanded } from "./short-forms.ts";
@@ -37,7 +37,7 @@ import { telemetryConfig } from "./telemetry.ts";
 import { tlsConfig } from "./tls.ts";
 import { uiMetricsConfig } from "./ui-metrics.ts";
 import { socketPermissions } from "./unix-sockets.ts";
-import { checkLaterFaults } from "./unusable-values.ts";
+import { checkUnusableValues } from "./unusable-values.ts";
 import { unusedKeyWarnings } from "./unused-keys.ts";
 
 /** Facts about the machine. They are passed in so that tests do not depend on the machine that they run on. */
@@ -77,7 +77,7 @@ export function loadAgentConfig(args: readonly string[], host: HostFacts): Runti
 	const warn = (text: string) => warnings.push(text);
 	const compat = parsed.values.compat ?? host.env["DISCO_COMPAT"] === "1";
 
-	const { paths, local } = configSources(namedPaths(parsed.inOrder), host.env);
+	const { paths, local } = configSources(pathsFromFlags(parsed.inOrder), host.env);
 	const reader = createConfigReader({ format, compat, warn, local });
 	const files = paths.flatMap((path) => reader.readPath(path));
 	const flags = [
@@ -88,8 +88,8 @@ export function loadAgentConfig(args: readonly string[], host: HostFacts): Runti
 
 	const dev = parsed.values.dev ?? false;
 	const layers = [...files, imageFragment({ files, flags, dev }, host, warn), ...flags];
-	const modern = layers.map((layer) => withoutOlderKeys(layer, warn));
-	const merged = modern.reduce(mergeFragments, dev ? { ...devDefaults, ui_config: { enabled: true } } : {});
+	const normalized = layers.map((layer) => withoutOlderKeys(layer, warn));
+	const merged = normalized.reduce(mergeFragments, dev ? { ...devDefaults, ui_config: { enabled: true } } : {});
 	const identity = configuredIdentity(merged, dev);
 
 	return buildConfig(withIdentity(merged, identity, warn), {
@@ -104,10 +104,10 @@ export function loadAgentConfig(args: readonly string[], host: HostFacts): Runti
 
 /** Returns the files and directories that `loadAgentConfig` reads. */
 export function configPaths(args: readonly string[], env: HostFacts["env"]): readonly string[] {
-	return configSources(namedPaths(parseFlags(args, agentFlags).inOrder), env).paths;
+	return configSources(pathsFromFlags(parseFlags(args, agentFlags).inOrder), env).paths;
 }
 
-function namedPaths(options: readonly { readonly name: string; readonly text: string }[]): readonly string[] {
+function pathsFromFlags(options: readonly { readonly name: string; readonly text: string }[]): readonly string[] {
 	return options.filter(({ name }) => name === "config-file" || name === "config-dir").map(({ text }) => text);
 }
 
@@ -117,11 +117,11 @@ function namedPaths(options: readonly { readonly name: string; readonly text: st
  */
 export function validateFragments(fragments: readonly Fragment[], host: HostFacts): RuntimeConfig {
 	const warnings: string[] = [];
-	const modern = fragments.map((fragment) => withoutOlderKeys(fragment, (text) => warnings.push(text)));
+	const normalized = fragments.map((fragment) => withoutOlderKeys(fragment, (text) => warnings.push(text)));
 	const compat = host.env["DISCO_COMPAT"] === "1";
 	const addresses = host.addresses ?? hostAddresses();
 
-	return buildConfig(modern.reduce(mergeFragments, {}), {
+	return buildConfig(normalized.reduce(mergeFragments, {}), {
 		dev: false,
 		compat,
 		host: { ...host, addresses: addresses.length === 0 ? ["127.0.0.1"] : addresses },
@@ -168,7 +168,7 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 	// The order of these steps decides which error users see if a configuration has several.
 	const cluster = clusterConfig(given);
 	const role = roleConfig(given, { dev, readReplica: cluster.readReplica });
-	const bindAddress = singleAddress("bind_addr", given.bind_addr || "0.0.0.0");
+	const bindAddress = parseSingleAddress("bind_addr", given.bind_addr || "0.0.0.0");
 	const advertised = advertisedAddresses(given, bindAddress, host.addresses);
 	checkGossipKey(given.encrypt ?? "");
 	const datacenter = datacenterName(given.datacenter);
@@ -178,9 +178,9 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 	const client = clientAddresses(given, warn);
 
 	checkContradictions(given);
-	checkLaterFaults(given, warn);
+	checkUnusableValues(given, warn);
 	const listening = listenConfig(given, client);
-	acceptScriptTexts(given, compat, warn);
+	checkDeprecatedScripts(given, compat, warn);
 	for (const warning of unusedKeyWarnings(given)) warn(warning);
 
 	const config: RuntimeConfig = {
@@ -238,9 +238,9 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 		warnings: [...warnings],
 	};
 
-	checkListening(config);
+	checkPortConflicts(config);
 	if (engine !== undefined) checkEngineLimits(config.httpSettings);
-	return deepFreeze({ ...config, warnings: [...config.warnings, ...opennessWarnings(config)] });
+	return deepFreeze({ ...config, warnings: [...config.warnings, ...securityWarnings(config)] });
 }
 
 /**

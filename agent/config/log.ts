@@ -16,9 +16,9 @@ const logAgeMsDefault = 24 * 3_600_000;
 
 /** Returns the log settings from the `log_` and syslog keys. Fails with `CONFIG_INVALID`. */
 export function logConfig(given: Fragment): RuntimeConfig["log"] {
-	const level = levelOf("log_level", given.log_level || "info");
-	const ofModules = Object.entries(given.log_levels ?? {}).map(
-		([name, text]) => [moduleName(name), levelOf(`log_levels.${name}`, text)] as const,
+	const level = parseLevel("log_level", given.log_level || "info");
+	const moduleLevels = Object.entries(given.log_levels ?? {}).map(
+		([name, text]) => [moduleName(name), parseLevel(`log_levels.${name}`, text)] as const,
 	);
 
 	const { syslog_facility: facility = "LOCAL0" } = given;
@@ -28,20 +28,20 @@ export function logConfig(given: Fragment): RuntimeConfig["log"] {
 
 	return {
 		level,
-		ofModules: new Map(ofModules),
-		format: formatOf(given),
+		ofModules: new Map(moduleLevels),
+		format: chooseFormat(given),
 		file: logFile(given),
 		syslogFacility: given.enable_syslog === true ? facility : undefined,
 	};
 }
 
-function levelOf(key: string, text: string): LogLevel {
+function parseLevel(key: string, text: string): LogLevel {
 	const level = parseLogLevel(text.trim());
 	if (level === undefined) throw invalid(`${key}: "${text}" is not one of ${logLevels.join(", ")}`);
 	return level;
 }
 
-function formatOf({ log_format: text = "", log_json: isJson = false }: Fragment): LogFormat {
+function chooseFormat({ log_format: text = "", log_json: isJson = false }: Fragment): LogFormat {
 	if (text === "") return isJson ? "json" : "text";
 	try {
 		return parseLogFormat(text, "log_format");

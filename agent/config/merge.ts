@@ -4,17 +4,17 @@ import type { Fragment } from "./keys.ts";
  * Merges two fragments by Consul's rules. Scalars in `override` replace those in `base`, lists are appended, and maps
  * and blocks are merged key by key.
  */
-export function mergeFragments(below: Fragment, above: Fragment): Fragment {
-	return mergeValues(below, above) as Fragment;
+export function mergeFragments(base: Fragment, override: Fragment): Fragment {
+	return mergeValues(base, override) as Fragment;
 }
 
-function mergeValues(below: unknown, above: unknown): unknown {
-	if (Array.isArray(below) && Array.isArray(above)) return [...(below as unknown[]), ...(above as unknown[])];
-	if (!isRecord(below) || !isRecord(above)) return above;
+function mergeValues(base: unknown, override: unknown): unknown {
+	if (Array.isArray(base) && Array.isArray(override)) return [...(base as unknown[]), ...(override as unknown[])];
+	if (!isRecord(base) || !isRecord(override)) return override;
 
-	const merged: Record<string, unknown> = { ...below };
-	for (const [key, value] of Object.entries(above)) {
-		merged[key] = Object.hasOwn(below, key) ? mergeValues(below[key], value) : value;
+	const merged: Record<string, unknown> = { ...base };
+	for (const [key, value] of Object.entries(override)) {
+		merged[key] = Object.hasOwn(base, key) ? mergeValues(base[key], value) : value;
 	}
 	return merged;
 }

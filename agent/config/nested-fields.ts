@@ -22,10 +22,10 @@ export function block<const Schema extends Fields>(schema: Schema): NestedField<
  */
 export function blocks<const Schema extends Fields>(
 	schema: Schema,
-	otherNames: Readonly<Record<string, keyof Schema & string>> = {},
+	extraAliases: Readonly<Record<string, keyof Schema & string>> = {},
 ): NestedField<readonly Decoded<Schema>[]> {
-	const joined = Object.keys(schema).map((key) => [key.replaceAll("_", ""), key] as const);
-	return { ...field.blocks(schema), schema, aliases: new Map([...joined, ...Object.entries(otherNames)]) };
+	const withoutUnderscores = Object.keys(schema).map((key) => [key.replaceAll("_", ""), key] as const);
+	return { ...field.blocks(schema), schema, aliases: new Map([...withoutUnderscores, ...Object.entries(extraAliases)]) };
 }
 
 export function isNested(given: Field<unknown> | undefined): given is NestedField<unknown> {

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { checkFieldsOf, loadAgentConfig, type RuntimeConfig, serviceFieldsOf } from "./index.ts";
+import { toCheckFields, loadAgentConfig, type RuntimeConfig, toServiceFields } from "./index.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "disco-newer-keys-"));
 afterAll(() => rmSync(dir, { recursive: true }));
@@ -95,7 +95,7 @@ describe("keys of newer and older versions", () => {
 				},
 			}),
 		);
-		expect(load(["-dev", "-config-file", path]).services.map((each) => serviceFieldsOf(each))).toEqual([
+		expect(load(["-dev", "-config-file", path]).services.map((each) => toServiceFields(each))).toEqual([
 			{
 				Name: "web",
 				Ports: [{ Name: "http", Port: 80, Default: true }],
@@ -112,7 +112,7 @@ describe("keys of newer and older versions", () => {
 			proxy { destination_service_name = "db" config { a = [1] } upstreams { destination_name = "x" local_bind_port = 1 } }
 			connect { sidecar_service { port = 20000 check { ttl = "5s" } } }
 		}`;
-		expect(load(["-dev", "-hcl", hcl]).services.map((each) => serviceFieldsOf(each))).toEqual([
+		expect(load(["-dev", "-hcl", hcl]).services.map((each) => toServiceFields(each))).toEqual([
 			{
 				Name: "web",
 				Kind: "connect-proxy",
@@ -135,10 +135,10 @@ describe("keys of newer and older versions", () => {
 			}),
 		);
 		const { checks, services } = load(["-dev", "-config-file", path]);
-		expect(checks.map((each) => checkFieldsOf(each))).toEqual([
+		expect(checks.map((each) => toCheckFields(each))).toEqual([
 			{ CheckID: "a", ServiceID: "web", TLSSkipVerify: true, ScriptArgs: ["true"], Interval: 1_000 },
 		]);
-		expect(services.map((each) => serviceFieldsOf(each))).toMatchObject([{ Name: "web", EnableTagOverride: false }]);
+		expect(services.map((each) => toServiceFields(each))).toMatchObject([{ Name: "web", EnableTagOverride: false }]);
 	});
 
 	it("reports the unknown keys of all files together", () => {

@@ -9,10 +9,10 @@ const labelBytesMax = 63;
 /** Returns the node name, trimmed because pasted names often include whitespace. Fails with `CONFIG_INVALID`. */
 export function nodeName(given: string | undefined, hostName: string, warn: (text: string) => void): string {
 	const name = (given || hostName).trim();
-	const shown = name.length > 40 ? `${name.slice(0, 40)}...` : name;
+	const abbreviated = name.length > 40 ? `${name.slice(0, 40)}...` : name;
 	if (name === "" || name.length > nameLengthMax) {
 		throw invalid(
-			`node_name: ${JSON.stringify(shown)} must be 1 to ${nameLengthMax} characters long (got ${name.length})`,
+			`node_name: ${JSON.stringify(abbreviated)} must be 1 to ${nameLengthMax} characters long (got ${name.length})`,
 		);
 	}
 

@@ -32,7 +32,7 @@ const replacedBy: Readonly<Partial<Record<keyof Fragment, string>>> = {
 };
 
 /** The warning for keys that Consul also accepts but overwrites with its own values. */
-const internal = "has no effect; disco sets it internally";
+const setInternally = "has no effect; disco sets it internally";
 
 /**
  * Warnings for the keys without effect. Keys that are missing here belong to the service mesh, the enterprise edition
@@ -40,26 +40,26 @@ const internal = "has no effect; disco sets it internally";
  */
 const reasonsWithoutEffect: Readonly<Record<string, string>> = {
 	acl_enforce_version_8: "is deprecated and has no effect; remove it",
-	ae_interval: internal,
-	build_date: internal,
-	check_reap_interval: internal,
+	ae_interval: setInternally,
+	build_date: setInternally,
+	check_reap_interval: setInternally,
 	connect: "has no effect; disco has no service mesh",
-	consul: internal,
+	consul: setInternally,
 	disable_kv_key_validation: "has no effect; disco accepts every key",
 	experiments: "has no effect; disco has no experiments",
 	feature_gates: "has no effect; disco has no feature gates",
 	raft_boltdb: "has no effect; disco has its own log store",
 	raft_logstore: "has no effect; disco has its own log store",
 	raft_prevote_disabled: "has no effect; disco's elections have no pre-vote",
-	revision: internal,
-	segment_limit: internal,
-	segment_name_limit: internal,
+	revision: setInternally,
+	segment_limit: setInternally,
+	segment_name_limit: setInternally,
 	server_rejoin_age_max: "has no effect; disco's servers may rejoin no matter how long they were gone",
-	sync_coordinate_interval_min: internal,
-	sync_coordinate_rate_target: internal,
-	version: internal,
-	version_metadata: internal,
-	version_prerelease: internal,
+	sync_coordinate_interval_min: setInternally,
+	sync_coordinate_rate_target: setInternally,
+	version: setInternally,
+	version_metadata: setInternally,
+	version_prerelease: setInternally,
 };
 
 /**
@@ -67,14 +67,14 @@ const reasonsWithoutEffect: Readonly<Record<string, string>> = {
  * each older spelling, and for each key that is accepted but has no effect in disco.
  */
 export function withoutOlderKeys(given: Fragment, warn: (text: string) => void): Fragment {
-	let modern: Record<string, unknown> = {};
+	let migrated: Record<string, unknown> = {};
 	const rest: Record<string, unknown> = {};
 
 	for (const [key, value] of Object.entries(given)) {
 		const path = Object.hasOwn(replacedBy, key) ? replacedBy[key as keyof Fragment] : undefined;
 		if (path !== undefined) {
 			warn(`the "${key}" field is deprecated; use the "${path}" field instead`);
-			modern = mergeFragments(modern, nested(path.split("."), modernValue(key, value))) as Record<string, unknown>;
+			migrated = mergeFragments(migrated, nestValue(path.split("."), migrateValue(key, value))) as Record<string, unknown>;
 		} else if (Object.hasOwn(keysWithoutEffect, key)) {
 			warn(
 				`${key}: ${reasonsWithoutEffect[key] ?? "has no effect; disco has no service mesh, enterprise features or cloud services"}`,
@@ -82,7 +82,7 @@ export function withoutOlderKeys(given: Fragment, warn: (text: string) => void):
 		} else rest[key] = value;
 	}
 
-	return withoutOlderTokens(mergeFragments(modern, rest), warn);
+	return withoutOlderTokens(mergeFragments(migrated, rest), warn);
 }
 
 /** Replaces the older names of tokens in `acl.tokens`. */
@@ -98,10 +98,10 @@ function withoutOlderTokens(given: Fragment, warn: (text: string) => void): Frag
 }
 
 /** Converts the older spellings of `tls_min_version` values. All other values are returned unchanged. */
-function modernValue(key: string, value: unknown): unknown {
+function migrateValue(key: string, value: unknown): unknown {
 	return key === "tls_min_version" && typeof value === "string" ? (olderTlsVersions[value] ?? value) : value;
 }
 
-function nested(path: readonly string[], value: unknown): Fragment {
+function nestValue(path: readonly string[], value: unknown): Fragment {
 	return path.reduceRight<unknown>((inner, key) => ({ [key]: inner }), value) as Fragment;
 }

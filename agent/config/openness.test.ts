@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { Identity } from "../security/identity/index.ts";
 import { loadAgentConfig } from "./load-config.ts";
-import { opennessWarnings } from "./openness.ts";
+import { securityWarnings } from "./openness.ts";
 
 function load(text: string) {
 	const config = loadAgentConfig(["-dev", "-hcl", text], { hostName: "here", env: {}, addresses: ["127.0.0.1"] });
@@ -17,7 +17,7 @@ it("warns that a default policy denies nothing while access control is off", () 
 it("warns if a server of a secure cluster does not verify other agents", () => {
 	const warnings = (more: string) => {
 		const config = load(`tls { internal_rpc { ca_file = "a" cert_file = "b" key_file = "c" ${more} } }`);
-		return opennessWarnings({ ...config, identity: { kind: "server" } as Identity });
+		return securityWarnings({ ...config, identity: { kind: "server" } as Identity });
 	};
 	expect(warnings("verify_outgoing = true")).toEqual([
 		expect.stringContaining("the server port accepts unauthenticated connections"),

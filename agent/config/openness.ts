@@ -4,7 +4,7 @@ import type { RuntimeConfig } from "./runtime-config.ts";
  * Returns a warning for each protection that the configuration seems to ask for but that is off because another setting
  * is missing.
  */
-export function opennessWarnings({
+export function securityWarnings({
 	acl,
 	autoEncrypt,
 	https,

@@ -4,7 +4,7 @@ const joinAdvice = "disco does not query this cloud provider; use addresses or a
  * Maps keys that Consul 1.14 no longer accepts to a hint about their replacement. Keys that 1.14 still accepts are in
  * `older-keys.ts`.
  */
-const removed: Readonly<Record<string, string>> = {
+const removedKeys: Readonly<Record<string, string>> = {
 	"addresses.rpc": "it was removed, because the command line uses HTTP; use addresses.http instead",
 	advertise_addrs: "use advertise_addr, advertise_addr_wan and the ports block",
 	dogstatsd_addr: "use telemetry.dogstatsd_addr",
@@ -32,5 +32,5 @@ const removed: Readonly<Record<string, string>> = {
 export function adviceOnRemovedKey(path: string): string | undefined {
 	const key = path.toLowerCase();
 	if (/^atlas_/.test(key)) return "Atlas was shut down; delete it";
-	return Object.hasOwn(removed, key) ? removed[key] : undefined;
+	return Object.hasOwn(removedKeys, key) ? removedKeys[key] : undefined;
 }

@@ -2,7 +2,7 @@ import { validateHeaderName, validateHeaderValue } from "node:http";
 import { DiscoError } from "../../lib/errors.ts";
 
 /** Headers that describe a single response or its connection. The agent always sets them itself. */
-const ownHeaders: ReadonlySet<string> = new Set([
+const reservedHeaders: ReadonlySet<string> = new Set([
 	"connection",
 	"content-encoding",
 	"content-length",
@@ -23,12 +23,12 @@ export function responseHeaders(
 ): Readonly<Record<string, string>> {
 	const headers: Record<string, string> = {};
 	for (const [name, value] of Object.entries(given)) {
-		const problem = problemOf(name, value);
+		const problem = describeInvalidHeader(name, value);
 		if (problem !== undefined) {
 			throw new DiscoError("CONFIG_INVALID", `http_config.response_headers: ${JSON.stringify(name)} ${problem}`);
 		}
 
-		if (ownHeaders.has(name.toLowerCase())) {
+		if (reservedHeaders.has(name.toLowerCase())) {
 			warn(`http_config.response_headers: ${name} is ignored, because the agent sets this header itself`);
 		} else headers[canonicalName(name)] = value.trim();
 	}
@@ -36,7 +36,7 @@ export function responseHeaders(
 	return headers;
 }
 
-function problemOf(name: string, value: string): string | undefined {
+function describeInvalidHeader(name: string, value: string): string | undefined {
 	try {
 		validateHeaderName(name);
 	} catch {

@@ -53,7 +53,7 @@ export function createConfigReader({ format, compat, warn, local }: ReaderOption
 				throw new DiscoError("CONFIG_UNREADABLE", "a configuration path is empty; check -config-file and -config-dir");
 			}
 
-			return filesOf(path, { format, compat, warn, local }).map((file) => {
+			return listConfigFiles(path, { format, compat, warn, local }).map((file) => {
 				if (file === local?.path) return read(() => parseText(local.text, undefined, "CONSUL_LOCAL_CONFIG"));
 				const text = readText(file);
 				return read(() => parseText(text, format, file));
@@ -91,14 +91,14 @@ function parseText(text: string, format: Format | undefined, source: string): Co
 	return format === "json" ? parseJsonConfig(text, source) : parseConfig(text, source);
 }
 
-function filesOf(path: string, { format, compat, warn, local }: ReaderOptions): string[] {
+function listConfigFiles(path: string, { format, compat, warn, local }: ReaderOptions): string[] {
 	if (local !== undefined && resolve(path) === local.path) return [local.path];
 	if (local !== undefined && resolve(path) === dirname(local.path))
-		return [...new Set([...filesOf(dirname(local.path), { format, compat, warn }), local.path])].sort();
+		return [...new Set([...listConfigFiles(dirname(local.path), { format, compat, warn }), local.path])].sort();
 
 	try {
 		if (!statSync(path).isDirectory()) {
-			if (!compat || format !== undefined || hasKnownEnding(path)) return [path];
+			if (!compat || format !== undefined || hasKnownExtension(path)) return [path];
 			warn(`${path} is skipped: its name does not end in .hcl or .json; rename it, or set -config-format`);
 			return [];
 		}
@@ -108,7 +108,7 @@ function filesOf(path: string, { format, compat, warn, local }: ReaderOptions): 
 			.map((name) => join(path, name))
 			.filter((file) => isConfigFile(file, format, warn));
 	} catch (error) {
-		throw unreadable(path, error);
+		throw unreadableError(path, error);
 	}
 }
 
@@ -135,7 +135,7 @@ function isConfigFile(file: string, format: Format | undefined, warn: (text: str
 function reasonToSkip(name: string, isRegularFile: boolean, format: Format | undefined): string | undefined {
 	if (!isRegularFile) return "it is not a regular file";
 	if (name.startsWith("._")) return "macOS stores attributes of another file in it";
-	if (format === undefined && !hasKnownEnding(name))
+	if (format === undefined && !hasKnownExtension(name))
 		return "its name does not end in .hcl or .json; rename it, or set -config-format";
 	return undefined;
 }
@@ -148,7 +148,7 @@ function linkTarget(file: string): string {
 	}
 }
 
-function hasKnownEnding(name: string): boolean {
+function hasKnownExtension(name: string): boolean {
 	return name.endsWith(".json") || name.endsWith(".hcl");
 }
 
@@ -156,11 +156,11 @@ function readText(file: string): string {
 	try {
 		return readTextFileSync(file, { maxBytes: fileBytesMax });
 	} catch (error) {
-		throw unreadable(file, error);
+		throw unreadableError(file, error);
 	}
 }
 
-function unreadable(path: string, error: unknown): DiscoError {
+function unreadableError(path: string, error: unknown): DiscoError {
 	// Errors about a file's content already name the file.
 	if (error instanceof DiscoError) return new DiscoError("CONFIG_UNREADABLE", errorMessage(error), { cause: error });
 	const reason = errorCode(error) === "ENOENT" ? "it does not exist" : errorMessage(error);

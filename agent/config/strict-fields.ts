@@ -7,25 +7,25 @@ import { type ConfigNode, type Field, field, invalidValue } from "../../lib/hcl/
  * strings and numbers. A list with one element counts as that element. (The fields in `lib/hcl`, by contrast, are as
  * lenient as consul-template.)
  */
-function strict<Value>(decode: (node: ConfigNode) => Value | undefined, wanted: string): Field<Value> {
+function strict<Value>(decode: (node: ConfigNode) => Value | undefined, expected: string): Field<Value> {
 	return field.custom((node, path) => {
 		const [only, ...more] = node.kind === "list" ? node.items : [node];
 		const value = only === undefined || more.length > 0 ? undefined : decode(only);
-		if (value === undefined) throw invalidValue(node, path, `${wanted}${quotesAdvice(only, decode)}`);
+		if (value === undefined) throw invalidValue(node, path, `${expected}${quotesAdvice(only, decode)}`);
 		return value;
 	});
 }
 
 /** Returns a hint with the correct spelling if adding or removing quotes would make the value valid. */
 function quotesAdvice(node: ConfigNode | undefined, decode: (node: ConfigNode) => unknown): string {
-	const other = node && withOtherQuotes(node);
+	const other = node && toggleQuotes(node);
 	if (other === undefined || decode(other) === undefined) return "";
 
 	if (other.kind === "string") return `; use ${JSON.stringify(other.value)}`;
 	return `; use ${other.kind === "number" ? other.text : other.value}`;
 }
 
-function withOtherQuotes(node: ConfigNode): (ConfigNode & { readonly kind: "string" | "number" | "bool" }) | undefined {
+function toggleQuotes(node: ConfigNode): (ConfigNode & { readonly kind: "string" | "number" | "bool" }) | undefined {
 	const { at } = node;
 	if (node.kind === "number") return { kind: "string", value: node.text, at };
 	if (node.kind === "bool") return { kind: "string", value: String(node.value), at };
@@ -47,7 +47,7 @@ export const positive = strict(
 	"a number above 0",
 );
 
-export const share = strict(
+export const fraction = strict(
 	(node) => (node.kind === "number" && node.value >= 0 && node.value < 1 ? node.value : undefined),
 	"a number that is at least 0 and less than 1, such as 0.3",
 );
@@ -60,11 +60,11 @@ export const int = strict(
 /** A whole number of 0 or more. */
 export const count = intBetween(0, Number.MAX_SAFE_INTEGER, "a whole number of 0 or more");
 
-export function intBetween(min: number, max: number, wanted: string): Field<number> {
+export function intBetween(min: number, max: number, expected: string): Field<number> {
 	return strict((node) => {
-		const isOne = node.kind === "number" && Number.isSafeInteger(node.value) && node.value >= min && node.value <= max;
-		return isOne ? node.value : undefined;
-	}, wanted);
+		const isInRange = node.kind === "number" && Number.isSafeInteger(node.value) && node.value >= min && node.value <= max;
+		return isInRange ? node.value : undefined;
+	}, expected);
 }
 
 /** The value of `performance.front_threads`, which is accepted but has no effect. */
@@ -104,7 +104,7 @@ function textList(node: ConfigNode, path: string): readonly string[] {
 }
 
 /** A list of strings. A single string counts as a list with one element. */
-export const wordOrTexts: Field<readonly string[]> = field.custom((node, path) =>
+export const textOrTexts: Field<readonly string[]> = field.custom((node, path) =>
 	node.kind === "string" ? [node.value] : textList(node, path),
 );
 

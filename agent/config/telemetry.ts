@@ -9,17 +9,17 @@ export function telemetryConfig({ telemetry = {} }: Fragment, warn: (text: strin
 	return {
 		metricsPrefix: telemetry.metrics_prefix ?? "consul",
 		filter: {
-			rules: metricRules(telemetry.prefix_filter ?? [], warn),
+			rules: parseFilterRules(telemetry.prefix_filter ?? [], warn),
 			isShownDefault: telemetry.filter_default ?? true,
 		},
 		disableHostname: telemetry.disable_hostname ?? false,
 		prometheusRetentionMs: telemetry.prometheus_retention_time ?? 0,
-		destinations: destinationsOf(telemetry, warn),
+		destinations: telemetryDestinations(telemetry, warn),
 	};
 }
 
 /** Returns where the agent sends its metrics. Fails with `TELEMETRY_INVALID`. */
-function destinationsOf(
+function telemetryDestinations(
 	telemetry: NonNullable<Fragment["telemetry"]>,
 	warn: (text: string) => void,
 ): readonly Destination[] {
@@ -56,7 +56,7 @@ function destinationsOf(
  * Parses filter rules: `+consul.raft` shows metrics with that prefix, and `-consul.http` hides them. Anything else is
  * ignored with a warning.
  */
-function metricRules(texts: readonly string[], warn: (text: string) => void): TelemetryConfig["filter"]["rules"] {
+function parseFilterRules(texts: readonly string[], warn: (text: string) => void): TelemetryConfig["filter"]["rules"] {
 	return texts.flatMap((text) => {
 		const [, sign, prefix] = /^([+-])(.+)$/s.exec(text) ?? [];
 		if (prefix !== undefined) return [{ prefix, isShown: sign === "+" }];

@@ -4,7 +4,7 @@ import { type HostFacts, loadAgentConfig } from "./load-config.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 
 /** The arguments of `loadAgentConfig`. */
-export interface LoadQuestion {
+export interface LoadRequest {
 	readonly args: readonly string[];
 	readonly host: HostFacts;
 }
@@ -17,7 +17,7 @@ export type LoadResponse =
 	| { readonly config: RuntimeConfig | undefined }
 	| { readonly code: string; readonly message: string };
 
-function response({ args, host }: LoadQuestion): LoadResponse {
+function handleRequest({ args, host }: LoadRequest): LoadResponse {
 	try {
 		return { config: loadAgentConfig(args, host) };
 	} catch (error) {
@@ -26,4 +26,4 @@ function response({ args, host }: LoadQuestion): LoadResponse {
 	}
 }
 
-parentPort?.postMessage(response(workerData as LoadQuestion));
+parentPort?.postMessage(handleRequest(workerData as LoadRequest));

@@ -11,7 +11,7 @@ export interface TlsConfig {
 	readonly internalRpc: InterfaceTls & { readonly verifyServerHostname: boolean };
 }
 
-type Given = NonNullable<NonNullable<Fragment["tls"]>["https"]>;
+type TlsBlock = NonNullable<NonNullable<Fragment["tls"]>["https"]>;
 
 const versions: Readonly<Record<string, TlsVersion>> = {
 	TLS_AUTO: "TLSv1.2",
@@ -42,7 +42,7 @@ export function tlsConfig(given: Fragment, warn: (text: string) => void): TlsCon
 		grpc,
 		internal_rpc: internalRpc,
 	})) {
-		const unknown = curves.filter((curve) => curveOf(curve) === undefined);
+		const unknown = curves.filter((curve) => findOpenSslCurve(curve) === undefined);
 		if (unknown.length > 0) {
 			warn(
 				`tls.${name}.tls_ecdh_curves: ${unknown.join(", ")} is ignored, because this version of Node does not support it`,
@@ -63,29 +63,29 @@ export function tlsConfig(given: Fragment, warn: (text: string) => void): TlsCon
 	const verifyServerHostname = internalRpc.verify_server_hostname ?? defaults.verify_server_hostname ?? false;
 	const rpc = interfaceTls("internal_rpc", internalRpc, defaults);
 	// With `auto_encrypt`, the agent gets its certificate from the servers.
-	const checked = (name: string, tls: InterfaceTls) => requireFiles(name, tls, given.auto_encrypt?.tls === true);
+	const validate = (name: string, tls: InterfaceTls) => requireFiles(name, tls, given.auto_encrypt?.tls === true);
 
 	return {
-		https: checked("https", interfaceTls("https", https, defaults)),
-		grpc: checked("grpc", { ...interfaceTls("grpc", grpc, defaults), verifyOutgoing: false }),
+		https: validate("https", interfaceTls("https", https, defaults)),
+		grpc: validate("grpc", { ...interfaceTls("grpc", grpc, defaults), verifyOutgoing: false }),
 		// Verifying the server's host name implies verifying its certificate.
 		internalRpc: {
-			...checked("internal_rpc", { ...rpc, verifyOutgoing: rpc.verifyOutgoing || verifyServerHostname }),
+			...validate("internal_rpc", { ...rpc, verifyOutgoing: rpc.verifyOutgoing || verifyServerHostname }),
 			verifyServerHostname,
 		},
 	};
 }
 
-function interfaceTls(name: string, own: Given, defaults: Given): InterfaceTls {
-	const given = { ...defaults, ...own };
+function interfaceTls(name: string, overrides: TlsBlock, defaults: TlsBlock): InterfaceTls {
+	const given = { ...defaults, ...overrides };
 	/** Returns the full name of a key, including the block in which the user set it. */
-	const keyOf = (key: keyof Given) =>
-		`tls.${own[key] === undefined && defaults[key] !== undefined ? "defaults" : name}.${key}`;
+	const fullKey = (key: keyof TlsBlock) =>
+		`tls.${overrides[key] === undefined && defaults[key] !== undefined ? "defaults" : name}.${key}`;
 
 	const version = given.tls_min_version || "TLSv1_2";
 	const versionMin = Object.hasOwn(versions, version) ? versions[version] : undefined;
 	if (versionMin === undefined) {
-		throw invalid(`${keyOf("tls_min_version")}: "${version}" is not one of ${Object.keys(versions).join(", ")}`);
+		throw invalid(`${fullKey("tls_min_version")}: "${version}" is not one of ${Object.keys(versions).join(", ")}`);
 	}
 
 	const suites = (given.tls_cipher_suites ?? "")
@@ -94,7 +94,7 @@ function interfaceTls(name: string, own: Given, defaults: Given): InterfaceTls {
 		.filter((suite) => suite !== "");
 	if (suites.length > 0 && versionMin === "TLSv1.3") {
 		throw invalid(
-			`${keyOf("tls_cipher_suites")}: cannot be set together with tls_min_version = "TLSv1_3"; remove the cipher suites`,
+			`${fullKey("tls_cipher_suites")}: cannot be set together with tls_min_version = "TLSv1_3"; remove the cipher suites`,
 		);
 	}
 
@@ -108,10 +108,10 @@ function interfaceTls(name: string, own: Given, defaults: Given): InterfaceTls {
 			const openSslName = Object.hasOwn(tlsSuites, suite) ? tlsSuites[suite] : undefined;
 			if (openSslName !== undefined) return openSslName;
 			throw invalid(
-				`${keyOf("tls_cipher_suites")}: "${suite}" is not one of ${Object.keys(tlsSuites).join(", ")}; separate multiple suites with commas`,
+				`${fullKey("tls_cipher_suites")}: "${suite}" is not one of ${Object.keys(tlsSuites).join(", ")}; separate multiple suites with commas`,
 			);
 		}),
-		curves: (given.tls_ecdh_curves ?? []).flatMap((curve) => curveOf(curve) ?? []),
+		curves: (given.tls_ecdh_curves ?? []).flatMap((curve) => findOpenSslCurve(curve) ?? []),
 		verifyIncoming: given.verify_incoming ?? false,
 		verifyOutgoing: given.verify_outgoing ?? false,
 	};
@@ -135,7 +135,7 @@ const curves: Readonly<Record<string, string>> = {
 /**
  * Returns OpenSSL's name for a curve, or undefined if the name is unknown or Node's OpenSSL does not support the curve.
  */
-function curveOf(given: string): string | undefined {
+function findOpenSslCurve(given: string): string | undefined {
 	const key = given.toLowerCase().replaceAll("-", "");
 	const name = Object.hasOwn(curves, key) ? curves[key] : undefined;
 	if (name === undefined) return undefined;

@@ -41,13 +41,13 @@ export function uiMetricsConfig({ ui_config: ui = {} }: Fragment): UiMetricsConf
 	return { provider, optionsJson, proxy: proxyConfig(ui.metrics_proxy ?? {}) };
 }
 
-type Given = NonNullable<NonNullable<Fragment["ui_config"]>["metrics_proxy"]>;
+type MetricsProxyBlock = NonNullable<NonNullable<Fragment["ui_config"]>["metrics_proxy"]>;
 
 function proxyConfig({
 	base_url: url = "",
 	add_headers: headers = [],
 	path_allowlist: paths = [],
-}: Given): MetricsProxyConfig | undefined {
+}: MetricsProxyBlock): MetricsProxyConfig | undefined {
 	if (url === "") return undefined;
 	if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) {
 		throw invalid(

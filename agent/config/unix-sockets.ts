@@ -7,8 +7,8 @@ export function socketPermissions({ unix_sockets: given = {} }: Fragment): Socke
 	const { user = "", group = "", mode = "" } = given;
 	return {
 		...(mode === "" ? {} : { mode: parseMode(mode) }),
-		...(user === "" ? {} : { userId: idOf("user", user) }),
-		...(group === "" ? {} : { groupId: idOf("group", group) }),
+		...(user === "" ? {} : { userId: lookUpId("user", user) }),
+		...(group === "" ? {} : { groupId: lookUpId("group", group) }),
 	};
 }
 
@@ -23,7 +23,7 @@ function parseMode(text: string): number {
 	return Number.parseInt(text, 8) & 0o777;
 }
 
-function idOf(kind: "user" | "group", text: string): number {
+function lookUpId(kind: "user" | "group", text: string): number {
 	const id = kind === "user" ? findUserId(text) : findGroupId(text);
 	if (id === undefined) {
 		throw new DiscoError(

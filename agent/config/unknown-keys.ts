@@ -23,27 +23,27 @@ export function withKnownKeys(
 	{ path = "", aliases = noAliases }: { readonly path?: string; readonly aliases?: ReadonlyMap<string, string> } = {},
 ): ConfigObject {
 	const names = new Map(Object.keys(schema).map((key) => [key.toLowerCase(), key]));
-	const spelt = new Set(object.entries.map(({ key }) => key.toLowerCase()));
+	const presentKeys = new Set(object.entries.map(({ key }) => key.toLowerCase()));
 
 	const entries: ConfigEntry[] = [];
 	for (const given of object.entries) {
 		const entry = knownEntry(given, names, aliases);
 		if (entry === undefined) {
-			report(unknownKeyText(given, schema, path));
+			report(describeUnknownKey(given, schema, path));
 			continue;
 		}
 
 		// If a key is present in several spellings, the canonical one takes precedence, as in Consul.
-		if (given.key.toLowerCase() !== entry.key && spelt.has(entry.key)) continue;
+		if (given.key.toLowerCase() !== entry.key && presentKeys.has(entry.key)) continue;
 
 		const nested = schema[entry.key];
-		const inside = path === "" ? entry.key : `${path}.${entry.key}`;
-		const known = (node: ConfigNode): ConfigNode =>
+		const nestedPath = path === "" ? entry.key : `${path}.${entry.key}`;
+		const normalize = (node: ConfigNode): ConfigNode =>
 			isNested(nested) && node.kind === "object"
-				? withKnownKeys(node, nested.schema, report, { path: inside, aliases: nested.aliases })
+				? withKnownKeys(node, nested.schema, report, { path: nestedPath, aliases: nested.aliases })
 				: node;
 		const { value } = entry;
-		entries.push({ ...entry, value: value.kind === "list" ? listOf(value, known) : known(value) });
+		entries.push({ ...entry, value: value.kind === "list" ? normalizeList(value, normalize) : normalize(value) });
 	}
 
 	return { ...object, entries };
@@ -53,12 +53,12 @@ export function withKnownKeys(
  * Applies `normalize` to each element of the list. Drops `null` elements, because programs write them for values that
  * were not filled in.
  */
-function listOf(list: ConfigNode & { readonly kind: "list" }, known: (node: ConfigNode) => ConfigNode): ConfigNode {
-	return { ...list, items: list.items.filter((item) => item.kind !== "null").map(known) };
+function normalizeList(list: ConfigNode & { readonly kind: "list" }, normalize: (node: ConfigNode) => ConfigNode): ConfigNode {
+	return { ...list, items: list.items.filter((item) => item.kind !== "null").map(normalize) };
 }
 
 /** Returns `FILE:LINE:COLUMN: unknown key ...` with advice on what was probably meant. */
-function unknownKeyText(entry: ConfigEntry, schema: Fields, path: string): string {
+function describeUnknownKey(entry: ConfigEntry, schema: Fields, path: string): string {
 	const advice = adviceOnRemovedKey(path === "" ? entry.key : `${path}.${entry.key}`);
 	if (advice !== undefined) {
 		const { file, line, column } = entry.at;

@@ -13,13 +13,13 @@ const socketPathBytesMax = 107;
  * Rejects values that are well-formed but would fail when the agent uses them, sometimes only hours later. Fails with
  * `CONFIG_INVALID`. Problems that do not keep the agent from working are passed to `warn`.
  */
-export function checkLaterFaults(given: Fragment, warn: (text: string) => void): void {
+export function checkUnusableValues(given: Fragment, warn: (text: string) => void): void {
 	const { data_dir: dataDir = "", pid_file: pidFile = "" } = given;
-	if (dataDir !== "" && kindOf(dataDir) === "file")
+	if (dataDir !== "" && pathType(dataDir) === "file")
 		throw invalid(`data_dir: ${dataDir} is a file; specify a directory`);
-	if (pidFile !== "" && kindOf(pidFile) === "directory")
+	if (pidFile !== "" && pathType(pidFile) === "directory")
 		throw invalid(`pid_file: ${pidFile} is a directory; specify a file`);
-	if (pidFile !== "" && kindOf(dirname(resolve(pidFile))) !== "directory") {
+	if (pidFile !== "" && pathType(dirname(resolve(pidFile))) !== "directory") {
 		warn(`pid_file: the directory of ${pidFile} does not exist; create it before the agent starts`);
 	}
 
@@ -93,7 +93,7 @@ function checkJoinAddress(key: string, text: string, warn: (text: string) => voi
 	}
 }
 
-function kindOf(path: string): "file" | "directory" | undefined {
+function pathType(path: string): "file" | "directory" | undefined {
 	try {
 		return statSync(path).isDirectory() ? "directory" : "file";
 	} catch {

@@ -4,8 +4,8 @@ import { DiscoError } from "../../lib/errors.ts";
 import {
 	type AgentAction,
 	type AgentsEndpoints,
-	commandFor,
-	originOf,
+	formatActionCommand,
+	createWriteOrigin,
 	type PendingAction,
 	type Server,
 	type WriteOptions,
@@ -31,11 +31,11 @@ export interface KnownAgent {
 /** The maximum number of actions that may be waiting for their agents. */
 const waitingMax = 1_000;
 /** An action fails if its agent has not reported a result within this time. */
-const actionMsMax = 15_000;
+const actionTimeoutMs = 15_000;
 /** The agent is notified again at this interval until it fetches the action. */
-const notifyEachMs = 2_000;
+const notifyIntervalMs = 2_000;
 
-interface Waiting {
+interface WaitingAction {
 	readonly node: string;
 	readonly action: PendingAction;
 	isTaken: boolean;
@@ -49,21 +49,21 @@ interface Waiting {
  */
 export function agentsEndpoints(
 	server: Server,
-	parts: { readonly clock: Clock; readonly random: Random; readonly pool: AgentPool | undefined },
+	deps: { readonly clock: Clock; readonly random: Random; readonly pool: AgentPool | undefined },
 ): AgentsEndpoints {
-	const { clock, random, pool } = parts;
-	const waiting = new Map<string, Waiting>();
+	const { clock, random, pool } = deps;
+	const waiting = new Map<string, WaitingAction>();
 
-	function pass(agent: KnownAgent, action: PendingAction): Promise<void> {
+	function sendToAgent(agent: KnownAgent, action: PendingAction): Promise<void> {
 		return new Promise((resolve, reject) => {
 			const { id } = action;
-			const expires = clock.after(actionMsMax, () => entry.end(silent(agent.name, action, entry.isTaken)));
-			const entry: Waiting = {
+			const timeout = clock.after(actionTimeoutMs, () => entry.end(timeoutError(agent.name, action, entry.isTaken)));
+			const entry: WaitingAction = {
 				node: agent.name.toLowerCase(),
 				action,
 				isTaken: false,
 				end: (error) => {
-					expires.cancel();
+					timeout.cancel();
 					waiting.delete(id);
 					if (error === undefined) resolve();
 					else reject(error);
@@ -78,7 +78,7 @@ export function agentsEndpoints(
 	function notifyUntilTaken(name: string, id: string): void {
 		if (waiting.get(id)?.isTaken !== false) return;
 		pool?.notify(name);
-		clock.after(notifyEachMs, () => notifyUntilTaken(name, id));
+		clock.after(notifyIntervalMs, () => notifyUntilTaken(name, id));
 	}
 
 	return {
@@ -90,7 +90,7 @@ export function agentsEndpoints(
 
 			const agent = pool?.find(node);
 			if (agent?.isAlive !== true)
-				return actInCatalog(server, { node, service, agent, origin: originOf(options, clock) }, action, options);
+				return actInCatalog(server, { node, service, agent, origin: createWriteOrigin(options, clock) }, action, options);
 
 			requireDisco(agent, action);
 			if (waiting.size >= waitingMax)
@@ -102,7 +102,7 @@ export function agentsEndpoints(
 					},
 				);
 
-			await pass(agent, { ...action, serviceName: service?.service ?? "", id: uuid(random) });
+			await sendToAgent(agent, { ...action, serviceName: service?.service ?? "", id: uuid(random) });
 		},
 		async take(node, options) {
 			await server.admit(options);
@@ -130,7 +130,7 @@ function requireDisco({ name, isDisco }: KnownAgent, action: AgentAction): void 
 	if (isDisco) return;
 	throw new DiscoError(
 		"AGENT_FOREIGN",
-		`node "${name}" runs a Consul agent, which accepts this request only locally; run on that node: ${commandFor("consul", action)}`,
+		`node "${name}" runs a Consul agent, which accepts this request only locally; run on that node: ${formatActionCommand("consul", action)}`,
 	);
 }
 
@@ -173,12 +173,12 @@ async function actInCatalog(
 	await server.write(options, { kind: "deregister", deregistration: { node, ...target }, origin });
 }
 
-function silent(node: string, action: AgentAction, isTaken: boolean): DiscoError {
-	const seconds = actionMsMax / 1_000;
+function timeoutError(node: string, action: AgentAction, isTaken: boolean): DiscoError {
+	const seconds = actionTimeoutMs / 1_000;
 	return new DiscoError(
 		"AGENT_SILENT",
 		isTaken
 			? `the agent of node "${node}" has not finished within ${seconds} s; it may still do so`
-			: `the agent of node "${node}" did not respond within ${seconds} s; its log may say why. Run on that node: ${commandFor("disco", action)}`,
+			: `the agent of node "${node}" did not respond within ${seconds} s; its log may say why. Run on that node: ${formatActionCommand("disco", action)}`,
 	);
 }

@@ -1,4 +1,4 @@
-import type { MaybeLater } from "../../lib/async/in-slices.ts";
+import type { MaybePromise } from "../../lib/async/in-slices.ts";
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { EndSignal, ReadOptions } from "../endpoints/index.ts";
@@ -13,9 +13,9 @@ const waitersMaxDefault = 100_000;
 /**
  * Up to a sixteenth of the wait time is added at random, so that queries that started together do not return together.
  */
-const jitterPart = 16;
+const jitterDivisor = 16;
 
-type Read<Value> = (watchSet: WatchSet | undefined) => MaybeLater<QueryResult<Value>>;
+type Read<Value> = (watchSet: WatchSet | undefined) => MaybePromise<QueryResult<Value>>;
 
 interface BlockingQueries {
 	/**
@@ -28,7 +28,7 @@ interface BlockingQueries {
 	run<Value>(
 		read: Read<Value>,
 		options: Pick<ReadOptions, "minIndex" | "maxWaitMs" | "signal" | "notes">,
-	): MaybeLater<QueryResult<Value>>;
+	): MaybePromise<QueryResult<Value>>;
 	/** Returns the number of queries that are waiting. */
 	waiting(): number;
 }
@@ -65,10 +65,10 @@ export function createBlockingQueries(options: {
 			}
 
 			waiting++;
-			const jitterMs = (random.next() * maxWaitMs) / jitterPart;
+			const jitterMs = (random.next() * maxWaitMs) / jitterDivisor;
 			const waitMs = maxWaitMs + jitterMs;
 			return new Promise((resolve, reject) => {
-				new Wait({ read, minIndex, signal, notes, onEnd, resolve, reject }).begin(watchSet, first, {
+				new WaitingQuery({ read, minIndex, signal, notes, onEnd, resolve, reject }).begin(watchSet, first, {
 					deadlines,
 					waitMs,
 				});
@@ -93,19 +93,19 @@ interface WaitDependencies<Value> {
  * A blocking query after its first read. There may be thousands of these, so each one is a single object that allocates
  * little else.
  */
-class Wait<Value> implements Waiting {
+class WaitingQuery<Value> implements Waiting {
 	readonly #deps: WaitDependencies<Value>;
 	#timer: Timer | undefined;
 	/** Stops watching for changes. */
-	#endWatch: (() => void) | undefined;
+	#stopWatching: (() => void) | undefined;
 	/** The latest result; undefined until the first read has finished. */
-	#last: QueryResult<Value> | undefined;
+	#lastResult: QueryResult<Value> | undefined;
 	/** Collects the data that the latest read depends on. */
 	#watchSet: WatchSet | undefined;
 	#isReading = false;
 	#hasChanged = false;
 	#isDue = false;
-	#isOver = false;
+	#isFinished = false;
 
 	constructor(deps: WaitDependencies<Value>) {
 		this.#deps = deps;
@@ -113,7 +113,7 @@ class Wait<Value> implements Waiting {
 
 	begin(
 		watchSet: WatchSet,
-		first: MaybeLater<QueryResult<Value>>,
+		first: MaybePromise<QueryResult<Value>>,
 		limit: { readonly deadlines: Deadlines; readonly waitMs: number },
 	): void {
 		const { signal } = this.#deps;
@@ -121,12 +121,12 @@ class Wait<Value> implements Waiting {
 
 		signal?.addEventListener("abort", this.#onAbort, { once: true });
 		if (signal?.aborted === true) this.#onAbort();
-		else this.#take(first, watchSet);
+		else this.#trackRead(first, watchSet);
 	}
 
 	onDue(): void {
 		this.#isDue = true;
-		if (!this.#isReading && this.#last !== undefined) this.#end(this.#last);
+		if (!this.#isReading && this.#lastResult !== undefined) this.#succeed(this.#lastResult);
 	}
 
 	readonly #onChange = (): void => {
@@ -135,13 +135,13 @@ class Wait<Value> implements Waiting {
 	};
 
 	readonly #onAbort = (): void => {
-		if (this.#over()) this.#deps.reject(new DiscoError("WAIT_ABORTED", "the wait was aborted", { retryable: true }));
+		if (this.#finish()) this.#deps.reject(new DiscoError("WAIT_ABORTED", "the wait was aborted", { retryable: true }));
 	};
 
 	#readAgain(): void {
 		try {
 			const watchSet = new WatchSet();
-			this.#take(this.#deps.read(watchSet), watchSet);
+			this.#trackRead(this.#deps.read(watchSet), watchSet);
 		} catch (error) {
 			this.#fail(error);
 		}
@@ -151,20 +151,20 @@ class Wait<Value> implements Waiting {
 	 * Handles the result of a read. If the read is asynchronous, watches its data in the meantime, so that no change is
 	 * missed.
 	 */
-	#take(reading: MaybeLater<QueryResult<Value>>, watchSet: WatchSet): void {
+	#trackRead(reading: MaybePromise<QueryResult<Value>>, watchSet: WatchSet): void {
 		this.#hasChanged = false;
 		this.#watchSet = watchSet;
 		if (!(reading instanceof Promise)) {
-			this.#judge(reading, watchSet);
+			this.#handleResult(reading, watchSet);
 			return;
 		}
 
 		this.#isReading = true;
-		this.#endWatch = watchSet.wait(this.#onChange);
+		this.#stopWatching = watchSet.wait(this.#onChange);
 		reading.then(
 			(result) => {
 				this.#isReading = false;
-				if (!this.#isOver) this.#judge(result, undefined);
+				if (!this.#isFinished) this.#handleResult(result, undefined);
 			},
 			(error: unknown) => this.#fail(error),
 		);
@@ -174,34 +174,34 @@ class Wait<Value> implements Waiting {
 	 * Ends the wait if this is the result that the client is waiting for; otherwise waits for the next change. `watchSet`
 	 * is undefined if it is already being watched.
 	 */
-	#judge(result: QueryResult<Value>, watchSet: WatchSet | undefined): void {
-		const before = this.#last;
-		this.#last = result;
+	#handleResult(result: QueryResult<Value>, watchSet: WatchSet | undefined): void {
+		const previous = this.#lastResult;
+		this.#lastResult = result;
 
 		// The index only goes backwards when a snapshot is restored. The client then has to start again from the current
 		// state.
-		const wentBack = before !== undefined && result.index < before.index;
-		if (result.index > this.#deps.minIndex || wentBack || this.#isDue) this.#end(result);
-		else if (watchSet !== undefined) this.#endWatch = watchSet.wait(this.#onChange);
+		const wentBack = previous !== undefined && result.index < previous.index;
+		if (result.index > this.#deps.minIndex || wentBack || this.#isDue) this.#succeed(result);
+		else if (watchSet !== undefined) this.#stopWatching = watchSet.wait(this.#onChange);
 		else if (this.#hasChanged) this.#readAgain();
 	}
 
-	#end(result: QueryResult<Value>): void {
-		if (!this.#over()) return;
+	#succeed(result: QueryResult<Value>): void {
+		if (!this.#finish()) return;
 		if (this.#watchSet !== undefined) this.#deps.notes?.copy(this.#watchSet);
 		this.#deps.resolve(result);
 	}
 
 	#fail(error: unknown): void {
-		if (this.#over()) this.#deps.reject(error);
+		if (this.#finish()) this.#deps.reject(error);
 	}
 
 	/** Ends the wait and releases its resources. Returns false if it had already ended. */
-	#over(): boolean {
-		if (this.#isOver) return false;
-		this.#isOver = true;
+	#finish(): boolean {
+		if (this.#isFinished) return false;
+		this.#isFinished = true;
 
-		this.#endWatch?.();
+		this.#stopWatching?.();
 		this.#timer?.cancel();
 		this.#deps.signal?.removeEventListener("abort", this.#onAbort);
 		this.#deps.onEnd();

@@ -1,6 +1,6 @@
 import { andThen, inSlices } from "../../lib/async/in-slices.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { type CatalogEndpoints, type Datacenters, originOf, type Server } from "../endpoints/index.ts";
+import { type CatalogEndpoints, type Datacenters, createWriteOrigin, type Server } from "../endpoints/index.ts";
 import { instanceSelector } from "./select.ts";
 
 /** Serves `/v1/catalog/...` from this server's state. */
@@ -11,10 +11,10 @@ export function catalogEndpoints(
 	const { store } = server;
 	return {
 		register: async (registration, options) => {
-			await server.write(options, { kind: "register", registration, origin: originOf(options, clock) });
+			await server.write(options, { kind: "register", registration, origin: createWriteOrigin(options, clock) });
 		},
 		deregister: async (deregistration, options) => {
-			await server.write(options, { kind: "deregister", deregistration, origin: originOf(options, clock) });
+			await server.write(options, { kind: "deregister", deregistration, origin: createWriteOrigin(options, clock) });
 		},
 		datacenters: async () => datacenters.names(),
 		nodes: (options) => server.read(options, (watchSet) => store.nodes(watchSet, options.nodeMeta)),

@@ -15,7 +15,7 @@ const eventsMax = 256;
 const encodedSizeBytesMax = 512;
 /** The maximum number of list requests that may wait for events at the same time. Any more return immediately. */
 const waitersMax = 10_000;
-const formVersion = 1;
+const formatVersion = 1;
 
 /** The properties of this agent that an event's filters are matched against. */
 export interface EventAudience {
@@ -30,7 +30,7 @@ export interface EventAudience {
  * Returns the endpoints for user events, which keep the latest events in memory. Events are not part of the replicated
  * state: gossip carries them from agent to agent (`send`), and each agent keeps those that are meant for it.
  */
-export function eventEndpoints(parts: {
+export function eventEndpoints(deps: {
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly audience: EventAudience;
@@ -41,7 +41,7 @@ export function eventEndpoints(parts: {
 	/** Sends an event to the agents of another datacenter. Fails with `DATACENTER_UNKNOWN` or with an RPC error. */
 	readonly sendElsewhere?: ((event: UserEvent, options: WriteOptions) => Promise<void>) | undefined;
 }): EventEndpoints {
-	const { clock, random, audience } = parts;
+	const { clock, random, audience } = deps;
 	const events: UserEvent[] = [];
 	const waiting = new Set<() => void>();
 	let lamportTime = 0;
@@ -63,7 +63,7 @@ export function eventEndpoints(parts: {
 	}
 
 	/** Resolves when the next event arrives, the time runs out, or the client disconnects. */
-	function nextEvent(leftMs: number, signal: EndSignal | undefined): Promise<void> {
+	function nextEvent(remainingMs: number, signal: EndSignal | undefined): Promise<void> {
 		return new Promise((resolve) => {
 			const done = () => {
 				waiting.delete(done);
@@ -72,7 +72,7 @@ export function eventEndpoints(parts: {
 				resolve();
 			};
 
-			const timer = clock.after(leftMs, done);
+			const timer = clock.after(remainingMs, done);
 			waiting.add(done);
 			if (signal?.aborted === true) done();
 			else signal?.addEventListener("abort", done, { once: true });
@@ -80,32 +80,32 @@ export function eventEndpoints(parts: {
 	}
 
 	return {
-		async fire(wanted, options) {
+		async fire(request, options) {
 			const { datacenter } = options;
-			assertEvent(wanted);
-			const event = { ...wanted, id: uuid(random), version: formVersion, lamportTime: 0 };
+			assertEvent(request);
+			const event = { ...request, id: uuid(random), version: formatVersion, lamportTime: 0 };
 			assertSize(event, lamportTime + 1);
 
-			if (datacenter !== "" && datacenter !== (parts.datacenter ?? datacenter)) {
-				if (parts.sendElsewhere === undefined) throw datacenterUnknown(datacenter);
-				await parts.sendElsewhere(event, options);
+			if (datacenter !== "" && datacenter !== (deps.datacenter ?? datacenter)) {
+				if (deps.sendElsewhere === undefined) throw datacenterUnknown(datacenter);
+				await deps.sendElsewhere(event, options);
 				return event;
 			}
 
 			const sent = { ...event, lamportTime: lamportTime + 1 };
 			receive(sent);
-			parts.send?.(sent);
+			deps.send?.(sent);
 			return event;
 		},
 		async list({ name }, { index, maxWaitMs, signal }) {
 			const untilMs = clock.monotonicMs() + maxWaitMs;
 			for (;;) {
 				const found = list(name);
-				const leftMs = untilMs - clock.monotonicMs();
+				const remainingMs = untilMs - clock.monotonicMs();
 				// Any different index counts as a change, because a later event may have a lower index.
-				const news = index === 0n || found.index !== index;
-				if (news || leftMs <= 0 || signal?.aborted === true || waiting.size >= waitersMax) return found;
-				await nextEvent(leftMs, signal);
+				const hasChanged = index === 0n || found.index !== index;
+				if (hasChanged || remainingMs <= 0 || signal?.aborted === true || waiting.size >= waitersMax) return found;
+				await nextEvent(remainingMs, signal);
 			}
 		},
 		receive,
@@ -153,8 +153,8 @@ function assertEvent(event: Parameters<EventEndpoints["fire"]>[0]): void {
 		try {
 			compileRe2(event[`${kind}Filter`]);
 		} catch (error) {
-			const why = errorMessage(error).replace(/^error parsing regexp: /, "");
-			throw invalid(`Invalid ${kind} filter: error parsing regexp: ${why}`);
+			const reason = errorMessage(error).replace(/^error parsing regexp: /, "");
+			throw invalid(`Invalid ${kind} filter: error parsing regexp: ${reason}`);
 		}
 	}
 }
@@ -165,29 +165,29 @@ function assertEvent(event: Parameters<EventEndpoints["fire"]>[0]): void {
  */
 function assertSize(event: UserEvent, atLamportTime: number): void {
 	const optional = [
-		{ field: "n", length: bytesOf(event.name) },
+		{ field: "n", length: utf8Length(event.name) },
 		{ field: "p", length: event.payload.length },
-		{ field: "nf", length: bytesOf(event.nodeFilter) },
-		{ field: "sf", length: bytesOf(event.serviceFilter) },
-		{ field: "tf", length: bytesOf(event.tagFilter) },
+		{ field: "nf", length: utf8Length(event.nodeFilter) },
+		{ field: "sf", length: utf8Length(event.serviceFilter) },
+		{ field: "tf", length: utf8Length(event.tagFilter) },
 	].filter(({ length }) => length > 0);
-	const ours = 1 + fieldSize("ID", event.id.length) + fieldSize("v", 0) + 1;
-	const payloadBytes = optional.reduce((sum, { field, length }) => sum + fieldSize(field, length), ours);
+	const requiredBytes = 1 + fieldSize("ID", event.id.length) + fieldSize("v", 0) + 1;
+	const payloadBytes = optional.reduce((sum, { field, length }) => sum + fieldSize(field, length), requiredBytes);
 
 	const timeBytes = atLamportTime < 128 ? 1 : atLamportTime < 256 ? 2 : atLamportTime < 65_536 ? 3 : 5;
-	const nameBytes = bytesOf(`consul:event:${event.name}`);
+	const nameBytes = utf8Length(`consul:event:${event.name}`);
 	// A type byte, the header of the frame, and its four fields.
-	const encoded =
+	const encodedBytes =
 		2 +
 		(fieldSize("LTime", 0) + timeBytes) +
 		fieldSize("Name", nameBytes) +
 		fieldSize("Payload", payloadBytes) +
 		(fieldSize("CC", 0) + 1);
 
-	if (encoded <= encodedSizeBytesMax) return;
+	if (encodedBytes <= encodedSizeBytesMax) return;
 	throw new DiscoError(
 		"EVENT_TOO_LARGE",
-		`error broadcasting event: user event exceeds configured limit of ${encodedSizeBytesMax} bytes after encoding; it has ${encoded}`,
+		`error broadcasting event: user event exceeds configured limit of ${encodedSizeBytesMax} bytes after encoding; it has ${encodedBytes}`,
 	);
 }
 
@@ -198,7 +198,7 @@ function fieldSize(field: string, length: number): number {
 	return key + length + (length < 32 ? 1 : length < 256 ? 2 : 3);
 }
 
-function bytesOf(text: string): number {
+function utf8Length(text: string): number {
 	return new TextEncoder().encode(text).length;
 }
 

@@ -1,4 +1,4 @@
-import { andThen, inSlices, type MaybeLater } from "../../lib/async/in-slices.ts";
+import { andThen, inSlices, type MaybePromise } from "../../lib/async/in-slices.ts";
 import { withoutPause } from "../../lib/async/steps.ts";
 import type { HealthEndpoints, Server } from "../endpoints/index.ts";
 import type { InstanceRecord, QueryResult, WatchSet } from "../state/index.ts";
@@ -8,11 +8,11 @@ import { instanceSelector } from "./select.ts";
  * Returns a service's instances as clients see them. With `protect` on, the read is not split into slices, because the
  * protection has to see every state in order.
  */
-export function shownInstances(
+export function visibleInstances(
 	{ store, protection, clock }: Server,
 	name: string,
 	watchSet?: WatchSet,
-): MaybeLater<QueryResult<readonly InstanceRecord[]>> {
+): MaybePromise<QueryResult<readonly InstanceRecord[]>> {
 	if (!protection.isOn()) return inSlices(store.serviceInstances(name, watchSet), clock);
 	const { index, value } = withoutPause(store.serviceInstances(name, watchSet));
 	return { index, value: protection.shown(name, value) };
@@ -27,11 +27,11 @@ export function healthEndpoints(server: Server): HealthEndpoints {
 			server.read(options, (watchSet) => store.serviceChecks(service, watchSet, options.nodeMeta)),
 		service: (name, options) => {
 			const select = instanceSelector(server.selections, options);
-			return server.read(options, (watchSet) => andThen(shownInstances(server, name, watchSet), select));
+			return server.read(options, (watchSet) => andThen(visibleInstances(server, name, watchSet), select));
 		},
 		serviceNow: (name, options) => {
 			const select = instanceSelector(server.selections, options);
-			return server.readNow(options, () => andThen(shownInstances(server, name), select));
+			return server.readNow(options, () => andThen(visibleInstances(server, name), select));
 		},
 		state: (status, options) =>
 			server.read(options, (watchSet) =>

@@ -5,18 +5,18 @@ export { createBlockingQueries } from "./blocking-query.ts";
 export { catalogEndpoints } from "./catalog.ts";
 export {
 	announcementBody,
-	announcementOf,
+	toAnnouncement,
 	CommitTimes,
 	ConsumerLog,
 	consumerEndpoints,
 	type LookupPeriod,
-	renewalOf,
+	encodeRenewal,
 	routeTrafficBody,
-	subjectOf,
-	trafficQuestionOf,
+	parseSubject,
+	parseTrafficQuestion,
 	turnBody,
 	turnBytesMax,
-	turnOf,
+	toBalancerTurn,
 	turnWaitMs,
 } from "./consumers/index.ts";
 export { coordinateEndpoints } from "./coordinate.ts";

@@ -1,7 +1,7 @@
-import { inSlices, type MaybeLater } from "../../lib/async/in-slices.ts";
+import { inSlices, type MaybePromise } from "../../lib/async/in-slices.ts";
 import { withoutPause } from "../../lib/async/steps.ts";
 import {
-	createOverview,
+	createOverviewCounter,
 	type InternalEndpoints,
 	nodeDigests,
 	type Server,
@@ -12,10 +12,10 @@ import type { InstanceRecord, NodeInfoRecord, QueryResult } from "../state/index
 /** Serves queries about the whole catalog from this server's state. */
 export function internalEndpoints(server: Server): InternalEndpoints {
 	const { store } = server;
-	const overviewOf = createOverview();
-	const servicesOf = (services: readonly (readonly InstanceRecord[])[]) =>
+	const buildOverview = createOverviewCounter();
+	const summarizeServices = (services: readonly (readonly InstanceRecord[])[]) =>
 		serviceDigests.all(services, ([first]) => store.lastChangedMs("service", first?.service.service ?? ""));
-	const nodesOf = (nodes: readonly NodeInfoRecord[]) =>
+	const summarizeNodes = (nodes: readonly NodeInfoRecord[]) =>
 		nodeDigests.all(nodes, ({ node }) => store.lastChangedMs("node", node.node));
 
 	return {
@@ -23,10 +23,10 @@ export function internalEndpoints(server: Server): InternalEndpoints {
 		serviceChanges: (since, options) =>
 			server.read(options, (watchSet) => inSlices(store.serviceChanges(since, watchSet), server.clock)),
 		serviceSummaries: (options) =>
-			server.read(options, (watchSet) => summarized(inSlices(store.allServices(watchSet), server.clock), servicesOf)),
+			server.read(options, (watchSet) => mapResult(inSlices(store.allServices(watchSet), server.clock), summarizeServices)),
 		nodeDump: (options) => server.read(options, (watchSet) => inSlices(store.allNodes(watchSet), server.clock)),
 		nodeSummaries: (options) =>
-			server.read(options, (watchSet) => summarized(inSlices(store.allNodes(watchSet), server.clock), nodesOf)),
+			server.read(options, (watchSet) => mapResult(inSlices(store.allNodes(watchSet), server.clock), summarizeNodes)),
 		nodeInfo: (name, options) => server.read(options, (watchSet) => store.nodeInfo(name, watchSet)),
 		catalogOverview: (options) =>
 			server.read(options, async (watchSet) => {
@@ -36,15 +36,15 @@ export function internalEndpoints(server: Server): InternalEndpoints {
 				// After the two reads above, both are cheap to repeat without a pause, which ensures that they see the same
 				// state.
 				const { index, value } = withoutPause(store.allServices(watchSet));
-				return { index, value: overviewOf(value, withoutPause(store.allNodes(watchSet)).value) };
+				return { index, value: buildOverview(value, withoutPause(store.allNodes(watchSet)).value) };
 			}),
 	};
 }
 
-async function summarized<Source, Digest>(
-	source: MaybeLater<QueryResult<Source>>,
-	digestsOf: (source: Source) => MaybeLater<Digest>,
+async function mapResult<Source, Digest>(
+	source: MaybePromise<QueryResult<Source>>,
+	summarize: (source: Source) => MaybePromise<Digest>,
 ): Promise<QueryResult<Digest>> {
 	const { index, value } = await source;
-	return { index, value: await digestsOf(value) };
+	return { index, value: await summarize(value) };
 }

@@ -1,6 +1,6 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../lib/errors.ts";
-import { type KvChange, type KvChanged, type KvChangeOptions, originOf, type Server } from "../endpoints/index.ts";
+import { type KvChange, type KvChanged, type KvChangeOptions, createWriteOrigin, type Server } from "../endpoints/index.ts";
 import { planChange } from "./kv-plan.ts";
 
 /**
@@ -25,11 +25,11 @@ export async function changeKeys(
 		if (change.kind === "undo") await server.store.settled();
 		const { operations, changed } = planChange(server.store, change, options.permissions);
 		if (options.isDry) return { index: 0, ...changed };
-		if ("overwrites" in change && !change.overwrites) refuseOverwriting(changed.changed);
+		if ("overwrites" in change && !change.overwrites) rejectOverwrites(changed.changed);
 		if (operations.length === 0) return { index: 0, ...changed };
 
-		const command = { kind: "txn", operations, origin: originOf(options, clock) } as const;
-		const { index, result } = await server.apply(options, command).catch(refuseTooLarge);
+		const command = { kind: "txn", operations, origin: createWriteOrigin(options, clock) } as const;
+		const { index, result } = await server.apply(options, command).catch(rethrowTooLarge);
 		if (result.value) return { index, ...changed };
 	}
 
@@ -38,17 +38,17 @@ export async function changeKeys(
 	});
 }
 
-function refuseOverwriting(names: readonly string[]): void {
+function rejectOverwrites(names: readonly string[]): void {
 	if (names.length === 0) return;
-	const shown = `${names.slice(0, 3).join(", ")}${names.length > 3 ? " ..." : ""}`;
-	const what = names.length === 1 ? "1 key exists" : `${names.length} keys exist`;
+	const examples = `${names.slice(0, 3).join(", ")}${names.length > 3 ? " ..." : ""}`;
+	const subject = names.length === 1 ? "1 key exists" : `${names.length} keys exist`;
 	throw new DiscoError(
 		"KV_CONFLICT",
-		`${what} with a different value (${shown}); nothing was written, use overwrite to replace existing values`,
+		`${subject} with a different value (${examples}); nothing was written, use overwrite to replace existing values`,
 	);
 }
 
-function refuseTooLarge(error: unknown): never {
+function rethrowTooLarge(error: unknown): never {
 	if (errorCode(error) !== "ENTRY_TOO_LARGE") throw error;
 	throw new DiscoError(
 		"KV_CHANGE_TOO_LARGE",

@@ -14,7 +14,7 @@ async function withKeys(keys: readonly (string | readonly [string, string])[]) {
 	};
 }
 
-const shown = ({ entries }: { readonly entries: readonly { readonly name: string; readonly count?: number }[] }) =>
+const formatPage = ({ entries }: { readonly entries: readonly { readonly name: string; readonly count?: number }[] }) =>
 	entries.map(({ name, count }) => (count === undefined ? name : `${name} ${count}`));
 
 describe("a page of keys", () => {
@@ -22,8 +22,8 @@ describe("a page of keys", () => {
 
 	it("lists keys and directories, with the keys under a directory but without its marker", async () => {
 		const page = await withKeys(keys);
-		expect(shown(await page({}))).toEqual(["a", "a-b", "a/ 4", "b/ 0", "c", "ä/ 1", "\uffee", "\u{1F600}"]);
-		expect(shown(await page({ prefix: "a/" }))).toEqual(["a// 1", "a/1", "a/b/ 1"]);
+		expect(formatPage(await page({}))).toEqual(["a", "a-b", "a/ 4", "b/ 0", "c", "ä/ 1", "\uffee", "\u{1F600}"]);
+		expect(formatPage(await page({ prefix: "a/" }))).toEqual(["a// 1", "a/1", "a/b/ 1"]);
 		expect(await page({ prefix: "a/" })).toMatchObject({ total: 4 });
 		expect(await page({ prefix: "nothing/" })).toEqual({ entries: [], total: 0 });
 		expect((await page({ prefix: "a-" })).entries).toEqual([{ name: "a-b", sizeBytes: 3, flags: 3n, modifyIndex: 3 }]);
@@ -31,13 +31,13 @@ describe("a page of keys", () => {
 
 	it.each(["", "a/"])("continues after each entry of %j", async (prefix) => {
 		const page = await withKeys(keys);
-		const whole = shown(await page({ prefix }));
+		const whole = formatPage(await page({ prefix }));
 		for (const limit of [1, 2, 3, 20]) {
 			const found: string[] = [];
 			for (let after: string | undefined = ""; after !== undefined; ) {
 				const part = await page({ prefix, limit, after });
 				expect(part.entries.length).toBeLessThanOrEqual(limit);
-				found.push(...shown(part));
+				found.push(...formatPage(part));
 				after = part.next;
 			}
 			expect(found).toEqual(whole);
@@ -52,16 +52,16 @@ describe("a page of keys", () => {
 			["app/long", `${"x".repeat(5_000)} smtp host ${"y".repeat(5_000)}`],
 			["other/smtp", "host"],
 		]);
-		expect(shown(await page({ search: "smtp" }))).toEqual(["app/mail/SMTP-host", "other/smtp"]);
-		expect(shown(await page({ prefix: "app/", search: " host  Smtp " }))).toEqual(["app/mail/SMTP-host"]);
+		expect(formatPage(await page({ search: "smtp" }))).toEqual(["app/mail/SMTP-host", "other/smtp"]);
+		expect(formatPage(await page({ prefix: "app/", search: " host  Smtp " }))).toEqual(["app/mail/SMTP-host"]);
 		const { entries } = await page({ search: "smtp host", inValues: true });
-		expect(shown({ entries })).toEqual(["app/long", "app/mail/SMTP-host", "app/web.yaml", "other/smtp"]);
+		expect(formatPage({ entries })).toEqual(["app/long", "app/mail/SMTP-host", "app/web.yaml", "other/smtp"]);
 		const lines = entries.map((entry) => ("line" in entry ? entry.line : undefined));
 		expect(lines[0]).toMatch(/^x+ smtp host y+$/);
 		expect(lines[0]?.length).toBeLessThanOrEqual(200);
 		expect(lines.slice(1)).toEqual([undefined, "host: smtp.example.com", "host"]);
 		const first = await page({ search: "smtp", limit: 1 });
-		expect(shown(first)).toEqual(["app/mail/SMTP-host"]);
-		expect(shown(await page({ search: "smtp", after: first.next ?? "" }))).toEqual(["other/smtp"]);
+		expect(formatPage(first)).toEqual(["app/mail/SMTP-host"]);
+		expect(formatPage(await page({ search: "smtp", after: first.next ?? "" }))).toEqual(["other/smtp"]);
 	});
 });

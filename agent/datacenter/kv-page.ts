@@ -12,26 +12,26 @@ const keyCostBytes = 64;
 const lineCharactersMax = 200;
 
 /** Returns one page of `records`, which must be all keys under the prefix, in byte order. */
-export function* pageOf(records: readonly KvRecord[], question: KvPageQuestion): Steps<KvPage> {
-	const { prefix, search } = question;
-	const total = records.length - (isMark(records[0], prefix) ? 1 : 0);
+export function* buildKvPage(records: readonly KvRecord[], query: KvPageQuestion): Steps<KvPage> {
+	const { prefix, search } = query;
+	const total = records.length - (isDirectoryMarker(records[0], prefix) ? 1 : 0);
 	const words = search.toLowerCase().split(/\s+/).filter(Boolean);
 	return {
 		total,
-		...(words.length === 0 ? dirPage(records, question) : yield* foundPage(records, words, question)),
+		...(words.length === 0 ? listDirectory(records, query) : yield* searchKeys(records, words, query)),
 	};
 }
 
-type Found = Omit<KvPage, "total">;
+type PageContent = Omit<KvPage, "total">;
 
 /**
  * Lists the entries directly under the prefix. The keys of a subdirectory are adjacent, so a binary search finds its
  * end without reading them all.
  */
-function dirPage(records: readonly KvRecord[], { prefix, after, limit }: KvPageQuestion): Found {
+function listDirectory(records: readonly KvRecord[], { prefix, after, limit }: KvPageQuestion): PageContent {
 	const entries: KvPageEntry[] = [];
 	const start = after === "" ? 0 : firstAfter(records, after);
-	let at = start === 0 && isMark(records[0], prefix) ? 1 : start;
+	let at = start === 0 && isDirectoryMarker(records[0], prefix) ? 1 : start;
 
 	while (entries.length < limit) {
 		const record = records[at];
@@ -39,7 +39,7 @@ function dirPage(records: readonly KvRecord[], { prefix, after, limit }: KvPageQ
 
 		const slash = record.key.indexOf("/", prefix.length);
 		if (slash < 0) {
-			entries.push(entryOf(record));
+			entries.push(toPageEntry(record));
 			at++;
 			continue;
 		}
@@ -50,27 +50,27 @@ function dirPage(records: readonly KvRecord[], { prefix, after, limit }: KvPageQ
 		at = end;
 	}
 
-	return { entries, ...(at < records.length ? nextOf(entries.at(-1)?.name) : {}) };
+	return { entries, ...(at < records.length ? nextCursor(entries.at(-1)?.name) : {}) };
 }
 
 /** Finds the keys that contain every word, in their name or, with `inValues`, in their value. */
-function* foundPage(
+function* searchKeys(
 	records: readonly KvRecord[],
 	words: readonly string[],
 	{ after, limit, inValues }: KvPageQuestion,
-): Steps<Found> {
+): Steps<PageContent> {
 	const entries: KvPageEntry[] = [];
 	let searchedBytes = 0;
 	const start = after === "" ? 0 : firstIndex(records, 0, ({ key }) => compareUtf8(key, after) > 0);
 
 	for (let at = start; at < records.length; at++) {
 		const record = records[at] as KvRecord;
-		const found = match(record, words, inValues);
-		if (found !== undefined) entries.push({ ...entryOf(record), ...found });
+		const found = matchRecord(record, words, inValues);
+		if (found !== undefined) entries.push({ ...toPageEntry(record), ...found });
 
 		searchedBytes += keyCostBytes + record.key.length + (inValues ? record.value.length : 0);
 		const isFull = entries.length === limit || searchedBytes >= searchedBytesMax;
-		if (isFull) return { entries, ...(at + 1 < records.length ? nextOf(record.key) : {}) };
+		if (isFull) return { entries, ...(at + 1 < records.length ? nextCursor(record.key) : {}) };
 		yield;
 	}
 
@@ -81,7 +81,7 @@ function* foundPage(
  * Matches a record against all words, ignoring case. Returns undefined if a word is missing, and the matching line if
  * the value was needed.
  */
-function match(
+function matchRecord(
 	{ key, value }: KvRecord,
 	words: readonly string[],
 	inValues: boolean,
@@ -94,32 +94,32 @@ function match(
 	const text = new TextDecoder().decode(value);
 	const folded = text.toLowerCase();
 	if (!missing.every((word) => folded.includes(word))) return undefined;
-	return { line: lineWith(text, missing[0] ?? "") };
+	return { line: findLineWith(text, missing[0] ?? "") };
 }
 
 /** Returns the first line that contains `word`. A long line is shortened to a part that includes the word. */
-function lineWith(text: string, word: string): string {
+function findLineWith(text: string, word: string): string {
 	// Some characters change length when converted to lower case, so the position may be slightly off.
 	const at = Math.min(text.toLowerCase().indexOf(word), text.length);
 	const start = text.lastIndexOf("\n", at - 1) + 1;
 	const end = text.indexOf("\n", at);
 	const line = text.slice(start, end < 0 ? undefined : end);
 
-	const before = at - start;
-	const cut = before + word.length > lineCharactersMax ? before - Math.floor(lineCharactersMax / 4) : 0;
+	const column = at - start;
+	const cut = column + word.length > lineCharactersMax ? column - Math.floor(lineCharactersMax / 4) : 0;
 	return line.slice(cut, cut + lineCharactersMax).trim();
 }
 
-function entryOf({ key, value, flags, session, modifyIndex }: KvRecord): KvPageEntry {
+function toPageEntry({ key, value, flags, session, modifyIndex }: KvRecord): KvPageEntry {
 	return { name: key, sizeBytes: value.length, flags, ...(session === undefined ? {} : { session }), modifyIndex };
 }
 
-function nextOf(next: string | undefined): { readonly next?: string } {
+function nextCursor(next: string | undefined): { readonly next?: string } {
 	return next === undefined ? {} : { next };
 }
 
 /** Returns whether a record is the key that stands for the listed directory itself. */
-function isMark(record: KvRecord | undefined, prefix: string): boolean {
+function isDirectoryMarker(record: KvRecord | undefined, prefix: string): boolean {
 	return record?.key === prefix && prefix.endsWith("/");
 }
 
@@ -133,12 +133,12 @@ function firstAfter(records: readonly KvRecord[], name: string): number {
  * Returns the first position, starting at `from`, where `predicate` is true. It is a binary search, so `predicate` must
  * also be true for all later records.
  */
-function firstIndex(records: readonly KvRecord[], from: number, isBehind: (record: KvRecord) => boolean): number {
+function firstIndex(records: readonly KvRecord[], from: number, predicate: (record: KvRecord) => boolean): number {
 	let low = from;
 	let high = records.length;
 	while (low < high) {
 		const middle = (low + high) >>> 1;
-		if (isBehind(records[middle] as KvRecord)) high = middle;
+		if (predicate(records[middle] as KvRecord)) high = middle;
 		else low = middle + 1;
 	}
 	return low;

@@ -1,7 +1,7 @@
 import { withoutPause } from "../../lib/async/steps.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { compareUtf8 } from "../../lib/json/index.ts";
-import type { KvChange, KvChanged, KvChangePermissions, KvImported } from "../endpoints/index.ts";
+import type { KvChange, KvChanged, KvChangePermissions, KvImportEntry } from "../endpoints/index.ts";
 import type { KvRecord, KvRevision, StateStore, TxnOperation } from "../state/index.ts";
 import { sameBytes } from "../util/same-bytes.ts";
 
@@ -42,12 +42,12 @@ class Plan {
 		const index = before?.modifyIndex ?? 0;
 		if (before !== undefined && before.flags === flags && sameBytes(before.value, value)) {
 			this.equal.push(key);
-			this.#operation({ verb: "check-index", key, index });
+			this.#addOperation({ verb: "check-index", key, index });
 			return;
 		}
 
 		(before === undefined ? this.created : this.changed).push(key);
-		this.#operation({ verb: "cas", key, index, value, flags });
+		this.#addOperation({ verb: "cas", key, index, value, flags });
 	}
 
 	remove(key: string): void {
@@ -55,14 +55,14 @@ class Plan {
 		const record = this.#store.kvGet(key).value;
 		if (record === undefined) return;
 		this.deleted.push(key);
-		this.#operation({ verb: "delete-cas", key, index: record.modifyIndex });
+		this.#addOperation({ verb: "delete-cas", key, index: record.modifyIndex });
 	}
 
 	removeTree(prefix: string): void {
 		this.#permissions?.requireTree(prefix);
 		const { value } = withoutPause(this.#store.kvList(prefix));
 		for (const { key } of value) this.deleted.push(key);
-		if (value.length > 0) this.#operation({ verb: "delete-tree", key: prefix });
+		if (value.length > 0) this.#addOperation({ verb: "delete-tree", key: prefix });
 	}
 
 	done(): KvPlan {
@@ -72,10 +72,10 @@ class Plan {
 		return { operations: isEmpty ? [] : this.#operations, changed: { created, changed, equal, deleted } };
 	}
 
-	#operation(
+	#addOperation(
 		operation: Partial<TxnOperation & { readonly kind: "kv" }> & { readonly verb: string; readonly key: string },
 	) {
-		if (this.#operations.length >= writesMax) throw tooMany();
+		if (this.#operations.length >= writesMax) throw tooManyWrites();
 		this.#operations.push({ kind: "kv", value: noBytes, flags: 0n, index: 0, session: "", ...operation });
 	}
 }
@@ -90,7 +90,7 @@ export function planChange(store: StateStore, change: KvChange, permissions: KvC
 		case "copy":
 			return planCopy(store, change, { plan, permissions });
 		case "import":
-			for (const entry of lastOfEach(change.entries)) plan.write(entry.key, entry);
+			for (const entry of lastEntryPerKey(change.entries)) plan.write(entry.key, entry);
 			return plan.done();
 		case "delete":
 			for (const name of withoutContained(change.names)) {
@@ -115,19 +115,19 @@ function planCopy(
 	if (to === "" && !isPrefix) throw invalid("the new name is empty");
 	if (from === to) throw invalid(`the keys are already at ${from}`);
 
-	const one = isPrefix ? undefined : store.kvGet(from).value;
-	const sources = isPrefix ? withoutPause(store.kvList(from)).value : one === undefined ? [] : [one];
+	const singleRecord = isPrefix ? undefined : store.kvGet(from).value;
+	const sources = isPrefix ? withoutPause(store.kvList(from)).value : singleRecord === undefined ? [] : [singleRecord];
 	const readable = permissions === undefined ? sources : sources.filter(({ key }) => permissions.mayRead(key));
 	if (readable.length === 0) {
-		const what = isPrefix ? `no key begins with ${from}` : `key ${from} does not exist`;
-		throw new DiscoError("KV_NOT_FOUND", `${what}; nothing was written`);
+		const reason = isPrefix ? `no key begins with ${from}` : `key ${from} does not exist`;
+		throw new DiscoError("KV_NOT_FOUND", `${reason}; nothing was written`);
 	}
-	if (readable.length > writesMax) throw tooMany();
+	if (readable.length > writesMax) throw tooManyWrites();
 
-	const renamed = (key: string) => to + key.slice(from.length);
-	if (isMove) requireFree(readable, renamed);
+	const targetKey = (key: string) => to + key.slice(from.length);
+	if (isMove) requireNoOverlap(readable, targetKey);
 	for (const source of readable) {
-		plan.write(renamed(source.key), source);
+		plan.write(targetKey(source.key), source);
 		if (isMove) plan.remove(source.key);
 	}
 
@@ -136,18 +136,18 @@ function planCopy(
 }
 
 /** Fails if a moved key would replace another key that is also being moved. */
-function requireFree(sources: readonly KvRecord[], renamed: (key: string) => string): void {
+function requireNoOverlap(sources: readonly KvRecord[], targetKey: (key: string) => string): void {
 	const names = new Set(sources.map(({ key }) => key));
-	const taken = sources.find(({ key }) => names.has(renamed(key)));
+	const taken = sources.find(({ key }) => names.has(targetKey(key)));
 	if (taken !== undefined) {
 		throw invalid(
-			`${taken.key} would replace ${renamed(taken.key)}, which is also being moved; move the keys to another prefix first`,
+			`${taken.key} would replace ${targetKey(taken.key)}, which is also being moved; move the keys to another prefix first`,
 		);
 	}
 }
 
 /** Returns the last entry of each key, as if they were written one after the other. */
-function lastOfEach(entries: readonly KvImported[]): Iterable<KvImported> {
+function lastEntryPerKey(entries: readonly KvImportEntry[]): Iterable<KvImportEntry> {
 	return new Map(entries.map((entry) => [entry.key, entry])).values();
 }
 
@@ -179,24 +179,24 @@ function previousStates(
 ): readonly PreviousState[] {
 	const written = store.kvRevisionsAt(index);
 	if (written.length === 0) {
-		throw impossible(`no write at index ${index} was found; it may no longer be in the history`);
+		throw undoImpossible(`no write at index ${index} was found; it may no longer be in the history`);
 	}
 	if (permissions !== undefined && !written.every(({ key }) => permissions.mayRead(key))) {
-		throw impossible(`the write at index ${index} also changed keys that this token may not read`);
+		throw undoImpossible(`the write at index ${index} also changed keys that this token may not read`);
 	}
 	if (!hasAllKeys(store, index, written))
-		throw impossible(`the history does not have all keys that were written at index ${index}`);
+		throw undoImpossible(`the history does not have all keys that were written at index ${index}`);
 
 	return written.map((revision) => {
 		const { key } = revision;
 		const revisions = store.kvHistory(key).value;
 		const at = revisions.indexOf(revision);
-		if (at < revisions.length - 1) throw impossible(`key ${key} was written again at index ${revisions.at(-1)?.index}`);
+		if (at < revisions.length - 1) throw undoImpossible(`key ${key} was written again at index ${revisions.at(-1)?.index}`);
 
 		const before = revisions[at - 1];
 		const record = store.kvGet(key).value;
 		if (before === undefined && record?.createIndex !== index) {
-			throw impossible(`the history no longer has the value of ${key} before index ${index}`);
+			throw undoImpossible(`the history no longer has the value of ${key} before index ${index}`);
 		}
 
 		return { key, before };
@@ -215,15 +215,15 @@ function hasAllKeys(store: StateStore, index: number, written: readonly KvRevisi
 	});
 }
 
-function invalid(why: string): DiscoError {
-	return new DiscoError("KV_CHANGE_INVALID", `${why}; nothing was written`);
+function invalid(reason: string): DiscoError {
+	return new DiscoError("KV_CHANGE_INVALID", `${reason}; nothing was written`);
 }
 
-function impossible(why: string): DiscoError {
-	return new DiscoError("KV_UNDO_IMPOSSIBLE", `${why}; nothing was written`);
+function undoImpossible(reason: string): DiscoError {
+	return new DiscoError("KV_UNDO_IMPOSSIBLE", `${reason}; nothing was written`);
 }
 
-function tooMany(): DiscoError {
+function tooManyWrites(): DiscoError {
 	return new DiscoError(
 		"KV_CHANGE_TOO_LARGE",
 		`the change needs more than ${writesMax} writes; change one prefix at a time. Nothing was written`,

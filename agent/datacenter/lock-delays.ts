@@ -16,7 +16,7 @@ export function createLockDelays(clock: Clock): LockDelays {
 	/** Maps a key to the time at which it can be locked again. Entries are deleted once that time has passed. */
 	const freeAtMs = new Map<string, number>();
 
-	function forgetFree(keys: readonly string[]): void {
+	function removeExpired(keys: readonly string[]): void {
 		for (const key of keys) if ((freeAtMs.get(key) ?? 0) <= clock.monotonicMs()) freeAtMs.delete(key);
 	}
 
@@ -24,7 +24,7 @@ export function createLockDelays(clock: Clock): LockDelays {
 		begin(keys, lockDelayMs) {
 			if (lockDelayMs <= 0 || keys.length === 0) return;
 			for (const key of keys) freeAtMs.set(key, clock.monotonicMs() + lockDelayMs);
-			clock.after(lockDelayMs, () => forgetFree(keys));
+			clock.after(lockDelayMs, () => removeExpired(keys));
 		},
 		isDelayed: (key) => (freeAtMs.get(key) ?? 0) > clock.monotonicMs(),
 	};

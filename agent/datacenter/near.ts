@@ -1,7 +1,7 @@
 import type { Coordinate, CoordinateRecord } from "../state/index.ts";
 
 /** Returns the coordinates of a node, one per segment. */
-type CoordinatesOf = (node: string) => readonly CoordinateRecord[];
+type CoordinateLookup = (node: string) => readonly CoordinateRecord[];
 
 /**
  * Returns the round-trip time in seconds that two coordinates predict (Vivaldi with height and adjustment, as Serf
@@ -26,16 +26,16 @@ export function sortNear<Item>(
 	list: readonly Item[],
 	nodeOf: (item: Item) => string,
 	near: string,
-	coordinatesOf: CoordinatesOf,
+	coordinatesOf: CoordinateLookup,
 ): readonly Item[] {
 	const from = coordinatesOf(near);
 	if (from.length === 0) return list;
 
 	const distances = new Map<string, number>();
-	const distanceOf = (item: Item) => {
+	const cachedDistance = (item: Item) => {
 		const node = nodeOf(item);
-		const known = distances.get(node);
-		if (known !== undefined) return known;
+		const cached = distances.get(node);
+		if (cached !== undefined) return cached;
 		const distance = distanceBetween(from, coordinatesOf(node));
 		distances.set(node, distance);
 		return distance;
@@ -43,7 +43,7 @@ export function sortNear<Item>(
 
 	return Object.freeze(
 		[...list].sort((a, b) => {
-			const [left, right] = [distanceOf(a), distanceOf(b)];
+			const [left, right] = [cachedDistance(a), cachedDistance(b)];
 			// Infinity minus Infinity is NaN.
 			return left === right ? 0 : left - right;
 		}),

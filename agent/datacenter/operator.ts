@@ -26,13 +26,13 @@ export function operatorEndpoints(
 	 * Removes the matching servers from autopilot's list of lost servers, retrying on a conflict. Returns whether any
 	 * matched.
 	 */
-	async function forgetLost(isMeant: (lost: LostServer) => boolean, options: WriteOptions): Promise<boolean> {
+	async function forgetLost(matches: (lost: LostServer) => boolean, options: WriteOptions): Promise<boolean> {
 		const { value } = store.autopilot();
-		if (value?.lostServers?.some(isMeant) !== true) return false;
+		if (value?.lostServers?.some(matches) !== true) return false;
 
 		const { createIndex: _, modifyIndex: index, ...settings } = value;
-		const content = { ...settings, lostServers: value.lostServers.filter((lost) => !isMeant(lost)) };
-		return (await server.write(options, { kind: "autopilot", content, index })) || forgetLost(isMeant, options);
+		const content = { ...settings, lostServers: value.lostServers.filter((lost) => !matches(lost)) };
+		return (await server.write(options, { kind: "autopilot", content, index })) || forgetLost(matches, options);
 	}
 
 	return {
@@ -46,18 +46,18 @@ export function operatorEndpoints(
 		async removePeer(peer, options) {
 			await server.admit(options);
 
-			const isMeant = (each: { readonly id: string; readonly address: string }) =>
+			const matches = (each: { readonly id: string; readonly address: string }) =>
 				"id" in peer ? each.id === peer.id : each.address === peer.address;
-			const found = pool.servers().find(isMeant);
+			const found = pool.servers().find(matches);
 			if (found !== undefined) await pool.remove(found.id);
 
 			// Match by ID if the peer was found, because it may have taken over the address of a lost server.
-			const wasLost = await forgetLost(found === undefined ? isMeant : ({ id }) => id === found.id, options);
+			const wasLost = await forgetLost(found === undefined ? matches : ({ id }) => id === found.id, options);
 			if (found !== undefined || wasLost) return;
 
 			const field = "id" in peer ? "id" : "address";
-			const named = JSON.stringify("id" in peer ? peer.id : peer.address);
-			throw new DiscoError("PEER_UNKNOWN", `${field} ${named} was not found in the Raft configuration`);
+			const quoted = JSON.stringify("id" in peer ? peer.id : peer.address);
+			throw new DiscoError("PEER_UNKNOWN", `${field} ${quoted} was not found in the Raft configuration`);
 		},
 		async transferLeadership(id, options) {
 			await server.admit(options);
@@ -81,7 +81,7 @@ export function operatorEndpoints(
 		async autopilotHealth(options) {
 			await server.admit(options);
 			const lostServers = store.autopilot().value?.lostServers;
-			return { ...health(pool), ...(lostServers === undefined ? {} : { lostServers }) };
+			return { ...clusterHealth(pool), ...(lostServers === undefined ? {} : { lostServers }) };
 		},
 		usage: (options) => server.read({ ...options, minIndex: 0 }, () => store.catalogUsage()),
 	};
@@ -91,7 +91,7 @@ export function operatorEndpoints(
  * Returns the health of the cluster. `failureTolerance` is the number of voters that may still fail, in addition to
  * those that have already failed.
  */
-function health(pool: ServerPool): AutopilotHealth {
+function clusterHealth(pool: ServerPool): AutopilotHealth {
 	const servers = pool.health();
 	const voters = servers.filter(({ voter }) => voter);
 	const healthyVoters = voters.filter(({ healthy }) => healthy).length;

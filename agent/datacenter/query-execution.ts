@@ -7,10 +7,10 @@ import { sortNear } from "./near.ts";
  * After sorting by distance, an instance on the `near` node itself is looked for only in this many leading positions,
  * where it is bound to be.
  */
-const nearestPlaces = 10;
+const nearestCount = 10;
 
 /** Returns the instances that match the query, in the order given. */
-export function instancesOfQuery(query: QueryService, instances: readonly InstanceRecord[]): Steps<InstanceRecord[]> {
+export function filterQueryInstances(query: QueryService, instances: readonly InstanceRecord[]): Steps<InstanceRecord[]> {
 	const ignored = new Set(query.ignoreCheckIds ?? []);
 	const tags = (query.tags ?? []).map((tag) => tag.toLowerCase());
 	const wanted = tags.filter((tag) => !tag.startsWith("!"));
@@ -39,20 +39,20 @@ export function instancesOfQuery(query: QueryService, instances: readonly Instan
  */
 export function orderInstances(
 	instances: readonly InstanceRecord[],
-	parts: {
+	options: {
 		readonly random: Random;
 		/** Node name; empty for random order. */
 		readonly near: string;
 		readonly coordinatesOf: (node: string) => readonly CoordinateRecord[];
 	},
 ): readonly InstanceRecord[] {
-	const { near } = parts;
-	const shuffled = shuffle(instances, parts.random);
+	const { near } = options;
+	const shuffled = shuffle(instances, options.random);
 	if (near === "") return shuffled;
 
-	const sorted = [...sortNear(shuffled, ({ node }) => node.node, near, parts.coordinatesOf)];
-	const own = sorted.slice(0, nearestPlaces).findIndex(({ node }) => node.node.toLowerCase() === near.toLowerCase());
-	if (own > 0) sorted.unshift(...sorted.splice(own, 1));
+	const sorted = [...sortNear(shuffled, ({ node }) => node.node, near, options.coordinatesOf)];
+	const localIndex = sorted.slice(0, nearestCount).findIndex(({ node }) => node.node.toLowerCase() === near.toLowerCase());
+	if (localIndex > 0) sorted.unshift(...sorted.splice(localIndex, 1));
 	return sorted;
 }
 

@@ -49,7 +49,7 @@ export function renderTemplate(query: PreparedQueryRecord, name: string): Prepar
 	const { type, regexp, removeEmptyTags } = query.template;
 	if (type === "") return query;
 
-	const context = { name, prefix: query.name, matches: regexp === "" ? [] : matchesOf(regexp, name) };
+	const context = { name, prefix: query.name, matches: regexp === "" ? [] : matchGroups(regexp, name) };
 	const service = mapTexts(query.service, (text) =>
 		compileText(text)
 			.map((piece) => piece(context))
@@ -64,12 +64,12 @@ function compileRegexp(regexp: string, budget?: Re2Budget): RE2JS {
 	try {
 		return compileRe2(regexp, budget);
 	} catch (error) {
-		const why = errorMessage(error).replace(/^error parsing regexp: /, "");
-		throw invalid(`Bad Regexp: error parsing regexp: ${why}`);
+		const reason = errorMessage(error).replace(/^error parsing regexp: /, "");
+		throw invalid(`Bad Regexp: error parsing regexp: ${reason}`);
 	}
 }
 
-function matchesOf(regexp: string, name: string): string[] {
+function matchGroups(regexp: string, name: string): string[] {
 	// No size limit applies here. The expression was checked when it was stored, possibly by Consul or by a version with
 	// a different limit.
 	const pattern = compileRegexp(regexp, { left: Number.POSITIVE_INFINITY });
@@ -112,11 +112,11 @@ function compileExpression(source: string, closed: boolean, text: string): Piece
 		case "agent.segment":
 			return () => "";
 		default:
-			return quotedText(expression, text);
+			return compileQuotedText(expression, text);
 	}
 }
 
-function quotedText(expression: string, text: string): Piece {
+function compileQuotedText(expression: string, text: string): Piece {
 	if (/^"(?:[^"\\$]|\\.)*"$/.test(expression)) {
 		const content = expression.slice(1, -1).replace(/\\(.)/g, "$1");
 		return () => content;
@@ -127,17 +127,17 @@ function quotedText(expression: string, text: string): Piece {
 }
 
 /** Applies `transform` to every string in the service definition that may contain expressions. */
-function mapTexts(service: QueryService, change: (text: string) => string): QueryService {
-	const list = (texts: readonly string[] | null) => texts?.map(change) ?? null;
+function mapTexts(service: QueryService, transform: (text: string) => string): QueryService {
+	const list = (texts: readonly string[] | null) => texts?.map(transform) ?? null;
 	const map = (pairs: StringMap | null) =>
-		pairs === null ? null : Object.fromEntries(Object.entries(pairs).map(([key, value]) => [key, change(value)]));
+		pairs === null ? null : Object.fromEntries(Object.entries(pairs).map(([key, value]) => [key, transform(value)]));
 
 	return {
 		...service,
-		service: change(service.service),
+		service: transform(service.service),
 		failover: { ...service.failover, datacenters: list(service.failover.datacenters) },
 		ignoreCheckIds: list(service.ignoreCheckIds),
-		near: change(service.near),
+		near: transform(service.near),
 		tags: list(service.tags),
 		nodeMeta: map(service.nodeMeta),
 		serviceMeta: map(service.serviceMeta),

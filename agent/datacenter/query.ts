@@ -14,14 +14,14 @@ import type {
 	WriteOptions,
 } from "../endpoints/index.ts";
 import type { PreparedQueryContent, PreparedQueryRecord, QueryService, StringMap } from "../state/index.ts";
-import { shownInstances } from "./health.ts";
-import { instancesOfQuery, orderInstances } from "./query-execution.ts";
+import { visibleInstances } from "./health.ts";
+import { filterQueryInstances, orderInstances } from "./query-execution.ts";
 import { assertTemplate, renderTemplate } from "./query-template.ts";
 
 const idLength = 36;
 /** Appears in responses in place of a token that the caller may not see. */
 export const hiddenToken = "<hidden>";
-const metaKeyForm = /^[a-zA-Z0-9_-]+$/;
+const metaKeyPattern = /^[a-zA-Z0-9_-]+$/;
 
 interface QueryDependencies {
 	readonly random: Random;
@@ -33,7 +33,7 @@ interface QueryDependencies {
 type ExecuteOptions = Parameters<QueryEndpoints["execute"]>[2];
 
 /** The instance filter that is used while ACLs are off. */
-const everything: ReadableInstances = (instances) => instances;
+const allowAll: ReadableInstances = (instances) => instances;
 
 /**
  * Serves `/v1/query/...` from this server's state. The DNS server also executes prepared queries through these
@@ -41,17 +41,17 @@ const everything: ReadableInstances = (instances) => instances;
  */
 export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEndpoints {
 	const { store } = server;
-	const instancesOf = async (query: QueryService) =>
-		inSlices(instancesOfQuery(query, (await shownInstances(server, query.service)).value), server.clock);
+	const findInstances = async (query: QueryService) =>
+		inSlices(filterQueryInstances(query, (await visibleInstances(server, query.service)).value), server.clock);
 
 	/** Reads the current state without blocking. The index is always 1. */
-	async function once<Value>(options: ReadOptions, value: () => Value | Promise<Value>) {
+	async function readOnce<Value>(options: ReadOptions, value: () => Value | Promise<Value>) {
 		const result = await server.read({ ...options, minIndex: 0 }, () => ({ index: 1, value: undefined }));
 		return { ...result, value: await value() };
 	}
 
 	/** Writes a query. Errors from the state store get the prefix that Consul adds. */
-	async function set(query: PreparedQueryContent, existing: boolean, options: WriteOptions): Promise<void> {
+	async function storeQuery(query: PreparedQueryContent, existing: boolean, options: WriteOptions): Promise<void> {
 		try {
 			await server.write(options, { kind: "query-set", query, existing });
 		} catch (error) {
@@ -73,24 +73,24 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 	async function execute(
 		query: PreparedQueryRecord,
 		source: QuerySource,
-		{ token, readable = everything }: ExecuteOptions,
+		{ token, readable = allowAll }: ExecuteOptions,
 	): Promise<QueryExecution> {
 		const { service, dnsTtl } = query;
 		const limit = source.limit ?? 0;
 
-		const known = await instancesOf(service);
-		const here = await readable(known, query.token);
-		if (here.length === 0) {
-			const elsewhere = await failOver(service, limit, query.token || token);
-			return { service: service.service, dnsTtl, ...elsewhere };
+		const candidates = await findInstances(service);
+		const local = await readable(candidates, query.token);
+		if (local.length === 0) {
+			const remote = await failOver(service, limit, query.token || token);
+			return { service: service.service, dnsTtl, ...remote };
 		}
 
-		const ordered = orderInstances(here, {
+		const ordered = orderInstances(local, {
 			random: deps.random,
-			near: nodeNear(service, source),
+			near: resolveNearNode(service, source),
 			coordinatesOf: (node) => store.nodeCoordinates(node).value,
 		});
-		const instances = limited(ordered, limit);
+		const instances = applyLimit(ordered, limit);
 		return { service: service.service, dnsTtl, instances, datacenter: deps.datacenter, failovers: 0 };
 	}
 
@@ -104,14 +104,14 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 		token: string,
 	): Promise<Pick<QueryExecution, "instances" | "datacenter" | "failovers">> {
 		const others = deps.datacenters.names().filter((each) => each !== deps.datacenter);
-		let answered = deps.datacenter;
+		let lastResponder = deps.datacenter;
 		let failovers = 0;
 
 		for (const datacenter of failoverDatacenters(service, others)) {
 			failovers++;
 			try {
 				const instances = await deps.datacenters.instances(datacenter, service, { limit, token });
-				answered = datacenter;
+				lastResponder = datacenter;
 				if (instances.length > 0) return { instances, datacenter, failovers };
 			} catch (error) {
 				deps.logger.warn("failed to run a prepared query in another datacenter; trying the next one", {
@@ -121,14 +121,14 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 			}
 		}
 
-		return { instances: [], datacenter: answered, failovers };
+		return { instances: [], datacenter: lastResponder, failovers };
 	}
 
 	/**
 	 * Returns the name of the node from which distances are measured, or an empty string. The request takes precedence
 	 * over the query.
 	 */
-	function nodeNear(service: QueryService, { near = "", agentNode, sourceIp }: QuerySource): string {
+	function resolveNearNode(service: QueryService, { near = "", agentNode, sourceIp }: QuerySource): string {
 		const wanted = near === "" ? service.near : near;
 		if (wanted === "_agent") return agentNode;
 		if (wanted !== "_ip") return wanted;
@@ -139,14 +139,14 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 		async create(query, options) {
 			assertQuery(query);
 			const id = uuid(deps.random);
-			await set({ ...query, id }, false, options);
+			await storeQuery({ ...query, id }, false, options);
 			return id;
 		},
 		async update(query, options) {
 			assertId(query.id, "Prepared Query lookup failed: ");
 			// If the query does not exist, that is reported before any error in its new content.
 			if (store.preparedQuery(query.id).value !== undefined) assertQuery(query);
-			await set(query, true, options);
+			await storeQuery(query, true, options);
 		},
 		async delete(id, options) {
 			assertId(id, "Prepared Query lookup failed: ");
@@ -158,21 +158,21 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 		},
 		list: (options) => server.read(options, (watchSet) => store.preparedQueries(watchSet)),
 		execute: (idOrName, source, options) =>
-			once(options, () => {
+			readOnce(options, () => {
 				const query = resolve(idOrName);
 				return query === undefined ? undefined : execute(query, source, options);
 			}),
 		instances: (service, limit, options) =>
-			once(options, async () => {
-				const { readable = everything } = options;
-				const here = await readable(await instancesOf(service), "");
-				return limited(shuffle(here, deps.random), limit);
+			readOnce(options, async () => {
+				const { readable = allowAll } = options;
+				const local = await readable(await findInstances(service), "");
+				return applyLimit(shuffle(local, deps.random), limit);
 			}),
-		explain: (idOrName, options) => once(options, () => resolve(idOrName)),
+		explain: (idOrName, options) => readOnce(options, () => resolve(idOrName)),
 	};
 }
 
-function limited<Item>(list: readonly Item[], limit: number): readonly Item[] {
+function applyLimit<Item>(list: readonly Item[], limit: number): readonly Item[] {
 	return limit <= 0 ? list : list.slice(0, limit);
 }
 
@@ -187,11 +187,11 @@ function failoverDatacenters({ failover }: QueryService, reachable: readonly str
 	return [...new Set([...nearest, ...named])];
 }
 
-function assertId(id: string, lookup: string): void {
+function assertId(id: string, errorPrefix: string): void {
 	if (id.length === idLength) return;
 	throw new DiscoError(
 		"QUERY_ID_INVALID",
-		`${lookup}failed prepared query lookup: index error: UUID must be ${idLength} characters`,
+		`${errorPrefix}failed prepared query lookup: index error: UUID must be ${idLength} characters`,
 	);
 }
 
@@ -225,9 +225,9 @@ function assertQuery(query: Omit<PreparedQueryContent, "id">): void {
 
 function assertMeta(pairs: StringMap | null): void {
 	for (const [key, value] of Object.entries(pairs ?? {})) {
-		if (metaKeyForm.test(key)) continue;
-		const why = key === "" ? "Key cannot be blank" : "Key contains invalid characters";
-		throw invalidQuery(`Couldn't load metadata pair ('${key}', '${value}'): ${why}`);
+		if (metaKeyPattern.test(key)) continue;
+		const reason = key === "" ? "Key cannot be blank" : "Key contains invalid characters";
+		throw invalidQuery(`Couldn't load metadata pair ('${key}', '${value}'): ${reason}`);
 	}
 }
 

@@ -19,12 +19,12 @@ export function instanceSelector(selections: Selections, criteria: InstanceCrite
 	const passing = criteria.passing ?? false;
 	if (tags.length === 0 && nodeMeta.length === 0 && !passing) return (result) => result;
 
-	const question = tags.length === 0 && nodeMeta.length === 0 ? "passing" : JSON.stringify([tags, nodeMeta, passing]);
+	const selectionKey = tags.length === 0 && nodeMeta.length === 0 ? "passing" : JSON.stringify([tags, nodeMeta, passing]);
 	const keep = ({ node, service, checks }: InstanceRecord) =>
 		(tags.length === 0 || hasTags(service.tags ?? [], tags)) &&
 		nodeMeta.every(([name, value]) => node.meta?.[name] === value) &&
 		(!passing || allPass(checks));
-	return ({ index, value }) => ({ index, value: selections.select(value, question, keep) });
+	return ({ index, value }) => ({ index, value: selections.select(value, selectionKey, keep) });
 }
 
 /** Uses an indexed loop, which is several times faster than `every` on frozen arrays. */

@@ -5,8 +5,8 @@ import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import {
 	type Leadership,
-	originOf,
-	requireLeads,
+	createWriteOrigin,
+	requireLeadership,
 	type Server,
 	type SessionEndpoints,
 	type SessionLocks,
@@ -23,7 +23,7 @@ const serfHealth = "serfHealth";
 const ttlMinMsDefault = 10_000;
 const ttlMaxMs = 24 * 3600_000;
 /** A session expires after its TTL times this factor, so that a late renewal still counts. */
-const ttlGrace = 2;
+const ttlGraceFactor = 2;
 /** Maximum number of keys that are listed for each session. */
 const keysMax = 1_000;
 /** The delay before retrying a failed attempt to destroy an expired session. */
@@ -32,7 +32,7 @@ const retryMs = 1_000;
 /** Serves `/v1/session/...` from this server's state, and enforces TTLs and lock-delays. */
 export function sessionEndpoints(
 	server: Server,
-	parts: {
+	deps: {
 		readonly clock: Clock;
 		readonly random: Random;
 		readonly lockDelays: LockDelays;
@@ -43,8 +43,8 @@ export function sessionEndpoints(
 	},
 ): SessionEndpoints {
 	const { store } = server;
-	const { clock, random, lockDelays, leadership, sessionTtlMinMs: ttlMinMs = ttlMinMsDefault, logger } = parts;
-	const leads = () => leadership?.leads() ?? true;
+	const { clock, random, lockDelays, leadership, sessionTtlMinMs: ttlMinMs = ttlMinMsDefault, logger } = deps;
+	const isLeader = () => leadership?.leads() ?? true;
 
 	const timers = new Map<string, Timer>();
 	/** The times at which sessions end unless they are renewed, in milliseconds since the Unix epoch. */
@@ -52,10 +52,10 @@ export function sessionEndpoints(
 
 	/** Restarts the session's TTL. */
 	function renew(session: SessionRecord): void {
-		forget(session.id);
-		if (!leads()) return;
+		cancelExpiry(session.id);
+		if (!isLeader()) return;
 		const ttlMs = tryParseDurationMs(session.ttl) ?? 0;
-		if (ttlMs > 0) expireAfter(ttlMs * ttlGrace, session.id);
+		if (ttlMs > 0) expireAfter(ttlMs * ttlGraceFactor, session.id);
 	}
 
 	function expireAfter(delayMs: number, id: string): void {
@@ -65,17 +65,17 @@ export function sessionEndpoints(
 			clock.after(delayMs, () => {
 				const options = { datacenter: "", token: "", note: "the TTL expired" };
 				server
-					.write(options, { kind: "session-destroy", id, origin: originOf(options, clock) })
+					.write(options, { kind: "session-destroy", id, origin: createWriteOrigin(options, clock) })
 					// The datacenter has no quorum, or the log is full, so try again later.
 					.catch((error: unknown) => {
 						logger.warn("failed to end an expired session; trying again", { session: id, error: errorMessage(error) });
-						if (leads()) expireAfter(retryMs, id);
+						if (isLeader()) expireAfter(retryMs, id);
 					});
 			}),
 		);
 	}
 
-	function forget(id: string): void {
+	function cancelExpiry(id: string): void {
 		timers.get(id)?.cancel();
 		timers.delete(id);
 		expiries.delete(id);
@@ -86,15 +86,15 @@ export function sessionEndpoints(
 	 * only the previous leader knew when they were last renewed. Only the leader runs TTL timers.
 	 */
 	function renewAll(): void {
-		for (const id of [...timers.keys()]) forget(id);
-		if (!leads()) return;
+		for (const id of [...timers.keys()]) cancelExpiry(id);
+		if (!isLeader()) return;
 		for (const session of store.sessions().value) renew(session);
 	}
 
 	store.observe({
 		sessionCreated: renew,
 		sessionEnded: ({ session, keys }) => {
-			forget(session.id);
+			cancelExpiry(session.id);
 			lockDelays.begin(keys, session.lockDelayMs);
 		},
 		restored: renewAll,
@@ -106,7 +106,7 @@ export function sessionEndpoints(
 		async create(request, options) {
 			const session = { ...sessionContent(request, uuid(random), ttlMinMs), createdMs: Math.floor(clock.nowMs()) };
 			try {
-				await server.write(options, { kind: "session-create", session, origin: originOf(options, clock) });
+				await server.write(options, { kind: "session-create", session, origin: createWriteOrigin(options, clock) });
 			} catch (error) {
 				const code = errorCode(error);
 				if (code !== "SESSION_INVALID" && code !== "NODE_UNKNOWN") throw error;
@@ -115,10 +115,10 @@ export function sessionEndpoints(
 			return session.id;
 		},
 		async destroy(id, options) {
-			await server.write(options, { kind: "session-destroy", id, origin: originOf(options, clock) });
+			await server.write(options, { kind: "session-destroy", id, origin: createWriteOrigin(options, clock) });
 		},
 		async renew(id) {
-			requireLeads(leadership);
+			requireLeadership(leadership);
 			const session = store.session(id).value;
 			if (session !== undefined) renew(session);
 			return session;

@@ -28,7 +28,7 @@ test("a new leader of several servers writes its name into the timeline, once", 
 	changed(false);
 	changed(true);
 	await clock.advanceAsync(10);
-	expect(store.notedLeader()).toBe("s1");
+	expect(store.recordedLeader()).toBe("s1");
 	const { value } = await endpoints.timeline.changes({ limit: 10, kinds: ["leader"] }, read);
 	expect(value.changes).toMatchObject([{ kind: "leader", node: "s1", after: "s1" }]);
 });

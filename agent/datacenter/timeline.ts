@@ -1,7 +1,7 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { type Leadership, originOf, type Server, type ServerPool, type TimelineEndpoints } from "../endpoints/index.ts";
+import { type Leadership, createWriteOrigin, type Server, type ServerPool, type TimelineEndpoints } from "../endpoints/index.ts";
 
 interface TimelineDependencies {
 	readonly clock: Clock;
@@ -14,7 +14,7 @@ interface TimelineDependencies {
 export function timelineEndpoints(server: Server, deps: TimelineDependencies): TimelineEndpoints {
 	const { store } = server;
 	deps.leadership?.observe((leads) => {
-		if (leads) void noteLeader(server, deps);
+		if (leads) void recordLeader(server, deps);
 	});
 	return {
 		changes: (question, options) =>
@@ -23,17 +23,17 @@ export function timelineEndpoints(server: Server, deps: TimelineDependencies): T
 }
 
 /** Records in the log that this server has become the leader. Nothing is recorded in a single-server cluster. */
-async function noteLeader(
+async function recordLeader(
 	{ write, store }: Server,
 	{ clock, logger, serverPool }: TimelineDependencies,
 ): Promise<void> {
 	const servers = serverPool?.servers() ?? [];
 	const node = servers.find(({ leader }) => leader)?.node ?? "";
-	if (node === "" || node === store.notedLeader() || servers.length < 2) return;
+	if (node === "" || node === store.recordedLeader() || servers.length < 2) return;
 
 	try {
 		const options = { datacenter: "", token: "" };
-		await write(options, { kind: "leader", node, origin: originOf(options, clock) });
+		await write(options, { kind: "leader", node, origin: createWriteOrigin(options, clock) });
 	} catch (error) {
 		// No retry is needed, because the next leader records itself.
 		logger.debug("failed to record the new leader in the timeline", { error: errorMessage(error) });

@@ -1,8 +1,8 @@
 import type { Clock } from "../../lib/env/index.ts";
 import {
 	type Leadership,
-	originOf,
-	requireLeads,
+	createWriteOrigin,
+	requireLeadership,
 	type Server,
 	type TxnEndpoints,
 	type WriteOptions,
@@ -15,17 +15,17 @@ import type { LockDelays } from "./lock-delays.ts";
  * them.
  */
 const kvVerbsThatWrite = new Set(["set", "cas", "lock", "unlock", "delete", "delete-cas", "delete-tree"]);
-const uuidForm = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
+const uuidPattern = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
 /** Serves `/v1/txn` from this server's state. */
 export function txnEndpoints(
 	server: Server,
-	parts: { readonly clock: Clock; readonly lockDelays: LockDelays; readonly leadership?: Leadership },
+	deps: { readonly clock: Clock; readonly lockDelays: LockDelays; readonly leadership?: Leadership },
 ): TxnEndpoints {
 	const { store } = server;
 
 	async function write(operations: readonly TxnOperation[], options: WriteOptions): Promise<TxnOutcome> {
-		const { result } = await server.apply(options, { kind: "txn", operations, origin: originOf(options, parts.clock) });
+		const { result } = await server.apply(options, { kind: "txn", operations, origin: createWriteOrigin(options, deps.clock) });
 		return result.txn ?? { results: [], errors: [] };
 	}
 
@@ -34,9 +34,9 @@ export function txnEndpoints(
 			const operations = given.map(withDefaultId);
 			const readOnly = isReadOnlyTxn(operations);
 			await server.admit({ ...options, consistency: readOnly ? options.consistency : "stale" });
-			if (!readOnly) requireLeads(parts.leadership);
+			if (!readOnly) requireLeadership(deps.leadership);
 
-			const errors = refusals(operations, parts.lockDelays, options.denied);
+			const errors = validateOperations(operations, deps.lockDelays, options.denied);
 			if (errors.length > 0) return { readOnly, results: [], errors, knownLeader: false, lastContactMs: 0 };
 
 			if (!readOnly) return { readOnly, ...(await write(operations, options)), knownLeader: true, lastContactMs: 0 };
@@ -71,36 +71,36 @@ function withDefaultId(operation: TxnOperation): TxnOperation {
 }
 
 /** Returns an error, with Consul's message, for each operation that is rejected before anything is executed. */
-function refusals(
+function validateOperations(
 	operations: readonly TxnOperation[],
 	lockDelays: LockDelays,
 	denied: ReadonlyMap<number, string> = new Map(),
 ): TxnError[] {
 	const errors: TxnError[] = [];
 	operations.forEach((operation, position) => {
-		const what = contentRefusal(operation) ?? denied.get(position) ?? lockRefusal(operation, lockDelays);
+		const what = contentError(operation) ?? denied.get(position) ?? lockDelayError(operation, lockDelays);
 		if (what !== undefined) errors.push({ operation: position, what });
 	});
 	return errors;
 }
 
-function lockRefusal(operation: TxnOperation, lockDelays: LockDelays): string | undefined {
+function lockDelayError(operation: TxnOperation, lockDelays: LockDelays): string | undefined {
 	if (operation.kind !== "kv" || operation.verb !== "lock" || !lockDelays.isDelayed(operation.key)) return undefined;
 	return `failed to lock key ${JSON.stringify(operation.key)} due to lock delay`;
 }
 
-function contentRefusal(operation: TxnOperation): string | undefined {
+function contentError(operation: TxnOperation): string | undefined {
 	switch (operation.kind) {
 		case "kv":
 			return operation.key === "" && operation.verb !== "delete-tree" ? "Must provide key" : undefined;
 		case "node":
 			if (operation.verb === "get") return undefined;
 			if (operation.node.node === "") return "Must provide node";
-			return operation.node.id === "" || uuidForm.test(operation.node.id)
+			return operation.node.id === "" || uuidPattern.test(operation.node.id)
 				? undefined
 				: "Bad node ID: uuid string is wrong length";
 		case "service":
-			return serviceRefusal(operation.verb, operation.service);
+			return serviceError(operation.verb, operation.service);
 		case "check":
 		case "session":
 			return undefined;
@@ -111,7 +111,7 @@ function contentRefusal(operation: TxnOperation): string | undefined {
  * Rejects a service without a name, because it could never be looked up. A delete with neither an ID nor a name is
  * accepted.
  */
-function serviceRefusal(verb: string, { id, service, address }: ServiceContent): string | undefined {
+function serviceError(verb: string, { id, service, address }: ServiceContent): string | undefined {
 	if (verb === "get") return undefined;
 	if (service === "" && (id !== "" || !verb.startsWith("delete"))) {
 		return "Must provide service name (Service.Service) when service ID is provided";

@@ -70,10 +70,10 @@ export function isServed(instance: InstanceRecord, onlyPassing: boolean): boolea
  * requested type.
  */
 export function namesToFollow(instances: readonly InstanceRecord[], context: AnswerContext): readonly string[] {
-	const places = instances.map((instance) => placeOf(instance, context));
-	const names = places.flatMap((place) => (place.kind === "name" ? [place.name] : []));
+	const addresses = instances.map((instance) => resolveInstanceAddress(instance, context));
+	const names = addresses.flatMap((resolved) => (resolved.kind === "name" ? [resolved.name] : []));
 	if (context.type === recordType.SRV) return [...new Set(names)];
-	const hasAddress = places.some((place) => place.kind === "address" && answersType(place.address, context.type));
+	const hasAddress = addresses.some((resolved) => resolved.kind === "address" && matchesQuestionType(resolved.address, context.type));
 	return hasAddress ? [] : names.slice(0, 1);
 }
 
@@ -93,15 +93,15 @@ export function serviceAddressAnswers(
 
 	for (const instance of instances) {
 		if (aRecordLimit > 0 && answers.length >= aRecordLimit) break;
-		const place = placeOf(instance, context);
-		if (place.kind === "name") alias ??= place.name;
-		if (place.kind === "nowhere") reportInstance(instance, place.reason, context);
-		if (place.kind !== "address" || !answersType(place.address, context.type)) continue;
+		const resolved = resolveInstanceAddress(instance, context);
+		if (resolved.kind === "name") alias ??= resolved.name;
+		if (resolved.kind === "nowhere") reportInstance(instance, resolved.reason, context);
+		if (resolved.kind !== "address" || !matchesQuestionType(resolved.address, context.type)) continue;
 
-		const key = ipAddressHex(place.address);
+		const key = ipAddressHex(resolved.address);
 		if (seen.has(key)) continue;
 		seen.add(key);
-		answers.push(addressRecord(context.owner, place.address, context.ttlSeconds));
+		answers.push(addressRecord(context.owner, resolved.address, context.ttlSeconds));
 	}
 
 	if (answers.length > 0 || alias === undefined) return { answers, additional: [] };
@@ -131,13 +131,13 @@ export function serviceSrvAnswers(
 		seen.add(key);
 
 		const nodeName = `${node.node}.node.${context.datacenter}.${context.domain}`;
-		const place = placeOf(instance, context);
-		const content = srvContent(instance, place, nodeName, context);
+		const resolved = resolveInstanceAddress(instance, context);
+		const content = srvContent(instance, resolved, nodeName, context);
 		if (content === undefined) continue;
 
 		answers.push({ owner: context.owner, ttlSeconds: context.ttlSeconds, data: content });
-		if (place.kind === "address") additional.push(addressRecord(content.target, place.address, context.ttlSeconds));
-		else if (place.kind === "name") additional.push(...followedRecords(place.name, context, followed));
+		if (resolved.kind === "address") additional.push(addressRecord(content.target, resolved.address, context.ttlSeconds));
+		else if (resolved.kind === "name") additional.push(...followedRecords(resolved.name, context, followed));
 		if (context.options.additionalNodeMetaTxt) additional.push(...metaRecords(nodeName, node.meta, context.ttlSeconds));
 	}
 
@@ -151,16 +151,16 @@ export function serviceSrvAnswers(
 export function nodeAnswers(node: NodeRecord, context: AnswerContext, alias: readonly DnsRecord[]): Answers {
 	const { owner, type } = context;
 	const records = type === recordType.TXT ? [] : nodeAddressAnswers(node, context, alias);
-	const asked = type === recordType.ANY || type === recordType.TXT;
-	const meta = asked || context.options.additionalNodeMetaTxt ? metaRecords(owner, node.meta, context.ttlSeconds) : [];
-	return asked ? { answers: [...records, ...meta], additional: [] } : { answers: records, additional: meta };
+	const wantsMeta = type === recordType.ANY || type === recordType.TXT;
+	const meta = wantsMeta || context.options.additionalNodeMetaTxt ? metaRecords(owner, node.meta, context.ttlSeconds) : [];
+	return wantsMeta ? { answers: [...records, ...meta], additional: [] } : { answers: records, additional: meta };
 }
 
 /** Returns the host name that must be resolved to answer for the node, or undefined if the node has an IP address. */
 export function nodeNameToFollow(node: NodeRecord, context: AnswerContext): string | undefined {
 	if (context.type === recordType.TXT) return undefined;
-	const place = nodePlace(node, context);
-	return place.kind === "name" ? place.name : undefined;
+	const resolved = resolveNodeAddress(node, context);
+	return resolved.kind === "name" ? resolved.name : undefined;
 }
 
 function nodeAddressAnswers(
@@ -168,11 +168,11 @@ function nodeAddressAnswers(
 	context: AnswerContext,
 	alias: readonly DnsRecord[],
 ): readonly DnsRecord[] {
-	const place = nodePlace(node, context);
-	if (place.kind === "name") return [cnameRecord(context.owner, place.name, context.ttlSeconds), ...alias];
-	if (place.kind === "nowhere") context.onLeftOut?.(`node ${JSON.stringify(node.node)}`, place.reason);
-	if (place.kind !== "address" || !answersType(place.address, context.type)) return [];
-	return [addressRecord(context.owner, place.address, context.ttlSeconds)];
+	const resolved = resolveNodeAddress(node, context);
+	if (resolved.kind === "name") return [cnameRecord(context.owner, resolved.name, context.ttlSeconds), ...alias];
+	if (resolved.kind === "nowhere") context.onLeftOut?.(`node ${JSON.stringify(node.node)}`, resolved.reason);
+	if (resolved.kind !== "address" || !matchesQuestionType(resolved.address, context.type)) return [];
+	return [addressRecord(context.owner, resolved.address, context.ttlSeconds)];
 }
 
 /**
@@ -186,7 +186,7 @@ export function encodedAddressAnswers(address: IpAddress, owner: string, type: n
 }
 
 /** Matches characters that are not allowed in a host name. Servers with such names are omitted from NS answers. */
-const notHostName = /[^A-Za-z0-9-]/;
+const invalidHostNameCharacter = /[^A-Za-z0-9-]/;
 /** The maximum number of servers in NS answers. This gives clients enough choice and fits into any UDP response. */
 const nameserversMax = 3;
 
@@ -196,7 +196,7 @@ export function nameserverNames(
 	domain: string,
 ): readonly { readonly node: NodeRecord; readonly name: string }[] {
 	return servers
-		.filter(({ node }) => !notHostName.test(node.node))
+		.filter(({ node }) => !invalidHostNameCharacter.test(node.node))
 		.slice(0, nameserversMax)
 		.map(({ node }) => ({ node, name: `${node.node}.node.${node.datacenter}.${domain}`.toLowerCase() }));
 }
@@ -219,15 +219,15 @@ export function soaRecord(zone: string, soa: DnsConfig["soa"], nowMs: number): D
 /** Returns the key of the instance's SRV record. Instances with the same key have the same record. */
 export function srvKey(instance: InstanceRecord, context: AnswerContext): string {
 	const { node, service } = instance;
-	const address = translate(service.address, serviceAddresses(instance), context);
-	return `${node.node}\0${address}\0${portOf(instance, context.wan)}`;
+	const address = chooseAddress(service.address, serviceAddresses(instance), context);
+	return `${node.node}\0${address}\0${choosePort(instance, context.wan)}`;
 }
 
 /**
  * Where an instance or node can be reached. If `encoded` is set, the SRV target is the hex-encoded address instead of
  * the node's name.
  */
-type Place =
+type ResolvedAddress =
 	| { readonly kind: "address"; readonly address: IpAddress; readonly encoded: boolean }
 	| { readonly kind: "name"; readonly name: string }
 	| { readonly kind: "nowhere"; readonly reason: string };
@@ -236,35 +236,35 @@ type Place =
  * Returns the service's address, or the node's if the service has none. The node's address is also used if the
  * service's address is the queried name itself, which would create a loop.
  */
-export function placeOf(instance: InstanceRecord, context: AnswerContext): Place {
-	const serviceAddress = translate(instance.service.address, serviceAddresses(instance), context);
-	if (serviceAddress === "") return nodePlace(instance.node, context);
+export function resolveInstanceAddress(instance: InstanceRecord, context: AnswerContext): ResolvedAddress {
+	const serviceAddress = chooseAddress(instance.service.address, serviceAddresses(instance), context);
+	if (serviceAddress === "") return resolveNodeAddress(instance.node, context);
 
 	const address = parseIpAddress(serviceAddress);
 	if (address !== undefined) return { kind: "address", address, encoded: true };
 
-	if (withoutLastDot(serviceAddress) === context.owner) {
-		const node = nodePlace(instance.node, context);
+	if (withoutTrailingDot(serviceAddress) === context.owner) {
+		const node = resolveNodeAddress(instance.node, context);
 		// As observed in Consul, the SRV target is the node's name even if the node's address was translated.
 		if (node.kind === "address") return { ...node, encoded: false };
 	}
-	return namePlace(serviceAddress);
+	return parseHostName(serviceAddress);
 }
 
-function nodePlace(node: NodeRecord, context: AnswerContext): Place {
-	const text = translate(node.address, node.taggedAddresses ?? noAddresses, context);
+function resolveNodeAddress(node: NodeRecord, context: AnswerContext): ResolvedAddress {
+	const text = chooseAddress(node.address, node.taggedAddresses ?? noAddresses, context);
 	const address = parseIpAddress(text);
 	if (address !== undefined) return { kind: "address", address, encoded: text !== node.address };
-	return namePlace(text);
+	return parseHostName(text);
 }
 
-function namePlace(text: string): Place {
-	const name = withoutLastDot(text);
+function parseHostName(text: string): ResolvedAddress {
+	const name = withoutTrailingDot(text);
 	if (isHostName(name)) return { kind: "name", name };
 	return { kind: "nowhere", reason: `its address ${JSON.stringify(text)} is neither an IP address nor a host name` };
 }
 
-function withoutLastDot(name: string): string {
+function withoutTrailingDot(name: string): string {
 	return name.endsWith(".") ? name.slice(0, -1) : name;
 }
 
@@ -274,7 +274,7 @@ function withoutLastDot(name: string): string {
  * `wan` variant that is set replaces only its own counterpart, so `lan_ipv4` wins over a plain `wan`, as observed in
  * Consul.
  */
-function translate(address: string, tagged: StringMap, { type, wan }: Pick<AnswerContext, "type" | "wan">): string {
+function chooseAddress(address: string, tagged: StringMap, { type, wan }: Pick<AnswerContext, "type" | "wan">): string {
 	const plain = wan ? (tagged["wan"] ?? address) : address;
 	const ipv4 = (wan ? tagged["wan_ipv4"] : undefined) ?? tagged["lan_ipv4"] ?? "";
 	const ipv6 = (wan ? tagged["wan_ipv6"] : undefined) ?? tagged["lan_ipv6"] ?? "";
@@ -290,7 +290,7 @@ function serviceAddresses({ service }: InstanceRecord): StringMap {
 	return Object.fromEntries(Object.entries(service.taggedAddresses).map(([tag, { address }]) => [tag, address]));
 }
 
-function portOf({ service }: InstanceRecord, wan: boolean): number {
+function choosePort({ service }: InstanceRecord, wan: boolean): number {
 	const translated: ServiceAddress | undefined = wan ? service.taggedAddresses?.["wan"] : undefined;
 	return translated === undefined || translated.port === 0 ? service.port : translated.port;
 }
@@ -306,25 +306,25 @@ const srvNumberMax = 65_535;
  */
 export function srvContent(
 	instance: InstanceRecord,
-	place: Place,
+	resolved: ResolvedAddress,
 	nodeName: string,
 	context: AnswerContext,
 ): SrvContent | undefined {
-	const port = portOf(instance, context.wan);
-	const target = srvTarget(place, nodeName, context);
+	const port = choosePort(instance, context.wan);
+	const target = srvTarget(resolved, nodeName, context);
 
-	const reason = reasonToOmitSrv(place, port, target);
+	const reason = reasonToOmitSrv(resolved, port, target);
 	if (reason !== undefined) {
 		reportInstance(instance, reason, context);
 		return undefined;
 	}
 
-	const weight = Math.min(srvNumberMax, Math.max(0, weightOf(instance)));
+	const weight = Math.min(srvNumberMax, Math.max(0, instanceWeight(instance)));
 	return { kind: "SRV", priority: srvPriority, weight, port, target };
 }
 
-function reasonToOmitSrv(place: Place, port: number, target: string): string | undefined {
-	if (place.kind === "nowhere") return place.reason;
+function reasonToOmitSrv(resolved: ResolvedAddress, port: number, target: string): string | undefined {
+	if (resolved.kind === "nowhere") return resolved.reason;
 
 	const isValidPort = port >= 0 && port <= srvNumberMax;
 	if (!isValidPort) return `its port ${port} is not between 0 and ${srvNumberMax}`;
@@ -332,10 +332,10 @@ function reasonToOmitSrv(place: Place, port: number, target: string): string | u
 	return undefined;
 }
 
-function srvTarget(place: Place, nodeName: string, context: AnswerContext): string {
-	if (place.kind === "name") return place.name;
-	if (place.kind === "nowhere" || !place.encoded) return nodeName;
-	return `${ipAddressHex(place.address)}.addr.${context.datacenter}.${context.domain}`;
+function srvTarget(resolved: ResolvedAddress, nodeName: string, context: AnswerContext): string {
+	if (resolved.kind === "name") return resolved.name;
+	if (resolved.kind === "nowhere" || !resolved.encoded) return nodeName;
+	return `${ipAddressHex(resolved.address)}.addr.${context.datacenter}.${context.domain}`;
 }
 
 /** Reports an instance that is left out of the answer. */
@@ -344,17 +344,17 @@ export function reportInstance({ node, service }: InstanceRecord, reason: string
 }
 
 /** Returns the instance's passing weight, or its warning weight if a check of the service or its node has a warning. */
-export function weightOf({ service, checks }: InstanceRecord): number {
-	const counts = (check: CheckRecord) => check.serviceName === "" || check.serviceName === service.service;
-	const warns = checks.some((check) => counts(check) && check.status === "warning");
-	return warns ? service.weights.warning : service.weights.passing;
+export function instanceWeight({ service, checks }: InstanceRecord): number {
+	const isRelevant = (check: CheckRecord) => check.serviceName === "" || check.serviceName === service.service;
+	const hasWarning = checks.some((check) => isRelevant(check) && check.status === "warning");
+	return hasWarning ? service.weights.warning : service.weights.passing;
 }
 
 /**
  * Returns whether the address belongs in the answer to a question of this type. As in Consul, SRV, NS and TXT questions
  * get both address families.
  */
-export function answersType(address: IpAddress, type: number): boolean {
+export function matchesQuestionType(address: IpAddress, type: number): boolean {
 	switch (type) {
 		case recordType.ANY:
 		case recordType.SRV:

@@ -19,10 +19,10 @@ const fixedBytes = 10;
  * copied, which is safe because an uncompressed reply has no pointers to earlier names.
  */
 export function compressNames(reply: Buffer): Buffer {
-	const records = reply.readUInt16BE(6) + reply.readUInt16BE(8) + reply.readUInt16BE(10);
-	if (reply.readUInt16BE(4) !== 1 || records === 0) return reply;
-	const questionName = plainNameEnd(reply, headerBytes);
-	if (questionName === undefined) return reply;
+	const recordCount = reply.readUInt16BE(6) + reply.readUInt16BE(8) + reply.readUInt16BE(10);
+	if (reply.readUInt16BE(4) !== 1 || recordCount === 0) return reply;
+	const questionNameEnd = plainNameEnd(reply, headerBytes);
+	if (questionNameEnd === undefined) return reply;
 
 	const offsets = new Map<string, number>();
 	const pieces: Buffer[] = [];
@@ -34,18 +34,18 @@ export function compressNames(reply: Buffer): Buffer {
 
 	/** Writes a name and returns its compressed length. */
 	const copyName = (name: Buffer) => {
-		const short = compressed(name, offsets);
+		const compressedName = compressName(name, offsets);
 		recordOffsets(name, written, offsets);
-		copy(short);
-		return short.length;
+		copy(compressedName);
+		return compressedName.length;
 	};
 
-	let at = questionName + 4;
-	copy(reply.subarray(0, at));
-	recordOffsets(reply.subarray(headerBytes, questionName), headerBytes, offsets);
+	let position = questionNameEnd + 4;
+	copy(reply.subarray(0, position));
+	recordOffsets(reply.subarray(headerBytes, questionNameEnd), headerBytes, offsets);
 
-	for (let index = 0; index < records; index++) {
-		const nameEnd = plainNameEnd(reply, at);
+	for (let index = 0; index < recordCount; index++) {
+		const nameEnd = plainNameEnd(reply, position);
 		if (nameEnd === undefined || nameEnd + fixedBytes > reply.length) return reply;
 		const contentStart = nameEnd + fixedBytes;
 		const end = contentStart + reply.readUInt16BE(contentStart - 2);
@@ -53,7 +53,7 @@ export function compressNames(reply: Buffer): Buffer {
 		const isName = nameTypes.has(reply.readUInt16BE(nameEnd));
 		if (isName && plainNameEnd(reply, contentStart) !== end) return reply;
 
-		copyName(reply.subarray(at, nameEnd));
+		copyName(reply.subarray(position, nameEnd));
 		if (isName) {
 			const fixed = Buffer.from(reply.subarray(nameEnd, contentStart));
 			copy(fixed);
@@ -61,10 +61,10 @@ export function compressNames(reply: Buffer): Buffer {
 		} else {
 			copy(reply.subarray(nameEnd, end));
 		}
-		at = end;
+		position = end;
 	}
 
-	return at === reply.length ? Buffer.concat(pieces) : reply;
+	return position === reply.length ? Buffer.concat(pieces) : reply;
 }
 
 /**
@@ -72,24 +72,24 @@ export function compressNames(reply: Buffer): Buffer {
  * end of the packet.
  */
 function plainNameEnd(packet: Buffer, start: number): number | undefined {
-	let at = start;
+	let position = start;
 	for (;;) {
-		const length = packet[at];
+		const length = packet[position];
 		if (length === undefined || length > 63) return undefined;
-		at += 1 + length;
-		if (at - start > nameBytesMax) return undefined;
-		if (length === 0) return at <= packet.length ? at : undefined;
+		position += 1 + length;
+		if (position - start > nameBytesMax) return undefined;
+		if (length === 0) return position <= packet.length ? position : undefined;
 	}
 }
 
 /** Returns the name with its longest known suffix replaced by a pointer. */
-function compressed(name: Buffer, offsets: ReadonlyMap<string, number>): Buffer {
-	for (let at = 0; name[at] !== 0; at += 1 + (name[at] ?? 0)) {
-		const offset = offsets.get(name.toString("latin1", at));
+function compressName(name: Buffer, offsets: ReadonlyMap<string, number>): Buffer {
+	for (let position = 0; name[position] !== 0; position += 1 + (name[position] ?? 0)) {
+		const offset = offsets.get(name.toString("latin1", position));
 		if (offset === undefined) continue;
 		const pointer = Buffer.alloc(2);
 		pointer.writeUInt16BE(0xc000 | offset, 0);
-		return Buffer.concat([name.subarray(0, at), pointer]);
+		return Buffer.concat([name.subarray(0, position), pointer]);
 	}
 	return name;
 }
@@ -99,9 +99,9 @@ function compressed(name: Buffer, offsets: ReadonlyMap<string, number>): Buffer 
  * recorded.
  */
 function recordOffsets(name: Buffer, start: number, offsets: Map<string, number>): void {
-	for (let at = 0; name[at] !== 0; at += 1 + (name[at] ?? 0)) {
-		const suffix = name.toString("latin1", at);
+	for (let position = 0; name[position] !== 0; position += 1 + (name[position] ?? 0)) {
+		const suffix = name.toString("latin1", position);
 		if (offsets.has(suffix)) return;
-		if (start + at <= pointerMax) offsets.set(suffix, start + at);
+		if (start + position <= pointerMax) offsets.set(suffix, start + position);
 	}
 }

@@ -40,17 +40,17 @@ export function decodeAddresses(reply: Buffer): readonly Answer[] | undefined {
  * it is malformed.
  */
 function simplifyRecord(packet: Buffer, start: number): number | undefined {
-	const fixed = skipName(packet, start);
-	if (fixed === undefined || fixed + recordFixedBytes > packet.length) return undefined;
+	const fixedStart = skipName(packet, start);
+	if (fixedStart === undefined || fixedStart + recordFixedBytes > packet.length) return undefined;
 
-	const type = packet.readUInt16BE(fixed);
-	const content = fixed + recordFixedBytes;
-	const end = content + packet.readUInt16BE(content - 2);
+	const type = packet.readUInt16BE(fixedStart);
+	const dataStart = fixedStart + recordFixedBytes;
+	const end = dataStart + packet.readUInt16BE(dataStart - 2);
 	if (end > packet.length) return undefined;
 
-	if (type === recordType.CNAME) return skipName(packet, content) === end ? end : undefined;
+	if (type === recordType.CNAME) return skipName(packet, dataStart) === end ? end : undefined;
 	const size = addressBytes[type];
-	if (size !== undefined) return content + size === end ? end : undefined;
-	packet.writeUInt16BE(nullType, fixed);
+	if (size !== undefined) return dataStart + size === end ? end : undefined;
+	packet.writeUInt16BE(nullType, fixedStart);
 	return end;
 }

@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
-import { Drawer, drawAll, drawWeighted } from "./draw.ts";
+import { NumberDrawer, drawAll, drawWeighted } from "./draw.ts";
 
 describe("drawing", () => {
 	it("draws the same first items as a full draw, and starts over for every draw", () => {
 		fc.assert(
 			fc.property(fc.nat(), fc.integer({ min: 1, max: 40 }), fc.integer({ min: 1, max: 40 }), (seed, count, wanted) => {
-				const drawer = new Drawer(count);
+				const drawer = new NumberDrawer(count);
 				const numbers = Array.from({ length: count }, (_, at) => at);
 				for (const each of [seed, seed + 1]) {
 					const drawn: number[] = [];

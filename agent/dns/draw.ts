@@ -29,7 +29,7 @@ export function drawWeighted<Item>(items: readonly Item[], weightOf: (item: Item
 }
 
 /** Draws distinct random numbers below `count`. The cost depends only on how many are drawn. */
-export class Drawer {
+export class NumberDrawer {
 	readonly #numbers: Int32Array;
 	readonly #swapped: Int32Array;
 

@@ -35,18 +35,18 @@ const kindLabels = { node: Buffer.from("\x04node", "latin1"), addr: Buffer.from(
 /** One buffer is enough, because only one message is written at a time. */
 const scratch = Buffer.alloc(messageBytesMax);
 /** Numbers the calls of `chooseRecords`, so that `chosenIn` never has to be cleared. */
-let draws = 0;
+let drawNumber = 0;
 
 /** Chooses up to `countMax` distinct records at random, and returns them in the order in which to send them. */
 export function chooseRecords(prepared: PreparedAnswers, countMax: number, random: Random): readonly PreparedRecord[] {
 	const chosen: PreparedRecord[] = [];
 	const { chosenIn, recordOf, records } = prepared;
-	draws = (draws + 1) >>> 0;
+	drawNumber = (drawNumber + 1) >>> 0;
 
 	prepared.drawer.draw(random, (instance) => {
 		const index = recordOf[instance] as number;
-		if (index >= 0 && chosenIn[index] !== draws) {
-			chosenIn[index] = draws;
+		if (index >= 0 && chosenIn[index] !== drawNumber) {
+			chosenIn[index] = drawNumber;
 			chosen.push(records[index] as PreparedRecord);
 		}
 		return chosen.length >= countMax;
@@ -56,7 +56,7 @@ export function chooseRecords(prepared: PreparedAnswers, countMax: number, rando
 }
 
 /** Returns the answer's uncompressed length, which is an upper bound on the length that `writeAnswer` produces. */
-export function plainAnswerBytes(
+export function uncompressedAnswerBytes(
 	{ wire, udpSizeBytes }: FastQuestion,
 	chosen: readonly PreparedRecord[],
 	additional: Additional,
@@ -83,18 +83,18 @@ export function countFitting(
 	chosen: readonly PreparedRecord[],
 	bytesMax: number,
 ): number | undefined {
-	const seen = new Set<number>();
-	const pointable = new Set<boolean>();
+	const seenTargets = new Set<number>();
+	const pointableKinds = new Set<boolean>();
 	let answersEnd = headerBytes + question.wire.length;
 	let additionalBytes = 0;
 	let count = 0;
 
 	for (const { bytes, srv } of chosen) {
-		if (srv !== undefined && !seen.has(srv.target)) {
-			seen.add(srv.target);
+		if (srv !== undefined && !seenTargets.has(srv.target)) {
+			seenTargets.add(srv.target);
 			const canPoint = answersEnd + beforeTargetBytes + srv.label.length <= pointerMax;
-			if (canPoint) pointable.add(srv.isNode);
-			else if (!pointable.has(srv.isNode)) return undefined;
+			if (canPoint) pointableKinds.add(srv.isNode);
+			else if (!pointableKinds.has(srv.isNode)) return undefined;
 			additionalBytes += srv.address.length + pointerBytes + (canPoint ? 0 : srv.label.length);
 		}
 
@@ -107,7 +107,7 @@ export function countFitting(
 }
 
 /** Offsets of names in the message that is being written. */
-interface Known {
+interface NameOffsets {
 	readonly targets: Map<number, number>;
 	readonly nodes: Map<number, number>;
 	/** Offset of `node.<datacenter>.<domain>`; 0 until it has been written. */
@@ -145,7 +145,7 @@ class AnswerWriter {
 	at: number;
 	additionalCount = 0;
 	/** Created for the first SRV record. */
-	#known: Known | undefined;
+	#offsets: NameOffsets | undefined;
 	readonly #datacenterOffset: number;
 
 	constructor(at: number, datacenterOffset: number) {
@@ -155,26 +155,26 @@ class AnswerWriter {
 
 	answer({ bytes, srv }: PreparedRecord): boolean {
 		if (this.at + bytes.length > messageBytesMax) return false;
-		if (srv !== undefined) this.#recordTarget(srv, this.at + beforeTargetBytes);
+		if (srv !== undefined) this.#rememberTarget(srv, this.at + beforeTargetBytes);
 		this.#append(bytes);
 		return true;
 	}
 
 	additional(chosen: readonly PreparedRecord[], which: Additional): boolean {
 		const written = which === "matching" ? new Set<number>() : undefined;
-		const known = this.#names();
+		const offsets = this.#nameOffsets();
 
 		for (const { srv } of chosen) {
 			if (srv === undefined || written?.has(srv.target) === true) continue;
 			written?.add(srv.target);
 			const kind = srv.isNode ? "node" : "addr";
-			if (!this.#record(known.targets, srv.target, srv.label, kind, srv.address)) return false;
+			if (!this.#writeAdditional(offsets.targets, srv.target, srv.label, kind, srv.address)) return false;
 			if (which === "matching") continue;
 
 			for (const text of srv.texts) {
 				const fits = srv.isNode
-					? this.#record(known.targets, srv.target, srv.label, "node", text)
-					: this.#record(known.nodes, srv.node, srv.nodeLabel, "node", text);
+					? this.#writeAdditional(offsets.targets, srv.target, srv.label, "node", text)
+					: this.#writeAdditional(offsets.nodes, srv.node, srv.nodeLabel, "node", text);
 				if (!fits) return false;
 			}
 		}
@@ -192,30 +192,30 @@ class AnswerWriter {
 		return true;
 	}
 
-	#names(): Known {
-		this.#known ??= { targets: new Map(), nodes: new Map(), node: 0, addr: 0, datacenter: this.#datacenterOffset };
-		return this.#known;
+	#nameOffsets(): NameOffsets {
+		this.#offsets ??= { targets: new Map(), nodes: new Map(), node: 0, addr: 0, datacenter: this.#datacenterOffset };
+		return this.#offsets;
 	}
 
 	/**
 	 * Remembers the offsets of a target and its suffixes, if they fit into the 14 bits of a pointer, so that later names
 	 * can point to them. The target itself is written in full (RFC 2782).
 	 */
-	#recordTarget({ target, isNode, label }: PreparedTarget, start: number): void {
-		const known = this.#names();
-		if (start <= pointerMax && !known.targets.has(target)) known.targets.set(target, start);
+	#rememberTarget({ target, isNode, label }: PreparedTarget, start: number): void {
+		const offsets = this.#nameOffsets();
+		if (start <= pointerMax && !offsets.targets.has(target)) offsets.targets.set(target, start);
 
 		const kindStart = start + label.length;
 		const kind = isNode ? "node" : "addr";
-		if (known[kind] === 0 && kindStart <= pointerMax) known[kind] = kindStart;
+		if (offsets[kind] === 0 && kindStart <= pointerMax) offsets[kind] = kindStart;
 
 		const datacenterStart = kindStart + kindLabels[kind].length;
-		if (known.datacenter === 0 && datacenterStart <= pointerMax) known.datacenter = datacenterStart;
+		if (offsets.datacenter === 0 && datacenterStart <= pointerMax) offsets.datacenter = datacenterStart;
 	}
 
-	#record(
+	#writeAdditional(
 		table: Map<number, number>,
-		number: number,
+		nameNumber: number,
 		label: Buffer,
 		kind: keyof typeof kindLabels,
 		rest: Buffer,
@@ -223,19 +223,19 @@ class AnswerWriter {
 		const kindLabel = kindLabels[kind];
 		if (this.at + label.length + kindLabel.length + pointerBytes + rest.length > messageBytesMax) return false;
 
-		const known = this.#names();
-		const offset = table.get(number);
+		const offsets = this.#nameOffsets();
+		const offset = table.get(nameNumber);
 		if (offset !== undefined) {
-			this.#pointer(offset);
+			this.#writePointer(offset);
 		} else {
-			if (this.at <= pointerMax) table.set(number, this.at);
+			if (this.at <= pointerMax) table.set(nameNumber, this.at);
 			this.#append(label);
-			if (known[kind] !== 0) {
-				this.#pointer(known[kind]);
+			if (offsets[kind] !== 0) {
+				this.#writePointer(offsets[kind]);
 			} else {
-				if (this.at <= pointerMax) known[kind] = this.at;
+				if (this.at <= pointerMax) offsets[kind] = this.at;
 				this.#append(kindLabel);
-				this.#pointer(known.datacenter);
+				this.#writePointer(offsets.datacenter);
 			}
 		}
 
@@ -249,7 +249,7 @@ class AnswerWriter {
 		this.at += bytes.length;
 	}
 
-	#pointer(offset: number): void {
+	#writePointer(offset: number): void {
 		scratch.writeUInt16BE(0xc000 | offset, this.at);
 		this.at += pointerBytes;
 	}

@@ -122,9 +122,9 @@ describe("the fast path", () => {
 		let options = defaultDnsConfig;
 		catalog.node("n1", "10.0.0.1");
 		catalog.service("n1", { service: "web", port: 80 });
-		const parts = partsOf(catalog, () => options, 1);
+		const parts = createDependencies(catalog, () => options, 1);
 		const fast = createFastPath(parts);
-		const packet = packetOf({ name: "web.service.consul", type: 1, transport: "udp", edns: undefined, flags: 0 });
+		const packet = encodeQuestion({ name: "web.service.consul", type: 1, transport: "udp", edns: undefined, flags: 0 });
 		expect(fast(packet, "udp")).toBeUndefined();
 		const address = () => fast(packet, "udp")?.subarray(-4).join(".");
 		expect(address()).toBe("10.0.0.1");
@@ -141,10 +141,10 @@ describe("the fast path", () => {
 		const catalog = createTestCatalog();
 		catalog.node("n1", "10.0.0.1");
 		catalog.service("n1", { service: "web", port: 80 });
-		const parts = partsOf(catalog, () => defaultDnsConfig, 1);
+		const parts = createDependencies(catalog, () => defaultDnsConfig, 1);
 		const consumers = new ConsumerLog(parts.clock, "n1");
 		const fast = createFastPath({ ...parts, consumers });
-		const packet = packetOf({ name: "Web.service.consul", type: 1, transport: "udp", edns: undefined, flags: 0 });
+		const packet = encodeQuestion({ name: "Web.service.consul", type: 1, transport: "udp", edns: undefined, flags: 0 });
 		const askAll = () => {
 			for (const client of ["10.0.0.7", "10.0.0.8", "10.0.0.7", "10.0.0.7"]) fast(packet, "udp", client);
 		};
@@ -170,20 +170,20 @@ describe("the fast path", () => {
 });
 
 function bothAnswers(given: Case) {
-	const catalog = catalogOf(given);
+	const catalog = buildCatalog(given);
 	const options = { ...defaultDnsConfig, ...given.options };
-	const packet = packetOf(given.question);
-	const fast = createFastPath(partsOf(catalog, () => options, given.seed));
+	const packet = encodeQuestion(given.question);
+	const fast = createFastPath(createDependencies(catalog, () => options, given.seed));
 	// The answer is prepared when the question is repeated.
 	expect(fast(packet, given.question.transport)).toBeUndefined();
-	const general = createGeneralResponder(partsOf(catalog, () => options, given.seed));
+	const general = createGeneralResponder(createDependencies(catalog, () => options, given.seed));
 	return {
 		fast: fast(packet, given.question.transport),
 		general: general(packet, given.question.transport),
 	};
 }
 
-function partsOf(catalog: TestCatalog, options: () => DnsConfig, seed: number) {
+function createDependencies(catalog: TestCatalog, options: () => DnsConfig, seed: number) {
 	return {
 		endpoints: catalog.endpoints,
 		options,
@@ -194,7 +194,7 @@ function partsOf(catalog: TestCatalog, options: () => DnsConfig, seed: number) {
 	};
 }
 
-function catalogOf({ seed, nodes, instances, withAddress, withMeta, longNames }: Case): TestCatalog {
+function buildCatalog({ seed, nodes, instances, withAddress, withMeta, longNames }: Case): TestCatalog {
 	const random = fakeRandom(seed);
 	const upTo = (count: number) => Math.floor(random.next() * count);
 	const catalog = createTestCatalog();
@@ -219,7 +219,7 @@ function catalogOf({ seed, nodes, instances, withAddress, withMeta, longNames }:
 	return catalog;
 }
 
-function packetOf({ name, type, edns, flags }: Question): Buffer {
+function encodeQuestion({ name, type, edns, flags }: Question): Buffer {
 	const header = Buffer.alloc(12);
 	header.writeUInt16BE(0xbeef, 0);
 	header.writeUInt16BE(flags, 2);

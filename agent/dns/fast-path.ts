@@ -8,16 +8,16 @@ import {
 	chooseRecords,
 	countFitting,
 	type FastQuestion,
-	plainAnswerBytes,
+	uncompressedAnswerBytes,
 	writeAnswer,
 } from "./fast-answer.ts";
 import { headerBytes } from "./message.ts";
-import { parseName, zoneNameOf } from "./name.ts";
+import { parseName, matchZone } from "./name.ts";
 import { type PreparedAnswers, prepareAnswers } from "./prepared-answers.ts";
 import { recordType } from "./records.ts";
 import type { Transport } from "./recursor.ts";
 import type { ResponderDependencies } from "./responder-dependencies.ts";
-import { answersMaxOf, sizeLimitsOf, stepwiseBytesMax, udpAnswersMax } from "./truncate.ts";
+import { answersMaxFor, sizeLimitsFor, stepwiseBytesMax, udpAnswersMax } from "./truncate.ts";
 
 /**
  * Answers A, AAAA and SRV questions for services without decoding them. The second time a question arrives, its records
@@ -66,7 +66,7 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 	const plans = new BoundedMap<string, Plan>({ entriesMax: plansMax, weightMax: recordsMax });
 
 	// Returns the cached plan for a question. On a cache miss, stores a new plan and returns undefined.
-	function planOf(packet: Buffer, { type, end }: ParsedQuestion, options: DnsConfig): Plan | undefined {
+	function findPlan(packet: Buffer, { type, end }: ParsedQuestion, options: DnsConfig): Plan | undefined {
 		const token = deps.token?.() ?? "";
 		const cached = plans.peek(packet.toString("latin1", headerBytes, end));
 		if (cached !== undefined && cached.options === options && cached.token === token) return cached;
@@ -80,7 +80,7 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 		return undefined;
 	}
 
-	function preparedOf(plan: Plan, instances: readonly InstanceRecord[]): PreparedAnswers | undefined {
+	function preparedAnswersFor(plan: Plan, instances: readonly InstanceRecord[]): PreparedAnswers | undefined {
 		if (plan.instances === instances) return plan.prepared;
 
 		const { onlyPassing } = plan.options;
@@ -97,7 +97,7 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 	/**
 	 * Records that a client uses a service. After the client's first question in a period, this costs only a set lookup.
 	 */
-	function record(plan: Plan, client: string, log: ConsumerLog): void {
+	function recordConsumer(plan: Plan, client: string, log: ConsumerLog): void {
 		if (period !== log.period) beginPeriod(log.period);
 
 		if (client === plan.latestClient) return;
@@ -106,7 +106,7 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 
 		if (clients.has(client) || log.period.left <= 0) return;
 		clients.add(client);
-		log.lookedUp({ Kind: "service", Name: plan.service }, plan.context.owner.toLowerCase(), client);
+		log.recordLookup({ Kind: "service", Name: plan.service }, plan.context.owner.toLowerCase(), client);
 	}
 
 	/**
@@ -126,15 +126,15 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 		if (parsed === undefined) return undefined;
 
 		const options = deps.options();
-		const plan = planOf(packet, parsed, options);
+		const plan = findPlan(packet, parsed, options);
 		if (plan === undefined) return undefined;
 
 		const found = deps.endpoints.health.serviceNow?.(plan.service, plan.read);
 		if (found === undefined) return undefined;
-		const prepared = preparedOf(plan, found.value);
+		const prepared = preparedAnswersFor(plan, found.value);
 		if (prepared === undefined) return undefined;
 
-		if (consumers !== undefined && client !== undefined) record(plan, client, consumers);
+		if (consumers !== undefined && client !== undefined) recordConsumer(plan, client, consumers);
 
 		const question: FastQuestion = {
 			id: parsed.id,
@@ -143,34 +143,34 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 			datacenterOffset: plan.datacenterOffset,
 			udpSizeBytes: parsed.udpSizeBytes,
 		};
-		return fittedAnswer(question, plan, prepared, transport);
+		return writeFittedAnswer(question, plan, prepared, transport);
 	};
 
 	// Chooses the records and writes as many as fit, within the same limits as `fitResponse` in `truncate.ts`.
-	function fittedAnswer(
+	function writeFittedAnswer(
 		question: FastQuestion,
 		{ options, context }: Plan,
 		prepared: PreparedAnswers,
 		transport: Transport,
 	): Buffer | undefined {
 		const isSrv = context.type === recordType.SRV;
-		const limits = sizeLimitsOf(transport, question.udpSizeBytes);
+		const limits = sizeLimitsFor(transport, question.udpSizeBytes);
 		const limit = !isSrv && options.aRecordLimit > 0 ? options.aRecordLimit : Number.POSITIVE_INFINITY;
 		const total = Math.min(prepared.records.length, limit);
 
 		const write = (chosen: ReturnType<typeof chooseRecords>, additional: Additional) => {
-			const cut = chosen.length < total && options.enableTruncate;
-			return writeAnswer(cut ? { ...question, flags: question.flags | flagTruncated } : question, chosen, additional);
+			const isTruncated = chosen.length < total && options.enableTruncate;
+			return writeAnswer(isTruncated ? { ...question, flags: question.flags | flagTruncated } : question, chosen, additional);
 		};
 
 		if (limits.isPlain && total > udpAnswersMax(options.udpAnswerLimit)) {
 			const countMax = udpAnswersMax(options.udpAnswerLimit);
 			if (countMax === 0) return undefined;
 			const chosen = chooseRecords(prepared, countMax, deps.random);
-			return plainAnswerBytes(question, chosen, "matching") <= limits.plainMax ? write(chosen, "matching") : undefined;
+			return uncompressedAnswerBytes(question, chosen, "matching") <= limits.plainMax ? write(chosen, "matching") : undefined;
 		}
 
-		const countMax = answersMaxOf(transport, isSrv);
+		const countMax = answersMaxFor(transport, isSrv);
 		// Before truncation, the size of an answer includes the additional records of answers that were not chosen. So
 		// continue only if the answer is certain to be truncated.
 		if (isSrv && total > countMax && total * smallestAdditionalBytes <= limits.searchMax) return undefined;
@@ -182,8 +182,8 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 
 		const fitting = countFitting(question, chosen, limits.plainMax);
 		if (fitting === undefined) return undefined;
-		const isFar = bytes - limits.searchMax > stepwiseBytesMax;
-		return write(chosen.slice(0, isFar ? fitting : Math.min(fitting, chosen.length - 1)), "matching");
+		const isFarOverLimit = bytes - limits.searchMax > stepwiseBytesMax;
+		return write(chosen.slice(0, isFarOverLimit ? fitting : Math.min(fitting, chosen.length - 1)), "matching");
 	}
 }
 
@@ -192,9 +192,9 @@ const flagAuthoritative = 0x0400;
 const flagTruncated = 0x0200;
 const flagRecursionAvailable = 0x0080;
 /** The RD and CD flags, which the answer copies from the question. */
-const flagsRepeated = 0x0110;
+const echoedFlags = 0x0110;
 /** The response bit and the opcode, which are 0 in an ordinary question. */
-const flagsOfOthers = 0xf800;
+const nonQueryFlags = 0xf800;
 /** Size of an OPT record without options: root name, type, class, TTL, length of options. */
 const bareOptBytes = 11;
 /** Size of the smallest additional record: a pointer as owner, fixed fields, an IPv4 address. */
@@ -208,7 +208,7 @@ function parse(packet: Buffer): ParsedQuestion | undefined {
 	const length = packet.length;
 	if (length < headerBytes + 5) return undefined;
 	const flags = packet.readUInt16BE(2);
-	if ((flags & flagsOfOthers) !== 0) return undefined;
+	if ((flags & nonQueryFlags) !== 0) return undefined;
 	// Require one question, empty answer and authority sections, and at most one additional record.
 	if (packet.readUInt32BE(4) !== 0x10000 || packet[8] !== 0 || packet[9] !== 0 || packet[10] !== 0) return undefined;
 
@@ -222,12 +222,12 @@ function parse(packet: Buffer): ParsedQuestion | undefined {
 	const type = packet.readUInt16BE(at + 1);
 	if (type !== recordType.A && type !== recordType.AAAA && type !== recordType.SRV) return undefined;
 
-	const udpSizeBytes = packet[11] === 0 ? undefined : bareOpt(packet, end);
+	const udpSizeBytes = packet[11] === 0 ? undefined : readBareOptSize(packet, end);
 	if (length !== end + (packet[11] === 0 ? 0 : bareOptBytes) || udpSizeBytes === null) return undefined;
 
 	return {
 		id: packet.readUInt16BE(0),
-		flags: flagResponse | flagAuthoritative | (flags & flagsRepeated),
+		flags: flagResponse | flagAuthoritative | (flags & echoedFlags),
 		type,
 		end,
 		udpSizeBytes,
@@ -235,7 +235,7 @@ function parse(packet: Buffer): ParsedQuestion | undefined {
 }
 
 /** Returns the UDP size in an OPT record without options; null for any other record. */
-function bareOpt(packet: Buffer, start: number): number | null {
+function readBareOptSize(packet: Buffer, start: number): number | null {
 	const isOpt =
 		packet[11] === 1 &&
 		packet.length === start + bareOptBytes &&
@@ -268,7 +268,7 @@ function makePlan(
 	const name = labels.join(".");
 	if (!plainName.test(name) || labels.some((label) => label.includes("."))) return undefined;
 
-	const zone = zoneNameOf(name, [options.domain, options.altDomain]);
+	const zone = matchZone(name, [options.domain, options.altDomain]);
 	if (zone === undefined) return undefined;
 	const query = parseName(zone.labels, type);
 	if (query.kind !== "service" || query.service === "") return undefined;

@@ -19,18 +19,18 @@ export interface Guard {
 /** Wraps a responder with an optional per-client rate limit (`client_rate_limit`) and an optional query log. */
 export function createGuard(
 	respond: Responder,
-	parts: { readonly options: () => DnsConfig; readonly clock: Clock; readonly logger: Logger },
+	deps: { readonly options: () => DnsConfig; readonly clock: Clock; readonly logger: Logger },
 ): Guard {
-	const rates = new ClientRates(parts.clock);
+	const rates = new ClientRates(deps.clock);
 	let dropped = 0;
 
-	async function logged(packet: Buffer, transport: Transport, client: string): Promise<Buffer | undefined> {
-		const startMs = parts.clock.monotonicMs();
+	async function respondAndLog(packet: Buffer, transport: Transport, client: string): Promise<Buffer | undefined> {
+		const startMs = deps.clock.monotonicMs();
 		const reply = await respond(packet, transport, client);
 
 		const decoded = decodeQuery(packet);
 		const question = decoded.kind === "query" ? decoded.query.question : undefined;
-		parts.logger.info("query", {
+		deps.logger.info("query", {
 			name: question?.name ?? "",
 			type: typeName(question?.type ?? 0),
 			client,
@@ -38,7 +38,7 @@ export function createGuard(
 			...(reply === undefined || reply.length < headerBytes
 				? { reply: "none" }
 				: { reply: codeName(reply.readUInt16BE(2) & 0xf), answers: reply.readUInt16BE(6), sizeBytes: reply.length }),
-			latencyMs: Math.round((parts.clock.monotonicMs() - startMs) * 1000) / 1000,
+			latencyMs: Math.round((deps.clock.monotonicMs() - startMs) * 1000) / 1000,
 		});
 
 		return reply;
@@ -47,12 +47,12 @@ export function createGuard(
 	return {
 		droppedCount: () => dropped,
 		respond(packet, transport, client) {
-			const { clientRateLimit, logQueries } = parts.options();
+			const { clientRateLimit, logQueries } = deps.options();
 			if (clientRateLimit > 0 && !rates.allows(client, clientRateLimit)) {
 				dropped++;
 				return undefined;
 			}
-			return logQueries ? logged(packet, transport, client) : respond(packet, transport, client);
+			return logQueries ? respondAndLog(packet, transport, client) : respond(packet, transport, client);
 		},
 	};
 }

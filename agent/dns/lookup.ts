@@ -17,12 +17,12 @@ import {
 	serviceSrvAnswers,
 	serviceTtlSeconds,
 	ttlSeconds,
-	weightOf,
+	instanceWeight,
 } from "./answers.ts";
 import { drawAll, drawWeighted } from "./draw.ts";
 import type { ReportLeftOut } from "./left-out.ts";
-import { type NameQuery, parseName, type ZoneName, zoneNameOf } from "./name.ts";
-import { otherServiceNames, type ServiceReading, unicodeName } from "./other-readings.ts";
+import { type NameQuery, parseName, type ZoneName, matchZone } from "./name.ts";
+import { otherServiceNames, type ServiceCandidate, unicodeName } from "./other-readings.ts";
 import type { PreparedQueries } from "./prepared-queries.ts";
 import { type DnsRecord, isEncodableName, recordType } from "./records.ts";
 
@@ -85,7 +85,7 @@ export async function lookUp(
 	depth: number = aliasDepthMax,
 ): Promise<Outcome> {
 	try {
-		return await outcomeOf(name, zone, type, context, depth);
+		return await lookUpByKind(name, zone, type, context, depth);
 	} catch (error) {
 		const code = errorCode(error);
 		const reason = errorMessage(error);
@@ -93,7 +93,7 @@ export async function lookUp(
 	}
 }
 
-function outcomeOf(
+function lookUpByKind(
 	name: string,
 	zone: ZoneName,
 	type: number,
@@ -134,26 +134,26 @@ async function lookUpService(
 	if (query.service === "") return outcome("failed", { reason: "the service's name is empty" });
 
 	const instances = value.filter((instance) => isServed(instance, options.onlyPassing));
-	const isStale = isOld(knownLeader, options);
-	const ttl = ttlOf(serviceTtlSeconds(service, options.serviceTtlMs), isStale);
+	const isStale = isStaleResult(knownLeader, options);
+	const ttl = effectiveTtl(serviceTtlSeconds(service, options.serviceTtlMs), isStale);
 
 	const weighted = options.weightedAnswers && partial.type !== recordType.SRV;
-	const shuffled = weighted ? drawWeighted(instances, weightOf, context.random) : drawAll(instances, context.random);
-	const found = await instanceOutcome(shuffled, { ...partial, ttlSeconds: ttl }, context, depth);
+	const shuffled = weighted ? drawWeighted(instances, instanceWeight, context.random) : drawAll(instances, context.random);
+	const found = await answerWithInstances(shuffled, { ...partial, ttlSeconds: ttl }, context, depth);
 
-	if (value.length > 0 && isOwn(query, context)) context.onUse({ Kind: "service", Name: service });
+	if (value.length > 0 && isLocalDatacenter(query, context)) context.onUse({ Kind: "service", Name: service });
 	return { ...found, isStale };
 }
 
 /** Returns whether the query refers to this datacenter. */
-function isOwn(query: { readonly datacenter: string }, { datacenter }: LookupContext): boolean {
+function isLocalDatacenter(query: { readonly datacenter: string }, { datacenter }: LookupContext): boolean {
 	return query.datacenter === "" || query.datacenter === datacenter;
 }
 
 /** Returns a copy of the instance that uses the named port, or an empty list if the instance has no such port. */
-function atPort(instance: InstanceRecord, name: string): readonly InstanceRecord[] {
+function withNamedPort(instance: InstanceRecord, name: string): readonly InstanceRecord[] {
 	const { service } = instance;
-	const port = service.ports?.find((one) => one.name.toLowerCase() === name)?.port;
+	const port = service.ports?.find((each) => each.name.toLowerCase() === name)?.port;
 	if (port === undefined) return [];
 
 	const tagged = Object.entries(service.taggedAddresses ?? {});
@@ -173,10 +173,10 @@ async function findService(
 	context: LookupContext,
 ) {
 	const read = readOptions(query.datacenter, context);
-	const find = async ({ service, tag, portName }: ServiceReading) => {
-		const answer = await context.endpoints.health.service(service, { ...read, ...(tag === "" ? {} : { tags: [tag] }) });
-		const value = portName === undefined ? answer.value : answer.value.flatMap((one) => atPort(one, portName));
-		return { ...answer, value, service };
+	const find = async ({ service, tag, portName }: ServiceCandidate) => {
+		const result = await context.endpoints.health.service(service, { ...read, ...(tag === "" ? {} : { tags: [tag] }) });
+		const value = portName === undefined ? result.value : result.value.flatMap((each) => withNamedPort(each, portName));
+		return { ...result, value, service };
 	};
 
 	const usual = await find(query);
@@ -205,7 +205,7 @@ async function runQuery(
 	const { datacenter } = result;
 	const wan = context.options.translateWanAddrs && datacenter !== context.datacenter;
 
-	const found = await instanceOutcome(
+	const found = await answerWithInstances(
 		result.instances,
 		{ ...partial, datacenter, wan, ttlSeconds: ttl },
 		context,
@@ -217,15 +217,15 @@ async function runQuery(
 /** Maximum TTL of a stale answer. Clients then retry soon, and see changes within a second of the end of the outage. */
 const staleTtlSecondsMax = 1;
 
-function isOld(knownLeader: boolean, { staleIfErrorMs }: DnsConfig): boolean {
+function isStaleResult(knownLeader: boolean, { staleIfErrorMs }: DnsConfig): boolean {
 	return staleIfErrorMs > 0 && !knownLeader;
 }
 
-function ttlOf(ttl: number, isStale: boolean): number {
+function effectiveTtl(ttl: number, isStale: boolean): number {
 	return isStale ? Math.min(ttl, staleTtlSecondsMax) : ttl;
 }
 
-async function instanceOutcome(
+async function answerWithInstances(
 	instances: readonly InstanceRecord[],
 	context: AnswerContext,
 	lookup: LookupContext,
@@ -233,9 +233,9 @@ async function instanceOutcome(
 ): Promise<Outcome> {
 	if (instances.length === 0) return outcome("no-name", { reason: "no instance is healthy" });
 	const followed = await followNames(namesToFollow(instances, context), lookup, depth);
-	const make = context.type === recordType.SRV ? serviceSrvAnswers : serviceAddressAnswers;
-	const made = make(instances, context, followed);
-	return outcome(made.answers.length === 0 ? "no-data" : "found", made);
+	const buildAnswers = context.type === recordType.SRV ? serviceSrvAnswers : serviceAddressAnswers;
+	const built = buildAnswers(instances, context, followed);
+	return outcome(built.answers.length === 0 ? "no-data" : "found", built);
 }
 
 /** Question types for which the node is looked up. Others get an empty answer, even for a node that does not exist. */
@@ -255,13 +255,13 @@ async function lookUpNode(
 	const { value, knownLeader } = other === undefined ? usual : await lookup.endpoints.catalog.node(other, read);
 	if (value === undefined) return outcome("no-name", { reason: `node "${query.node}" does not exist` });
 
-	if (isOwn(query, lookup)) lookup.onUse({ Kind: "node", Name: value.node.node });
-	const isStale = isOld(knownLeader, lookup.options);
-	const aged = { ...context, ttlSeconds: ttlOf(context.ttlSeconds, isStale) };
-	return { ...outcome("found", await answersOfNode(value.node, aged, lookup, depth)), isStale };
+	if (isLocalDatacenter(query, lookup)) lookup.onUse({ Kind: "node", Name: value.node.node });
+	const isStale = isStaleResult(knownLeader, lookup.options);
+	const contextWithTtl = { ...context, ttlSeconds: effectiveTtl(context.ttlSeconds, isStale) };
+	return { ...outcome("found", await answerWithNode(value.node, contextWithTtl, lookup, depth)), isStale };
 }
 
-async function answersOfNode(node: NodeRecord, context: AnswerContext, lookup: LookupContext, depth: number) {
+async function answerWithNode(node: NodeRecord, context: AnswerContext, lookup: LookupContext, depth: number) {
 	const name = nodeNameToFollow(node, context);
 	const alias = name === undefined ? [] : await followName(name, lookup, depth);
 	return nodeAnswers(node, context, alias);
@@ -282,9 +282,9 @@ export async function lookUpNameservers(zone: ZoneName, context: LookupContext):
 
 	const glue = await Promise.all(
 		servers.map(({ node, name }) => {
-			const asked = answerContext(name, zone, recordType.ANY, { datacenter: "" }, context);
+			const glueContext = answerContext(name, zone, recordType.ANY, { datacenter: "" }, context);
 			// Drop the metadata, because the additional section of an NS answer contains only addresses.
-			return answersOfNode({ ...node, meta: null }, asked, context, aliasDepthMax);
+			return answerWithNode({ ...node, meta: null }, glueContext, context, aliasDepthMax);
 		}),
 	);
 
@@ -315,7 +315,7 @@ export async function lookUpReverse(address: string, context: LookupContext): Pr
 	const instance = instances?.value
 		.filter(({ service }) => addressKey(service.address) === address)
 		.reduce<InstanceRecord | undefined>(
-			(first, each) => (first !== undefined && order(first) <= order(each) ? first : each),
+			(first, each) => (first !== undefined && sortKey(first) <= sortKey(each) ? first : each),
 			undefined,
 		);
 
@@ -327,7 +327,7 @@ export async function lookUpReverse(address: string, context: LookupContext): Pr
  * Returns the key that orders instances by node, then service ID. If several services share an address, Consul answers
  * with the first.
  */
-function order({ service }: InstanceRecord): string {
+function sortKey({ service }: InstanceRecord): string {
 	return `${service.node.toLowerCase()}\0${service.id.toLowerCase()}`;
 }
 
@@ -359,7 +359,7 @@ async function followNames(names: readonly string[], context: LookupContext, dep
  * resolved by the recursors.
  */
 async function followName(name: string, context: LookupContext, depth: number): Promise<readonly DnsRecord[]> {
-	const zone = zoneNameOf(name, context.domains);
+	const zone = matchZone(name, context.domains);
 	if (zone === undefined) return context.resolveOutside(name);
 	if (depth < 1) return [];
 	return (await lookUp(name, zone, recordType.ANY, context, depth - 1)).answers;

@@ -33,12 +33,12 @@ function recordedPackets(): readonly Buffer[] {
 	const found = new Map<string, Buffer>();
 	for (const file of readdirSync(scenarios)) {
 		const { steps } = JSON.parse(readFileSync(`${scenarios}/${file}`, "utf8")) as { steps: { q?: RecordedQuestion }[] };
-		for (const { q } of steps) if (q !== undefined) found.set(JSON.stringify(q), packetOf(q));
+		for (const { q } of steps) if (q !== undefined) found.set(JSON.stringify(q), encodeQuestion(q));
 	}
 	return [...found.values()];
 }
 
-function packetOf({ name, type = "A", edns }: RecordedQuestion): Buffer {
+function encodeQuestion({ name, type = "A", edns }: RecordedQuestion): Buffer {
 	const header = Buffer.from([0, 0, 1, 0, 0, 1, 0, 0, 0, 0, 0, edns === undefined ? 0 : 1]);
 	const labels = name.split(".").filter((label) => label !== "" && label.length < 64);
 	const wire = labels.flatMap((label) => [Buffer.from([Buffer.byteLength(label)]), Buffer.from(label)]);

@@ -5,7 +5,7 @@ import {
 	decodeQuery,
 	encodedBytes,
 	encodeResponse,
-	plainBytes,
+	uncompressedBytes,
 	type QueryMessage,
 	type ResponseMessage,
 } from "./message.ts";
@@ -194,7 +194,7 @@ describe("encodeResponse", () => {
 				expect(seen.answers?.map((answer) => answer.name)).toEqual(answers.map(({ owner }) => owner));
 				expect(short.length).toBeLessThanOrEqual(plain.length);
 				expect(encodedBytes(message, true)).toBe(short.length);
-				expect(plainBytes(message)).toBe(plain.length);
+				expect(uncompressedBytes(message)).toBe(plain.length);
 			}),
 			{ numRuns: 100 },
 		);

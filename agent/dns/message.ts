@@ -121,23 +121,23 @@ function readQuestion(packet: Buffer): Question | undefined {
 
 /** Reads the records after the question and returns the content of the OPT record, if there is one. */
 function readEdns(packet: Buffer, start: number): Edns | undefined | "malformed" {
-	const others = packet.readUInt16BE(6) + packet.readUInt16BE(8);
-	const count = others + packet.readUInt16BE(10);
+	const recordsBeforeAdditional = packet.readUInt16BE(6) + packet.readUInt16BE(8);
+	const count = recordsBeforeAdditional + packet.readUInt16BE(10);
 	let edns: Edns | undefined;
 	let at = start;
 
 	// Like Consul, accept a message that contains fewer records than its header announces.
 	for (let index = 0; index < count && at < packet.length; index++) {
-		const fixed = skipName(packet, at);
-		if (fixed === undefined || fixed + 10 > packet.length) return "malformed";
-		const dataStart = fixed + 10;
-		const dataEnd = dataStart + packet.readUInt16BE(fixed + 8);
+		const fixedStart = skipName(packet, at);
+		if (fixedStart === undefined || fixedStart + 10 > packet.length) return "malformed";
+		const dataStart = fixedStart + 10;
+		const dataEnd = dataStart + packet.readUInt16BE(fixedStart + 8);
 		if (dataEnd > packet.length) return "malformed";
 
-		if (index >= others && packet.readUInt16BE(fixed) === recordType.OPT) {
+		if (index >= recordsBeforeAdditional && packet.readUInt16BE(fixedStart) === recordType.OPT) {
 			const clientSubnet = readClientSubnet(packet.subarray(dataStart, dataEnd));
 			if (clientSubnet === "malformed") return "malformed";
-			const udpSizeBytes = packet.readUInt16BE(fixed + 2);
+			const udpSizeBytes = packet.readUInt16BE(fixedStart + 2);
 			edns ??= clientSubnet === undefined ? { udpSizeBytes } : { udpSizeBytes, clientSubnet };
 		}
 		at = dataEnd;
@@ -249,7 +249,7 @@ class MessageWriter {
 	 * its spelling.
 	 */
 	readonly #offsets = new Map<string, number>();
-	#questionIsKnown = false;
+	#isQuestionIndexed = false;
 	readonly #question: Question;
 	readonly #compress: boolean;
 
@@ -287,7 +287,7 @@ class MessageWriter {
 		if (this.at + recordBytesMax + textBytes(record) > scratch.length && !this.#fits(record)) return false;
 
 		const { data } = record;
-		this.#name(record.owner, true);
+		this.#writeName(record.owner, true);
 		scratch.writeUInt16BE(recordType[data.kind], this.at);
 		scratch.writeUInt16BE(1, this.at + 2);
 		scratch.writeUInt32BE(record.ttlSeconds, this.at + 4);
@@ -303,7 +303,7 @@ class MessageWriter {
 			case "CNAME":
 			case "NS":
 			case "PTR":
-				this.#name(data.target, true);
+				this.#writeName(data.target, true);
 				break;
 			case "SRV":
 				scratch.writeUInt16BE(data.priority, this.at);
@@ -311,7 +311,7 @@ class MessageWriter {
 				scratch.writeUInt16BE(data.port, this.at + 4);
 				this.at += 6;
 				// The target is not compressed (RFC 2782), but later names may point to it.
-				this.#name(data.target, false);
+				this.#writeName(data.target, false);
 				break;
 			case "TXT":
 				for (const text of data.texts) {
@@ -321,8 +321,8 @@ class MessageWriter {
 				}
 				break;
 			case "SOA":
-				this.#name(data.primary, true);
-				this.#name(data.mailbox, true);
+				this.#writeName(data.primary, true);
+				this.#writeName(data.mailbox, true);
 				for (const value of [
 					data.serial,
 					data.refreshSeconds,
@@ -374,21 +374,21 @@ class MessageWriter {
 		return this.at + recordBytes(record) <= messageBytesMax;
 	}
 
-	#name(name: string, mayPoint: boolean): void {
+	#writeName(name: string, mayPoint: boolean): void {
 		if (name === this.#question.name) {
-			if (this.#compress && mayPoint) this.#pointer(headerBytes);
-			else this.#questionName();
+			if (this.#compress && mayPoint) this.#writePointer(headerBytes);
+			else this.#writeQuestionName();
 			return;
 		}
 
-		if (this.#compress && !this.#questionIsKnown) this.#recordQuestion();
+		if (this.#compress && !this.#isQuestionIndexed) this.#indexQuestion();
 		for (let rest = name; rest !== ""; ) {
-			const known = this.#compress ? this.#offsets.get(rest) : undefined;
-			if (known !== undefined && mayPoint) {
-				this.#pointer(known);
+			const knownOffset = this.#compress ? this.#offsets.get(rest) : undefined;
+			if (knownOffset !== undefined && mayPoint) {
+				this.#writePointer(knownOffset);
 				return;
 			}
-			if (known === undefined && this.#compress && this.at <= pointerMax) this.#offsets.set(rest, this.at);
+			if (knownOffset === undefined && this.#compress && this.at <= pointerMax) this.#offsets.set(rest, this.at);
 
 			const dot = rest.indexOf(".");
 			const label = dot < 0 ? rest : rest.slice(0, dot);
@@ -402,13 +402,13 @@ class MessageWriter {
 	}
 
 	/** Copies the bytes of the question's name, because its text may not be exact. */
-	#questionName(): void {
+	#writeQuestionName(): void {
 		const name = this.#question.wire.subarray(0, -4);
 		scratch.set(name, this.at);
 		this.at += name.length;
 	}
 
-	#pointer(offset: number): void {
+	#writePointer(offset: number): void {
 		scratch.writeUInt16BE(0xc000 | offset, this.at);
 		this.at += 2;
 	}
@@ -417,8 +417,8 @@ class MessageWriter {
 	 * Remembers the offsets of the question's name and its suffixes. This is deferred until a different name is written,
 	 * because most answers contain none.
 	 */
-	#recordQuestion(): void {
-		this.#questionIsKnown = true;
+	#indexQuestion(): void {
+		this.#isQuestionIndexed = true;
 		const { labels, wire } = this.#question;
 		let offset = 0;
 		for (let index = 0; index < labels.length; index++) {
@@ -429,7 +429,7 @@ class MessageWriter {
 }
 
 /** Returns the message's uncompressed length. This upper bound is cheaper to compute than `encodedBytes`. */
-export function plainBytes({ query, answers, authority, additional, edns }: ResponseMessage): number {
+export function uncompressedBytes({ query, answers, authority, additional, edns }: ResponseMessage): number {
 	let bytes = headerBytes + query.question.wire.length;
 	for (const section of [answers, authority, additional]) for (const record of section) bytes += recordBytes(record);
 	return edns === undefined ? bytes : bytes + 15 + staleOption.length + (edns.clientSubnet?.length ?? 0);

@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { parseName, zoneNameOf } from "./name.ts";
+import { parseName, matchZone } from "./name.ts";
 import { recordType } from "./records.ts";
 
 const A = recordType.A;
 const SRV = recordType.SRV;
 const service = (name: string, tag = "", datacenter = "") => ({ kind: "service", service: name, tag, datacenter });
 
-describe("zoneNameOf", () => {
+describe("matchZone", () => {
 	const domains = ["consul", "alt.test"];
 
 	it.each([
@@ -20,16 +20,16 @@ describe("zoneNameOf", () => {
 		["test", undefined],
 		["", undefined],
 	])("%s", (name, expected) => {
-		expect(zoneNameOf(name, domains)).toEqual(expected);
+		expect(matchZone(name, domains)).toEqual(expected);
 	});
 
 	it("takes the longer of two nested domains", () => {
-		expect(zoneNameOf("web.service.in.consul", ["consul", "in.consul"])).toMatchObject({ zone: "in.consul" });
-		expect(zoneNameOf("web.service.in.consul", ["in.consul", "consul"])).toMatchObject({ zone: "in.consul" });
+		expect(matchZone("web.service.in.consul", ["consul", "in.consul"])).toMatchObject({ zone: "in.consul" });
+		expect(matchZone("web.service.in.consul", ["in.consul", "consul"])).toMatchObject({ zone: "in.consul" });
 	});
 
 	it("does not take an empty alternative domain for the root", () => {
-		expect(zoneNameOf("example.com", ["consul", ""])).toBeUndefined();
+		expect(matchZone("example.com", ["consul", ""])).toBeUndefined();
 	});
 });
 

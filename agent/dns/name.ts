@@ -25,7 +25,7 @@ export interface ZoneName {
  * Finds the served domain that contains the name. If one domain contains the other, the longest match wins. Returns
  * undefined for names outside the domains. `domains` must be in lower case, without leading or trailing dots.
  */
-export function zoneNameOf(name: string, domains: readonly string[]): ZoneName | undefined {
+export function matchZone(name: string, domains: readonly string[]): ZoneName | undefined {
 	const lower = name.toLowerCase();
 	const zone = domains
 		.filter((domain) => domain !== "" && (lower === domain || lower.endsWith(`.${domain}`)))

@@ -14,7 +14,7 @@ const textBytesMax = 255;
  */
 export function nodeMetaTexts(meta: StringMap): readonly (readonly Uint8Array[])[] {
 	return Object.entries(meta).map(([key, value]) =>
-		chunks(Buffer.from(key.toLowerCase().startsWith(rawPrefix) ? value : `${quotedKey(key)}=${quotedValue(value)}`)),
+		splitIntoChunks(Buffer.from(key.toLowerCase().startsWith(rawPrefix) ? value : `${quoteKey(key)}=${quoteValue(value)}`)),
 	);
 }
 
@@ -22,16 +22,16 @@ export function nodeMetaTexts(meta: StringMap): readonly (readonly Uint8Array[])
  * Escapes a key with backticks (RFC 1464 section 3). This affects `=`, the backtick itself, and leading and trailing
  * whitespace.
  */
-function quotedKey(key: string): string {
+function quoteKey(key: string): string {
 	const quoted = key.replaceAll("`", "``").replaceAll("=", "`=");
 	return quoted.replace(/^[ \t]+|[ \t]+$/g, (blanks) => blanks.replace(/[ \t]/g, "`$&"));
 }
 
-function quotedValue(value: string): string {
+function quoteValue(value: string): string {
 	return value.replaceAll("`", "``");
 }
 
-function chunks(text: Uint8Array): readonly Uint8Array[] {
+function splitIntoChunks(text: Uint8Array): readonly Uint8Array[] {
 	const count = Math.max(1, Math.ceil(text.length / textBytesMax));
 	return Array.from({ length: count }, (_, at) => text.subarray(at * textBytesMax, (at + 1) * textBytesMax));
 }

@@ -5,7 +5,7 @@ import { parseService, type ServiceName, splitName } from "./name.ts";
 const dotsMax = 5;
 
 /** Another possible meaning of a service question. */
-export interface ServiceReading extends ServiceName {
+export interface ServiceCandidate extends ServiceName {
 	/** Selects the instances that have a port with this name, and uses that port. In lower case. */
 	readonly portName?: string;
 }
@@ -18,7 +18,7 @@ export interface ServiceReading extends ServiceName {
  *   service `shop.api`)
  * - a name that the client sent as punycode (`xn--...`)
  */
-export function otherServiceNames(labels: readonly string[], type: number): readonly ServiceReading[] {
+export function otherServiceNames(labels: readonly string[], type: number): readonly ServiceCandidate[] {
 	const left = splitName(labels, type)?.left ?? [];
 	const decoded = unicodeLabels(left);
 	if (decoded === undefined) return [...portNames(left), ...dottedNames(left)];
@@ -31,7 +31,7 @@ export function unicodeName(name: string): string | undefined {
 }
 
 /** Interprets the labels as `[TAG.]PORT.port.SERVICE`, like Consul 1.22, and also as a port with dots in its name. */
-function portNames(left: readonly string[]): readonly ServiceReading[] {
+function portNames(left: readonly string[]): readonly ServiceCandidate[] {
 	const at = left.lastIndexOf("port");
 	if (at < 1 || at === left.length - 1) return [];
 	const service = left.slice(at + 1).join(".");

@@ -2,14 +2,14 @@ import { type IpAddress, ipAddressHex } from "../../lib/net/ip-address.ts";
 import type { InstanceRecord, NodeRecord } from "../endpoints/index.ts";
 import {
 	type AnswerContext,
-	answersType,
-	placeOf,
+	matchesQuestionType,
+	resolveInstanceAddress,
 	reportInstance,
 	type SrvContent,
 	srvContent,
 	srvKey,
 } from "./answers.ts";
-import { Drawer } from "./draw.ts";
+import { NumberDrawer } from "./draw.ts";
 import { headerBytes } from "./message.ts";
 import { nodeMetaTexts } from "./node-meta.ts";
 import { recordType } from "./records.ts";
@@ -43,7 +43,7 @@ export interface PreparedAnswers {
 	readonly records: readonly PreparedRecord[];
 	/** Maps each instance's index to its record's index, or to -1 if the instance has no record of the requested type. */
 	readonly recordOf: Int32Array;
-	readonly drawer: Drawer;
+	readonly drawer: NumberDrawer;
 	/**
 	 * For each record, the number of the last answer that contained it. This keeps a record from appearing twice in one
 	 * answer.
@@ -64,8 +64,8 @@ export function prepareAnswers(
 	instances: readonly InstanceRecord[],
 	context: AnswerContext,
 ): PreparedAnswers | undefined {
-	const preparation = context.type === recordType.SRV ? prepareSrv : prepareAddresses;
-	return preparation(instances, context);
+	const prepare = context.type === recordType.SRV ? prepareSrv : prepareAddresses;
+	return prepare(instances, context);
 }
 
 function prepareAddresses(instances: readonly InstanceRecord[], context: AnswerContext): PreparedAnswers | undefined {
@@ -74,24 +74,24 @@ function prepareAddresses(instances: readonly InstanceRecord[], context: AnswerC
 	const recordOf = new Int32Array(instances.length).fill(-1);
 
 	for (const [index, instance] of instances.entries()) {
-		const place = placeOf(instance, context);
+		const place = resolveInstanceAddress(instance, context);
 		if (place.kind === "nowhere") {
 			reportInstance(instance, place.reason, context);
 			continue;
 		}
 		if (place.kind !== "address") return undefined;
-		if (!answersType(place.address, context.type)) continue;
+		if (!matchesQuestionType(place.address, context.type)) continue;
 
 		const key = ipAddressHex(place.address);
-		const number = numbers.get(key) ?? records.length;
-		if (number === records.length) {
-			numbers.set(key, number);
-			records.push({ bytes: Buffer.concat([ownedByQuestion, addressRecord(place.address, context.ttlSeconds)]) });
+		const recordNumber = numbers.get(key) ?? records.length;
+		if (recordNumber === records.length) {
+			numbers.set(key, recordNumber);
+			records.push({ bytes: Buffer.concat([questionPointerBytes, addressRecord(place.address, context.ttlSeconds)]) });
 		}
-		recordOf[index] = number;
+		recordOf[index] = recordNumber;
 	}
 
-	return finished(records, recordOf);
+	return toPreparedAnswers(records, recordOf);
 }
 
 function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext): PreparedAnswers | undefined {
@@ -103,13 +103,13 @@ function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext
 
 	for (const [index, instance] of instances.entries()) {
 		const { node } = instance;
-		const place = placeOf(instance, context);
+		const place = resolveInstanceAddress(instance, context);
 		if (place.kind === "name" || !plainLabel.test(node.node)) return undefined;
 
 		const key = srvKey(instance, context);
-		const number = numbers.get(key) ?? records.length;
-		recordOf[index] = number;
-		if (number < records.length) continue;
+		const recordNumber = numbers.get(key) ?? records.length;
+		recordOf[index] = recordNumber;
+		if (recordNumber < records.length) continue;
 
 		const nodeName = `${node.node}.node.${context.datacenter}.${context.domain}`;
 		if (nodeName.length > 253) return undefined;
@@ -118,16 +118,16 @@ function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext
 			recordOf[index] = -1;
 			continue;
 		}
-		numbers.set(key, number);
+		numbers.set(key, recordNumber);
 
 		const name = content.target;
 		const isNode = name === nodeName;
-		const known = nodes.get(node.node) ?? { number: nodes.size, isTarget: isNode };
+		const nodeEntry = nodes.get(node.node) ?? { number: nodes.size, isTarget: isNode };
 		const texts = context.options.additionalNodeMetaTxt ? textRecords(node, context.ttlSeconds) : [];
 		// Leave this case to the general path, because the order of the node's records decides which of them survive
 		// truncation.
-		if (known.isTarget !== isNode && texts.length > 0) return undefined;
-		nodes.set(node.node, known);
+		if (nodeEntry.isTarget !== isNode && texts.length > 0) return undefined;
+		nodes.set(node.node, nodeEntry);
 
 		const target = targets.get(name) ?? targets.size;
 		targets.set(name, target);
@@ -139,7 +139,7 @@ function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext
 				label: labelBytes(name.slice(0, name.indexOf("."))),
 				address: addressRecord(place.address, context.ttlSeconds),
 				texts,
-				node: known.number,
+				node: nodeEntry.number,
 				nodeLabel: labelBytes(node.node),
 				targetBytes: name.length + 2,
 				nodeNameBytes: nodeName.length + 2,
@@ -147,22 +147,22 @@ function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext
 		});
 	}
 
-	return finished(records, recordOf);
+	return toPreparedAnswers(records, recordOf);
 }
 
-function finished(records: readonly PreparedRecord[], recordOf: Int32Array): PreparedAnswers | undefined {
+function toPreparedAnswers(records: readonly PreparedRecord[], recordOf: Int32Array): PreparedAnswers | undefined {
 	if (records.length === 0) return undefined;
 	return {
 		records,
 		recordOf,
-		drawer: new Drawer(recordOf.length),
+		drawer: new NumberDrawer(recordOf.length),
 		chosenIn: new Uint32Array(records.length),
 	};
 }
 
-const ownedByQuestion = Buffer.from([pointerToQuestion >> 8, pointerToQuestion & 0xff]);
+const questionPointerBytes = Buffer.from([pointerToQuestion >> 8, pointerToQuestion & 0xff]);
 
-function fixedPart(type: number, ttlSeconds: number, contentBytes: number): Buffer {
+function fixedFields(type: number, ttlSeconds: number, contentBytes: number): Buffer {
 	const fixed = Buffer.alloc(10);
 	fixed.writeUInt16BE(type, 0);
 	fixed.writeUInt16BE(1, 2);
@@ -174,7 +174,7 @@ function fixedPart(type: number, ttlSeconds: number, contentBytes: number): Buff
 function addressRecord(address: IpAddress, ttlSeconds: number): Buffer {
 	const { bytes } = address;
 	return Buffer.concat([
-		fixedPart(address.version === 4 ? recordType.A : recordType.AAAA, ttlSeconds, bytes.length),
+		fixedFields(address.version === 4 ? recordType.A : recordType.AAAA, ttlSeconds, bytes.length),
 		bytes,
 	]);
 }
@@ -182,7 +182,7 @@ function addressRecord(address: IpAddress, ttlSeconds: number): Buffer {
 function textRecords({ meta }: NodeRecord, ttlSeconds: number): readonly Buffer[] {
 	return nodeMetaTexts(meta ?? {}).map((texts) => {
 		const content = Buffer.concat(texts.flatMap((text) => [Buffer.from([text.length]), text]));
-		return Buffer.concat([fixedPart(recordType.TXT, ttlSeconds, content.length), content]);
+		return Buffer.concat([fixedFields(recordType.TXT, ttlSeconds, content.length), content]);
 	});
 }
 
@@ -193,7 +193,7 @@ function srvRecord({ priority, weight, port, target }: SrvContent, context: Answ
 	numbers.writeUInt16BE(weight, 2);
 	numbers.writeUInt16BE(port, 4);
 	const content = Buffer.concat([numbers, ...labels, Buffer.from([0])]);
-	return Buffer.concat([ownedByQuestion, fixedPart(recordType.SRV, context.ttlSeconds, content.length), content]);
+	return Buffer.concat([questionPointerBytes, fixedFields(recordType.SRV, context.ttlSeconds, content.length), content]);
 }
 
 function labelBytes(label: string): Buffer {

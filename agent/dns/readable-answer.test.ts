@@ -1,18 +1,18 @@
 import { beforeEach, expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { type ReadableAnswers, readableAnswers } from "./readable-answer.ts";
+import { type ReadableLookup, createReadableLookup } from "./readable-answer.ts";
 import { defaultDnsConfig } from "./testing/default-config.ts";
 import { createTestCatalog, type TestCatalog } from "./testing/test-catalog.ts";
 
 let catalog: TestCatalog;
-let lookUp: ReadableAnswers;
+let lookUp: ReadableLookup;
 
 beforeEach(() => {
 	catalog = createTestCatalog();
 	catalog.node("n1", "10.0.0.2");
 	catalog.service("n1", { id: "web-1", service: "web", port: 8001 });
-	lookUp = readableAnswers({
+	lookUp = createReadableLookup({
 		endpoints: catalog.endpoints,
 		options: () => defaultDnsConfig,
 		datacenter: "dc1",

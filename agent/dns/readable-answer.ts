@@ -1,13 +1,13 @@
 import type { DnsAnswer, DnsAnswerRecord, DnsQuestionType } from "../../lib/api/index.ts";
 import { formatIpAddress } from "../../lib/net/ip-address.ts";
 import { type LookupContext, lookUp } from "./lookup.ts";
-import { zoneNameOf } from "./name.ts";
+import { matchZone } from "./name.ts";
 import { type DnsRecord, type RecordData, recordType } from "./records.ts";
 import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { udpAnswersMax } from "./truncate.ts";
 
 /** Answers a question about a name in the domain, in human-readable form. The name may omit the domain. */
-export type ReadableAnswers = (name: string, type: DnsQuestionType, token: string) => Promise<DnsAnswer>;
+export type ReadableLookup = (name: string, type: DnsQuestionType, token: string) => Promise<DnsAnswer>;
 
 const codes = {
 	found: "NOERROR",
@@ -18,13 +18,13 @@ const codes = {
 } as const;
 
 /** Returns a function that looks up names as the DNS server does, but with the permissions of a given token. */
-export function readableAnswers(deps: ResponderDependencies): ReadableAnswers {
-	return async (given, type, token) => {
+export function createReadableLookup(deps: ResponderDependencies): ReadableLookup {
+	return async (requestedName, type, token) => {
 		const options = deps.options();
 		const domains = [options.domain, options.altDomain];
-		const bare = given.replace(/\.$/, "");
-		const name = zoneNameOf(bare, domains) === undefined ? `${bare}.${options.domain}` : bare;
-		const zone = zoneNameOf(name, domains);
+		const bare = requestedName.replace(/\.$/, "");
+		const name = matchZone(bare, domains) === undefined ? `${bare}.${options.domain}` : bare;
+		const zone = matchZone(name, domains);
 
 		const question = { Name: name, Type: type, UDPAnswerLimit: udpAnswersMax(options.udpAnswerLimit) };
 		if (zone === undefined) return { ...question, Code: "NXDOMAIN", Answers: [], Additional: [] };
@@ -56,10 +56,10 @@ export function readableAnswers(deps: ResponderDependencies): ReadableAnswers {
 }
 
 function recordJson({ owner, ttlSeconds, data }: DnsRecord): DnsAnswerRecord {
-	return { Name: owner, TTL: ttlSeconds, Type: data.kind, Data: dataText(data) };
+	return { Name: owner, TTL: ttlSeconds, Type: data.kind, Data: formatRecordData(data) };
 }
 
-function dataText(data: RecordData): string {
+function formatRecordData(data: RecordData): string {
 	switch (data.kind) {
 		case "A":
 		case "AAAA":

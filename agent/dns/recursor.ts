@@ -33,7 +33,7 @@ type RecursorOptions = Pick<DnsConfig, "recursors" | "recursorStrategy" | "recur
 const attemptsMax = 2048;
 
 /** Returns a client that tries the recursors in the current `options()`, one after another. */
-export function createRecursor(parts: {
+export function createRecursor(deps: {
 	readonly options: () => RecursorOptions;
 	readonly clock: Clock;
 	readonly random: Random;
@@ -47,13 +47,13 @@ export function createRecursor(parts: {
 
 		// Use a new ID and port for each attempt, because an attacker who forges a reply must guess both (RFC 5452).
 		const sent = Buffer.from(packet);
-		sent.set(parts.random.bytes(2), 0);
+		sent.set(deps.random.bytes(2), 0);
 
 		const exchange = transport === "udp" ? exchangeUdp : exchangeTcp;
 		try {
-			return await exchange(server, sent, parts.options().recursorTimeoutMs, parts.clock);
+			return await exchange(server, sent, deps.options().recursorTimeoutMs, deps.clock);
 		} catch (error) {
-			parts.logger.debug("recursor failed", { recursor: formatServer(server), error: errorMessage(error) });
+			deps.logger.debug("recursor failed", { recursor: formatServer(server), error: errorMessage(error) });
 			return undefined;
 		} finally {
 			attempts--;
@@ -61,8 +61,8 @@ export function createRecursor(parts: {
 	}
 
 	async function firstReply(packet: Buffer, transport: Transport): Promise<Buffer | undefined> {
-		const { recursors, recursorStrategy } = parts.options();
-		const order = recursorStrategy === "random" ? shuffle(recursors, parts.random) : recursors;
+		const { recursors, recursorStrategy } = deps.options();
+		const order = recursorStrategy === "random" ? shuffle(recursors, deps.random) : recursors;
 		for (const server of order) {
 			const reply = await attempt(server, packet, transport);
 			if (reply !== undefined && isFinal(reply)) return reply;
@@ -77,7 +77,7 @@ export function createRecursor(parts: {
 			return reply;
 		},
 		async addresses(name) {
-			if (parts.options().recursors.length === 0) return [];
+			if (deps.options().recursors.length === 0) return [];
 
 			const question = addressQuestion(name);
 			const reply = await firstReply(question, "udp");

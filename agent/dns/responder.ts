@@ -6,11 +6,11 @@ import { createFastPath } from "./fast-path.ts";
 import { createLeftOutLog } from "./left-out.ts";
 import { type LookupContext, lookUp, lookUpNameservers, lookUpReverse, type Nameservers } from "./lookup.ts";
 import { decodeQuery, encodeResponse, type QueryMessage, type ResponseMessage } from "./message.ts";
-import { type ZoneName, zoneNameOf } from "./name.ts";
+import { type ZoneName, matchZone } from "./name.ts";
 import { type DnsRecord, recordType, responseCode } from "./records.ts";
 import { createRecursor, type Transport } from "./recursor.ts";
 import type { ResponderDependencies } from "./responder-dependencies.ts";
-import { addressOfReverseName, isReverseName } from "./reverse.ts";
+import { parseReverseName, isReverseName } from "./reverse.ts";
 import { fitResponse } from "./truncate.ts";
 
 /** The reply, or undefined to send none. */
@@ -26,27 +26,27 @@ const failureLogIntervalMs = 10_000;
  * Returns a responder that uses the fast path if possible, and the general path otherwise. Both produce the same
  * answers.
  */
-export function createResponder(given: ResponderDependencies): Responder {
-	const parts = { onLeftOut: createLeftOutLog(given.logger), ...given };
-	const fastPath = createFastPath(parts);
-	const answer = createGeneralResponder(parts);
+export function createResponder(baseDeps: ResponderDependencies): Responder {
+	const deps = { onLeftOut: createLeftOutLog(baseDeps.logger), ...baseDeps };
+	const fastPath = createFastPath(deps);
+	const generalPath = createGeneralResponder(deps);
 
 	return (packet, transport, client) => {
 		try {
-			const quick = fastPath(packet, transport, client);
-			if (quick !== undefined) return quick;
+			const reply = fastPath(packet, transport, client);
+			if (reply !== undefined) return reply;
 		} catch {
 			// The general path reports the error.
 		}
-		return answer(packet, transport, client);
+		return generalPath(packet, transport, client);
 	};
 }
 
 /** Returns a responder that decodes the question, looks it up, and encodes the result. */
 export function createGeneralResponder(deps: ResponderDependencies): Responder {
 	const recursor = createRecursor(deps);
-	const logFailure = throttledLog(deps, "warn", "lookup failed");
-	const logMistake = throttledLog(deps, "error", "failed to answer a question");
+	const logFailure = createThrottledLog(deps, "warn", "lookup failed");
+	const logBug = createThrottledLog(deps, "error", "failed to answer a question");
 
 	async function respond(packet: Buffer, transport: Transport, client?: string): Promise<Buffer | undefined> {
 		const decoded = decodeQuery(packet);
@@ -56,8 +56,8 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 		const { query } = decoded;
 		const options = deps.options();
 		const context = lookupContext(query, options, client);
-		const zone = zoneNameOf(query.question.name, context.domains);
-		if (zone !== undefined) return send(await answerZone(query, zone, context), options, transport);
+		const zone = matchZone(query.question.name, context.domains);
+		if (zone !== undefined) return fitAndEncode(await answerZone(query, zone, context), options, transport);
 
 		if (isReverseName(query.question.name)) {
 			const found = await answerReverse(query, context);
@@ -65,13 +65,13 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 			if (found !== undefined) return encodeResponse(found, !options.disableCompression);
 		} else if (options.recursors.length === 0) {
 			// The name is outside our domains and there are no recursors, so refuse the question. The refusal has no EDNS.
-			return encodeResponse(plain(query, responseCode.REFUSED), !options.disableCompression);
+			return encodeResponse(emptyResponse(query, responseCode.REFUSED), !options.disableCompression);
 		}
 
 		const relayed = await recursor.relay(packet, query, transport);
 		if (relayed !== undefined) return options.disableCompression ? relayed : compressNames(relayed);
 
-		const failed = { ...plain(query, responseCode.SERVFAIL), recursionAvailable: true, ...ednsOf(query, true) };
+		const failed = { ...emptyResponse(query, responseCode.SERVFAIL), recursionAvailable: true, ...ednsField(query, true) };
 		return encodeResponse(failed, !options.disableCompression);
 	}
 
@@ -89,7 +89,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 			compat: deps.compat ?? false,
 			onLeftOut: deps.onLeftOut,
 			onUse: (use) => {
-				if (client !== undefined) deps.consumers?.lookedUp(use, query.question.name.toLowerCase(), client);
+				if (client !== undefined) deps.consumers?.recordLookup(use, query.question.name.toLowerCase(), client);
 			},
 		};
 	}
@@ -97,7 +97,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 	async function answerZone(query: QueryMessage, zone: ZoneName, context: LookupContext): Promise<ResponseMessage> {
 		const { options } = context;
 		const base = {
-			...plain(query, responseCode.NOERROR),
+			...emptyResponse(query, responseCode.NOERROR),
 			authoritative: true,
 			recursionAvailable: hasRecursors(options),
 		};
@@ -105,24 +105,24 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 		switch (query.question.type) {
 			case recordType.SOA: {
 				const { records, glue } = await nameservers(zone, context);
-				const answers = [soaOf(query, context)];
-				return { ...base, answers, authority: records, additional: glue, ...ednsOf(query, true) };
+				const answers = [soaRecordFor(query, context)];
+				return { ...base, answers, authority: records, additional: glue, ...ednsField(query, true) };
 			}
 			case recordType.NS: {
 				const { records, glue } = await nameservers(zone, context);
-				return { ...base, answers: records, additional: glue, ...ednsOf(query, true) };
+				return { ...base, answers: records, additional: glue, ...ednsField(query, true) };
 			}
 			case recordType.AXFR:
-				return { ...base, code: responseCode.NOTIMP, ...ednsOf(query, true) };
+				return { ...base, code: responseCode.NOTIMP, ...ednsField(query, true) };
 			default: {
 				const { name, type } = query.question;
 				const found = await lookUp(name, zone, type, context);
 				const { kind, answers, additional } = found;
 				if (kind === "failed") logFailure(name, found.reason);
 
-				const authority = kind === "no-name" || kind === "no-data" ? [soaOf(query, context)] : [];
+				const authority = kind === "no-name" || kind === "no-data" ? [soaRecordFor(query, context)] : [];
 				const code = kind === "no-name" ? responseCode.NXDOMAIN : kind === "failed" ? responseCode.SERVFAIL : base.code;
-				return { ...base, code, answers, authority, additional, ...ednsOf(query, found.subnetIsGlobal, found.isStale) };
+				return { ...base, code, answers, authority, additional, ...ednsField(query, found.subnetIsGlobal, found.isStale) };
 			}
 		}
 	}
@@ -136,7 +136,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 		}
 	}
 
-	function soaOf({ question }: QueryMessage, { options, domains }: LookupContext): DnsRecord {
+	function soaRecordFor({ question }: QueryMessage, { options, domains }: LookupContext): DnsRecord {
 		const [domain = "", altDomain = ""] = domains;
 		// Like Consul (measured), use the alternative domain's SOA record only for names below that domain, and only if the
 		// question spells the domain in lower case.
@@ -147,7 +147,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 	/** Answers a reverse lookup. Returns undefined if no node or service has the address. */
 	async function answerReverse(query: QueryMessage, context: LookupContext): Promise<ResponseMessage | undefined> {
 		const { name, type } = query.question;
-		const address = addressOfReverseName(name);
+		const address = parseReverseName(name);
 		if (address === undefined) return undefined;
 
 		const target = await lookUpReverse(address, context).catch((error: unknown) => {
@@ -158,16 +158,16 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 
 		const soa = soaRecord(context.domains[0] ?? "", context.options.soa, deps.clock.nowMs());
 		return {
-			...plain(query, responseCode.NOERROR),
+			...emptyResponse(query, responseCode.NOERROR),
 			authoritative: true,
 			recursionAvailable: hasRecursors(context.options),
 			answers: [{ owner: name, ttlSeconds: 0, data: { kind: "PTR", target } }],
 			authority: type === recordType.SOA ? [soa] : [],
-			...ednsOf(query, true),
+			...ednsField(query, true),
 		};
 	}
 
-	function send(response: ResponseMessage, options: DnsConfig, transport: Transport): Buffer | undefined {
+	function fitAndEncode(response: ResponseMessage, options: DnsConfig, transport: Transport): Buffer | undefined {
 		const compress = !options.disableCompression;
 		const fitted = fitResponse(response, { transport, udpAnswerLimit: options.udpAnswerLimit, compress });
 		return encodeResponse({ ...fitted, truncated: fitted.truncated && options.enableTruncate }, compress);
@@ -181,13 +181,13 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 			// along with its other questions.
 			const decoded = decodeQuery(packet);
 			if (decoded.kind !== "query") return undefined;
-			logMistake(decoded.query.question.name, errorMessage(error));
-			return encodeResponse(plain(decoded.query, responseCode.SERVFAIL), true);
+			logBug(decoded.query.question.name, errorMessage(error));
+			return encodeResponse(emptyResponse(decoded.query, responseCode.SERVFAIL), true);
 		}
 	};
 }
 
-function throttledLog(
+function createThrottledLog(
 	{ clock, logger }: ResponderDependencies,
 	level: "warn" | "error",
 	message: string,
@@ -211,7 +211,7 @@ function hasRecursors(options: DnsConfig): boolean {
 	return options.recursors.length > 0;
 }
 
-function plain(query: QueryMessage, code: number): ResponseMessage {
+function emptyResponse(query: QueryMessage, code: number): ResponseMessage {
 	return {
 		query,
 		code,
@@ -225,6 +225,6 @@ function plain(query: QueryMessage, code: number): ResponseMessage {
 }
 
 /** Returns the EDNS field of an answer. It is present only if the question used EDNS, and has the same UDP size. */
-function ednsOf(query: QueryMessage, subnetIsGlobal: boolean, isStale = false): Pick<ResponseMessage, "edns"> {
+function ednsField(query: QueryMessage, subnetIsGlobal: boolean, isStale = false): Pick<ResponseMessage, "edns"> {
 	return query.edns === undefined ? {} : { edns: { ...query.edns, subnetIsGlobal, isStale } };
 }

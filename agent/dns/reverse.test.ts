@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
-import { addressOfReverseName, isReverseName } from "./reverse.ts";
+import { parseReverseName, isReverseName } from "./reverse.ts";
 
 it.each([
 	["1.2.3.10.in-addr.arpa", true],
@@ -12,7 +12,7 @@ it.each([
 	expect(isReverseName(name)).toBe(expected);
 });
 
-describe("addressOfReverseName", () => {
+describe("parseReverseName", () => {
 	it.each([
 		["3.2.1.10.in-addr.arpa", "10.1.2.3"],
 		["3.2.1.10.In-Addr.ARPA", "10.1.2.3"],
@@ -23,7 +23,7 @@ describe("addressOfReverseName", () => {
 		["in-addr.arpa", undefined],
 		["1.ip6.arpa", undefined],
 	])("%s", (name, expected) => {
-		expect(addressOfReverseName(name)).toBe(expected);
+		expect(parseReverseName(name)).toBe(expected);
 	});
 
 	it("undoes the spelling of every IPv6 address", () => {
@@ -32,8 +32,8 @@ describe("addressOfReverseName", () => {
 				fc.pre(bytes.subarray(0, 12).some((byte) => byte !== 0));
 				const name = `${[...Buffer.from(bytes).toString("hex")].reverse().join(".")}.ip6.arpa`;
 				const address = { version: 6, bytes } as const;
-				expect(addressOfReverseName(name)).toBe(formatIpAddress(address));
-				expect(parseIpAddress(addressOfReverseName(name) ?? "")?.bytes).toEqual(bytes);
+				expect(parseReverseName(name)).toBe(formatIpAddress(address));
+				expect(parseIpAddress(parseReverseName(name) ?? "")?.bytes).toEqual(bytes);
 			}),
 		);
 	});

@@ -1,4 +1,4 @@
-import { formatIpAddress, ipAddressOf } from "../../lib/net/ip-address.ts";
+import { formatIpAddress, ipAddressFromBytes } from "../../lib/net/ip-address.ts";
 
 /** Returns whether the name is a reverse lookup: `arpa` or a name below it. */
 export function isReverseName(name: string): boolean {
@@ -9,7 +9,7 @@ export function isReverseName(name: string): boolean {
  * Returns the address in a reverse name (RFC 1035 section 3.5, RFC 3596 section 2.5), as written by `formatIpAddress`.
  * Returns undefined if the name does not contain a complete address.
  */
-export function addressOfReverseName(name: string): string | undefined {
+export function parseReverseName(name: string): string | undefined {
 	const labels = name.toLowerCase().split(".").reverse();
 	const [, family, ...digits] = labels;
 
@@ -19,6 +19,6 @@ export function addressOfReverseName(name: string): string | undefined {
 	}
 
 	if (family !== "ip6" || digits.length !== 32 || !digits.every((digit) => /^[0-9a-f]$/.test(digit))) return undefined;
-	const address = ipAddressOf(Buffer.from(digits.join(""), "hex"));
+	const address = ipAddressFromBytes(Buffer.from(digits.join(""), "hex"));
 	return address === undefined ? undefined : formatIpAddress(address);
 }

@@ -6,7 +6,7 @@ import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { admitClients } from "../../lib/node/admit-clients.ts";
 import type { FairQueue } from "../util/fair-queue/index.ts";
 import { type ClientResponder, createGuard } from "./guard.ts";
-import { type ReadableAnswers, readableAnswers } from "./readable-answer.ts";
+import { type ReadableLookup, createReadableLookup } from "./readable-answer.ts";
 import { createResponder } from "./responder.ts";
 import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { withStaleAnswers } from "./stale-answers.ts";
@@ -33,7 +33,7 @@ export interface DnsServer {
 	/** The addresses it listens on, with the actual ports; empty before `start`. */
 	readonly addresses: readonly Address[];
 	/** Looks up a name and returns the answer in human-readable form. */
-	readonly lookUp: ReadableAnswers;
+	readonly lookUp: ReadableLookup;
 	/** Number of stale answers that were sent because the lookup failed (`stale_if_error`). */
 	readonly staleCount: () => number;
 	/** Number of questions that were dropped because their client exceeded its limit (`client_rate_limit`). */
@@ -69,7 +69,7 @@ export function createDnsServer(deps: DnsServerDependencies): DnsServer {
 			for (const { address } of listeners) deps.logger.info("listening", { address: formatAddress(address) });
 		},
 		close,
-		lookUp: readableAnswers(deps),
+		lookUp: createReadableLookup(deps),
 		staleCount: stale.count,
 		droppedCount,
 		get addresses() {
@@ -84,24 +84,24 @@ interface Listener {
 }
 
 /** Listens on the same port for TCP and UDP. For port 0, retries if the port that TCP was assigned is taken for UDP. */
-async function listen(wanted: Address, respond: ClientResponder, deps: DnsServerDependencies): Promise<Listener> {
+async function listen(requested: Address, respond: ClientResponder, deps: DnsServerDependencies): Promise<Listener> {
 	for (let attempt = 1; ; attempt++) {
 		const tcp = createTcpService(respond, deps.clock, deps.queue);
-		const udp = createUdpSocket(wanted.host, respond, deps.admits);
+		const udp = createUdpSocket(requested.host, respond, deps.admits);
 		if (deps.admits !== undefined) admitClients(tcp.server, deps.admits);
 
 		try {
-			const port = await bindTcp(tcp, wanted);
-			await bindUdp(udp, { host: wanted.host, port });
+			const port = await bindTcp(tcp, requested);
+			await bindUdp(udp, { host: requested.host, port });
 
 			const report = (error: Error) => deps.logger.warn("socket failed", { error: errorMessage(error) });
 			tcp.server.on("error", report);
 			udp.on("error", report);
-			return { address: { host: wanted.host, port }, close: () => closeBoth(tcp, udp) };
+			return { address: { host: requested.host, port }, close: () => closeBoth(tcp, udp) };
 		} catch (error) {
 			await closeBoth(tcp, udp);
-			const mayTryAgain = wanted.port === 0 && errorCode(error) === "EADDRINUSE" && attempt < freePortAttempts;
-			if (!mayTryAgain) throw listenError(wanted, error);
+			const mayTryAgain = requested.port === 0 && errorCode(error) === "EADDRINUSE" && attempt < freePortAttempts;
+			if (!mayTryAgain) throw listenError(requested, error);
 		}
 	}
 }
@@ -130,8 +130,8 @@ async function closeBoth(tcp: TcpService, udp: Socket): Promise<void> {
 	]);
 }
 
-function listenError(wanted: Address, error: unknown): DiscoError {
-	const where = formatAddress(wanted);
+function listenError(requested: Address, error: unknown): DiscoError {
+	const where = formatAddress(requested);
 	const code = errorCode(error);
 
 	if (code === "EADDRINUSE") {

@@ -6,11 +6,11 @@ import type { GuardedEndpoints, ReadOptions, Result } from "../endpoints/index.t
 /** Maximum number of cached answers. The oldest is removed first. */
 const answersMax = 10_000;
 /** Errors that prove that the servers were reached. They are passed on instead of triggering a stale answer. */
-const answers: ReadonlySet<string> = new Set(["DATACENTER_UNKNOWN", "PERMISSION_DENIED", "ACL_NOT_FOUND"]);
+const definitiveErrorCodes: ReadonlySet<string> = new Set(["DATACENTER_UNKNOWN", "PERMISSION_DENIED", "ACL_NOT_FOUND"]);
 /** How long to wait for a fresh answer before sending a stale one (RFC 8767, section 5: the client response timer). */
-const patienceMs = 1800;
+const freshAnswerWaitMs = 1800;
 /** The shorter wait that applies while lookups are failing. It is long enough to notice that the servers are back. */
-const failingPatienceMs = 100;
+const waitWhileFailingMs = 100;
 
 export interface StaleAnswers {
 	/** The wrapped endpoints. The lookups that DNS uses fall back to their last answer when they fail. */
@@ -39,45 +39,45 @@ export function withStaleAnswers(
 	options: { readonly clock: Clock; readonly staleIfErrorMs: () => number },
 ): StaleAnswers {
 	const cache = new BoundedMap<string, CachedAnswer>({ entriesMax: answersMax });
-	let given = 0;
+	let staleCount = 0;
 
-	async function ask<Value>(key: string, question: () => Promise<Result<Value>>): Promise<Result<Value>> {
+	async function lookUpOrStale<Value>(key: string, query: () => Promise<Result<Value>>): Promise<Result<Value>> {
 		const maxAgeMs = options.staleIfErrorMs();
-		if (maxAgeMs === 0) return question();
+		if (maxAgeMs === 0) return query();
 
 		const cached = cache.peek(key);
 		const nowMs = options.clock.monotonicMs();
-		const fresh = async () => {
-			const answer = await question();
+		const refresh = async () => {
+			const answer = await query();
 			cache.set(key, { answer, foundMs: nowMs, isFailing: false, pending: undefined });
 			return answer;
 		};
-		if (cached === undefined || nowMs - cached.foundMs > maxAgeMs) return fresh();
+		if (cached === undefined || nowMs - cached.foundMs > maxAgeMs) return refresh();
 
 		let lookup: Promise<Result<unknown>>;
 		if (cached.isFailing) {
-			cached.pending ??= fresh().finally(() => {
+			cached.pending ??= refresh().finally(() => {
 				cached.pending = undefined;
 			});
 			lookup = cached.pending;
-		} else lookup = fresh();
+		} else lookup = refresh();
 
 		try {
-			const answer = await inTime(lookup, cached.isFailing ? failingPatienceMs : patienceMs);
+			const answer = await withinLimit(lookup, cached.isFailing ? waitWhileFailingMs : freshAnswerWaitMs);
 			// The key contains the kind of lookup, so the answer has the right type.
 			if (answer !== undefined) return answer as Result<Value>;
 		} catch (error) {
 			const code = errorCode(error);
-			if (code !== undefined && answers.has(code)) throw error;
+			if (code !== undefined && definitiveErrorCodes.has(code)) throw error;
 		}
 
 		cached.isFailing = true;
-		given++;
+		staleCount++;
 		return { ...(cached.answer as Result<Value>), knownLeader: false };
 	}
 
 	/** Resolves with undefined if the promise takes longer than `limitMs`. A later failure is ignored. */
-	function inTime<Value>(promise: Promise<Value>, limitMs: number): Promise<Value | undefined> {
+	function withinLimit<Value>(promise: Promise<Value>, limitMs: number): Promise<Value | undefined> {
 		return new Promise((resolve, reject) => {
 			const timer = options.clock.after(limitMs, () => resolve(undefined));
 			promise.then(resolve, reject).finally(() => timer.cancel());
@@ -86,24 +86,24 @@ export function withStaleAnswers(
 
 	const { catalog, health } = endpoints;
 	return {
-		count: () => given,
+		count: () => staleCount,
 		endpoints: {
 			...endpoints,
 			catalog: {
 				...catalog,
-				node: (name, read) => ask(keyOf("node", name, read), () => catalog.node(name, read)),
-				nodes: (read) => ask(keyOf("nodes", "", read), () => catalog.nodes(read)),
+				node: (name, read) => lookUpOrStale(cacheKey("node", name, read), () => catalog.node(name, read)),
+				nodes: (read) => lookUpOrStale(cacheKey("nodes", "", read), () => catalog.nodes(read)),
 			},
 			health: {
 				...health,
 				service: (name, read) =>
-					ask(keyOf("service", `${name} ${(read.tags ?? []).join(" ")}`, read), () => health.service(name, read)),
+					lookUpOrStale(cacheKey("service", `${name} ${(read.tags ?? []).join(" ")}`, read), () => health.service(name, read)),
 				...(health.byAddress === undefined
 					? {}
 					: {
 							byAddress: (address: string, read: ReadOptions) =>
-								ask(
-									keyOf("address", address, read),
+								lookUpOrStale(
+									cacheKey("address", address, read),
 									() =>
 										health.byAddress?.(address, read) ?? Promise.reject(new Error("health.byAddress is not available")),
 								),
@@ -113,6 +113,6 @@ export function withStaleAnswers(
 	};
 }
 
-function keyOf(kind: string, name: string, { datacenter, token }: ReadOptions): string {
+function cacheKey(kind: string, name: string, { datacenter, token }: ReadOptions): string {
 	return `${kind}\0${name.toLowerCase()}\0${datacenter}\0${token}`;
 }

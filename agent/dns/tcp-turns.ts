@@ -9,7 +9,7 @@ const questionsPerTurn = 8;
 /**
  * How long a connection waits before it retries after the queue rejected it. Its client only notices slower answers.
  */
-const restMs = 500;
+const retryDelayMs = 500;
 
 /** Decides when the next question on a TCP connection may be answered. */
 export class TcpTurns implements QueuedRequest {
@@ -29,12 +29,12 @@ export class TcpTurns implements QueuedRequest {
 	/** After `next` has returned false, `onTurn` is called when it is worth trying again. */
 	constructor(
 		client: string,
-		parts: { readonly queue?: FairQueue | undefined; readonly clock: Clock },
+		deps: { readonly queue?: FairQueue | undefined; readonly clock: Clock },
 		onTurn: () => void,
 	) {
 		this.client = client;
-		this.#queue = parts.queue;
-		this.#clock = parts.clock;
+		this.#queue = deps.queue;
+		this.#clock = deps.clock;
 		this.#onTurn = onTurn;
 	}
 
@@ -59,7 +59,7 @@ export class TcpTurns implements QueuedRequest {
 	}
 
 	refuse(): void {
-		this.#clock.after(restMs, () => {
+		this.#clock.after(retryDelayMs, () => {
 			this.isWaiting = false;
 			this.#onTurn();
 		});

@@ -17,7 +17,7 @@ const unsentBytesMax = 256 * 1024;
  * A connection is closed if no complete question has arrived and no answer has been sent for this long. This
  * disconnects idle clients, clients that trickle bytes, and clients that do not read.
  */
-const stillMs = 8000;
+const idleTimeoutMs = 8000;
 const lengthBytes = 2;
 
 export interface TcpService {
@@ -55,26 +55,26 @@ function serve(
 ): void {
 	let received: Buffer = Buffer.alloc(0);
 	const client = socket.remoteAddress ?? "";
-	let waiting = 0;
+	let pendingCount = 0;
 	let ended = false;
 	let timer: Timer | undefined;
 	const turns = new TcpTurns(client, { queue, clock }, () => {
-		if (!socket.destroyed) readOn();
+		if (!socket.destroyed) readQuestions();
 	});
 
-	const stir = () => {
+	const resetIdleTimer = () => {
 		timer?.cancel();
-		timer = clock.after(stillMs, () => {
+		timer = clock.after(idleTimeoutMs, () => {
 			// Keep the connection if the client is only waiting for our answers.
-			if ((waiting > 0 || turns.isWaiting) && socket.writableLength === 0) stir();
+			if ((pendingCount > 0 || turns.isWaiting) && socket.writableLength === 0) resetIdleTimer();
 			else socket.destroy();
 		});
 	};
 
 	const answer = async (packet: Buffer) => {
-		waiting++;
+		pendingCount++;
 		const reply = await respond(packet, "tcp", client);
-		waiting--;
+		pendingCount--;
 
 		if (socket.destroyed) return;
 		if (reply === undefined) {
@@ -83,16 +83,16 @@ function serve(
 			return;
 		}
 
-		socket.write(framed(reply), stir);
-		readOn();
+		socket.write(withLengthPrefix(reply), resetIdleTimer);
+		readQuestions();
 	};
 
-	const readOn = () => {
-		while (waiting < pipelinedMax && socket.writableLength <= unsentBytesMax) {
+	const readQuestions = () => {
+		while (pendingCount < pipelinedMax && socket.writableLength <= unsentBytesMax) {
 			const packet = nextMessage(received);
 			if (packet === undefined || !turns.next()) break;
 			received = received.subarray(lengthBytes + packet.length);
-			stir();
+			resetIdleTimer();
 			void answer(packet);
 			if (socket.destroyed) return;
 		}
@@ -100,22 +100,22 @@ function serve(
 		const mayRead = nextMessage(received) === undefined;
 		if (mayRead) socket.resume();
 		else socket.pause();
-		if (ended && mayRead && waiting === 0) socket.end();
+		if (ended && mayRead && pendingCount === 0) socket.end();
 	};
 
 	socket.setNoDelay(true);
 	socket.on("data", (chunk: Buffer) => {
 		received = received.length === 0 ? chunk : Buffer.concat([received, chunk]);
-		readOn();
+		readQuestions();
 	});
-	socket.on("drain", readOn);
+	socket.on("drain", readQuestions);
 	socket.on("end", () => {
 		ended = true;
-		readOn();
+		readQuestions();
 	});
 	socket.on("error", () => socket.destroy());
 	socket.on("close", () => timer?.cancel());
-	stir();
+	resetIdleTimer();
 }
 
 /** Returns the first complete message, or undefined if more bytes are needed. */
@@ -125,7 +125,7 @@ function nextMessage(received: Buffer): Buffer | undefined {
 	return received.length < end ? undefined : received.subarray(lengthBytes, end);
 }
 
-function framed(message: Buffer): Buffer {
+function withLengthPrefix(message: Buffer): Buffer {
 	const frame = Buffer.allocUnsafe(lengthBytes + message.length);
 	frame.writeUInt16BE(message.length, 0);
 	message.copy(frame, lengthBytes);

@@ -1,4 +1,4 @@
-import { encodedBytes, messageBytesMax, plainBytes, type ResponseMessage, recordBytes } from "./message.ts";
+import { encodedBytes, messageBytesMax, uncompressedBytes, type ResponseMessage, recordBytes } from "./message.ts";
 import { type DnsRecord, recordType } from "./records.ts";
 
 /** Maximum size of a UDP answer without EDNS (RFC 1035 section 4.2.1). */
@@ -30,20 +30,20 @@ interface FitOptions {
  */
 export function fitResponse(response: ResponseMessage, options: FitOptions): ResponseMessage {
 	const { transport, compress } = options;
-	const before = response.answers.length;
-	const limits = sizeLimitsOf(transport, response.query.edns?.udpSizeBytes);
+	const originalCount = response.answers.length;
+	const limits = sizeLimitsFor(transport, response.query.edns?.udpSizeBytes);
 	const limit = udpAnswersMax(options.udpAnswerLimit);
 	const isSrv = response.query.question.type === recordType.SRV;
 
-	const counted = keepAnswers(response, answersMaxOf(transport, isSrv), "all");
-	const exceedsAnswerLimit = limits.isPlain && before > limit;
+	const counted = keepAnswers(response, answersMaxFor(transport, isSrv), "all");
+	const exceedsAnswerLimit = limits.isPlain && originalCount > limit;
 	// If the answer limit applies, the message must fit uncompressed, because a forwarder may decompress it for clients
 	// without EDNS.
 	const fitted = exceedsAnswerLimit
 		? fitBytes(keepAnswers(counted, limit, "matching"), limits, false)
 		: fitBytes(counted, limits, compress);
 
-	return { ...fitted, truncated: fitted.answers.length < before };
+	return { ...fitted, truncated: fitted.answers.length < originalCount };
 }
 
 /**
@@ -58,7 +58,7 @@ interface SizeLimits {
 }
 
 /** Returns the size limits. `udpSizeBytes` is the size that the client advertised with EDNS, if any. */
-export function sizeLimitsOf(transport: "udp" | "tcp", udpSizeBytes: number | undefined): SizeLimits {
+export function sizeLimitsFor(transport: "udp" | "tcp", udpSizeBytes: number | undefined): SizeLimits {
 	if (transport === "tcp") return { plainMax: tcpBytesMax, searchMax: tcpBytesMax, isPlain: false };
 	const bytesMax = Math.min(datagramBytesMax, Math.max(plainUdpBytesMax, udpSizeBytes ?? 0));
 	return { plainMax: bytesMax - udpHeaderBytes, searchMax: bytesMax, isPlain: bytesMax === plainUdpBytesMax };
@@ -70,7 +70,7 @@ export function udpAnswersMax(udpAnswerLimit: number): number {
 }
 
 /** Returns the maximum number of answers. The rest are dropped before the size is checked. */
-export function answersMaxOf(transport: "udp" | "tcp", isSrv: boolean): number {
+export function answersMaxFor(transport: "udp" | "tcp", isSrv: boolean): number {
 	return answersMax[isSrv ? (`${transport}Srv` as const) : transport];
 }
 
@@ -86,12 +86,12 @@ export const stepwiseBytesMax = 100;
  */
 function fitBytes(response: ResponseMessage, limits: SizeLimits, compress: boolean): ResponseMessage {
 	let fitted = response;
-	if (plainBytes(response) <= limits.plainMax) return response;
+	if (uncompressedBytes(response) <= limits.plainMax) return response;
 
 	while (fitted.answers.length > 1 && encodedBytes(fitted, compress) > limits.plainMax) {
 		const bare = { ...fitted, authority: [] };
-		const isFar = encodedBytes(bare, compress) - limits.searchMax > stepwiseBytesMax;
-		const count = isFar ? mostFitting(bare, limits.searchMax, compress) : fitted.answers.length - 1;
+		const isFarOverLimit = encodedBytes(bare, compress) - limits.searchMax > stepwiseBytesMax;
+		const count = isFarOverLimit ? searchFittingCount(bare, limits.searchMax, compress) : fitted.answers.length - 1;
 		fitted = keepAnswers(bare, count, "matching");
 	}
 	return fitted;
@@ -101,9 +101,9 @@ function fitBytes(response: ResponseMessage, limits: SizeLimits, compress: boole
  * Finds the largest number of answers that fit, by binary search. This works because adding answers never makes a
  * message shorter.
  */
-function mostFitting(response: ResponseMessage, bytesMax: number, compress: boolean): number {
+function searchFittingCount(response: ResponseMessage, bytesMax: number, compress: boolean): number {
 	let low = 1;
-	let high = Math.min(response.answers.length, mostAnswers(response, bytesMax, compress));
+	let high = Math.min(response.answers.length, fittingCountBound(response, bytesMax, compress));
 	while (low < high) {
 		const middle = Math.ceil((low + high) / 2);
 		if (encodedBytes(keepAnswers(response, middle, "matching"), compress) <= bytesMax) low = middle;
@@ -116,14 +116,14 @@ function mostFitting(response: ResponseMessage, bytesMax: number, compress: bool
 const smallestRecordBytes = 12;
 
 /** Returns a cheap upper bound on the number of answers that fit, so that a huge message is not encoded many times. */
-function mostAnswers(response: ResponseMessage, bytesMax: number, compress: boolean): number {
+function fittingCountBound(response: ResponseMessage, bytesMax: number, compress: boolean): number {
 	if (compress) return Math.max(1, Math.floor(Math.min(bytesMax, messageBytesMax) / smallestRecordBytes));
 	let bytes = 0;
-	const over = response.answers.findIndex((record) => {
+	const firstOverLimit = response.answers.findIndex((record) => {
 		bytes += recordBytes(record);
 		return bytes > bytesMax;
 	});
-	return over < 0 ? response.answers.length : Math.max(1, over);
+	return firstOverLimit < 0 ? response.answers.length : Math.max(1, firstOverLimit);
 }
 
 /** Keeps the first `count` answers, and either all additional records or only those that belong to the answers. */

@@ -41,14 +41,14 @@ export function createUdpSocket(host: string, respond: ClientResponder, admits?:
 			if (reply !== undefined && !closed) socket.send(reply, from.port, from.address);
 		};
 
-		const answer = respond(packet, "udp", from.address);
-		if (!(answer instanceof Promise)) {
-			send(answer);
+		const result = respond(packet, "udp", from.address);
+		if (!(result instanceof Promise)) {
+			send(result);
 			return;
 		}
 
 		waiting++;
-		void answer.then((reply) => {
+		void result.then((reply) => {
 			waiting--;
 			send(reply);
 		});

@@ -1,17 +1,17 @@
 import type { AgentAction } from "./endpoints.ts";
 
 /** Returns the shell command that performs the action on the agent's own machine. */
-export function commandFor(program: "consul" | "disco", { kind, serviceId, enable, reason }: AgentAction): string {
-	if (kind === "deregister") return `${program} services deregister ${flag("id", serviceId)}`;
+export function formatActionCommand(program: "consul" | "disco", { kind, serviceId, enable, reason }: AgentAction): string {
+	if (kind === "deregister") return `${program} services deregister ${formatFlag("id", serviceId)}`;
 	return [
 		`${program} maint ${enable ? "-enable" : "-disable"}`,
-		...(serviceId === "" ? [] : [flag("service", serviceId)]),
-		...(enable && reason !== "" ? [flag("reason", reason)] : []),
+		...(serviceId === "" ? [] : [formatFlag("service", serviceId)]),
+		...(enable && reason !== "" ? [formatFlag("reason", reason)] : []),
 	].join(" ");
 }
 
 /** Formats a flag and quotes its value for the shell if necessary, because IDs and reasons come from users. */
-function flag(name: string, value: string): string {
+function formatFlag(name: string, value: string): string {
 	const isShellSafe = /^[\w.:/@%+-]+$/.test(value);
 	const quoted = isShellSafe ? value : `'${value.replaceAll("'", `'\\''`)}'`;
 	return `-${name}=${quoted}`;

@@ -29,43 +29,43 @@ type Counts = { -readonly [Key in keyof HealthCount]: HealthCount[Key] };
  * node's health only on its node-level checks. Without checks, both are passing. The function caches its counts, and
  * examines only the nodes and services that have changed since the last call.
  */
-export function createOverview(): (
+export function createOverviewCounter(): (
 	services: readonly (readonly InstanceRecord[])[],
 	nodes: readonly NodeInfoRecord[],
 ) => CatalogOverview {
-	let counted: readonly NodeInfoRecord[] = [];
+	let countedNodes: readonly NodeInfoRecord[] = [];
 	const allNodes = newCounts("");
 	const checks = new Map<string, Counts>();
 	let last: { readonly services: unknown; readonly overview: CatalogOverview } | undefined;
 
-	function add(node: NodeInfoRecord, by: 1 | -1): void {
-		count(allNodes, worstOf(node.checks.filter(({ serviceId }) => serviceId === "")), by);
+	function countNode(node: NodeInfoRecord, delta: 1 | -1): void {
+		count(allNodes, worstStatus(node.checks.filter(({ serviceId }) => serviceId === "")), delta);
 		for (const { name, status } of node.checks) {
 			const known = checks.get(name) ?? newCounts(name);
 			checks.set(name, known);
-			count(known, status, by);
+			count(known, status, delta);
 			if (known.total === 0) checks.delete(name);
 		}
 	}
 
 	function update(nodes: readonly NodeInfoRecord[]): void {
-		for (let at = 0; at < Math.max(counted.length, nodes.length); at++) {
-			const before = counted[at];
+		for (let at = 0; at < Math.max(countedNodes.length, nodes.length); at++) {
+			const before = countedNodes[at];
 			const now = nodes[at];
 			if (before === now) continue;
-			if (before !== undefined) add(before, -1);
-			if (now !== undefined) add(now, 1);
+			if (before !== undefined) countNode(before, -1);
+			if (now !== undefined) countNode(now, 1);
 		}
-		counted = nodes;
+		countedNodes = nodes;
 	}
 
 	return (services, nodes) => {
-		if (last?.services === services && counted === nodes) return last.overview;
+		if (last?.services === services && countedNodes === nodes) return last.overview;
 
 		update(nodes);
 		const overview = {
 			nodes: nodes.length === 0 ? [] : [{ ...allNodes }],
-			services: services.map(countOf),
+			services: services.map(countInstances),
 			checks: [...checks.values()].map((each) => ({ ...each })).sort((a, b) => compareUtf8(a.name, b.name)),
 		};
 
@@ -74,20 +74,20 @@ export function createOverview(): (
 	};
 }
 
-const countsOfServices = new WeakMap<readonly InstanceRecord[], HealthCount>();
+const serviceCountCache = new WeakMap<readonly InstanceRecord[], HealthCount>();
 
 /** Counts the instances of a service. The result is cached until the service changes. */
-function countOf(instances: readonly InstanceRecord[]): HealthCount {
-	const known = countsOfServices.get(instances);
+function countInstances(instances: readonly InstanceRecord[]): HealthCount {
+	const known = serviceCountCache.get(instances);
 	if (known !== undefined) return known;
 
 	const counts = newCounts(instances[0]?.service.service ?? "");
 	for (const { checks } of instances) {
 		const own = checks.filter(({ serviceId }) => serviceId !== "");
-		count(counts, worstOf(own), 1);
+		count(counts, worstStatus(own), 1);
 	}
 
-	countsOfServices.set(instances, counts);
+	serviceCountCache.set(instances, counts);
 	return counts;
 }
 
@@ -95,9 +95,9 @@ function newCounts(name: string): Counts {
 	return { name, total: 0, passing: 0, warning: 0, critical: 0 };
 }
 
-function count(counts: Counts, status: string, by: 1 | -1): void {
-	counts.total += by;
-	if (isStatus(status)) counts[status] += by;
+function count(counts: Counts, status: string, delta: 1 | -1): void {
+	counts.total += delta;
+	if (isStatus(status)) counts[status] += delta;
 }
 
 function isStatus(status: string): status is Status {
@@ -105,7 +105,7 @@ function isStatus(status: string): status is Status {
 }
 
 /** Returns the worst status among the checks, or `passing` if there are none. */
-function worstOf(checks: readonly Pick<CheckRecord, "status">[]): Status {
+function worstStatus(checks: readonly Pick<CheckRecord, "status">[]): Status {
 	if (checks.some(({ status }) => status === "critical")) return "critical";
 	return checks.some(({ status }) => status === "warning") ? "warning" : "passing";
 }

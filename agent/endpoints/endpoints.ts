@@ -1,5 +1,5 @@
 import type { BriefNodeSummary, ServiceChanges } from "../../lib/api/index.ts";
-import type { MaybeLater } from "../../lib/async/in-slices.ts";
+import type { MaybePromise } from "../../lib/async/in-slices.ts";
 import type {
 	AutopilotContent,
 	AutopilotRecord,
@@ -25,7 +25,7 @@ import type {
 	SessionRecord,
 	StringMap,
 	TaggedService,
-	TimelineQuestion,
+	TimelineQuery,
 	TimelineRecord,
 	TxnOperation,
 	TxnOutcome,
@@ -78,7 +78,7 @@ export interface TimelineOptions extends ReadOptions {
 
 /** The history of recent changes. Only disco servers record it. */
 export interface TimelineEndpoints {
-	changes(question: TimelineQuestion, options: TimelineOptions): Promise<Result<TimelineRecord>>;
+	changes(question: TimelineQuery, options: TimelineOptions): Promise<Result<TimelineRecord>>;
 }
 
 export interface CatalogEndpoints {
@@ -318,7 +318,7 @@ export interface QueryExecution {
 export type ReadableInstances = (
 	instances: readonly InstanceRecord[],
 	queryToken: string,
-) => MaybeLater<readonly InstanceRecord[]>;
+) => MaybePromise<readonly InstanceRecord[]>;
 
 export interface QueryEndpoints {
 	/** Returns the new query's ID. Fails with `QUERY_INVALID` and the message that Consul sends. */

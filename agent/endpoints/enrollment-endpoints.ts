@@ -22,7 +22,7 @@ export interface ConsulAgent {
 }
 
 /** A join token without its secret. */
-export type ShownJoinToken = Omit<JoinTokenRecord, "secretHash">;
+export type RedactedJoinToken = Omit<JoinTokenRecord, "secretHash">;
 
 /** The state that an agent reports to the leader, so that the leader knows when the cluster can take its next step. */
 export interface FollowReport {
@@ -115,7 +115,7 @@ export interface CaStatus {
 export interface EnrollmentEndpoints {
 	/** Returns the text of a new join token. */
 	createToken(input: JoinTokenInput, options: WriteOptions): Promise<{ readonly id: string; readonly token: string }>;
-	tokens(options: WriteOptions): Promise<readonly ShownJoinToken[]>;
+	tokens(options: WriteOptions): Promise<readonly RedactedJoinToken[]>;
 	/** Fails with `JOIN_TOKEN_UNKNOWN`. */
 	deleteToken(id: string, options: WriteOptions): Promise<void>;
 	agents(options: WriteOptions): Promise<readonly AdmissionRecord[]>;

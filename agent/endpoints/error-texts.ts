@@ -8,7 +8,7 @@ export function datacenterUnknown(datacenter: string): DiscoError {
 /**
  * Returns the text that Consul sends for an error. Clients compare some of these texts, over HTTP and between agents.
  */
-export function referenceText(error: unknown): string {
+export function consulErrorText(error: unknown): string {
 	if (!(error instanceof DiscoError)) return errorMessage(error);
 	switch (error.code) {
 		case "DATACENTER_UNKNOWN":

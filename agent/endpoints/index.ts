@@ -34,7 +34,7 @@ export {
 	type StringMap,
 	sameContent,
 	type TaggedService,
-	type TimelineQuestion,
+	type TimelineQuery,
 	type TxnError,
 	type TxnOperation,
 	type TxnResult,
@@ -54,9 +54,9 @@ export type {
 	AclTokenInput,
 } from "./acl-endpoints.ts";
 export { policyMessage, requestedRole, requestedToken, roleMessage, tokenMessage } from "./acl-messages.ts";
-export { commandFor } from "./agent-command.ts";
+export { formatActionCommand } from "./agent-command.ts";
 export { CallEnd } from "./call-end.ts";
-export { createOverview, type HealthCount } from "./catalog-overview.ts";
+export { createOverviewCounter, type HealthCount } from "./catalog-overview.ts";
 export type { ConsumerEndpoints } from "./consumer-endpoints.ts";
 export { type Datacenters, onlyDatacenter } from "./datacenters.ts";
 export type {
@@ -107,11 +107,11 @@ export type {
 	EnrollmentEndpoints,
 	FollowReport,
 	FollowResult,
-	ShownJoinToken,
+	RedactedJoinToken,
 	StagedAgent,
 	StageReport,
 } from "./enrollment-endpoints.ts";
-export { datacenterUnknown, referenceText } from "./error-texts.ts";
+export { datacenterUnknown, consulErrorText } from "./error-texts.ts";
 export type { Explain, ExplainQuestion } from "./explain.ts";
 export {
 	checkedByServers,
@@ -129,19 +129,19 @@ export type {
 	KvChanged,
 	KvChangeOptions,
 	KvChangePermissions,
-	KvImported,
+	KvImportEntry,
 	KvPage,
 	KvPageEntry,
 	KvPageQuestion,
 } from "./kv-types.ts";
-export { type Leadership, requireLeads } from "./leadership.ts";
-export { type AnyMethod, kindOf, type MethodKind, methodNames, wrapMethods } from "./method-kinds.ts";
+export { type Leadership, requireLeadership } from "./leadership.ts";
+export { type AnyMethod, findMethodKind, type MethodKind, methodNames, wrapMethods } from "./method-kinds.ts";
 export type { Author } from "./options.ts";
-export { originOf } from "./origin.ts";
-export { createProtection, hasProtected, noProtection, type Protection } from "./protection.ts";
-export { filtered, type ResultFilters } from "./response-filters.ts";
+export { createWriteOrigin } from "./origin.ts";
+export { createProtection, hasProtectedInstances, noProtection, type Protection } from "./protection.ts";
+export { filterResult, type ResultFilters } from "./response-filters.ts";
 export { rootDetails, signingKeyId } from "./root-details.ts";
 export { createSelections, type Selections } from "./selections.ts";
 export type { Server } from "./server.ts";
-export { createLonelyServerPool, lastPeer, requireDataFormat, type ServerPool } from "./server-pool.ts";
+export { createSingleServerPool, lastPeerError, requireDataFormat, type ServerPool } from "./server-pool.ts";
 export { nodeDigests, type ServiceDigest, serviceDigests } from "./summaries/index.ts";

@@ -1,4 +1,4 @@
-import type { MaybeLater } from "../../lib/async/in-slices.ts";
+import type { MaybePromise } from "../../lib/async/in-slices.ts";
 import type { KvRecord } from "../state/index.ts";
 import type { ReadOptions, WriteOptions } from "./options.ts";
 
@@ -42,10 +42,10 @@ export type KvPageEntry =
 
 export interface KvPageOptions extends ReadOptions {
 	/** Returns the records that the caller's token may read. Set by the guard. */
-	readonly readable?: (records: readonly KvRecord[]) => MaybeLater<readonly KvRecord[]>;
+	readonly readable?: (records: readonly KvRecord[]) => MaybePromise<readonly KvRecord[]>;
 }
 
-export interface KvImported {
+export interface KvImportEntry {
 	readonly key: string;
 	readonly value: Uint8Array;
 	readonly flags: bigint;
@@ -64,7 +64,7 @@ export type KvChange =
 			readonly isMove: boolean;
 			readonly overwrites: boolean;
 	  }
-	| { readonly kind: "import"; readonly entries: readonly KvImported[]; readonly overwrites: boolean }
+	| { readonly kind: "import"; readonly entries: readonly KvImportEntry[]; readonly overwrites: boolean }
 	/** A name that ends in `/` includes everything below it. */
 	| { readonly kind: "delete"; readonly names: readonly string[] }
 	/** Restores the keys that were written at this index to their previous state. */

@@ -17,7 +17,7 @@ type LastParameter<Method> = Method extends (...parameters: [...infer _, infer L
 	: undefined;
 
 /** The kinds that fit a method's options, which are its last parameter. */
-type KindOf<Method> =
+type AllowedKinds<Method> =
 	LastParameter<Method> extends ReadOptions
 		? "read" | "transaction"
 		: LastParameter<Method> extends WriteOptions
@@ -28,12 +28,12 @@ type KindOf<Method> =
  * Families that are not routed to a datacenter or leader: events travel by gossip, and each server reports its own
  * status.
  */
-type OwnFamily = "event" | "status";
-export type RoutedFamily = Exclude<keyof Endpoints, OwnFamily>;
+type LocalFamily = "event" | "status";
+export type RoutedFamily = Exclude<keyof Endpoints, LocalFamily>;
 
 type Kinds = {
 	readonly [Family in RoutedFamily]: {
-		readonly [Method in keyof Required<NonNullable<Endpoints[Family]>>]: KindOf<
+		readonly [Method in keyof Required<NonNullable<Endpoints[Family]>>]: AllowedKinds<
 			Required<NonNullable<Endpoints[Family]>>[Method]
 		>;
 	};
@@ -167,7 +167,7 @@ const methodKinds = {
 } as const satisfies Kinds;
 
 /** Returns the kind of a method, or undefined if its family is not routed. */
-export function kindOf(family: keyof Endpoints, method: string): MethodKind | undefined {
+export function findMethodKind(family: keyof Endpoints, method: string): MethodKind | undefined {
 	const kinds: Readonly<Record<string, Readonly<Record<string, MethodKind>>>> = methodKinds;
 	return kinds[family]?.[method];
 }
@@ -181,7 +181,7 @@ export function methodNames(family: RoutedFamily): readonly string[] {
 export type AnyMethod = (...parameters: unknown[]) => unknown;
 
 /** Returns one particular method of the given endpoints, if they have it. */
-export type MethodOf = (endpoints: Endpoints) => AnyMethod | undefined;
+export type MethodFinder = (endpoints: Endpoints) => AnyMethod | undefined;
 
 /**
  * Returns a copy of the endpoints in which every method whose kind is not `here` is wrapped. `wrap` receives the
@@ -189,22 +189,22 @@ export type MethodOf = (endpoints: Endpoints) => AnyMethod | undefined;
  */
 export function wrapMethods<Given extends Endpoints>(
 	endpoints: Given,
-	wrap: (method: AnyMethod, kind: Exclude<MethodKind, "here">, find: MethodOf) => AnyMethod,
+	wrap: (method: AnyMethod, kind: Exclude<MethodKind, "here">, find: MethodFinder) => AnyMethod,
 ): Given {
 	const wrapped = Object.entries(methodKinds).flatMap(([family, kinds]) => {
-		const own = endpoints[family as RoutedFamily] as Readonly<Record<string, AnyMethod>> | undefined;
-		if (own === undefined) return [];
+		const familyMethods = endpoints[family as RoutedFamily] as Readonly<Record<string, AnyMethod>> | undefined;
+		if (familyMethods === undefined) return [];
 
 		const methods = Object.entries<MethodKind>(kinds).flatMap(([name, kind]) => {
-			const method = own[name];
+			const method = familyMethods[name];
 			if (method === undefined || kind === "here") return [];
 
-			const find: MethodOf = (others) =>
+			const find: MethodFinder = (others) =>
 				(others[family as RoutedFamily] as Readonly<Record<string, AnyMethod>> | undefined)?.[name];
 			return [[name, wrap(method, kind, find)]];
 		});
 
-		return [[family, { ...own, ...Object.fromEntries(methods) }]];
+		return [[family, { ...familyMethods, ...Object.fromEntries(methods) }]];
 	});
 
 	return { ...endpoints, ...Object.fromEntries(wrapped) };

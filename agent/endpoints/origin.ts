@@ -3,7 +3,7 @@ import type { WriteOrigin } from "../state/index.ts";
 import type { WriteOptions } from "./options.ts";
 
 /** Returns the time, author and note of a write, which the history and the timeline show. */
-export function originOf({ author, note = "" }: WriteOptions, clock: Clock): WriteOrigin {
+export function createWriteOrigin({ author, note = "" }: WriteOptions, clock: Clock): WriteOrigin {
 	const { name, isVerified } = author ?? { name: "", isVerified: true };
 	return {
 		timeMs: Math.floor(clock.nowMs()),

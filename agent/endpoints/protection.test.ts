@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { Steps } from "../../lib/async/steps.ts";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import type { InstanceRecord } from "../state/index.ts";
-import { createProtection, hasProtected, type ProtectedService } from "./protection.ts";
+import { createProtection, hasProtectedInstances, type ProtectedService } from "./protection.ts";
 
 type Status = "passing" | "warning" | "critical";
 
@@ -73,7 +73,7 @@ it("keeps the last healthy instances while most fail within a minute, and ends w
 	await set(...["c", "c", "c", "c", "c", "c", "w"].map(status));
 	// The sixth instance had failed before.
 	expect(shown()).toBe("passing passing passing passing passing critical warning");
-	expect(hasProtected(protection.shown("web", instances()))).toBe(true);
+	expect(hasProtectedInstances(protection.shown("web", instances()))).toBe(true);
 	expect(protection.shown("web", instances())).toBe(protection.shown("web", instances()));
 	await clock.advanceAsync(3_600_000);
 	expect(shown()).toBe("passing passing passing passing passing critical warning");

@@ -12,7 +12,7 @@ const instancesMin = 3;
 /** Number of instances to examine in one slice, which takes a few milliseconds. */
 const instancesPerSlice = 2_048;
 /** The prefix added to the output of checks that are shown as passing. */
-const mark = "shown as passing by protect, because most instances failed within a minute: ";
+const outputPrefix = "shown as passing by protect, because most instances failed within a minute: ";
 
 type Instances = readonly InstanceRecord[];
 
@@ -51,7 +51,7 @@ export const noProtection: Protection = {
 	close: () => {},
 };
 
-interface Tracked {
+interface TrackedService {
 	/** The value of `share` at the last evaluation. */
 	healthyShareMin: number;
 	/** The instances at the last evaluation, and its result. */
@@ -71,7 +71,7 @@ interface Tracked {
  * started.
  */
 export function createProtection({ store, clock, share, onChange }: ProtectionOptions): Protection {
-	const tracked = new Map<string, Tracked>();
+	const tracked = new Map<string, TrackedService>();
 	const changed = new Set<string>();
 	const isOn = () => share() !== 0 || tracked.size > 0;
 
@@ -92,8 +92,8 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 			// An unconfirmed address may lead to another container, so it is never shown as passing.
 			if (instance.checks.some(({ checkId }) => isMaintenanceCheck(checkId) || checkId.startsWith(unconfirmedPrefix)))
 				continue;
-			present.add(keyOf(instance));
-			if (instance.checks.every(({ status }) => status !== "critical")) healthy.add(keyOf(instance));
+			present.add(instanceKey(instance));
+			if (instance.checks.every(({ status }) => status !== "critical")) healthy.add(instanceKey(instance));
 		}
 
 		// Count only recent changes as losses. A server that has just started applies old changes in quick succession, and
@@ -112,7 +112,7 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 		const count = healthy.size + lostMs.size;
 		const isProtected = lostMs.size > 0 && count >= instancesMin && healthy.size < healthyShareMin * count;
 		const output = isProtected
-			? Object.freeze(instances.map((each) => (lostMs.has(keyOf(each)) ? asPassing(each) : each)))
+			? Object.freeze(instances.map((each) => (lostMs.has(instanceKey(each)) ? asPassing(each) : each)))
 			: instances;
 
 		tracked.set(name, { healthyShareMin, input: instances, output, healthy, lostMs, isProtected });
@@ -120,7 +120,7 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 		return output;
 	}
 
-	function evaluateSome(): void {
+	function evaluateSlice(): void {
 		let left = instancesPerSlice;
 		for (const name of changed) {
 			changed.delete(name);
@@ -130,27 +130,27 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 			if (left <= 0) break;
 		}
 
-		if (changed.size > 0) clock.after(0, evaluateSome);
+		if (changed.size > 0) clock.after(0, evaluateSlice);
 	}
 
 	// Every change must be evaluated, even while no client is reading, so that the time of each failure is known.
-	function note(name: string): void {
+	function scheduleEvaluation(name: string): void {
 		if (!isOn()) return;
-		if (changed.size === 0) clock.after(0, evaluateSome);
+		if (changed.size === 0) clock.after(0, evaluateSlice);
 		changed.add(name);
 	}
 
 	/** Schedules every service for evaluation, to learn which instances are healthy before any of them fails. */
-	async function noteAll(): Promise<void> {
-		for (const name of tracked.keys()) note(name);
+	async function scheduleAll(): Promise<void> {
+		for (const name of tracked.keys()) scheduleEvaluation(name);
 		if (share() === 0) return;
 		const { value: services } = await inSlices(store.services(), clock);
-		for (const [name] of services) note(foldCase(name));
+		for (const [name] of services) scheduleEvaluation(foldCase(name));
 	}
 
-	store.onServiceChange(note);
-	store.observe({ restored: () => void noteAll() });
-	void noteAll();
+	store.onServiceChange(scheduleEvaluation);
+	store.observe({ restored: () => void scheduleAll() });
+	void scheduleAll();
 
 	return {
 		shown: (name, instances) => (isOn() ? evaluate(foldCase(name), instances) : instances),
@@ -164,16 +164,16 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 }
 
 /** Returns whether any of the instances is shown as passing only because of `protect`. */
-export function hasProtected(instances: Instances): boolean {
+export function hasProtectedInstances(instances: Instances): boolean {
 	// On frozen arrays, indexed loops are several times faster than `some`.
 	for (let at = 0; at < instances.length; at++) {
 		const { checks } = instances[at] as InstanceRecord;
-		for (let each = 0; each < checks.length; each++) if (checks[each]?.output.startsWith(mark) === true) return true;
+		for (let each = 0; each < checks.length; each++) if (checks[each]?.output.startsWith(outputPrefix) === true) return true;
 	}
 	return false;
 }
 
-function keyOf({ node, service }: InstanceRecord): string {
+function instanceKey({ node, service }: InstanceRecord): string {
 	return `${node.node}\n${service.id}`;
 }
 
@@ -181,7 +181,7 @@ function asPassing(instance: InstanceRecord): InstanceRecord {
 	const checks = instance.checks.map(
 		(check): CheckRecord =>
 			check.status === "critical"
-				? Object.freeze({ ...check, status: "passing" as const, output: `${mark}${check.output}` })
+				? Object.freeze({ ...check, status: "passing" as const, output: `${outputPrefix}${check.output}` })
 				: check,
 	);
 	return Object.freeze({ ...instance, checks: Object.freeze(checks) });

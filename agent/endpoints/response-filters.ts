@@ -25,13 +25,13 @@ export interface ResultFilters {
 }
 
 /** Returns the result with only the elements that pass the filter. */
-export async function filtered<Item>(
-	asked: Promise<Result<readonly Item[]>>,
+export async function filterResult<Item>(
+	pending: Promise<Result<readonly Item[]>>,
 	{ Filter: expression }: { readonly Filter: string },
 	filter: Filter<Item> | undefined,
 ): Promise<Result<readonly Item[]>> {
 	const keep = expression === "" || filter === undefined ? undefined : filter(expression);
-	const result = await asked;
+	const result = await pending;
 	return keep === undefined
 		? result
 		: { ...result, value: await inSlices(filterInSteps(result.value, keep), nodeClock) };

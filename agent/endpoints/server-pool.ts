@@ -40,14 +40,14 @@ export function requireDataFormat(pool: ServerPool | undefined, format: number, 
 	throw new DiscoError("SERVERS_OUTDATED", text, { retryable: true });
 }
 
-export function lastPeer(id: string): DiscoError {
+export function lastPeerError(id: string): DiscoError {
 	return new DiscoError("PEER_LAST", `server ${JSON.stringify(id)} cannot be removed because it is the only voter`);
 }
 
 /**
  * Returns the pool of a standalone server. It contains only that server, which is healthy while its log accepts writes.
  */
-export function createLonelyServerPool(parts: {
+export function createSingleServerPool(deps: {
 	/** The node ID. */
 	readonly id: string;
 	readonly node: string;
@@ -57,8 +57,8 @@ export function createLonelyServerPool(parts: {
 	readonly log: { state(): LogState };
 	readonly clock: Clock;
 }): ServerPool {
-	const { id, node, address, version, log } = parts;
-	const stableSinceMs = parts.clock.nowMs();
+	const { id, node, address, version, log } = deps;
+	const stableSinceMs = deps.clock.nowMs();
 
 	function server(): RaftServer {
 		return { id, node, address, leader: log.state().role === "leader", voter: true };
@@ -67,7 +67,7 @@ export function createLonelyServerPool(parts: {
 	return {
 		servers: () => [server()],
 		changeIndex: () => 0,
-		remove: () => Promise.reject(lastPeer(id)),
+		remove: () => Promise.reject(lastPeerError(id)),
 		transferLeadership: () =>
 			Promise.reject(new DiscoError("TRANSFER_REFUSED", "there is no other server to transfer leadership to")),
 		health: () => {

@@ -1,4 +1,4 @@
-import type { MaybeLater } from "../../lib/async/in-slices.ts";
+import type { MaybePromise } from "../../lib/async/in-slices.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import type { Command, CommandResult } from "../fsm/index.ts";
 import type { QueryResult, StateStore, WatchSet } from "../state/index.ts";
@@ -15,12 +15,12 @@ export interface Server {
 	/** Checks the datacenter, the leader and the consistency mode, then reads, blocking if `options` ask for it. */
 	read<Value>(
 		options: ReadOptions,
-		query: (watchSet: WatchSet | undefined) => MaybeLater<QueryResult<Value>>,
+		query: (watchSet: WatchSet | undefined) => MaybePromise<QueryResult<Value>>,
 	): Promise<Result<Value>>;
 	/** Reads once from this server's state. Returns undefined if `read` would have to wait or might fail. */
 	readNow<Value>(
 		options: ReadOptions,
-		query: (watchSet: undefined) => MaybeLater<QueryResult<Value>>,
+		query: (watchSet: undefined) => MaybePromise<QueryResult<Value>>,
 	): Result<Value> | undefined;
 	/**
 	 * Resolves when the command is durable and applied. If the state machine rejects the command, fails with its error.

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { Appender } from "./appender.ts";
 import type { Batch } from "./batch.ts";
-import { keysOf } from "./layout.ts";
+import { createKeys } from "./layout.ts";
 import type { Replica } from "./replica.ts";
 import { MemoryEtcd } from "./testing/memory-etcd.ts";
 
@@ -19,7 +19,7 @@ it("continues after an older state from a backup has replaced a batch that was w
 	const appender = new Appender<number>({
 		clock,
 		random: fakeRandom(1),
-		keys: keysOf("disco/dc1/"),
+		keys: createKeys("disco/dc1/"),
 		client: { ...client, transact: async () => ({ succeeded: true, revision: 1, read: [] }) },
 		replica: replica as unknown as Replica<number>,
 		onOutdated: () => undefined,

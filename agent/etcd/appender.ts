@@ -11,7 +11,7 @@ import {
 } from "../raft/index.ts";
 import { type Batch, type BatchEntry, batchIdBytes } from "./batch.ts";
 import type { EtcdClient } from "./client/index.ts";
-import { hex, type Keys } from "./layout.ts";
+import { toHex, type Keys } from "./layout.ts";
 import type { Outcomes, Replica } from "./replica.ts";
 import { writeBatch } from "./write-batch.ts";
 
@@ -60,9 +60,9 @@ export class Appender<Result> {
 	 */
 	readonly #sent = new Map<string, readonly Proposal<Result>[]>();
 	/** ID of the batch whose outcome is unknown. */
-	#unknown: string | undefined;
+	#inFlightId: string | undefined;
 	/** The newest proposal. All earlier ones are applied before it. */
-	#last: Promise<unknown> | undefined;
+	#newestProposal: Promise<unknown> | undefined;
 	/** The creation revision of the `leader` key while this server may write, otherwise 0. */
 	#leaderRevision = 0;
 	#pumping: Promise<void> | undefined;
@@ -107,13 +107,13 @@ export class Appender<Result> {
 			this.#pumping ??= this.#pump();
 		});
 
-		this.#last = committed;
+		this.#newestProposal = committed;
 		return committed;
 	}
 
 	/** Resolves when everything proposed before this call has been applied or has failed. */
 	async settled(): Promise<void> {
-		await this.#last?.catch(() => undefined);
+		await this.#newestProposal?.catch(() => undefined);
 	}
 
 	/** Called when the state machine has applied a batch. If this server wrote the batch, settles its proposals. */
@@ -131,18 +131,18 @@ export class Appender<Result> {
 
 	/** Called when a snapshot has replaced the state. The results of the batches that the snapshot covers are unknown. */
 	reloaded(): void {
-		for (const id of [...this.#sent.keys()]) if (id !== this.#unknown) this.#reject(id, leadershipLost());
+		for (const id of [...this.#sent.keys()]) if (id !== this.#inFlightId) this.#reject(id, leadershipLost());
 	}
 
 	/** Rejects the proposals that have waited too long. Must be called regularly. */
-	answerLate(): void {
+	rejectOverdue(): void {
 		const cutoffMs = this.#options.clock.monotonicMs() - replyMsMax;
 
-		const unknown = this.#unknown;
-		const [oldest] = this.#sent.get(unknown ?? "") ?? [];
-		if (unknown !== undefined && oldest !== undefined && oldest.sinceMs < cutoffMs) {
-			this.#reject(unknown, leadershipLost());
-			this.#sent.set(unknown, []);
+		const inFlightId = this.#inFlightId;
+		const [oldest] = this.#sent.get(inFlightId ?? "") ?? [];
+		if (inFlightId !== undefined && oldest !== undefined && oldest.sinceMs < cutoffMs) {
+			this.#reject(inFlightId, leadershipLost());
+			this.#sent.set(inFlightId, []);
 		}
 
 		while ((this.#queue[0]?.sinceMs ?? Number.POSITIVE_INFINITY) < cutoffMs) {
@@ -175,10 +175,10 @@ export class Appender<Result> {
 	async #writeNext(leaderRevision: number): Promise<void> {
 		const { replica, random, onOutdated } = this.#options;
 		const after = replica.position;
-		const proposals = this.#take();
+		const proposals = this.#takeBatch();
 		const newestIndex = proposals[0]?.newestIndex;
 		const batch: Batch = {
-			id: hex(random.bytes(batchIdBytes)),
+			id: toHex(random.bytes(batchIdBytes)),
 			previous: after.batch,
 			firstIndex: after.index + 1,
 			lastIndex: newestIndex === undefined ? after.index + proposals.length : Math.max(after.index, newestIndex) + 1,
@@ -186,10 +186,10 @@ export class Appender<Result> {
 		};
 
 		this.#sent.set(batch.id, proposals);
-		this.#unknown = batch.id;
+		this.#inFlightId = batch.id;
 		const isClosed = () => this.#isClosed;
 		const error = await writeBatch(this.#options, batch, { after, leaderRevision, isClosed });
-		this.#unknown = undefined;
+		this.#inFlightId = undefined;
 
 		if (error === undefined) {
 			await replica.deliver(batch);
@@ -216,7 +216,7 @@ export class Appender<Result> {
 	}
 
 	/** Removes the proposals for the next batch from the queue. A restored snapshot gets a batch of its own. */
-	#take(): Proposal<Result>[] {
+	#takeBatch(): Proposal<Result>[] {
 		let sizeBytes = 0;
 		let count = 0;
 		for (const { entry } of this.#queue) {

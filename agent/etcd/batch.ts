@@ -20,14 +20,14 @@ export interface BatchEntry {
 
 const idBytes = 8;
 /** A batch's header holds both IDs and the last index. */
-const headBytes = 2 * idBytes + 8;
+const headerBytes = 2 * idBytes + 8;
 /** An entry's header holds its type and length. */
-const entryHeadBytes = 5;
+const entryHeaderBytes = 5;
 
 export const batchIdBytes = idBytes;
 
 export function encodeBatch({ id, previous, lastIndex, entries }: Omit<Batch, "firstIndex">): Uint8Array {
-	const size = entries.reduce((sum, { data }) => sum + entryHeadBytes + data.length, headBytes);
+	const size = entries.reduce((sum, { data }) => sum + entryHeaderBytes + data.length, headerBytes);
 	const encoded = new Uint8Array(size);
 	const view = new DataView(encoded.buffer);
 
@@ -35,12 +35,12 @@ export function encodeBatch({ id, previous, lastIndex, entries }: Omit<Batch, "f
 	view.setBigUint64(idBytes, BigInt(`0x${previous}`));
 	view.setBigUint64(2 * idBytes, BigInt(lastIndex));
 
-	let at = headBytes;
+	let at = headerBytes;
 	for (const { type, data } of entries) {
 		encoded[at] = type === "command" ? 0 : 1;
 		view.setUint32(at + 1, data.length);
-		encoded.set(data, at + entryHeadBytes);
-		at += entryHeadBytes + data.length;
+		encoded.set(data, at + entryHeaderBytes);
+		at += entryHeaderBytes + data.length;
 	}
 
 	return encoded;
@@ -56,12 +56,12 @@ export function decodeBatch(key: string, encoded: Uint8Array): Batch {
 			.padStart(2 * idBytes, "0");
 
 	const entries: BatchEntry[] = [];
-	for (let at = headBytes; at < encoded.length; ) {
+	for (let at = headerBytes; at < encoded.length; ) {
 		const length = view.getUint32(at + 1);
-		const data = encoded.subarray(at + entryHeadBytes, at + entryHeadBytes + length);
+		const data = encoded.subarray(at + entryHeaderBytes, at + entryHeaderBytes + length);
 		assert(data.length === length, `the batch ${key} is complete`);
 		entries.push({ type: encoded[at] === 0 ? "command" : "restore", data });
-		at += entryHeadBytes + length;
+		at += entryHeaderBytes + length;
 	}
 
 	return {

@@ -20,7 +20,7 @@ const closeMsMax = 1_000;
  * After a leader has resigned in favour of a successor, the other servers wait this long before they try to become
  * leader.
  */
-export const successorMs = 2_000;
+export const successorHeadStartMs = 2_000;
 
 /** One period of this server's leadership. */
 export interface Term {
@@ -57,10 +57,10 @@ export class Election {
 	/** The previous term, if it ended because this server could not renew its lease in time. */
 	#previous: Term | undefined;
 	/** The election attempt in progress. */
-	#trying: Promise<void> | undefined;
+	#currentAttempt: Promise<void> | undefined;
 	#isClosed = false;
 	/** The last error that was logged as a warning. */
-	#reported = "";
+	#lastLoggedError = "";
 	#waitUntilMs = Number.NEGATIVE_INFINITY;
 
 	constructor(options: ElectionOptions) {
@@ -98,29 +98,29 @@ export class Election {
 		});
 	}
 
-	async #attempt(act: () => Promise<void>): Promise<void> {
+	async #attempt(action: () => Promise<void>): Promise<void> {
 		const isHeldBack = this.#options.clock.monotonicMs() < this.#waitUntilMs;
-		if (this.#trying !== undefined || this.#isClosed || this.#term !== undefined || isHeldBack) return;
+		if (this.#currentAttempt !== undefined || this.#isClosed || this.#term !== undefined || isHeldBack) return;
 
-		this.#trying = this.#tryTo(act);
-		await this.#trying;
-		this.#trying = undefined;
+		this.#currentAttempt = this.#runAttempt(action);
+		await this.#currentAttempt;
+		this.#currentAttempt = undefined;
 	}
 
 	/** Waits until this server is ready, runs the attempt, and logs any failure. Never throws. */
-	async #tryTo(act: () => Promise<void>): Promise<void> {
+	async #runAttempt(action: () => Promise<void>): Promise<void> {
 		const { ready, logger } = this.#options;
 		try {
 			await ready();
-			await act();
+			await action();
 		} catch (error) {
 			if (this.#isClosed) return;
 
 			const message = errorMessage(error);
 			// Warn only once per error, because attempts repeat every second, for example while etcd is out of space.
-			const level = message === this.#reported ? "debug" : "warn";
+			const level = message === this.#lastLoggedError ? "debug" : "warn";
 			logger[level]("failed to take part in the election; trying again", { error: message });
-			this.#reported = message;
+			this.#lastLoggedError = message;
 		}
 	}
 
@@ -163,13 +163,13 @@ export class Election {
 	 */
 	async close(): Promise<void> {
 		this.#isClosed = true;
-		if (this.#trying !== undefined) await Promise.race([this.#trying, pause(closeMsMax, this.#options.clock)]);
+		if (this.#currentAttempt !== undefined) await Promise.race([this.#currentAttempt, pause(closeMsMax, this.#options.clock)]);
 		await this.resign();
 	}
 
 	async #win(): Promise<void> {
 		const { client, clock, random, leaseMs, logger } = this.#options;
-		const lease = randomLease(random);
+		const lease = randomLeaseId(random);
 		const sentMs = clock.monotonicMs();
 		const seconds = await client.grantLease(lease, Math.ceil(leaseMs / 1000), { timeoutMs: leaseMs });
 
@@ -185,7 +185,7 @@ export class Election {
 
 	#begin(term: Term, sentMs: number, seconds: number): void {
 		this.#previous = undefined;
-		this.#reported = "";
+		this.#lastLoggedError = "";
 		this.#term = term;
 		this.#extend(sentMs, seconds);
 		this.#options.onWon(term);
@@ -269,7 +269,7 @@ function trustedMs(seconds: number): number {
 }
 
 /** Returns a random lease ID that is small enough for a double to represent exactly. */
-function randomLease(random: Random): number {
+function randomLeaseId(random: Random): number {
 	const bytes = random.bytes(6);
 	return 1 + bytes.reduce((sum, byte) => sum * 256 + byte, 0);
 }

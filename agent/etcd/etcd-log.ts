@@ -17,14 +17,14 @@ import {
 } from "../raft/index.ts";
 import { Appender } from "./appender.ts";
 import type { EtcdClient } from "./client/index.ts";
-import { Election, successorMs, type Term } from "./election.ts";
+import { Election, successorHeadStartMs, type Term } from "./election.ts";
 import { Follower } from "./follower.ts";
-import { type Keys, keysOf, type LeaderRecord } from "./layout.ts";
+import { type Keys, createKeys, type LeaderRecord } from "./layout.ts";
 import { prepareLog } from "./prepare-log.ts";
 import { Replica } from "./replica.ts";
 import { encodeRestore } from "./restore-entry.ts";
 import { Snapshots } from "./snapshots.ts";
-import { Space } from "./space.ts";
+import { SpaceMonitor } from "./space.ts";
 
 /** How often to check whether another server has taken over. */
 const transferPollMs = 20;
@@ -59,7 +59,7 @@ export interface EtcdLogOptions<Result> {
 }
 
 /** The information about etcd that `disco status` and the metrics show. */
-export interface EtcdFigures {
+export interface EtcdStats {
 	/** `host:port` of the member in use, or an empty string. */
 	readonly endpoint: string;
 	/** The version of etcd, or an empty string. */
@@ -85,20 +85,20 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	readonly #election: Election;
 	readonly #follower: Follower;
 	readonly #snapshots: Snapshots;
-	readonly #space: Space;
+	readonly #space: SpaceMonitor;
 	#role: "new" | "running" | "stopped" | "failed" = "new";
 	#failure: DiscoError | undefined;
 	/** The term for which `onLeading(true)` was called. */
 	#established: Term | undefined;
-	#lateness: Timer | undefined;
+	#overdueTimer: Timer | undefined;
 	#closing: Promise<void> | undefined;
 	/** Aborts the wait for etcd in `start`. */
-	readonly #end = new AbortController();
+	readonly #shutdown = new AbortController();
 
 	constructor(options: EtcdLogOptions<Result>) {
 		const { client, clock, logger } = options;
 		this.#options = options;
-		this.#keys = keysOf(options.prefix);
+		this.#keys = createKeys(options.prefix);
 		const shared = { ...options, keys: this.#keys };
 
 		this.#replica = new Replica<Result>({
@@ -124,7 +124,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 			...shared,
 			ready: () => this.#appender.idle(),
 			onWon: (term) => void this.#establish(term),
-			onLost: () => this.#lost(),
+			onLost: () => this.#onTermLost(),
 		});
 
 		this.#follower = new Follower({
@@ -134,7 +134,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 			onNoLeader: () => void this.#election.run(),
 			onLeader: (revision) => void this.#election.resume(revision),
 			onSuccessor: (id) => {
-				if (id !== options.self.id) this.#election.holdBack(successorMs);
+				if (id !== options.self.id) this.#election.holdBack(successorHeadStartMs);
 			},
 			onOutdated: () => this.#stepDown(),
 		});
@@ -146,7 +146,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 			newestIndex: () => this.#follower.snapshot?.index ?? 0,
 		});
 
-		this.#space = new Space({ client, clock, logger });
+		this.#space = new SpaceMonitor({ client, clock, logger });
 	}
 
 	async start(): Promise<void> {
@@ -161,7 +161,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 			} catch (error) {
 				if (!(error instanceof DiscoError && error.retryable)) throw error;
 				logger.warn("waiting for etcd; this server will start once etcd responds", { error: error.message });
-				await backoff.wait(clock, this.#end.signal);
+				await backoff.wait(clock, this.#shutdown.signal);
 			}
 		}
 
@@ -169,7 +169,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		this.#role = "running";
 		this.#follower.start();
 		this.#space.start();
-		this.#answerLate();
+		this.#scheduleOverdueCheck();
 	}
 
 	async propose(command: Uint8Array): Promise<Committed<Result>> {
@@ -219,10 +219,10 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		if (id !== undefined) await this.#election.nameSuccessor(id);
 		this.#appender.end();
 		await this.#appender.idle();
-		this.#election.holdBack(successorMs);
+		this.#election.holdBack(successorHeadStartMs);
 		await this.#election.resign();
 
-		const untilMs = clock.monotonicMs() + successorMs;
+		const untilMs = clock.monotonicMs() + successorHeadStartMs;
 		while (clock.monotonicMs() < untilMs) {
 			const leader = this.leader();
 			if (leader !== undefined && leader.id !== self.id) {
@@ -234,7 +234,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		throw transferFailed();
 	}
 
-	figures(): EtcdFigures {
+	figures(): EtcdStats {
 		return {
 			endpoint: this.#options.client.endpoint,
 			isReachable: this.#follower.isReachable,
@@ -247,10 +247,10 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	state(): LogState {
 		const { index } = this.#replica.position;
 		const isLeader = this.#established !== undefined && this.#election.term === this.#established;
-		const role = { new: "stopped", running: isLeader ? "leader" : "follower", stopped: "stopped", failed: "failed" };
+		const roleByState = { new: "stopped", running: isLeader ? "leader" : "follower", stopped: "stopped", failed: "failed" };
 
 		return {
-			role: role[this.#role] as LogState["role"],
+			role: roleByState[this.#role] as LogState["role"],
 			knownLeader: this.#role === "running" && this.leader() !== undefined,
 			lastContactMs: isLeader ? 0 : Math.round(this.#follower.lastContactMs),
 			term: this.#follower.term,
@@ -268,8 +268,8 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 
 	async #close(): Promise<void> {
 		if (this.#role !== "failed") this.#role = "stopped";
-		this.#end.abort();
-		this.#lateness?.cancel();
+		this.#shutdown.abort();
+		this.#overdueTimer?.cancel();
 		this.#follower.close();
 		this.#space.close();
 		this.#appender.close(logClosed());
@@ -309,7 +309,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 					logger.error("failed to read the log from etcd as the new leader; stepping down", {
 						error: errorMessage(error),
 					});
-					this.#election.holdBack(successorMs);
+					this.#election.holdBack(successorHeadStartMs);
 					this.#stepDown();
 					return;
 				}
@@ -320,7 +320,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		}
 	}
 
-	#lost(): void {
+	#onTermLost(): void {
 		const wasEstablished = this.#established !== undefined;
 		this.#established = undefined;
 		this.#appender.end();
@@ -350,10 +350,10 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		if (error.code === "DATA_NEWER") this.#options.onNewerData?.();
 	}
 
-	#answerLate(): void {
-		this.#lateness = this.#options.clock.after(1_000, () => {
-			this.#appender.answerLate();
-			this.#answerLate();
+	#scheduleOverdueCheck(): void {
+		this.#overdueTimer = this.#options.clock.after(1_000, () => {
+			this.#appender.rejectOverdue();
+			this.#scheduleOverdueCheck();
 		});
 	}
 

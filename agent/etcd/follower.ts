@@ -10,7 +10,7 @@ import { decodeHead, decodeRecord, type Keys, type LeaderRecord, type Position, 
 import type { Replica } from "./replica.ts";
 
 /** How often to read the log's head and the `leader` key. This also shows whether etcd is reachable. */
-const lookMs = 1_000;
+const pollIntervalMs = 1_000;
 /** How long to wait before retrying after a failure. */
 const retryMs = 200;
 
@@ -55,13 +55,13 @@ export class Follower {
 	#isReachable = true;
 	#isRefused = false;
 	/** The last error that was logged. */
-	#reported = "";
+	#lastLoggedError = "";
 	#cancelWatch: (() => void) | undefined;
 	#timer: Timer | undefined;
 	#isClosed = false;
 	/** The poll that has not started yet. Later callers share it. */
-	#nextLook: Promise<Found> | undefined;
-	readonly #looks = new InOrder();
+	#nextPoll: Promise<PollResult> | undefined;
+	readonly #polls = new InOrder();
 
 	constructor(options: FollowerOptions) {
 		this.#options = options;
@@ -70,7 +70,7 @@ export class Follower {
 
 	/** The current leader, or undefined if this server has not seen a valid lease recently. */
 	get leader(): LeaderRecord | undefined {
-		return this.lastContactMs < this.#options.leaseMs + lookMs ? this.#leader : undefined;
+		return this.lastContactMs < this.#options.leaseMs + pollIntervalMs ? this.#leader : undefined;
 	}
 
 	/** The newest snapshot in etcd. */
@@ -124,7 +124,7 @@ export class Follower {
 	 */
 	async verify(term: Term): Promise<void> {
 		const { replica } = this.#options;
-		const { leaderRevision, head } = await this.#look();
+		const { leaderRevision, head } = await this.#poll();
 		if (leaderRevision !== term.revision) throw noLeader();
 		if (head.index > replica.position.index) await replica.catchUp();
 	}
@@ -138,18 +138,18 @@ export class Follower {
 	/** Polls the leader and the log's head, reacts to them, and schedules the next run. Never throws. */
 	async #run(): Promise<void> {
 		const { replica, term, onNoLeader, onLeader, onOutdated } = this.#options;
-		let pauseMs = lookMs;
+		let pauseMs = pollIntervalMs;
 		const before = replica.position;
-		const own = term();
+		const ownTerm = term();
 
 		try {
-			const { leaderRevision, head, revision } = await this.#look();
+			const { leaderRevision, head, revision } = await this.#poll();
 			// If this server's term has changed in the meantime, the result may be stale.
-			if (this.#isClosed || own !== term()) return this.#runAfter(0);
+			if (this.#isClosed || ownTerm !== term()) return this.#runAfter(0);
 
 			const isOutdated = head.index < before.index || (head.index === before.index && head.batch !== before.batch);
-			if (own !== undefined) {
-				if (isOutdated || leaderRevision !== own.revision) onOutdated();
+			if (ownTerm !== undefined) {
+				if (isOutdated || leaderRevision !== ownTerm.revision) onOutdated();
 			} else {
 				if (isOutdated || head.index > replica.position.index) await replica.catchUp();
 				if (term() === undefined) this.#startWatch(revision + 1);
@@ -170,8 +170,8 @@ export class Follower {
 		const message = errorMessage(error);
 		if (error instanceof DiscoError && error.retryable)
 			logger.debug("failed to follow the log in etcd; trying again", { error: message });
-		else if (message !== this.#reported) logger.error("failed to follow the log in etcd", { error: message });
-		this.#reported = message;
+		else if (message !== this.#lastLoggedError) logger.error("failed to follow the log in etcd", { error: message });
+		this.#lastLoggedError = message;
 	}
 
 	#runAfter(pauseMs: number): void {
@@ -183,15 +183,15 @@ export class Follower {
 	/**
 	 * Reads the leader and the log's head at some point after this call. Callers share a poll that has not started yet.
 	 */
-	#look(): Promise<Found> {
-		this.#nextLook ??= this.#looks.run(() => {
-			this.#nextLook = undefined;
+	#poll(): Promise<PollResult> {
+		this.#nextPoll ??= this.#polls.run(() => {
+			this.#nextPoll = undefined;
 			return this.#read();
 		});
-		return this.#nextLook;
+		return this.#nextPoll;
 	}
 
-	async #read(): Promise<Found> {
+	async #read(): Promise<PollResult> {
 		const { client, keys, clock } = this.#options;
 		const sentMs = clock.monotonicMs();
 		const changeCount = this.#leaderChangeCount;
@@ -206,22 +206,22 @@ export class Follower {
 			});
 			const [[leader] = [], [head] = [], [snapshot] = []] = read;
 
-			this.#reached();
+			this.#updateReachability();
 			this.#contactMs = sentMs;
-			if (changeCount === this.#leaderChangeCount) this.#seen(leader);
+			if (changeCount === this.#leaderChangeCount) this.#updateLeader(leader);
 
 			const position = head === undefined ? { index: 0, batch: "" } : decodeHead(head.value);
 			this.#lastIndex = position.index;
 			this.#snapshot = snapshot === undefined ? undefined : decodeRecord<SnapshotHead>(snapshot.value);
 			return { leaderRevision: leader?.createRevision, head: position, revision };
 		} catch (error) {
-			this.#reached(error);
+			this.#updateReachability(error);
 			throw error;
 		}
 	}
 
 	/** Logs when etcd becomes unreachable, and when it is reachable again. */
-	#reached(error?: unknown): void {
+	#updateReachability(error?: unknown): void {
 		const { logger } = this.#options;
 		const isReachable = error === undefined;
 		this.#isRefused = errorCode(error) === "ETCD_REFUSED";
@@ -238,7 +238,7 @@ export class Follower {
 			);
 	}
 
-	#seen(found: Pick<KeyValue, "value" | "createRevision"> | undefined): void {
+	#updateLeader(found: Pick<KeyValue, "value" | "createRevision"> | undefined): void {
 		if (found === undefined) {
 			const successor = this.#leader?.successor;
 			this.#leader = undefined;
@@ -259,7 +259,7 @@ export class Follower {
 			{
 				changed: (changes) => {
 					try {
-						for (const change of changes) this.#changed(change);
+						for (const change of changes) this.#handleChange(change);
 					} catch (error) {
 						// Another program has written under our prefix. The next poll determines whether the log is damaged.
 						this.#report(error);
@@ -279,11 +279,11 @@ export class Follower {
 		this.#cancelWatch = undefined;
 	}
 
-	#changed({ key, value, createRevision }: KeyChange): void {
+	#handleChange({ key, value, createRevision }: KeyChange): void {
 		const { keys, replica, onNoLeader } = this.#options;
 		if (key === keys.leader) {
 			this.#leaderChangeCount++;
-			this.#seen(value === undefined ? undefined : { value, createRevision });
+			this.#updateLeader(value === undefined ? undefined : { value, createRevision });
 			if (value === undefined) onNoLeader();
 		} else if (value !== undefined) {
 			const batch = decodeBatch(key, value);
@@ -293,7 +293,7 @@ export class Follower {
 	}
 }
 
-interface Found {
+interface PollResult {
 	/** The creation revision of the `leader` key, if it exists. */
 	readonly leaderRevision: number | undefined;
 	readonly head: Position;

@@ -4,7 +4,7 @@ import type { Peer } from "../raft/index.ts";
 /** Version of the key layout and the batch encoding. */
 export const layoutVersion = 1;
 
-const text = new TextDecoder();
+const decoder = new TextDecoder();
 const encoder = new TextEncoder();
 
 /** The etcd keys that the log uses under its prefix. */
@@ -22,7 +22,7 @@ export interface Keys {
 	part(name: string, number: number): string;
 }
 
-export function keysOf(prefix: string): Keys {
+export function createKeys(prefix: string): Keys {
 	const digits = (value: number) => String(value).padStart(16, "0");
 	const parts = (name?: string) => `${prefix}snapshot/${name === undefined ? "" : `${name}/`}`;
 	return {
@@ -38,7 +38,7 @@ export function keysOf(prefix: string): Keys {
 }
 
 /** Returns the end of the range of keys that begin with `start`, which must end with a slash. */
-export function endOf(start: string): string {
+export function prefixRangeEnd(start: string): string {
 	return `${start.slice(0, -1)}0`;
 }
 
@@ -55,7 +55,7 @@ export function encodeHead({ index, batch }: Position): Uint8Array {
 }
 
 export function decodeHead(value: Uint8Array): Position {
-	const [index = "", batch = ""] = text.decode(value).split(" ");
+	const [index = "", batch = ""] = decoder.decode(value).split(" ");
 	return { index: Number(index), batch };
 }
 
@@ -82,7 +82,7 @@ export function encodeRecord(record: LeaderRecord | SnapshotHead | Format): Uint
 }
 
 export function decodeRecord<Kind extends LeaderRecord | SnapshotHead | Format>(value: Uint8Array): Kind {
-	return JSON.parse(text.decode(value));
+	return JSON.parse(decoder.decode(value));
 }
 
 function readFormat(value: Uint8Array): Format | undefined {
@@ -118,6 +118,6 @@ export function checkFormat(value: Uint8Array, { prefix, datacenter }: { prefix:
 		);
 }
 
-export function hex(bytes: Uint8Array): string {
+export function toHex(bytes: Uint8Array): string {
 	return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { bytes, foreign, List } from "../raft/testing/shared-tests.ts";
+import { bytes, foreignSnapshot, List } from "../raft/testing/shared-tests.ts";
 import { EtcdLog } from "./index.ts";
-import { type Journey, MemoryEtcd } from "./testing/memory-etcd.ts";
+import { type Latency, MemoryEtcd } from "./testing/memory-etcd.ts";
 
 const lost = Number.POSITIVE_INFINITY;
 
@@ -17,7 +17,7 @@ function cluster() {
 		const journey: { requestMs: number; answerMs: number } = { requestMs: 1, answerMs: 1 };
 		const log = new EtcdLog<number>({
 			self: { id, address: `${id}:8300` },
-			client: etcd.client((): Journey => ({ ...journey })),
+			client: etcd.client((): Latency => ({ ...journey })),
 			prefix: "disco/dc1/",
 			datacenter: "dc1",
 			leaseMs: 2_000,
@@ -150,7 +150,7 @@ describe("etcd restored from a backup", () => {
 		first.propose("a");
 		await clock.advanceAsync(100);
 		const restoreBackup = etcd.backup();
-		const restored = first.log.restore(foreign('["x"]', 500));
+		const restored = first.log.restore(foreignSnapshot('["x"]', 500));
 		await clock.advanceAsync(1_000);
 		expect(await restored).toBe(501);
 		expect(second.machine.items).toEqual(["x"]);
@@ -224,7 +224,7 @@ describe("a leader without space in etcd", () => {
 		const outcome = first.propose("a");
 		await clock.advanceAsync(10_000);
 		expect(outcome()).toBe("LOG_UNAVAILABLE");
-		const restored = expect(first.log.restore(foreign('["x"]', 5))).rejects.toThrow("etcdctl alarm disarm");
+		const restored = expect(first.log.restore(foreignSnapshot('["x"]', 5))).rejects.toThrow("etcdctl alarm disarm");
 		await clock.advanceAsync(100);
 		await restored;
 		expect(first.log.state().role).toBe("leader");

@@ -1,7 +1,7 @@
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { EtcdClient } from "./client/index.ts";
 import { checkFormat, encodeHead, encodeRecord, type Keys, layoutVersion } from "./layout.ts";
-import { origin } from "./replica.ts";
+import { emptyLogPosition } from "./replica.ts";
 
 /** Number of etcd members to try when a call is rejected. */
 const attemptsMax = 3;
@@ -17,10 +17,10 @@ export async function prepareLog(
 	const get = { type: "get", key: keys.format } as const;
 	const {
 		read: [[format] = []],
-	} = await refusing(() => client.transact({ success: [get] }));
+	} = await retryIfRefused(() => client.transact({ success: [get] }));
 	if (format !== undefined) return checkFormat(format.value, { prefix, datacenter });
 
-	const { succeeded, read } = await refusing(() =>
+	const { succeeded, read } = await retryIfRefused(() =>
 		client.transact({
 			compare: [
 				{ key: keys.format, createRevision: 0 },
@@ -28,18 +28,18 @@ export async function prepareLog(
 			],
 			success: [
 				{ type: "put", key: keys.format, value: encodeRecord({ layout: layoutVersion, datacenter }) },
-				{ type: "put", key: keys.head, value: encodeHead(origin) },
+				{ type: "put", key: keys.head, value: encodeHead(emptyLogPosition) },
 			],
 			failure: [get],
 		}),
 	);
 
-	const other = read[0]?.[0];
-	if (!succeeded && other !== undefined) checkFormat(other.value, { prefix, datacenter });
+	const existingFormat = read[0]?.[0];
+	if (!succeeded && existingFormat !== undefined) checkFormat(existingFormat.value, { prefix, datacenter });
 }
 
 /** Retries a rejected call, because the next member may accept it: a single member may have the wrong certificate. */
-async function refusing<Value>(call: () => Promise<Value>): Promise<Value> {
+async function retryIfRefused<Value>(call: () => Promise<Value>): Promise<Value> {
 	for (let attempt = 1; ; attempt++)
 		try {
 			return await call();

@@ -16,7 +16,7 @@ const readTimeoutMs = 5_000;
 const waitingBatchesMax = 64;
 
 /** The position of an empty log. Index 1 is reserved to match Raft, whose log starts with an internal entry. */
-export const origin: Position = { index: 1, batch: "0000000000000000" };
+export const emptyLogPosition: Position = { index: 1, batch: "0000000000000000" };
 
 /**
  * The results of a batch, in entry order. If the state machine rejected a restored snapshot, its result is an error.
@@ -46,8 +46,8 @@ interface ReplicaOptions<Result> {
 export class Replica<Result> {
 	readonly #options: ReplicaOptions<Result>;
 	/** A snapshot of the empty state. It is restored if etcd reverts to an older log that has no snapshot. */
-	readonly #empty: readonly Uint8Array[];
-	#position = origin;
+	readonly #emptySnapshot: readonly Uint8Array[];
+	#position = emptyLogPosition;
 	/** Key of the last batch that was applied, or undefined if a snapshot has been loaded since. */
 	#lastKey: string | undefined;
 	#lastRestoreIndex = 0;
@@ -57,7 +57,7 @@ export class Replica<Result> {
 
 	constructor(options: ReplicaOptions<Result>) {
 		this.#options = options;
-		this.#empty = [...options.machine.snapshot()];
+		this.#emptySnapshot = [...options.machine.snapshot()];
 	}
 
 	/** The last entry that was applied. */
@@ -156,7 +156,7 @@ export class Replica<Result> {
 		const [[found] = [], [last] = []] = read;
 
 		const snapshot = found === undefined ? undefined : decodeRecord<SnapshotHead>(found.value);
-		const { index, batch } = snapshot ?? origin;
+		const { index, batch } = snapshot ?? emptyLogPosition;
 
 		// If etcd was restored from a backup, it no longer has this server's last batch.
 		const isInLog = this.#lastKey !== undefined && last && decodeBatch(last.key, last.value).id === previous.batch;
@@ -169,7 +169,7 @@ export class Replica<Result> {
 
 		onReload(previous, index <= previous.index);
 		const refusal = await this.#restore(
-			snapshot === undefined ? this.#empty : readParts({ client, keys }, snapshot, revision),
+			snapshot === undefined ? this.#emptySnapshot : readParts({ client, keys }, snapshot, revision),
 		);
 		if (refusal !== undefined) throw refusal;
 
@@ -230,13 +230,13 @@ export class Replica<Result> {
 		parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
 		options?: Uint8Array,
 	): Promise<DiscoError | undefined> {
-		let isLost = false;
+		let hasReadFailed = false;
 
 		async function* pieces(): AsyncGenerator<Uint8Array, void, undefined> {
 			try {
 				yield* parts;
 			} catch (error) {
-				isLost = true;
+				hasReadFailed = true;
 				throw error;
 			}
 		}
@@ -247,7 +247,7 @@ export class Replica<Result> {
 		} catch (error) {
 			// Newer servers have accepted this snapshot, so this server must not continue with a different state.
 			if (errorCode(error) === "DATA_NEWER") this.#options.onFailed(error as DiscoError);
-			else if (!isLost && error instanceof DiscoError) return error;
+			else if (!hasReadFailed && error instanceof DiscoError) return error;
 			throw error;
 		}
 	}

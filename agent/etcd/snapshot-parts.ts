@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { EtcdClient } from "./client/index.ts";
-import { endOf, type Keys } from "./layout.ts";
+import { prefixRangeEnd, type Keys } from "./layout.ts";
 
 /** Maximum size of a part. etcd rejects requests larger than 1.5 MiB. */
 const partBytesMax = 1024 * 1024;
@@ -10,7 +10,7 @@ export const partTimeoutMs = 15_000;
 const partsPerCall = 4;
 
 /** Repacks pieces of any size into parts of `partBytesMax` bytes. The last part may be shorter. */
-export function* partsOf(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
+export function* packIntoParts(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
 	let part = new Uint8Array(partBytesMax);
 	let length = 0;
 
@@ -46,7 +46,7 @@ export async function* readParts(
 	{ name, partCount }: { readonly name: string; readonly partCount: number },
 	revision = 0,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-	const rangeEnd = endOf(keys.parts(name));
+	const rangeEnd = prefixRangeEnd(keys.parts(name));
 	for (let number = 0; number < partCount; ) {
 		const key = keys.part(name, number);
 		const {

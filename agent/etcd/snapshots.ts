@@ -6,15 +6,15 @@ import { type ForeignSnapshot, noLeader } from "../raft/index.ts";
 import type { Batch } from "./batch.ts";
 import type { EtcdClient, Operation } from "./client/index.ts";
 import type { Term } from "./election.ts";
-import { encodeRecord, endOf, hex, type Keys, type SnapshotHead } from "./layout.ts";
+import { encodeRecord, prefixRangeEnd, toHex, type Keys, type SnapshotHead } from "./layout.ts";
 import type { Replica } from "./replica.ts";
 import type { RestoreEntry } from "./restore-entry.ts";
-import { partsOf, partTimeoutMs } from "./snapshot-parts.ts";
-import { refusalOf } from "./write-batch.ts";
+import { packIntoParts, partTimeoutMs } from "./snapshot-parts.ts";
+import { rejectedWriteError } from "./write-batch.ts";
 
-const afterEntriesDefault = 16_384;
+const snapshotAfterEntriesDefault = 16_384;
 /** A snapshot is also taken after this many bytes of entries, regardless of their number. */
-const afterBytes = 64 * 1024 * 1024;
+const snapshotAfterBytes = 64 * 1024 * 1024;
 /**
  * Number of entries before the snapshot to keep in the log, so that a server that is slightly behind does not need the
  * snapshot.
@@ -40,14 +40,14 @@ interface SnapshotsOptions {
 	readonly newestIndex: () => number;
 }
 
-interface Parts extends Pick<RestoreEntry, "name" | "partCount"> {
+interface UploadedParts extends Pick<RestoreEntry, "name" | "partCount"> {
 	readonly sizeBytes: number;
 }
 
 /** Writes the leader's snapshots to etcd, and deletes the part of the log that they replace. */
 export class Snapshots {
 	readonly #options: SnapshotsOptions;
-	#bytes = 0;
+	#bytesSinceSnapshot = 0;
 	/** Runs snapshots and restores one at a time, because each snapshot deletes all other parts. */
 	readonly #tasks = new InOrder();
 	#isTaking = false;
@@ -64,16 +64,16 @@ export class Snapshots {
 	 * one.
 	 */
 	applied({ entries }: Batch): void {
-		for (const { data } of entries) this.#bytes += data.length;
+		for (const { data } of entries) this.#bytesSinceSnapshot += data.length;
 
-		const { replica, term, newestIndex, clock, snapshotAfterEntries = afterEntriesDefault } = this.#options;
+		const { replica, term, newestIndex, clock, snapshotAfterEntries = snapshotAfterEntriesDefault } = this.#options;
 		const leadership = term();
 		if (leadership === undefined || this.#isTaking) return;
 
 		const lastIndex = Math.max(this.#takenIndex, newestIndex());
 		const isDue =
 			replica.position.index - lastIndex >= snapshotAfterEntries ||
-			this.#bytes >= afterBytes ||
+			this.#bytesSinceSnapshot >= snapshotAfterBytes ||
 			replica.lastRestoreIndex > lastIndex;
 		if (!isDue || clock.monotonicMs() < this.#retryAtMs) return;
 
@@ -101,7 +101,7 @@ export class Snapshots {
 
 			const { name, partCount } = await this.#upload(snapshot.pieces, term, snapshot.giveWay).catch(
 				(error: unknown) => {
-					throw errorCode(error)?.startsWith("ETCD_") ? refusalOf(error) : error;
+					throw errorCode(error)?.startsWith("ETCD_") ? rejectedWriteError(error) : error;
 				},
 			);
 
@@ -113,14 +113,14 @@ export class Snapshots {
 	/** Takes a snapshot and writes it to etcd. Never throws. */
 	async #take(term: Term): Promise<void> {
 		const { replica, logger, clock } = this.#options;
-		const bytes = this.#bytes;
+		const bytes = this.#bytesSinceSnapshot;
 
 		try {
 			const { position, pieces } = await replica.capture();
 			const parts = await this.#upload(pieces, term);
 			await this.#commit({ ...position, ...parts }, term);
 			this.#takenIndex = position.index;
-			this.#bytes -= bytes;
+			this.#bytesSinceSnapshot -= bytes;
 		} catch (error) {
 			this.#retryAtMs = clock.monotonicMs() + failedPauseMs;
 			if (errorCode(error) !== "NO_LEADER")
@@ -128,14 +128,14 @@ export class Snapshots {
 		}
 	}
 
-	async #upload(pieces: Iterable<Uint8Array>, term: Term, giveWay?: () => Promise<void>): Promise<Parts> {
+	async #upload(pieces: Iterable<Uint8Array>, term: Term, giveWay?: () => Promise<void>): Promise<UploadedParts> {
 		const { random, keys, client } = this.#options;
-		const name = hex(random.bytes(8));
+		const name = toHex(random.bytes(8));
 		let partCount = 0;
 		let sizeBytes = 0;
 
 		try {
-			for (const value of partsOf(pieces)) {
+			for (const value of packIntoParts(pieces)) {
 				await this.#write([{ type: "put", key: keys.part(name, partCount), value }], term);
 				partCount++;
 				sizeBytes += value.length;
@@ -145,7 +145,7 @@ export class Snapshots {
 			// Delete the uploaded parts, which etcd allows even when it is out of space. If this fails, the next snapshot
 			// deletes them.
 			const key = keys.parts(name);
-			await client.transact({ success: [{ type: "delete", key, rangeEnd: endOf(key) }] }).catch(() => undefined);
+			await client.transact({ success: [{ type: "delete", key, rangeEnd: prefixRangeEnd(key) }] }).catch(() => undefined);
 			throw error;
 		}
 
@@ -156,16 +156,16 @@ export class Snapshots {
 	async #commit(head: SnapshotHead, term: Term): Promise<void> {
 		const { keys, replica, trailingEntries = trailingEntriesDefault } = this.#options;
 		// Keep no trailing entries if one of them restores a snapshot, because it needs parts that are deleted here.
-		const kept = replica.lastRestoreIndex > head.index - trailingEntries ? 0 : trailingEntries;
-		const all = keys.parts();
-		const own = keys.parts(head.name);
+		const keptEntries = replica.lastRestoreIndex > head.index - trailingEntries ? 0 : trailingEntries;
+		const allPartsPrefix = keys.parts();
+		const ownPartsPrefix = keys.parts(head.name);
 
 		await this.#write(
 			[
 				{ type: "put", key: keys.snapshotHead, value: encodeRecord(head) },
-				{ type: "delete", key: keys.batch(0), rangeEnd: keys.batch(Math.max(0, head.index - kept) + 1) },
-				{ type: "delete", key: all, rangeEnd: own },
-				{ type: "delete", key: endOf(own), rangeEnd: endOf(all) },
+				{ type: "delete", key: keys.batch(0), rangeEnd: keys.batch(Math.max(0, head.index - keptEntries) + 1) },
+				{ type: "delete", key: allPartsPrefix, rangeEnd: ownPartsPrefix },
+				{ type: "delete", key: prefixRangeEnd(ownPartsPrefix), rangeEnd: prefixRangeEnd(allPartsPrefix) },
 			],
 			term,
 		);

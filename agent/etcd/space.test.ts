@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { createLogger } from "../../lib/log/index.ts";
-import { Space } from "./space.ts";
+import { SpaceMonitor } from "./space.ts";
 import { MemoryEtcd } from "./testing/memory-etcd.ts";
 
 it("warns once if etcd refuses its status, and forgets the size", async () => {
@@ -15,7 +15,7 @@ it("warns once if etcd refuses its status, and forgets the size", async () => {
 	};
 	const client = { ...new MemoryEtcd(clock).client(() => ({ requestMs: 1, answerMs: 1 })), status };
 	const logger = createLogger({ level: "info", clock, write: (line) => lines.push(line) });
-	const space = new Space({ client, clock, logger });
+	const space = new SpaceMonitor({ client, clock, logger });
 	space.start();
 	await clock.advanceAsync(1);
 	expect(space.status.databaseBytes).toBe(5);

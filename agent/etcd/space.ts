@@ -3,26 +3,26 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { EtcdClient, EtcdStatus } from "./client/index.ts";
 
-const lookMs = 10_000;
+const pollIntervalMs = 10_000;
 /** etcd rejects writes when its database reaches the quota, which is 2 GB by default. */
 const warnBytes = 1_500_000_000;
-const unknown: EtcdStatus = { version: "", databaseBytes: 0, hasNoSpace: false };
+const unknownStatus: EtcdStatus = { version: "", databaseBytes: 0, hasNoSpace: false };
 
 /** Polls the size of etcd's database, and warns before etcd runs out of space. */
-export class Space {
+export class SpaceMonitor {
 	readonly #options: { readonly client: EtcdClient; readonly clock: Clock; readonly logger: Logger };
 	#timer: Timer | undefined;
 	#isClosed = false;
 	#isLarge = false;
 	#isRefused = false;
-	status = unknown;
+	status = unknownStatus;
 
 	constructor(options: { readonly client: EtcdClient; readonly clock: Clock; readonly logger: Logger }) {
 		this.#options = options;
 	}
 
 	start(): void {
-		void this.#look();
+		void this.#poll();
 	}
 
 	close(): void {
@@ -31,7 +31,7 @@ export class Space {
 	}
 
 	/** Never throws. */
-	async #look(): Promise<void> {
+	async #poll(): Promise<void> {
 		const { client, clock, logger } = this.#options;
 		try {
 			this.#report(await client.status());
@@ -40,7 +40,7 @@ export class Space {
 			if (/permission denied/i.test(errorMessage(error))) this.#reportRefusal();
 			else logger.debug("failed to read the status of etcd", { error: errorMessage(error) });
 		}
-		if (!this.#isClosed) this.#timer = clock.after(lookMs, () => void this.#look());
+		if (!this.#isClosed) this.#timer = clock.after(pollIntervalMs, () => void this.#poll());
 	}
 
 	/**
@@ -53,7 +53,7 @@ export class Space {
 				"etcd does not allow this user to read its status, so its size is unknown and disco cannot warn before it is full; upgrade etcd, or monitor etcd's own metrics",
 			);
 		this.#isRefused = true;
-		this.status = unknown;
+		this.status = unknownStatus;
 	}
 
 	#report(status: EtcdStatus): void {

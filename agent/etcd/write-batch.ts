@@ -10,7 +10,7 @@ const timeoutsMs = [1_000, 2_000, 4_000] as const;
 const pauseMs = 50;
 
 /** The error code after which an attempt may have been executed, or may still be. */
-const uncertain = "ETCD_UNREACHABLE";
+const uncertainOutcomeCode = "ETCD_UNREACHABLE";
 
 /**
  * Writes a batch in one transaction, retrying until the outcome is certain. Returns undefined if the batch is in the
@@ -34,10 +34,10 @@ export async function writeBatch(
 			const timeoutMs = timeoutsMs[attempt] ?? timeoutsMs[2];
 			const { succeeded, read } = await client.transact(transaction, { timeoutMs });
 			if (succeeded) return undefined;
-			return outcomeOf(batch, { leaderRevision, read });
+			return interpretFailedComparison(batch, { leaderRevision, read });
 		} catch (error) {
-			if (errorCode(error) === uncertain) isUncertain = true;
-			else if (!isUncertain) return refusalOf(error);
+			if (errorCode(error) === uncertainOutcomeCode) isUncertain = true;
+			else if (!isUncertain) return rejectedWriteError(error);
 			await pause(attempt === 0 ? 0 : pauseMs * Math.min(attempt, 10), clock);
 		}
 	}
@@ -65,7 +65,7 @@ function appendTransaction(keys: Keys, batch: Batch, after: Position, leaderRevi
 }
 
 /** Decides what a failed comparison means. The batch may be in the log anyway, if an earlier attempt wrote it. */
-function outcomeOf(
+function interpretFailedComparison(
 	batch: Batch,
 	{ leaderRevision, read }: { readonly leaderRevision: number } & Pick<TransactionResult, "read">,
 ): DiscoError | undefined {
@@ -80,13 +80,13 @@ function outcomeOf(
 }
 
 /** Returns the error for the callers of a write that etcd rejected. */
-export function refusalOf(error: unknown): DiscoError {
-	const advice = advices[errorCode(error) ?? ""] ?? "";
+export function rejectedWriteError(error: unknown): DiscoError {
+	const advice = adviceByCode[errorCode(error) ?? ""] ?? "";
 	const cause = errorCode(error) === "ETCD_NO_SPACE" ? "etcd is out of space (alarm NOSPACE)" : errorMessage(error);
 	return logUnavailable(`failed to write: ${cause}${advice}`, error);
 }
 
-const advices: Readonly<Record<string, string>> = {
+const adviceByCode: Readonly<Record<string, string>> = {
 	ETCD_NO_SPACE: '; compact and defragment it, then run "etcdctl alarm disarm"',
 	ETCD_REFUSED: "; check the engine's user, password and certificate, and the user's role in etcd",
 };

@@ -1,5 +1,5 @@
 import { assert, DiscoError } from "../../lib/errors.ts";
-import { keptCopy } from "./small-values.ts";
+import { copyForStorage } from "./small-values.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -48,12 +48,12 @@ export class ByteWriter {
 	 */
 	number(value: number): void {
 		assert(Number.isSafeInteger(value) && value >= 0, () => `${value} is a whole number of at most 53 bits`);
-		let left = value;
-		while (left >= 0x80) {
-			this.byte((left % 0x80) | 0x80);
-			left = Math.floor(left / 0x80);
+		let remaining = value;
+		while (remaining >= 0x80) {
+			this.byte((remaining % 0x80) | 0x80);
+			remaining = Math.floor(remaining / 0x80);
 		}
-		this.byte(left);
+		this.byte(remaining);
 	}
 
 	/** Writes an integer from 0 to 2^64-1 as 8 bytes, big-endian. */
@@ -77,7 +77,7 @@ export class ByteWriter {
 		const { written } = encoder.encodeInto(value, this.#bytes.subarray(at + 1));
 
 		let lengthBytes = 1;
-		for (let left = written; left >= 0x80; left = Math.floor(left / 0x80)) lengthBytes++;
+		for (let remaining = written; remaining >= 0x80; remaining = Math.floor(remaining / 0x80)) lengthBytes++;
 		if (lengthBytes > 1) this.#bytes.copyWithin(at + lengthBytes, at + 1, at + 1 + written);
 
 		this.number(written);
@@ -207,7 +207,7 @@ export class ByteReader {
 	bytes(): Uint8Array {
 		const length = this.number();
 		const from = this.#advance(length);
-		return keptCopy(this.#bytes.subarray(from, from + length));
+		return copyForStorage(this.#bytes.subarray(from, from + length));
 	}
 
 	#advance(count: number): number {

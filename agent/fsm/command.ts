@@ -16,7 +16,7 @@ import type {
 	WriteOrigin,
 } from "../state/index.ts";
 import { ByteReader, ByteWriter } from "./bytes.ts";
-import { newerData } from "./newer-data.ts";
+import { newerDataError } from "./newer-data.ts";
 import { completeSession } from "./snapshot-records.ts";
 import { decodeTxnOperations, encodeTxnOperations } from "./txn-form.ts";
 
@@ -189,7 +189,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
 		case commandTypes.enrollment:
 			return { kind: "enrollment", change: JSON.parse(reader.text()) };
 		default:
-			throw newerData(`a command of type ${type}`);
+			throw newerDataError(`a command of type ${type}`);
 	}
 }
 
@@ -244,7 +244,7 @@ function encodeKvWrite(writer: ByteWriter, write: KvWrite): void {
 function decodeKvWrite(reader: ByteReader): KvWrite {
 	const code = reader.byte();
 	const operation = kvOperations[code];
-	if (operation === undefined) throw newerData(`key-value operation ${code}`);
+	if (operation === undefined) throw newerDataError(`key-value operation ${code}`);
 
 	const key = reader.text();
 	switch (operation) {

@@ -8,7 +8,7 @@ import {
 	StateStore,
 	type TxnOperation,
 } from "../state/index.ts";
-import { type Command, decodeCommand, encodeCommand, stateMachine } from "./index.ts";
+import { type Command, decodeCommand, encodeCommand, createStateMachine } from "./index.ts";
 
 const newStore = () => new StateStore({ wakeSlices: () => undefined, hashSecret: String });
 const key = fc.string({ unit: "grapheme", maxLength: 20 });
@@ -163,7 +163,7 @@ const command: fc.Arbitrary<Command> = fc.oneof(
 );
 
 /** Encodes a string of less than 16,384 bytes, the way commands and snapshots do. */
-function textOf(text: string): number[] {
+function encodeText(text: string): number[] {
 	const bytes = [...Buffer.from(text)];
 	const { length } = bytes;
 	return length < 0x80 ? [length, ...bytes] : [(length & 0x7f) | 0x80, length >> 7, ...bytes];
@@ -175,7 +175,7 @@ function record(type: number, content: readonly number[]): number[] {
 }
 
 /** Returns the whole content of the store in order, so that two stores can be compared. */
-function everything(store: StateStore): unknown {
+function dumpStore(store: StateStore): unknown {
 	return { records: [...store.snapshot().records], kv: withoutPause(store.kvList("")), nodes: store.nodes() };
 }
 
@@ -218,7 +218,7 @@ describe("the state machine", () => {
 		});
 
 	it("gives an agreed refusal as a result, not as a failure", () => {
-		const machine = stateMachine(newStore());
+		const machine = createStateMachine(newStore());
 		const lock = { operation: "lock", key: "k", value: new Uint8Array(), flags: 0n, session: "none" } as const;
 		expect(machine.apply(1, encodeCommand({ kind: "kv", write: lock }))).toMatchObject({
 			ok: false,
@@ -230,7 +230,7 @@ describe("the state machine", () => {
 
 	it("makes all ACL changes or none", () => {
 		const store = newStore();
-		const machine = stateMachine(store);
+		const machine = createStateMachine(store);
 		const policy = { id: "p", name: "web", description: "", rules: "", datacenters: [] };
 		const apply = (index: number, ...changes: AclChange[]) =>
 			machine.apply(index, encodeCommand({ kind: "acl", changes }));
@@ -248,22 +248,22 @@ describe("the state machine", () => {
 				fc.integer({ min: 1, max: 700 }),
 				async (commands, size) => {
 					const store = newStore();
-					const machine = stateMachine(store);
+					const machine = createStateMachine(store);
 					commands.forEach((given, at) => {
 						machine.apply(at + 1, encodeCommand(given));
 					});
 					machine.apply(1000, set("k", "before"));
 					const snapshot = machine.snapshot();
-					const before = everything(store);
+					const before = dumpStore(store);
 					machine.apply(1001, set("k", "after"));
 					const bytes = Buffer.concat([...snapshot]);
 					const other = newStore();
-					await stateMachine(other).restore(
+					await createStateMachine(other).restore(
 						Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
 							bytes.subarray(at * size, (at + 1) * size),
 						),
 					);
-					expect(everything(other)).toEqual(before);
+					expect(dumpStore(other)).toEqual(before);
 				},
 			),
 			{ numRuns: 50 },
@@ -280,28 +280,28 @@ describe("the state machine", () => {
 		};
 		const snapshot = Uint8Array.from([
 			1,
-			...record(1, textOf(JSON.stringify(indexes))),
-			...record(7, textOf(JSON.stringify({ ...session, modifyIndex: 2 }))),
-			...record(8, [...textOf("k"), 3, 5, 1, 0, 0, 0, 0, 0, 0, 0, 9, ...textOf("s1"), ...textOf("v")]),
+			...record(1, encodeText(JSON.stringify(indexes))),
+			...record(7, encodeText(JSON.stringify({ ...session, modifyIndex: 2 }))),
+			...record(8, [...encodeText("k"), 3, 5, 1, 0, 0, 0, 0, 0, 0, 0, 9, ...encodeText("s1"), ...encodeText("v")]),
 			0,
 		]);
 		const store = newStore();
-		await stateMachine(store).restore([snapshot]);
+		await createStateMachine(store).restore([snapshot]);
 		expect(store.sessions().value).toEqual([{ ...session, modifyIndex: 2, nodeChecks: [], serviceChecks: [] }]);
 		expect(store.kvGet("k").value).toMatchObject({ modifyIndex: 5, lockIndex: 1, flags: 9n, session: "s1" });
 		expect(store.preparedQueries()).toEqual({ index: 1, value: [] });
-		const [version] = [...stateMachine(store).snapshot()].map((piece) => piece[0]);
+		const [version] = [...createStateMachine(store).snapshot()].map((piece) => piece[0]);
 		expect(version).toBe(2);
 		expect(store.serviceChecks("x")).toEqual({ index: 1, value: [] });
 	});
 
 	it("reads a log of before there were checks of sessions and origins of writes", () => {
 		const session = { id: "s1", name: "", node: "n", behavior: "release", lockDelayMs: 0, ttl: "" };
-		expect(decodeCommand(Uint8Array.from([4, ...textOf(JSON.stringify(session))]))).toEqual({
+		expect(decodeCommand(Uint8Array.from([4, ...encodeText(JSON.stringify(session))]))).toEqual({
 			kind: "session-create",
 			session: { ...session, nodeChecks: [], serviceChecks: [] },
 		});
-		expect(decodeCommand(Uint8Array.from([3, 4, ...textOf("k")]))).toEqual({
+		expect(decodeCommand(Uint8Array.from([3, 4, ...encodeText("k")]))).toEqual({
 			kind: "kv",
 			write: { operation: "delete", key: "k" },
 		});
@@ -328,7 +328,7 @@ describe("the state machine", () => {
 
 	it("refuses a snapshot that is cut short or of another version, and stays as it was", async () => {
 		const store = newStore();
-		const machine = stateMachine(store);
+		const machine = createStateMachine(store);
 		machine.apply(1, set("k"));
 		const bytes = Buffer.concat([...machine.snapshot()]);
 		const invalid = expect.objectContaining({ code: "SNAPSHOT_INVALID" });

@@ -34,28 +34,28 @@ const nothingStored: Stored = {
 /**
  * Returns an upper bound for `estimateGrowth` that needs no lookups, by assuming that the command replaces no record.
  */
-export function growthAtMost(command: Command): number {
-	return growthOf(nothingStored, command);
+export function growthUpperBound(command: Command): number {
+	return estimateGrowth(nothingStored, command);
 }
 
 /**
  * Estimates how many bytes a command adds to `StateStore.sizeBytes`, assuming that its conditions hold. Returns 0 if it
  * adds none.
  */
-export function growthOf(store: Stored, command: Command): number {
+export function estimateGrowth(store: Stored, command: Command): number {
 	switch (command.kind) {
 		case "kv":
 			return "value" in command.write ? keyGrowth(store, command.write) : 0;
 		case "txn":
-			return sumOf(command.operations, (operation) => operationGrowth(store, operation));
+			return sumBy(command.operations, (operation) => operationGrowth(store, operation));
 		case "register":
 			return registrationGrowth(store, command.registration);
 		case "session-create":
 			return recordBytes(command.session);
 		case "query-set":
-			return growth(store.storedQuery(command.query.id), command.query, recordBytes);
+			return recordGrowth(store.storedQuery(command.query.id), command.query, recordBytes);
 		case "acl":
-			return sumOf(command.changes, (change) => (change.kind.endsWith("-delete") ? 0 : recordBytes(change)));
+			return sumBy(command.changes, (change) => (change.kind.endsWith("-delete") ? 0 : recordBytes(change)));
 		case "authority":
 		case "autopilot":
 		case "coordinates":
@@ -73,7 +73,7 @@ export function growthOf(store: Stored, command: Command): number {
  * Returns whether the cluster needs this command to manage itself: agents must be able to join, and operators must be
  * able to log in and take locks.
  */
-export function isUpkeep(command: Command): boolean {
+export function isEssentialCommand(command: Command): boolean {
 	if (command.kind !== "register") return command.kind === "acl" || command.kind === "session-create";
 	const { service, checks } = command.registration;
 	return (service === undefined || service.id === "consul") && checks.every(({ checkId }) => checkId === "serfHealth");
@@ -83,7 +83,7 @@ export function isUpkeep(command: Command): boolean {
  * Returns the `StateStore.sizeBytes` that a snapshot's state would have, without keeping its records. Fails like
  * `decodeSnapshot`.
  */
-export async function sizeOfSnapshot(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<number> {
+export async function measureSnapshot(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<number> {
 	let sum = 0;
 	const add = (record: SnapshotRecord) => {
 		sum += snapshotRecordBytes(record);
@@ -148,7 +148,7 @@ function registrationGrowth(store: Stored, registration: Registration): number {
 	return (
 		(isNodeKept ? 0 : nodeGrowth(store, node)) +
 		(service === undefined ? 0 : serviceGrowth(store, node.node, service)) +
-		sumOf(checks, (check) => checkGrowth(store, node.node, check))
+		sumBy(checks, (check) => checkGrowth(store, node.node, check))
 	);
 }
 
@@ -158,11 +158,11 @@ function keyGrowth(store: Stored, write: { readonly key: string; readonly value:
 }
 
 function nodeGrowth(store: Stored, node: NodeContent): number {
-	return growth(store.catalogRecords.node(node.node), node, recordBytes);
+	return recordGrowth(store.catalogRecords.node(node.node), node, recordBytes);
 }
 
 function serviceGrowth(store: Stored, node: string, service: ServiceContent): number {
-	return growth(store.catalogRecords.service(node, service.id), { ...service, node }, serviceBytes);
+	return recordGrowth(store.catalogRecords.service(node, service.id), { ...service, node }, serviceBytes);
 }
 
 function checkGrowth(store: Stored, node: string, check: CheckContent): number {
@@ -172,19 +172,19 @@ function checkGrowth(store: Stored, node: string, check: CheckContent): number {
 	const { status, serviceName, serviceTags } = existing;
 	const output = check.output.length <= freeOutputMax ? existing.output : check.output;
 	// The store copies the service's name and tags from the service, so keep the stored ones.
-	const ofService = check.serviceId === "" ? {} : { serviceName, serviceTags };
-	const isUsual = ["passing", "warning", "critical"].includes(check.status);
-	return growth(existing, { ...check, ...ofService, ...(isUsual ? { status } : {}), node, output }, checkBytes);
+	const serviceFields = check.serviceId === "" ? {} : { serviceName, serviceTags };
+	const isStandardStatus = ["passing", "warning", "critical"].includes(check.status);
+	return recordGrowth(existing, { ...check, ...serviceFields, ...(isStandardStatus ? { status } : {}), node, output }, checkBytes);
 }
 
-function growth<Content extends object>(
+function recordGrowth<Content extends object>(
 	existing: NoInfer<Content> | undefined,
 	content: Content,
-	sizeOf: (content: NoInfer<Content>) => number,
+	measure: (content: NoInfer<Content>) => number,
 ): number {
-	return existing === undefined ? sizeOf(content) : Math.max(0, sizeOf({ ...existing, ...content }) - sizeOf(existing));
+	return existing === undefined ? measure(content) : Math.max(0, measure({ ...existing, ...content }) - measure(existing));
 }
 
-function sumOf<Item>(items: readonly Item[], sizeOf: (item: Item) => number): number {
-	return items.reduce((sum, item) => sum + sizeOf(item), 0);
+function sumBy<Item>(items: readonly Item[], measure: (item: Item) => number): number {
+	return items.reduce((sum, item) => sum + measure(item), 0);
 }

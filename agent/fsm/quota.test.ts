@@ -2,13 +2,13 @@ import { expect, it } from "vitest";
 import { DiscoError } from "../../lib/errors.ts";
 import { type CheckContent, type Registration, type ServiceContent, StateStore } from "../state/index.ts";
 import { type Command, decodeCommand, encodeCommand } from "./command.ts";
-import { sizeOfSnapshot } from "./growth.ts";
+import { measureSnapshot } from "./growth.ts";
 import { StateQuota } from "./quota.ts";
-import { stateMachine } from "./state-machine.ts";
+import { createStateMachine } from "./state-machine.ts";
 
 function open(quotaBytes: number, barrier: () => Promise<unknown> = async () => {}) {
 	const store = new StateStore({ wakeSlices: (slice) => void setImmediate(slice), hashSecret: String });
-	const machine = stateMachine(store);
+	const machine = createStateMachine(store);
 	const limit = { bytes: quotaBytes };
 	let index = 0;
 	const propose = async (command: Command) => {
@@ -125,7 +125,7 @@ it("has the same size after a failed transaction and after a snapshot", async ()
 	await write(set("ключ"));
 	const before = store.sizeBytes;
 	await write({ kind: "txn", operations: [operation("set", "b"), operation("delete", "ключ"), operation("cas", "c")] });
-	expect([store.sizeBytes, await sizeOfSnapshot(machine.snapshot())]).toEqual([before, before]);
+	expect([store.sizeBytes, await measureSnapshot(machine.snapshot())]).toEqual([before, before]);
 	const other = open(1);
 	await other.machine.restore(machine.snapshot());
 	expect(other.store.sizeBytes).toBe(before);

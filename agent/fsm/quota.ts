@@ -1,7 +1,7 @@
 import { DiscoError, errorCode } from "../../lib/errors.ts";
 import type { StateStore } from "../state/index.ts";
 import type { Command } from "./command.ts";
-import { growthAtMost, growthOf, isUpkeep, sizeOfSnapshot } from "./growth.ts";
+import { growthUpperBound, estimateGrowth, isEssentialCommand, measureSnapshot } from "./growth.ts";
 
 /** Commands that the cluster needs to manage itself may exceed the quota by this fraction. */
 const reserveShare = 0.1;
@@ -9,9 +9,9 @@ const reserveShare = 0.1;
  * Key history and tombstones may use this fraction of the quota on top of it. They do not count toward the quota,
  * because deletes must free up space.
  */
-const pastShare = 0.25;
+const historyShare = 0.25;
 /** Maximum number of revisions that one command prunes, which takes a few milliseconds. */
-const forgottenRevisionsMax = 4_096;
+const prunedRevisionsMax = 4_096;
 /**
  * If a write is rejected above this fraction of the quota, the state counts as full. Below it, the write was just
  * unusually large.
@@ -21,7 +21,7 @@ const fullShare = 0.9;
  * Up to this fraction of the quota, a write reserves room as if it replaced nothing, which saves looking up its
  * records.
  */
-const roughShare = 0.5;
+const roughEstimateShare = 0.5;
 
 export interface QuotaDependencies {
 	readonly store: StateStore;
@@ -46,7 +46,7 @@ export class StateQuota {
 	/** The growth of the commands that failed on a full disk, but may still be applied. */
 	#undecidedBytes = 0;
 	#refusedAtBytes = Number.POSITIVE_INFINITY;
-	#isForgetting = false;
+	#isPruning = false;
 
 	constructor(deps: QuotaDependencies) {
 		this.#deps = deps;
@@ -79,7 +79,7 @@ export class StateQuota {
 		if (reservedBytes === undefined) {
 			this.#refusedAtBytes = store.sizeBytes;
 			throw stateFull(
-				`the state is full: it uses ${mebibytes(store.sizeBytes)} of its ${mebibytes(bytesMax())} quota, and this write does not fit; delete keys or services,`,
+				`the state is full: it uses ${formatMebibytes(store.sizeBytes)} of its ${formatMebibytes(bytesMax())} quota, and this write does not fit; delete keys or services,`,
 			);
 		}
 
@@ -93,20 +93,20 @@ export class StateQuota {
 			throw error;
 		} finally {
 			this.#pendingBytes -= reservedBytes;
-			if (!this.#isForgetting && this.#hasLongPast()) void this.#forgetPast();
+			if (!this.#isPruning && this.#isHistoryTooLarge()) void this.#pruneHistory();
 		}
 	}
 
 	/** Reserves room for a command. Returns the reserved bytes, or undefined if there is not enough room. */
 	#reserve(command: Command): number | undefined {
 		const { store, bytesMax } = this.#deps;
-		const mostBytes = growthAtMost(command);
+		const upperBoundBytes = growthUpperBound(command);
 		const usedBytes = store.sizeBytes + this.#pendingBytes + this.#undecidedBytes;
-		const isFarBelow = usedBytes + mostBytes <= bytesMax() * roughShare;
-		const growthBytes = isFarBelow ? mostBytes : growthOf(store, command);
+		const isFarBelowQuota = usedBytes + upperBoundBytes <= bytesMax() * roughEstimateShare;
+		const growthBytes = isFarBelowQuota ? upperBoundBytes : estimateGrowth(store, command);
 		if (growthBytes === 0) return 0;
 
-		const limitBytes = bytesMax() * (isUpkeep(command) ? 1 + reserveShare : 1);
+		const limitBytes = bytesMax() * (isEssentialCommand(command) ? 1 + reserveShare : 1);
 		if (usedBytes + growthBytes > limitBytes) return undefined;
 		this.#pendingBytes += growthBytes;
 		return growthBytes;
@@ -114,29 +114,29 @@ export class StateQuota {
 
 	/** Checks that a snapshot's state fits into the quota. Fails with `STATE_FULL`, or like `decodeSnapshot`. */
 	async admitSnapshot(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
-		const sizeBytes = await sizeOfSnapshot(pieces);
+		const sizeBytes = await measureSnapshot(pieces);
 		const quotaBytes = this.#deps.bytesMax();
 		if (sizeBytes <= Math.max(quotaBytes * (1 + reserveShare), this.#deps.store.sizeBytes)) return;
-		throw stateFull(`the snapshot needs ${mebibytes(sizeBytes)}, but the state's quota is ${mebibytes(quotaBytes)};`);
+		throw stateFull(`the snapshot needs ${formatMebibytes(sizeBytes)}, but the state's quota is ${formatMebibytes(quotaBytes)};`);
 	}
 
-	#hasLongPast(): boolean {
+	#isHistoryTooLarge(): boolean {
 		const { store, bytesMax } = this.#deps;
-		return store.pastBytes > bytesMax() * pastShare;
+		return store.pastBytes > bytesMax() * historyShare;
 	}
 
 	/** Prunes the oldest revisions and tombstones until the rest fit. Never throws. */
-	async #forgetPast(): Promise<void> {
+	async #pruneHistory(): Promise<void> {
 		const { store, bytesMax, propose, onFailed } = this.#deps;
-		this.#isForgetting = true;
+		this.#isPruning = true;
 
 		try {
-			for (await store.settled(); this.#hasLongPast(); await store.settled()) {
+			for (await store.settled(); this.#isHistoryTooLarge(); await store.settled()) {
 				// Prune more than necessary, so that these commands are rare.
-				const keptShare = (0.8 * bytesMax() * pastShare) / store.pastBytes;
+				const keptShare = (0.8 * bytesMax() * historyShare) / store.pastBytes;
 				const { revisions, tombstones } = store.pastCounts();
 				const kept = {
-					revisions: Math.max(Math.floor(revisions * keptShare), revisions - forgottenRevisionsMax),
+					revisions: Math.max(Math.floor(revisions * keptShare), revisions - prunedRevisionsMax),
 					tombstones: Math.floor(tombstones * keptShare),
 				};
 				await propose({ kind: "kv-history-rules", rules: store.kvHistoryRules(), kept });
@@ -145,7 +145,7 @@ export class StateQuota {
 			onFailed(error);
 		}
 
-		this.#isForgetting = false;
+		this.#isPruning = false;
 	}
 }
 
@@ -153,7 +153,7 @@ function stateFull(text: string): DiscoError {
 	return new DiscoError("STATE_FULL", `${text} give the servers more memory, or raise limits.state_max_bytes`);
 }
 
-export function mebibytes(bytes: number): string {
+export function formatMebibytes(bytes: number): string {
 	const count = bytes / 1024 ** 2;
 	return `${count < 100 ? count.toFixed(1) : Math.round(count)} MiB`;
 }

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { keptCopy } from "./small-values.ts";
+import { copyForStorage } from "./small-values.ts";
 
 it("copies values that do not change with each other or with their source", () => {
 	const source = new Uint8Array(300);
 	const sizes = Array.from({ length: 300 }, (_, size) => size);
-	const copies = sizes.map((size) => keptCopy(source.fill(size & 0xff).subarray(0, size)));
+	const copies = sizes.map((size) => copyForStorage(source.fill(size & 0xff).subarray(0, size)));
 	for (const size of sizes) {
 		expect(copies[size]).toHaveLength(size);
 		expect(copies[size]?.every((byte) => byte === (size & 0xff))).toBe(true);

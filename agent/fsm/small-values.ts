@@ -13,7 +13,7 @@ let usedBytes = 0;
  * Copies a value that may stay in memory for a long time. Small values share blocks, because a typed array with its own
  * buffer needs about 400 bytes more than one that shares a buffer.
  */
-export function keptCopy(value: Uint8Array): Uint8Array {
+export function copyForStorage(value: Uint8Array): Uint8Array {
 	const { length } = value;
 	if (length > smallBytesMax) return new Uint8Array(value);
 

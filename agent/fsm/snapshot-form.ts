@@ -1,7 +1,7 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { SnapshotRecord, StateRestore, StateSnapshot } from "../state/index.ts";
 import { ByteReader, ByteWriter } from "./bytes.ts";
-import { newerData } from "./newer-data.ts";
+import { newerDataError } from "./newer-data.ts";
 import { readRecord, recordTypes, writeRecord } from "./snapshot-records.ts";
 
 /**
@@ -10,7 +10,7 @@ import { readRecord, recordTypes, writeRecord } from "./snapshot-records.ts";
  * JSON fields.
  */
 const formatVersion = 2;
-const formatVersionsRead = [1, 2];
+const readableFormatVersions = [1, 2];
 
 /**
  * A piece ends when it reaches this size. Encoding a piece of small keys takes about half a millisecond, so snapshots
@@ -18,7 +18,7 @@ const formatVersionsRead = [1, 2];
  */
 const pieceSizeBytes = 64 * 1024;
 
-const kinds = new Map<number, SnapshotRecord["kind"] | "end">(
+const kindByType = new Map<number, SnapshotRecord["kind"] | "end">(
 	Object.entries(recordTypes).map(([kind, type]) => [type, kind as SnapshotRecord["kind"] | "end"]),
 );
 
@@ -79,9 +79,9 @@ export async function decodeSnapshot(
 	let ended = false;
 
 	for await (const piece of pieces) {
-		rest = rest.length === 0 ? piece : joined(rest, piece);
+		rest = rest.length === 0 ? piece : concat(rest, piece);
 		if (!started && rest.length > 0) {
-			if (!formatVersionsRead.includes(rest[0] as number)) throw unknownVersion(rest[0]);
+			if (!readableFormatVersions.includes(rest[0] as number)) throw unknownVersion(rest[0]);
 			rest = rest.subarray(1);
 			started = true;
 		}
@@ -95,15 +95,15 @@ export async function decodeSnapshot(
 		}
 	}
 
-	if (!ended) throw invalid("it is truncated");
+	if (!ended) throw invalidSnapshot("it is truncated");
 }
 
 /** Decodes a whole snapshot, record by record. Fails like `decodeSnapshot`. */
-export function* snapshotRecordsOf(state: Uint8Array): Generator<SnapshotRecord> {
-	if (!formatVersionsRead.includes(state[0] ?? 0)) throw unknownVersion(state[0]);
+export function* decodeSnapshotRecords(state: Uint8Array): Generator<SnapshotRecord> {
+	if (!readableFormatVersions.includes(state[0] ?? 0)) throw unknownVersion(state[0]);
 	for (let at = 1; ; ) {
 		const taken = takeRecord(state.subarray(at));
-		if (taken === undefined) throw invalid("it is truncated");
+		if (taken === undefined) throw invalidSnapshot("it is truncated");
 		if (taken.record === undefined) return;
 		yield taken.record;
 		at += taken.sizeBytes;
@@ -111,7 +111,7 @@ export function* snapshotRecordsOf(state: Uint8Array): Generator<SnapshotRecord>
 }
 
 function unknownVersion(version: number | undefined): DiscoError {
-	return version === undefined ? invalid("it is empty") : newerData(`a snapshot of format ${version}`);
+	return version === undefined ? invalidSnapshot("it is empty") : newerDataError(`a snapshot of format ${version}`);
 }
 
 /**
@@ -120,28 +120,28 @@ function unknownVersion(version: number | undefined): DiscoError {
 function takeRecord(
 	bytes: Uint8Array,
 ): { readonly sizeBytes: number; readonly record: SnapshotRecord | undefined } | undefined {
-	const kind = bytes.length === 0 ? undefined : kinds.get(bytes[0] as number);
+	const kind = bytes.length === 0 ? undefined : kindByType.get(bytes[0] as number);
 	if (bytes.length === 0) return undefined;
-	if (kind === undefined) throw newerData(`a snapshot with records of type ${bytes[0]}`);
+	if (kind === undefined) throw newerDataError(`a snapshot with records of type ${bytes[0]}`);
 	if (kind === "end") return { sizeBytes: 1, record: undefined };
 
-	const frame = frameOf(bytes);
+	const frame = findContentRange(bytes);
 	if (frame === undefined) return undefined;
 	const reader = new ByteReader(bytes.subarray(frame.from, frame.to));
-	return { sizeBytes: frame.to, record: recordOf(kind, reader) };
+	return { sizeBytes: frame.to, record: decodeRecord(kind, reader) };
 }
 
 /** Decodes a record. Any error means that the snapshot is damaged. */
-function recordOf(kind: SnapshotRecord["kind"], reader: ByteReader): SnapshotRecord {
+function decodeRecord(kind: SnapshotRecord["kind"], reader: ByteReader): SnapshotRecord {
 	try {
 		return readRecord(kind, reader);
 	} catch (error) {
-		throw invalid(`a record of type ${kind} is damaged: ${errorMessage(error)}`);
+		throw invalidSnapshot(`a record of type ${kind} is damaged: ${errorMessage(error)}`);
 	}
 }
 
 /** Returns the byte range of the first record's content, or undefined if the record is still incomplete. */
-function frameOf(bytes: Uint8Array): { readonly from: number; readonly to: number } | undefined {
+function findContentRange(bytes: Uint8Array): { readonly from: number; readonly to: number } | undefined {
 	let length = 0;
 	let scale = 1;
 	for (let at = 1; at < bytes.length; at++) {
@@ -155,13 +155,13 @@ function frameOf(bytes: Uint8Array): { readonly from: number; readonly to: numbe
 	return undefined;
 }
 
-function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
+function concat(a: Uint8Array, b: Uint8Array): Uint8Array {
 	const both = new Uint8Array(a.length + b.length);
 	both.set(a);
 	both.set(b, a.length);
 	return both;
 }
 
-function invalid(why: string): DiscoError {
+function invalidSnapshot(why: string): DiscoError {
 	return new DiscoError("SNAPSHOT_INVALID", `the state snapshot cannot be read: ${why}`);
 }

@@ -36,11 +36,11 @@ export interface StateStoreMachine {
 }
 
 /** Encodes restore options that preserve the cluster's current membership instead of taking it from the snapshot. */
-export function keepingEnrollment(kept: KeptEnrollment): Uint8Array {
+export function encodeRestoreOptions(kept: KeptEnrollment): Uint8Array {
 	return new TextEncoder().encode(JSON.stringify(kept));
 }
 
-export function stateMachine(store: StateStore): StateStoreMachine {
+export function createStateMachine(store: StateStore): StateStoreMachine {
 	return {
 		apply: (index, command) => {
 			const result = applyCommand(store, index, decodeCommand(command));
@@ -66,7 +66,7 @@ function applyCommand(store: StateStore, index: number, command: Command): Comma
 			const txn = store.txn(index, command.operations, command.origin);
 			return { ok: true, value: txn.errors.length === 0, txn };
 		}
-		return { ok: true, value: change(store, index, command) };
+		return { ok: true, value: applyChange(store, index, command) };
 	} catch (error) {
 		// Any other error is a broken invariant and must stop the log.
 		if (error instanceof DiscoError) return { ok: false, error };
@@ -75,7 +75,7 @@ function applyCommand(store: StateStore, index: number, command: Command): Comma
 }
 
 /** Applies any command other than a transaction. Returns false if the command's condition was not met. */
-function change(store: StateStore, index: number, command: Exclude<Command, { kind: "txn" }>): boolean {
+function applyChange(store: StateStore, index: number, command: Exclude<Command, { kind: "txn" }>): boolean {
 	switch (command.kind) {
 		case "register":
 			store.register(index, command.registration, command.origin);

@@ -1,6 +1,6 @@
 import type { TxnOperation } from "../state/index.ts";
 import type { ByteReader, ByteWriter } from "./bytes.ts";
-import { newerData } from "./newer-data.ts";
+import { newerDataError } from "./newer-data.ts";
 
 /** An operation's first byte is its position in this list, so the order must never change. */
 const kinds = ["kv", "node", "service", "check", "session"] as const;
@@ -28,7 +28,7 @@ export function decodeTxnOperations(reader: ByteReader): readonly TxnOperation[]
 function decodeOperation(reader: ByteReader): TxnOperation {
 	const code = reader.byte();
 	const kind = kinds[code];
-	if (kind === undefined) throw newerData(`operation ${code} of a transaction`);
+	if (kind === undefined) throw newerDataError(`operation ${code} of a transaction`);
 	return kind === "kv" ? decodeKvOperation(reader) : JSON.parse(reader.text());
 }
 

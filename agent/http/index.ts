@@ -9,7 +9,7 @@ export type {
 	HttpServer,
 	HttpServerOptions,
 	HttpTls,
-	Judge,
+	ComputeVerdict,
 } from "./handler/options.ts";
 export type { RecordWrite } from "./handler/write-event.ts";
 export { responseFilters, selectorFilter } from "./response-filters.ts";

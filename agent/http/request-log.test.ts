@@ -26,7 +26,7 @@ describe("log and metrics", () => {
 		let write: (line: string) => void = () => {};
 		const logger = createLogger({ level: "debug", clock: nodeClock, write: (line) => write(line) });
 		const { base } = await agent({}, { logger });
-		const told = async (path: string) => {
+		const requestAndReadLog = async (path: string) => {
 			const line = new Promise<string>((resolve) => {
 				write = resolve;
 			});
@@ -35,11 +35,11 @@ describe("log and metrics", () => {
 		};
 		const line = (url: string) =>
 			new RegExp(`\\[DEBUG\\] Request finished: method=GET url=${url} from=127\\.0\\.0\\.1:\\d+ latency=\\S+\n$`);
-		expect(await told("/v1/kv/a")).toMatch(line("/v1/kv/a"));
-		expect(await told("/v1/kv/a?x=1&token=secret")).toMatch(line('"/v1/kv/a\\?x=1&token=<hidden>"'));
+		expect(await requestAndReadLog("/v1/kv/a")).toMatch(line("/v1/kv/a"));
+		expect(await requestAndReadLog("/v1/kv/a?x=1&token=secret")).toMatch(line('"/v1/kv/a\\?x=1&token=<hidden>"'));
 		// This route has no fast path, so the request passes through node:http.
-		expect(await told("/v1/agent/self?token=secret")).toMatch(line('"/v1/agent/self\\?token=<hidden>"'));
-		expect(await told("/v1/kv/a?to%6ben=secret")).not.toContain("secret");
+		expect(await requestAndReadLog("/v1/agent/self?token=secret")).toMatch(line('"/v1/agent/self\\?token=<hidden>"'));
+		expect(await requestAndReadLog("/v1/kv/a?to%6ben=secret")).not.toContain("secret");
 	});
 
 	it.each([

@@ -15,26 +15,26 @@ import { compileFilter, parseFilter, type SchemaName, schemas } from "./filter/i
 
 /** Applies `?filter=` for RPC callers, in the same way as the HTTP API. */
 export const responseFilters: ResultFilters = {
-	node: filterOf("node", nodeJson.view),
-	nodeInfo: filterOf("node-info", nodeInfoShape),
-	service: filterOf("service", serviceJson.view),
-	check: filterOf("check", checkJson.view),
-	catalogService: filterOf("catalog-service", catalogServiceJson.view),
-	instance: filterOf("health-service", healthEntryJson.view),
-	listedService: filterOf("catalog-service", listedServiceShape),
+	node: createFilterCompiler("node", nodeJson.view),
+	nodeInfo: createFilterCompiler("node-info", nodeInfoShape),
+	service: createFilterCompiler("service", serviceJson.view),
+	check: createFilterCompiler("check", checkJson.view),
+	catalogService: createFilterCompiler("catalog-service", catalogServiceJson.view),
+	instance: createFilterCompiler("health-service", healthEntryJson.view),
+	listedService: createFilterCompiler("catalog-service", listedServiceShape),
 };
 
 const claimFields: Selectors = { value: { map: "string" }, list: { map: { list: "string" } } };
 
 /** Compiles the selectors of binding rules. */
 export const selectorFilter: SelectorFilter = (selector) => {
-	const keep = compileFilter(parseFilter(selector), claimFields);
-	return ({ values, lists }) => keep({ value: values, list: lists });
+	const matches = compileFilter(parseFilter(selector), claimFields);
+	return ({ values, lists }) => matches({ value: values, list: lists });
 };
 
-function filterOf<Item>(schema: SchemaName, shape: (item: Item) => Encodable) {
+function createFilterCompiler<Item>(schema: SchemaName, shape: (item: Item) => Encodable) {
 	return (expression: string) => {
-		const keep = compileFilter(parseFilter(expression), schemas[schema]);
-		return (item: Item) => keep(shape(item));
+		const matches = compileFilter(parseFilter(expression), schemas[schema]);
+		return (item: Item) => matches(shape(item));
 	};
 }

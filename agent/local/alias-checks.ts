@@ -30,15 +30,15 @@ export interface AliasChecks {
 export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 	const { nodeName, table, endpoints, clock, random, report } = options;
 	/** The functions that stop watching a remote node, by the ID of the alias check. */
-	const remote = new Map<string, () => void>();
+	const remoteWatches = new Map<string, () => void>();
 
 	function isOwnNode(name: string): boolean {
 		return name === "" || name.toLowerCase() === nodeName.toLowerCase();
 	}
 
 	function stop(checkId: string): void {
-		remote.get(checkId)?.();
-		remote.delete(checkId);
+		remoteWatches.get(checkId)?.();
+		remoteWatches.delete(checkId);
 	}
 
 	/** Reports the status of an alias check that follows this node or one of its services. */
@@ -69,14 +69,14 @@ export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 				return;
 			}
 
-			const following = followRemoteAlias(alias, checkId, {
+			const stopWatching = followRemoteAlias(alias, checkId, {
 				endpoints,
 				clock,
 				random,
 				token: () => check.token || options.defaultToken(),
 				report: ({ status, output }) => report(checkId, status, output),
 			});
-			remote.set(checkId, following);
+			remoteWatches.set(checkId, stopWatching);
 		},
 
 		stop,
@@ -88,8 +88,8 @@ export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 		},
 
 		close() {
-			for (const end of remote.values()) end();
-			remote.clear();
+			for (const stopWatching of remoteWatches.values()) stopWatching();
+			remoteWatches.clear();
 		},
 	};
 }

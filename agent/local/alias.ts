@@ -28,21 +28,21 @@ export interface AliasOutcome {
  */
 export function aliasOutcome(
 	target: AliasTarget,
-	serviceIsThere: boolean,
+	serviceExists: boolean,
 	checks: Iterable<FollowedCheck>,
 	self: string,
 ): AliasOutcome {
-	if (target.serviceId !== "" && !serviceIsThere) {
+	if (target.serviceId !== "" && !serviceExists) {
 		return { status: "critical", output: `Service ${target.serviceId} could not be found on node ${target.node}` };
 	}
 
-	const counting = [...checks].filter(
+	const relevant = [...checks].filter(
 		({ checkId, serviceId }) => checkId !== self && (serviceId === target.serviceId || serviceId === ""),
 	);
-	if (counting.length === 0) return { status: "passing", output: "No checks found." };
+	if (relevant.length === 0) return { status: "passing", output: "No checks found." };
 
 	for (const status of ["critical", "warning"] as const) {
-		const worst = counting.find((check) => check.status === status);
+		const worst = relevant.find((check) => check.status === status);
 		if (worst !== undefined) return { status, output: `Aliased check "${worst.name}" failing: ${worst.output}` };
 	}
 	return { status: "passing", output: "All checks passing." };

@@ -4,7 +4,7 @@ import { FakeClock, FakeDisk, fakeRandom, settle } from "../../lib/env/testing/i
 import { DiscoError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import type { Endpoints, ServiceContent } from "../endpoints/index.ts";
-import { stateMachine } from "../fsm/index.ts";
+import { createStateMachine } from "../fsm/index.ts";
 import { MemoryLog } from "../raft/index.ts";
 import { createServerEndpoints } from "../runtime/server-endpoints.ts";
 import { StateStore } from "../state/index.ts";
@@ -38,7 +38,7 @@ function serviceOf(id: string, port: number): ServiceContent {
 
 async function catalog(clock: FakeClock): Promise<Endpoints> {
 	const store = new StateStore({ wakeSlices: (slice) => setImmediate(slice), hashSecret: String });
-	const log = new MemoryLog({ machine: stateMachine(store) });
+	const log = new MemoryLog({ machine: createStateMachine(store) });
 	await log.start();
 	return createServerEndpoints({
 		store,
@@ -76,7 +76,7 @@ const steps = fc.array(
  * Simulates an agent with its disk, a catalog that is sometimes unreachable, and a registrator that knows which
  * containers run.
  */
-async function play(schedule: typeof steps extends fc.Arbitrary<infer Steps> ? Steps : never, seed: number) {
+async function runSchedule(schedule: typeof steps extends fc.Arbitrary<infer Steps> ? Steps : never, seed: number) {
 	const clock = new FakeClock();
 	const random = fakeRandom(seed);
 	const real = await catalog(clock);
@@ -162,7 +162,7 @@ async function play(schedule: typeof steps extends fc.Arbitrary<infer Steps> ? S
 it("agent, registrator and catalog agree in the end, after any sequence of missed events, crashes and foreign changes", async () => {
 	await fc.assert(
 		fc.asyncProperty(steps, fc.integer(), async (schedule, seed) => {
-			const { truth, agent, catalog: shown, timers } = await play(schedule, seed);
+			const { truth, agent, catalog: shown, timers } = await runSchedule(schedule, seed);
 			expect(agent).toEqual(truth);
 			expect(shown).toEqual(truth);
 			expect(timers).toBe(0);

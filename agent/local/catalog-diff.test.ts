@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { ServiceContent } from "../endpoints/index.ts";
 import { serviceContent } from "../state/testing/records.ts";
-import { isInSync, unitChanges } from "./catalog-diff.ts";
+import { isInSync, diffUnit } from "./catalog-diff.ts";
 
 /**
  * A different value for each field. `later` checks that a field added in the future is compared without any code
@@ -27,7 +27,7 @@ const others: Partial<ServiceContent> & { readonly later: string } = {
 
 const checks = new Map();
 const isSame = (a: ServiceContent, b: ServiceContent) =>
-	isInSync(unitChanges({ service: a, checks }, { service: b, checks }, () => false));
+	isInSync(diffUnit({ service: a, checks }, { service: b, checks }, () => false));
 
 it("notices a change of any field of a service", () => {
 	const web = serviceContent("web");

@@ -22,7 +22,7 @@ export interface UnitChanges {
  *
  * `ignoreOutput` returns true for checks whose output may be out of date for a while (`check_update_interval`).
  */
-export function unitChanges(
+export function diffUnit(
 	wanted: CatalogUnit,
 	present: CatalogUnit,
 	ignoreOutput: (checkId: string) => boolean,
@@ -55,13 +55,13 @@ export function isInSync(changes: UnitChanges): boolean {
 	return changes.register === undefined && !changes.deregisterService && changes.deregisterChecks.length === 0;
 }
 
-type Same<Value> = (a: Value, b: Value) => boolean;
+type Equality<Value> = (a: Value, b: Value) => boolean;
 
 /**
  * Custom comparisons for fields where null equals an empty list or map, or where `sameContent` is too slow. All other
  * fields are compared with `sameContent`.
  */
-const sameFields: { readonly [Name in keyof ServiceContent]?: Same<ServiceContent[Name]> } = {
+const fieldComparisons: { readonly [Name in keyof ServiceContent]?: Equality<ServiceContent[Name]> } = {
 	weights: (a, b) => a.passing === b.passing && a.warning === b.warning,
 	tags: (a, b) => sameList(a ?? [], b ?? []),
 	meta: (a, b) => sameMap(a ?? {}, b ?? {}),
@@ -73,7 +73,7 @@ const ignoredFields: ReadonlySet<string> = new Set(["node", "createIndex", "modi
 /** Compares the content only. The indexes and the node of either record are ignored. */
 function sameService(a: ServiceContent, b: ServiceContent): boolean {
 	const isSame = (name: keyof ServiceContent) => {
-		const same = (sameFields[name] ?? sameContent) as Same<unknown>;
+		const same = (fieldComparisons[name] ?? sameContent) as Equality<unknown>;
 		return a[name] === b[name] || ignoredFields.has(name) || same(a[name], b[name]);
 	};
 

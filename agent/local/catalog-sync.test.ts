@@ -3,7 +3,7 @@ import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
-import { stateMachine } from "../fsm/index.ts";
+import { createStateMachine } from "../fsm/index.ts";
 import { MemoryLog } from "../raft/index.ts";
 import type { CheckPlan } from "../registration/index.ts";
 import { createServerEndpoints } from "../runtime/server-endpoints.ts";
@@ -27,7 +27,7 @@ const identity = {
 async function setUp() {
 	const clock = new FakeClock();
 	const store = new StateStore({ wakeSlices: (slice) => setImmediate(slice), hashSecret: String });
-	const log = new MemoryLog({ machine: stateMachine(store) });
+	const log = new MemoryLog({ machine: createStateMachine(store) });
 	await log.start();
 	const endpoints = createServerEndpoints({
 		store,

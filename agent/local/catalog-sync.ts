@@ -71,15 +71,15 @@ const compareIntervalMsDefault = 60_000;
 const outputWaitMsDefault = 5 * 60_000;
 
 /** Up to this cluster size, the time between comparisons is `compareIntervalMs`. */
-const clusterSizeUnscaled = 128;
+const scalingThreshold = 128;
 
 /**
  * Returns the time between two full comparisons. The load on the servers grows with the number of agents, so each
  * doubling above 128 agents adds one interval, as described in Consul's documentation.
  */
 export function comparisonPauseMs(intervalMs: number, clusterSize: number): number {
-	if (clusterSize <= clusterSizeUnscaled) return intervalMs;
-	return intervalMs * (1 + Math.ceil(Math.log2(clusterSize / clusterSizeUnscaled)));
+	if (clusterSize <= scalingThreshold) return intervalMs;
+	return intervalMs * (1 + Math.ceil(Math.log2(clusterSize / scalingThreshold)));
 }
 
 export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
@@ -106,11 +106,11 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 
 	async function waitFor(done: Promise<unknown>): Promise<void> {
 		let timer: Timer | undefined;
-		const waited = new Promise<void>((resolve) => {
+		const timeout = new Promise<void>((resolve) => {
 			timer = clock.after(options.syncWaitMs ?? syncWaitMsDefault, resolve);
 		});
 
-		await Promise.race([done, waited]);
+		await Promise.race([done, timeout]);
 		timer?.cancel();
 	}
 
@@ -119,7 +119,7 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 	 * the agent started.
 	 */
 	async function compare(): Promise<boolean> {
-		const end = units.beginComparison();
+		const finishComparison = units.beginComparison();
 		const token = options.tokens?.forAgent() ?? "";
 		const read = { datacenter: "", token, consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 
@@ -131,8 +131,8 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 
 		const services = node.value?.services ?? [];
 		copyTags(table, services);
-		writer.sawNode(node.value?.node);
-		return end(presentUnits(services, checks.value, options.own === undefined), [nodeUnit, ...table.services.keys()]);
+		writer.observeNode(node.value?.node);
+		return finishComparison(groupByUnit(services, checks.value, options.own === undefined), [nodeUnit, ...table.services.keys()]);
 	}
 
 	function endCatchUp(): void {
@@ -230,13 +230,13 @@ const gossipCheckId = "serfHealth";
 /**
  * Groups the node's catalog records by unit. With `skipLeaderRecords`, ignores the records that the leader maintains.
  */
-function presentUnits(
+function groupByUnit(
 	services: readonly ServiceRecord[],
 	checks: readonly CheckContent[],
-	leaderKeeps: boolean,
+	skipLeaderRecords: boolean,
 ): Map<string, PresentUnit> {
 	const units = new Map<string, PresentUnit>();
-	const unitOf = (serviceId: string) => {
+	const ensureUnit = (serviceId: string) => {
 		const name = serviceId === ownServiceId ? nodeUnit : serviceId;
 		const unit = units.get(name) ?? { checks: new Map<string, CheckContent>() };
 		units.set(name, unit);
@@ -244,10 +244,10 @@ function presentUnits(
 	};
 
 	for (const service of services) {
-		if (!leaderKeeps || service.id !== ownServiceId) unitOf(service.id).service = service;
+		if (!skipLeaderRecords || service.id !== ownServiceId) ensureUnit(service.id).service = service;
 	}
 	for (const check of checks) {
-		if (!leaderKeeps || check.checkId !== gossipCheckId) unitOf(check.serviceId).checks.set(check.checkId, check);
+		if (!skipLeaderRecords || check.checkId !== gossipCheckId) ensureUnit(check.serviceId).checks.set(check.checkId, check);
 	}
 	return units;
 }

@@ -1,7 +1,7 @@
 import { errorCode } from "../../lib/errors.ts";
 import type { CheckContent, Endpoints, Locality, NodeRecord, ServiceContent, StringMap } from "../endpoints/index.ts";
 import { type AgentTokens, noAgentTokens } from "./agent-tokens.ts";
-import { type CatalogUnit, isInSync, sameMap, type UnitChanges, unitChanges } from "./catalog-diff.ts";
+import { type CatalogUnit, isInSync, sameMap, type UnitChanges, diffUnit } from "./catalog-diff.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { createRegistrationTokens } from "./registration-tokens.ts";
 import { nodeUnit, type OwnRegistrations, wantedUnit } from "./wanted-unit.ts";
@@ -48,7 +48,7 @@ export interface CatalogWriter {
 	 * Takes the node's record from the catalog (undefined if there is none), and decides whether the node must be
 	 * written.
 	 */
-	sawNode(record: NodeRecord | undefined): void;
+	observeNode(record: NodeRecord | undefined): void;
 }
 
 /**
@@ -64,12 +64,12 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 	/** Whether the node's record in the catalog is up to date. */
 	let nodeInSync = false;
 	/** Whether the catalog has rejected the node's record since the last comparison. */
-	let isNodeRefused = false;
+	let isNodeDenied = false;
 	let nodeWrite: Promise<void> | undefined;
 	let writesInFlight = 0;
 	const writesWaiting: (() => void)[] = [];
 
-	async function inTurn(write: () => Promise<void>): Promise<void> {
+	async function withWriteSlot(write: () => Promise<void>): Promise<void> {
 		if (writesInFlight >= writesInFlightMax) await new Promise<void>((resolve) => writesWaiting.push(resolve));
 
 		writesInFlight++;
@@ -82,7 +82,7 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 	}
 
 	async function writeChanges(unit: string, present: PresentUnit, checkIds?: ReadonlySet<string>): Promise<void> {
-		const changes = unitChanges(
+		const changes = diffUnit(
 			wantedUnit(table, own, unit, checkIds),
 			checkIds === undefined ? present : onlyChecks(present, checkIds),
 			mayOutputWait,
@@ -116,23 +116,23 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 		present: PresentUnit,
 		{ service, checks }: NonNullable<UnitChanges["register"]>,
 	): Promise<void> {
-		const token = tokens.ofUnit(unit);
+		const token = tokens.forUnit(unit);
 		const byToken = new Map<string, CheckContent[]>([[token, []]]);
 		for (const check of checks) {
-			const others = byToken.get(tokens.ofCheck(check));
-			if (others === undefined) byToken.set(tokens.ofCheck(check), [check]);
+			const others = byToken.get(tokens.forCheck(check));
+			if (others === undefined) byToken.set(tokens.forCheck(check), [check]);
 			else others.push(check);
 		}
 
-		for (const [tokenOfChecks, group] of byToken) {
-			const isWritten = service === undefined || service === present.service;
-			const isServiceGroup = tokenOfChecks === token;
-			const isRedundant = isServiceGroup && group.length === 0 && isWritten && byToken.size > 1;
+		for (const [groupToken, group] of byToken) {
+			const isServiceWritten = service === undefined || service === present.service;
+			const isServiceGroup = groupToken === token;
+			const isRedundant = isServiceGroup && group.length === 0 && isServiceWritten && byToken.size > 1;
 			if (isRedundant) continue;
 
 			// The catalog rejects checks of an unknown service, so the service is written with the first group.
 			const includesService = service !== undefined && isServiceGroup;
-			await register(includesService ? { service, checks: group } : { checks: group }, { token: tokenOfChecks });
+			await register(includesService ? { service, checks: group } : { checks: group }, { token: groupToken });
 			if (includesService) present.service = service;
 			for (const check of group) present.checks.set(check.checkId, check);
 		}
@@ -148,19 +148,19 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 		registration: { readonly service?: ServiceContent; readonly checks: readonly CheckContent[] },
 		{ token }: { readonly token: string },
 	): Promise<void> {
-		const isOwn = token === tokens.ofUnit(nodeUnit);
-		if (!isOwn && !nodeInSync && !isNodeRefused) await writeNode().catch(ignoreRefusal);
+		const isAgentToken = token === tokens.forUnit(nodeUnit);
+		if (!isAgentToken && !nodeInSync && !isNodeDenied) await writeNode().catch(ignoreDenial);
 
 		await endpoints.catalog.register(
-			{ ...identity, skipNodeUpdate: !isOwn, ...registration },
+			{ ...identity, skipNodeUpdate: !isAgentToken, ...registration },
 			{ datacenter: "", token },
 		);
-		if (isOwn) nodeInSync = true;
+		if (isAgentToken) nodeInSync = true;
 	}
 
 	function writeNode(): Promise<void> {
 		nodeWrite ??= endpoints.catalog
-			.register({ ...identity, skipNodeUpdate: false, checks: [] }, { datacenter: "", token: tokens.ofUnit(nodeUnit) })
+			.register({ ...identity, skipNodeUpdate: false, checks: [] }, { datacenter: "", token: tokens.forUnit(nodeUnit) })
 			.then(() => {
 				nodeInSync = true;
 			})
@@ -174,43 +174,43 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 	 * Ignores a denied write of the node, because the write of the node's unit reports it. The registration may still
 	 * succeed if the catalog already has the node.
 	 */
-	function ignoreRefusal(error: unknown): void {
-		if (!isRefused(error)) throw error;
-		isNodeRefused = true;
+	function ignoreDenial(error: unknown): void {
+		if (!isDenied(error)) throw error;
+		isNodeDenied = true;
 	}
 
 	/**
 	 * Removes a registration. If its token was deleted or has lost its permissions, falls back to the agent's own token.
 	 */
 	async function deregister(
-		what: { readonly serviceId: string } | { readonly checkId: string },
+		target: { readonly serviceId: string } | { readonly checkId: string },
 		token: string,
 	): Promise<void> {
-		const deregistration = { node: identity.node, ...what };
-		const agentToken = tokens.ofUnit(nodeUnit);
+		const deregistration = { node: identity.node, ...target };
+		const agentToken = tokens.forUnit(nodeUnit);
 
 		try {
 			await endpoints.catalog.deregister(deregistration, { datacenter: "", token });
 		} catch (error) {
-			if (token === agentToken || !isRefused(error)) throw error;
+			if (token === agentToken || !isDenied(error)) throw error;
 			await endpoints.catalog.deregister(deregistration, { datacenter: "", token: agentToken });
 		}
 	}
 
 	return {
-		write: (unit, present, checkIds) => inTurn(() => writeChanges(unit, present, checkIds)),
+		write: (unit, present, checkIds) => withWriteSlot(() => writeChanges(unit, present, checkIds)),
 		differs: (unit, present) =>
 			(unit === nodeUnit && !nodeInSync) ||
-			!isInSync(unitChanges(wantedUnit(table, own, unit), present, mayOutputWait)),
-		sawNode(record) {
+			!isInSync(diffUnit(wantedUnit(table, own, unit), present, mayOutputWait)),
+		observeNode(record) {
 			nodeInSync = record !== undefined && isSameNode(identity, record);
-			isNodeRefused = false;
+			isNodeDenied = false;
 		},
 	};
 }
 
 /** Returns whether an error means that the token lacks a permission or does not exist. */
-function isRefused(error: unknown): boolean {
+function isDenied(error: unknown): boolean {
 	return ["PERMISSION_DENIED", "ACL_NOT_FOUND"].includes(errorCode(error) ?? "");
 }
 

@@ -1,4 +1,4 @@
-import type { MaybeLater } from "../../lib/async/in-slices.ts";
+import type { MaybePromise } from "../../lib/async/in-slices.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 import { type CatalogSyncOptions, createCatalogSync } from "./catalog-sync.ts";
@@ -9,7 +9,7 @@ import { withoutOldAddresses } from "./old-addresses.ts";
 import { createRegistrationTable, type RegistrationTable } from "./registration-table.ts";
 import { createRegistrations, type Registrations } from "./registrations.ts";
 import { restoreRegistrations } from "./restore.ts";
-import { type ContainerRule, isStored, needsConfirmation, unconfirmed } from "./unconfirmed.ts";
+import { type ContainerRule, isStored, needsConfirmation, createUnconfirmedCheck } from "./unconfirmed.ts";
 
 type HealthSettings = "openRunner" | "outputSizeBytesMax" | "discardOutput" | "deregisterAfterMsMin";
 
@@ -93,7 +93,7 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 
 	await restoreRegistrations({ table, store, health, scriptChecks }, { clock, logger });
 	const containers = [...table.services.values()].filter(({ content }) => needsConfirmation(content, options));
-	for (const service of containers) health.add(unconfirmed(service), { restored: true });
+	for (const service of containers) health.add(createUnconfirmedCheck(service), { restored: true });
 	const caughtUp = sync.start(containers.map(({ content }) => content.id));
 
 	return {
@@ -144,7 +144,7 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 }
 
 /** Called between changes, and may yield to other work. */
-type Pause = () => MaybeLater<void>;
+type Pause = () => MaybePromise<void>;
 
 async function dropOthers(
 	table: RegistrationTable,
@@ -158,8 +158,8 @@ async function dropOthers(
 		if (keep.serviceIds.has(id) || !isDropped(service)) continue;
 		await pause?.();
 		// A client may have replaced or removed the service in the meantime.
-		const now = table.services.get(id);
-		if (now !== undefined && isDropped(now)) await registrations.deregisterService(id);
+		const latest = table.services.get(id);
+		if (latest !== undefined && isDropped(latest)) await registrations.deregisterService(id);
 	}
 
 	for (const [id, check] of [...table.checks]) {

@@ -5,7 +5,7 @@ import { FakeClock, FakeDisk, fakeRandom, settle } from "../../lib/env/testing/i
 import { DiscoError } from "../../lib/errors.ts";
 import { createLogger, silentLogger } from "../../lib/log/index.ts";
 import type { CheckContent, Endpoints, ServiceContent } from "../endpoints/index.ts";
-import { stateMachine } from "../fsm/index.ts";
+import { createStateMachine } from "../fsm/index.ts";
 import { MemoryLog } from "../raft/index.ts";
 import type { CheckPlan } from "../registration/index.ts";
 import { createServerEndpoints } from "../runtime/server-endpoints.ts";
@@ -69,7 +69,7 @@ function register(
 
 async function catalog(): Promise<Endpoints> {
 	const store = new StateStore({ wakeSlices: (slice) => setImmediate(slice), hashSecret: String });
-	const log = new MemoryLog({ machine: stateMachine(store) });
+	const log = new MemoryLog({ machine: createStateMachine(store) });
 	await log.start();
 	return createServerEndpoints({
 		store,
@@ -83,7 +83,7 @@ async function catalog(): Promise<Endpoints> {
 }
 
 /** Returns the node's services and checks in the catalog as text, for comparisons. */
-async function shown(endpoints: Endpoints): Promise<Record<string, string[]>> {
+async function describeCatalog(endpoints: Endpoints): Promise<Record<string, string[]>> {
 	const services = (await endpoints.catalog.node("n1", read)).value?.services ?? [];
 	const checks = (await endpoints.health.node("n1", read)).value;
 	const lines: Record<string, string[]> = {
@@ -97,7 +97,7 @@ async function shown(endpoints: Endpoints): Promise<Record<string, string[]>> {
 }
 
 /** Returns the agent's local state in the same format. */
-function wanted(agent: RunningLocalAgent): Record<string, string[]> {
+function describeLocalState(agent: RunningLocalAgent): Record<string, string[]> {
 	const checks = [...agent.checks().values()].map(({ current }) => current);
 	const of = (id: string) =>
 		checks.filter(({ serviceId }) => serviceId === id).map(({ checkId, status }) => `${checkId}=${status}`);
@@ -136,11 +136,11 @@ describe("local agent", () => {
 	it("acknowledges a registration when the catalog has it and the node", async () => {
 		const agent = await start();
 		await register(agent, service("api-1"), [plan()], api);
-		expect(await shown(endpoints)).toEqual({ "": [], "api-1": ["80", "service:api-1=critical"] });
+		expect(await describeCatalog(endpoints)).toEqual({ "": [], "api-1": ["80", "service:api-1=critical"] });
 		await agent.compare();
-		expect(await shown(endpoints)).toEqual({ "": ["serfHealth=passing"], "api-1": ["80", "service:api-1=critical"] });
+		expect(await describeCatalog(endpoints)).toEqual({ "": ["serfHealth=passing"], "api-1": ["80", "service:api-1=critical"] });
 		await agent.deregisterService("api-1");
-		expect(await shown(endpoints)).toEqual({ "": ["serfHealth=passing"] });
+		expect(await describeCatalog(endpoints)).toEqual({ "": ["serfHealth=passing"] });
 	});
 
 	it("keeps the status and the other checks when a service is registered again, unless they are replaced", async () => {
@@ -148,9 +148,9 @@ describe("local agent", () => {
 		await register(agent, service("s"), [plan({ checkId: "a" }), plan({ checkId: "b" })], api);
 		await agent.updateTtlCheck("a", "passing", "well");
 		await register(agent, service("s"), [plan({ checkId: "a" })], api);
-		expect(wanted(agent)["s"]).toEqual(["80", "a=passing", "b=critical"]);
+		expect(describeLocalState(agent)["s"]).toEqual(["80", "a=passing", "b=critical"]);
 		await register(agent, service("s"), [plan({ checkId: "a" })], { ...api, replaceExistingChecks: true });
-		expect(await shown(endpoints)).toMatchObject({ s: ["80", "a=passing"] });
+		expect(await describeCatalog(endpoints)).toMatchObject({ s: ["80", "a=passing"] });
 	});
 
 	it("keeps the status and output of a check that is registered again, like Consul", async () => {
@@ -169,7 +169,7 @@ describe("local agent", () => {
 		await register(agent, service("one"), [plan({ checkId: "c" })], api);
 		await register(agent, service("two"), [], api);
 		await agent.registerCheck(plan({ checkId: "c", serviceId: "two" }), { token: "" });
-		expect(await shown(endpoints)).toMatchObject({ one: ["80"], two: ["80", "c=critical"] });
+		expect(await describeCatalog(endpoints)).toMatchObject({ one: ["80"], two: ["80", "c=critical"] });
 	});
 
 	it.each([
@@ -196,7 +196,7 @@ describe("local agent", () => {
 		const written = await agent.inBatch((batch) => batch.dropOthers(keep, false));
 		await written();
 		expect([...agent.services().keys()]).toEqual(["kept", "by-api"]);
-		expect(await shown(endpoints)).toEqual({ "": [], kept: ["80"], "by-api": ["80"] });
+		expect(await describeCatalog(endpoints)).toEqual({ "": [], kept: ["80"], "by-api": ["80"] });
 	});
 
 	it("registers a batch without a leader immediately, and writes all of it soon after the first write succeeds", async () => {
@@ -212,7 +212,7 @@ describe("local agent", () => {
 		hasLeader = true;
 		await agent.registerService(service("last"), [], api);
 		await settle();
-		expect(Object.keys(await shown(endpoints))).toHaveLength(22);
+		expect(Object.keys(await describeCatalog(endpoints))).toHaveLength(22);
 	});
 
 	it("adds one critical check for maintenance, with the first reason", async () => {
@@ -229,7 +229,7 @@ describe("local agent", () => {
 		await register(agent, service("s"), [plan()], { ...api, replaceExistingChecks: true });
 		expect(agent.checks().has(id)).toBe(true);
 		await agent.serviceMaintenance("s", false, "", "");
-		expect(await shown(endpoints)).toMatchObject({ s: ["80", "service:s=critical"] });
+		expect(await describeCatalog(endpoints)).toMatchObject({ s: ["80", "service:s=critical"] });
 	});
 
 	it("shortens a long report and appends its size", async () => {
@@ -266,7 +266,7 @@ describe("local agent", () => {
 		expect(agent.services().size).toBe(1);
 		await clock.advanceAsync(2_000);
 		expect(agent.services().size).toBe(0);
-		expect(await shown(endpoints)).not.toHaveProperty("s");
+		expect(await describeCatalog(endpoints)).not.toHaveProperty("s");
 	});
 
 	it("gives an alias check the status of the service that it names", async () => {
@@ -391,7 +391,7 @@ describe("local agent", () => {
 		await done;
 		leader = true;
 		await clock.advanceAsync(30_000);
-		expect(await shown(real)).toEqual({ "": ["serfHealth=passing"], s: ["80"] });
+		expect(await describeCatalog(real)).toEqual({ "": ["serfHealth=passing"], s: ["80"] });
 	});
 
 	it("keeps acknowledged registrations after a crash, and the state of a TTL check until it expires", async () => {
@@ -453,11 +453,11 @@ describe("local agent", () => {
 			const agent = await start({ store });
 			await clock.advanceAsync(1_000);
 			await agent.caughtUp;
-			expect(await shown(endpoints)).toMatchObject({ shop: blocked, vm: ["80"], "n1:old:80": ["80"] });
+			expect(await describeCatalog(endpoints)).toMatchObject({ shop: blocked, vm: ["80"], "n1:old:80": ["80"] });
 			await agent.saveAgain();
 			expect([agent.storedCount(), (await store.load()).checks]).toEqual([3, []]);
 			await register(agent, { ...shop, port: 81 }, [], api);
-			expect((await shown(endpoints))["shop"]).toEqual(["81"]);
+			expect((await describeCatalog(endpoints))["shop"]).toEqual(["81"]);
 		});
 
 		it("also doubts the unmarked services of a known owner, and nothing if it behaves like Consul", async () => {
@@ -507,7 +507,7 @@ describe("local agent", () => {
 			hasLeader = true;
 			await clock.advanceAsync(1_000);
 			await agent.caughtUp;
-			expect((await shown(endpoints))["shop"]).toEqual(expected);
+			expect((await describeCatalog(endpoints))["shop"]).toEqual(expected);
 		});
 	});
 
@@ -672,7 +672,7 @@ describe("local agent", () => {
 				}
 				failures = 0;
 				await clock.advanceAsync(10 * 60_000);
-				expect(await shown(real)).toEqual(wanted(agent));
+				expect(await describeCatalog(real)).toEqual(describeLocalState(agent));
 				agent.close();
 				expect(clock.pendingCount).toBe(0);
 			}),

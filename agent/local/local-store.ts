@@ -4,7 +4,7 @@ import type { Disk } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { type Logger, silentLogger } from "../../lib/log/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
-import { storedCheck, storedService, storedTtlState, type TtlState } from "./stored-records.ts";
+import { parseStoredCheck, parseStoredService, parseStoredTtlState, type TtlState } from "./stored-records.ts";
 
 /** Stores registrations across restarts. Each promise resolves once the change would survive a crash. */
 export interface LocalStore {
@@ -37,9 +37,9 @@ export interface ForeignRecords {
 /** Files with a higher version are rejected, because this version of disco could misread them. */
 const formatVersion = 1;
 
-const stored = { service: storedService, check: storedCheck, state: storedTtlState } as const;
+const recordParsers = { service: parseStoredService, check: parseStoredCheck, state: parseStoredTtlState } as const;
 
-const names = { service: "service in it", check: "check in it", state: "last report of a TTL check" } as const;
+const recordDescriptions = { service: "service in it", check: "check in it", state: "last report of a TTL check" } as const;
 const advice = {
 	service: "register it again",
 	check: "register it again",
@@ -70,11 +70,11 @@ export function createDiskStore(
 	foreign?: ForeignRecords,
 ): LocalStore {
 	const dirs = { service: `${root}/services`, check: `${root}/checks`, state: `${root}/checks/state` } as const;
-	const pathOf = (kind: keyof typeof dirs, id: string) =>
+	const recordPath = (kind: keyof typeof dirs, id: string) =>
 		`${dirs[kind]}/${createHash("sha256").update(id).digest("hex")}`;
 
 	/** The pending operations on each path. A removal must wait for the preceding write. */
-	const underWay = new Map<string, InOrder>();
+	const pendingByPath = new Map<string, InOrder>();
 	/** Number of pending operations on services and checks. */
 	let changeCount = 0;
 
@@ -82,26 +82,26 @@ export function createDiskStore(
 		const change = kind === "state" ? 0 : 1;
 		changeCount += change;
 
-		const operations = underWay.get(path) ?? new InOrder();
-		underWay.set(path, operations);
-		const mine = operations.run(operation);
+		const operations = pendingByPath.get(path) ?? new InOrder();
+		pendingByPath.set(path, operations);
+		const result = operations.run(operation);
 
 		const settled = operations.idle();
 		void settled.then(() => {
 			changeCount -= change;
-			if (operations.idle() === settled) underWay.delete(path);
+			if (operations.idle() === settled) pendingByPath.delete(path);
 		});
-		return mine;
+		return result;
 	}
 
 	const remove = (kind: keyof typeof dirs, id: string) => {
-		const path = pathOf(kind, id);
+		const path = recordPath(kind, id);
 		return inOrder(kind, path, () => disk.remove(path));
 	};
 
 	async function save(kind: keyof typeof dirs, id: string, value: unknown): Promise<void> {
 		const text = JSON.stringify({ version: formatVersion, [kind]: value });
-		const path = pathOf(kind, id);
+		const path = recordPath(kind, id);
 		const write = () => disk.writeAtomic(path, new TextEncoder().encode(text), 0o600);
 
 		await inOrder(kind, path, () =>
@@ -123,7 +123,7 @@ export function createDiskStore(
 			const path = `${dirs[kind]}/${name}`;
 			const bytes = await disk.read(path).catch((error: unknown) => {
 				// Bad disk sectors must not prevent the agent from starting; only the affected files are lost.
-				logger.error(`failed to read ${path}, so the ${names[kind]} is lost; ${advice[kind]}`, {
+				logger.error(`failed to read ${path}, so the ${recordDescriptions[kind]} is lost; ${advice[kind]}`, {
 					error: errorMessage(error),
 				});
 				return undefined;
@@ -139,7 +139,7 @@ export function createDiskStore(
 
 	async function setAside(kind: keyof typeof dirs, path: string): Promise<void> {
 		const kept = `${path}.damaged`;
-		logger.error(`${path} is damaged, so the ${names[kind]} is lost; ${advice[kind]}`, { kept });
+		logger.error(`${path} is damaged, so the ${recordDescriptions[kind]} is lost; ${advice[kind]}`, { kept });
 		try {
 			await disk.rename(path, kept);
 		} catch (error) {
@@ -202,12 +202,12 @@ function parseFile(
 	}
 
 	const value = (parsed as unknown as Readonly<Record<string, unknown>>)[kind];
-	return parsed.version === formatVersion ? stored[kind](value) : undefined;
+	return parsed.version === formatVersion ? recordParsers[kind](value) : undefined;
 }
 
-function foreignRecord(kind: keyof typeof stored, file: unknown, foreign: ForeignRecords | undefined): unknown {
+function foreignRecord(kind: keyof typeof recordParsers, file: unknown, foreign: ForeignRecords | undefined): unknown {
 	try {
-		return stored[kind](foreign?.[kind](file));
+		return recordParsers[kind](foreign?.[kind](file));
 	} catch {
 		return undefined;
 	}

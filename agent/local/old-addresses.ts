@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { Endpoints, InstanceRecord } from "../endpoints/index.ts";
 import type { CatalogSync } from "./catalog-sync.ts";
 import type { RegistrationTable } from "./registration-table.ts";
-import { type ContainerRule, needsConfirmation, unconfirmedId } from "./unconfirmed.ts";
+import { type ContainerRule, needsConfirmation, unconfirmedCheckId } from "./unconfirmed.ts";
 
 interface Dependencies extends ContainerRule {
 	readonly nodeName: string;
@@ -20,21 +20,21 @@ export function withoutOldAddresses<Own extends Endpoints>(endpoints: Own, deps:
 	if (!sync.isBehind()) return endpoints;
 	const { health } = endpoints;
 
-	function isOld({ node, service, checks }: InstanceRecord): boolean {
+	function isStale({ node, service, checks }: InstanceRecord): boolean {
 		if (node.node !== nodeName || !needsConfirmation(service, deps)) return false;
-		if (checks.some(({ checkId }) => checkId === unconfirmedId(service.id))) return false;
+		if (checks.some(({ checkId }) => checkId === unconfirmedCheckId(service.id))) return false;
 
-		const present = table.services.get(service.id)?.content;
+		const local = table.services.get(service.id)?.content;
 		return (
-			table.checks.has(unconfirmedId(service.id)) ||
-			present?.address !== service.address ||
-			present.port !== service.port
+			table.checks.has(unconfirmedCheckId(service.id)) ||
+			local?.address !== service.address ||
+			local.port !== service.port
 		);
 	}
 
-	const checked: typeof health.service = async (name, read) => {
+	const serviceAfterCatchUp: typeof health.service = async (name, read) => {
 		const response = await health.service(name, read);
-		if (!response.value.some(isOld)) return response;
+		if (!response.value.some(isStale)) return response;
 
 		await sync.awaitCatchUp();
 		if (!sync.isBehind()) return health.service(name, { ...read, minIndex: 0 });
@@ -50,9 +50,9 @@ export function withoutOldAddresses<Own extends Endpoints>(endpoints: Own, deps:
 		...endpoints,
 		health: {
 			...health,
-			service: (name, read) => (sync.isBehind() ? checked(name, read) : health.service(name, read)),
+			service: (name, read) => (sync.isBehind() ? serviceAfterCatchUp(name, read) : health.service(name, read)),
 			...(serviceNow && {
-				serviceNow: (...asked: Parameters<typeof serviceNow>) => (sync.isBehind() ? undefined : serviceNow(...asked)),
+				serviceNow: (...args: Parameters<typeof serviceNow>) => (sync.isBehind() ? undefined : serviceNow(...args)),
 			}),
 		},
 	};

@@ -7,8 +7,8 @@ import { nodeUnit } from "./wanted-unit.ts";
 /** Chooses the tokens with which this agent writes to the catalog. */
 export interface RegistrationTokens {
 	/** Returns the token for a unit's service, or for the node itself. */
-	ofUnit(unit: string): string;
-	ofCheck(check: CheckContent): string;
+	forUnit(unit: string): string;
+	forCheck(check: CheckContent): string;
 	/** Remembers the tokens of a registration, because they are needed to deregister it after it has left the table. */
 	remember(unit: string, checks: readonly CheckContent[]): void;
 	/** Returns the token for removing a service or a check, and forgets it. */
@@ -28,42 +28,42 @@ export function createRegistrationTokens(table: RegistrationTable, tokens: Agent
 	const services = new Map<string, string>();
 	const checks = new Map<string, string>();
 
-	function tokenOf(registration: { readonly token: string; readonly source: Source }): string {
-		return registration.token || defaultOf(registration.source);
+	function effectiveToken(registration: { readonly token: string; readonly source: Source }): string {
+		return registration.token || defaultToken(registration.source);
 	}
 
-	function defaultOf(source: Source): string {
+	function defaultToken(source: Source): string {
 		return source === "file" ? tokens.forFileRegistrations() : tokens.forRequests();
 	}
 
-	function removed(known: Map<string, string>, id: string): string {
+	function takeToken(known: Map<string, string>, id: string): string {
 		const token = known.get(id);
 		known.delete(id);
 		return token ?? tokens.forAgent();
 	}
 
 	return {
-		ofUnit(unit) {
+		forUnit(unit) {
 			const service = unit === nodeUnit ? undefined : table.services.get(unit);
-			return service === undefined ? tokens.forAgent() : tokenOf(service);
+			return service === undefined ? tokens.forAgent() : effectiveToken(service);
 		},
 
-		ofCheck({ checkId }) {
+		forCheck({ checkId }) {
 			const check = table.checks.get(checkId);
-			return check === undefined ? tokens.forAgent() : tokenOf(check);
+			return check === undefined ? tokens.forAgent() : effectiveToken(check);
 		},
 
 		remember(unit, written) {
-			set(services, unit, table.services.get(unit)?.token);
-			for (const { checkId } of written) set(checks, checkId, table.checks.get(checkId)?.token);
+			setOrDelete(services, unit, table.services.get(unit)?.token);
+			for (const { checkId } of written) setOrDelete(checks, checkId, table.checks.get(checkId)?.token);
 		},
 
-		forRemovedService: (id) => removed(services, id),
-		forRemovedCheck: (id) => removed(checks, id),
+		forRemovedService: (id) => takeToken(services, id),
+		forRemovedCheck: (id) => takeToken(checks, id),
 	};
 }
 
-function set(known: Map<string, string>, id: string, token = ""): void {
+function setOrDelete(known: Map<string, string>, id: string, token = ""): void {
 	if (token === "") known.delete(id);
 	else known.set(id, token);
 }

@@ -1,13 +1,13 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
-import { type CheckPlan, copiedFromService, maintenanceId, type Source } from "../registration/index.ts";
+import { type CheckPlan, inheritedServiceFields, maintenanceId, type Source } from "../registration/index.ts";
 import type { CatalogSync } from "./catalog-sync.ts";
 import { type CheckHealth, unknownCheck } from "./check-health.ts";
 import type { LocalAgent, LocalCheck, LocalService } from "./local-agent.ts";
 import type { LocalStore } from "./local-store.ts";
 import { maintenanceCheck } from "./maintenance.ts";
 import type { RegistrationTable } from "./registration-table.ts";
-import { isStored, unconfirmedId } from "./unconfirmed.ts";
+import { isStored, unconfirmedCheckId } from "./unconfirmed.ts";
 
 export interface RegistrationDependencies {
 	readonly table: RegistrationTable;
@@ -45,13 +45,13 @@ export function createRegistrations({ table, store, health, sync }: Registration
 	const registerService: LocalAgent["registerService"] = async (content, plans, options) => {
 		const { token, source = "api" } = options;
 		const service: LocalService = { content, token, source };
-		const added = plans.map((plan) => newCheck(table, ofService(plan, content), token, source));
+		const added = plans.map((plan) => newCheck(table, withServiceFields(plan, content), token, source));
 		const addedIds = new Set(added.map(({ current }) => current.checkId));
 		const replaced = options.replaceExistingChecks ? replacedChecks(table, content.id, addedIds) : [];
 
 		table.setService(service);
 		for (const id of replaced) health.remove(id);
-		if (table.checks.has(unconfirmedId(content.id))) health.remove(unconfirmedId(content.id));
+		if (table.checks.has(unconfirmedCheckId(content.id))) health.remove(unconfirmedCheckId(content.id));
 		const refreshed = copyToChecks(table, content);
 		for (const check of added) health.add(check, { restored: false });
 		health.serviceChanged(content.id);
@@ -73,8 +73,8 @@ export function createRegistrations({ table, store, health, sync }: Registration
 			);
 		}
 
-		const whole = service === undefined ? plan : ofService(plan, service.content);
-		await addCheck(newCheck(table, whole, token, source));
+		const completePlan = service === undefined ? plan : withServiceFields(plan, service.content);
+		await addCheck(newCheck(table, completePlan, token, source));
 	};
 
 	async function addCheck(check: LocalCheck): Promise<void> {
@@ -150,8 +150,8 @@ function newCheck(table: RegistrationTable, registered: CheckPlan, token: string
 }
 
 /** Returns the check with its service's name and tags, which API responses about checks include. */
-function ofService(plan: CheckPlan, service: ServiceContent): CheckPlan {
-	return { ...plan, content: { ...plan.content, ...copiedFromService(service) } };
+function withServiceFields(plan: CheckPlan, service: ServiceContent): CheckPlan {
+	return { ...plan, content: { ...plan.content, ...inheritedServiceFields(service) } };
 }
 
 /**
@@ -166,7 +166,7 @@ function replacedChecks(table: RegistrationTable, serviceId: string, addedIds: R
 
 /** Copies the name and tags of a service to its checks. Returns the checks that changed. */
 function copyToChecks(table: RegistrationTable, service: ServiceContent): LocalCheck[] {
-	const copied = copiedFromService(service);
+	const copied = inheritedServiceFields(service);
 	const changed = [...table.checksOf(service.id)]
 		.filter(
 			({ current }) =>

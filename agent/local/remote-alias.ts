@@ -23,44 +23,44 @@ const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
  */
 export function followRemoteAlias(target: AliasTarget, self: string, options: RemoteAliasOptions): () => void {
 	const { endpoints, clock, random } = options;
-	const end = new AbortController();
+	const controller = new AbortController();
 	let timer: Timer | undefined;
 	let failures = 0;
 
-	async function ask(minIndex: number): Promise<void> {
-		const read = { datacenter: "", token: options.token(), consistency: "stale", signal: end.signal } as const;
+	async function poll(minIndex: number): Promise<void> {
+		const read = { datacenter: "", token: options.token(), consistency: "stale", signal: controller.signal } as const;
 		try {
 			const checks = await endpoints.health.node(target.node, { ...read, minIndex, maxWaitMs: waitMsMax });
 			const node = await endpoints.catalog.node(target.node, { ...read, minIndex: 0, maxWaitMs: 0 });
-			if (end.signal.aborted) return;
+			if (controller.signal.aborted) return;
 
 			failures = 0;
-			const isThere = node.value?.services.some(({ id }) => id === target.serviceId) ?? false;
+			const serviceExists = node.value?.services.some(({ id }) => id === target.serviceId) ?? false;
 			options.report(
 				node.value === undefined && target.serviceId === ""
 					? { status: "critical", output: `Node ${target.node} could not be found` }
-					: aliasOutcome(target, isThere, checks.value, self),
+					: aliasOutcome(target, serviceExists, checks.value, self),
 			);
 
 			// The index goes backwards when a snapshot is restored. In that case, start again from 0.
 			const next = checks.index < minIndex ? 0 : checks.index;
 			// Query at most once every 100 ms, however often the node changes.
-			timer = clock.after(100, () => void ask(Math.max(1, next)));
+			timer = clock.after(100, () => void poll(Math.max(1, next)));
 		} catch (error) {
-			if (end.signal.aborted) return;
+			if (controller.signal.aborted) return;
 			options.report({
 				status: "critical",
 				output: `Failure checking aliased node or service: ${errorMessage(error)}`,
 			});
 
 			const pauseMs = backoffMs(retryDelay, ++failures);
-			timer = clock.after(pauseMs * (0.5 + random.next()), () => void ask(0));
+			timer = clock.after(pauseMs * (0.5 + random.next()), () => void poll(0));
 		}
 	}
 
-	void ask(0);
+	void poll(0);
 	return () => {
-		end.abort();
+		controller.abort();
 		timer?.cancel();
 	};
 }

@@ -25,7 +25,7 @@ export async function restoreRegistrations(
 			logger.warn("not starting a check because it runs a command and enable_script_checks is disabled", {
 				check: checkId,
 			});
-			table.setCheck(switchedOff(check));
+			table.setCheck(markDisabled(check));
 			continue;
 		}
 
@@ -47,7 +47,7 @@ export async function restoreRegistrations(
  * Marks a check that the configuration no longer allows as critical, because its service must not look healthy while
  * the check is not running.
  */
-function switchedOff(check: LocalCheck): LocalCheck {
+function markDisabled(check: LocalCheck): LocalCheck {
 	const output = "this check runs a command, which enable_script_checks does not allow";
 	return { ...check, current: Object.freeze({ ...check.current, status: "critical" as const, output }) };
 }

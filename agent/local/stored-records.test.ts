@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { storedCheck, storedService, storedTtlState } from "./stored-records.ts";
+import { parseStoredCheck, parseStoredService, parseStoredTtlState } from "./stored-records.ts";
 
 const check = { checkId: "c", name: "c" };
 const plan = { kind: "tcp", intervalMs: 1000, content: check };
 
 describe("a record in the data directory", () => {
 	it("gets the fields that an older version did not write", () => {
-		expect(storedService({ content: { id: "a", service: "web" } })).toEqual({
+		expect(parseStoredService({ content: { id: "a", service: "web" } })).toEqual({
 			content: {
 				id: "a",
 				service: "web",
@@ -22,14 +22,14 @@ describe("a record in the data directory", () => {
 			token: "",
 			source: "api",
 		});
-		expect(storedCheck({ plan, content: check })).toMatchObject({
+		expect(parseStoredCheck({ plan, content: check })).toMatchObject({
 			registered: { kind: "tcp", ttlMs: 0, content: { serviceId: "", definition: {} } },
 			current: { status: "critical", serviceTags: null },
 		});
 	});
 
 	it("keeps fields that this version does not know", () => {
-		expect(storedService({ content: { id: "a", service: "web", later: 1 }, token: "" })).toMatchObject({
+		expect(parseStoredService({ content: { id: "a", service: "web", later: 1 }, token: "" })).toMatchObject({
 			content: { later: 1 },
 		});
 	});
@@ -46,7 +46,7 @@ describe("a record in the data directory", () => {
 		["a list", []],
 		["null", null],
 	])("is damaged: a service with %s", (_, content) => {
-		expect(storedService({ content, token: "" })).toBeUndefined();
+		expect(parseStoredService({ content, token: "" })).toBeUndefined();
 	});
 
 	it.each([
@@ -58,7 +58,7 @@ describe("a record in the data directory", () => {
 		["half of an HTTP request", { content: check, plan: { ...plan, kind: "http", http: { url: "http://a" } } }],
 		["no id", { content: { name: "c" }, plan }],
 	])("is damaged: a check with %s", (_, value) => {
-		expect(storedCheck(value)).toBeUndefined();
+		expect(parseStoredCheck(value)).toBeUndefined();
 	});
 
 	it.each([
@@ -67,6 +67,6 @@ describe("a record in the data directory", () => {
 		[{ checkId: "c", status: "fine", expiresAtMs: 1 }],
 		[{ checkId: "c", status: "passing", expiresAtMs: "soon" }],
 	])("is damaged: the report %j", (value) => {
-		expect(storedTtlState(value)).toBeUndefined();
+		expect(parseStoredTtlState(value)).toBeUndefined();
 	});
 });

@@ -1,6 +1,6 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
 import { checkKinds } from "../registration/index.ts";
-import { contentOf, emptyCheck, serviceMsgpack } from "../structs/index.ts";
+import { recordContent, emptyCheck, serviceMsgpack } from "../structs/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
 
 /**
@@ -21,57 +21,57 @@ export interface TtlState {
  * fail later, in the catalog on every server.
  */
 
-type Test = (value: unknown) => boolean;
+type Validator = (value: unknown) => boolean;
 type Fields = Readonly<Record<string, Field>>;
 
 interface Field {
-	readonly fits: Test;
+	readonly fits: Validator;
 	/** The default for a missing field. If there is no default, the field is required unless `isOptional` is true. */
 	readonly missing?: unknown;
 	readonly isOptional?: boolean;
 }
 
-const isText: Test = (value) => typeof value === "string";
-const isNumber: Test = (value) => typeof value === "number" && Number.isFinite(value);
-const isTexts: Test = (value) => Array.isArray(value) && value.every(isText);
+const isText: Validator = (value) => typeof value === "string";
+const isNumber: Validator = (value) => typeof value === "number" && Number.isFinite(value);
+const isTextList: Validator = (value) => Array.isArray(value) && value.every(isText);
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
 	typeof value === "object" && value !== null && !Array.isArray(value);
 const recordOf =
-	(fits: Test): Test =>
+	(fits: Validator): Validator =>
 	(value) =>
 		isRecord(value) && Object.values(value).every(fits);
 const orNull =
-	(fits: Test): Test =>
+	(fits: Validator): Validator =>
 	(value) =>
 		value === null || fits(value);
-const shaped =
-	(fields: Fields): Test =>
+const hasShape =
+	(fields: Fields): Validator =>
 	(value) =>
-		complete(value, fields) !== undefined;
+		completeRecord(value, fields) !== undefined;
 
-const required = (fits: Test): Field => ({ fits });
-const optional = (fits: Test): Field => ({ fits, isOptional: true });
+const required = (fits: Validator): Field => ({ fits });
+const optional = (fits: Validator): Field => ({ fits, isOptional: true });
 const text: Field = { fits: isText, missing: "" };
 const number: Field = { fits: isNumber, missing: 0 };
 const flag: Field = { fits: (value) => typeof value === "boolean", missing: false };
-const textsOrNull: Field = { fits: orNull(isTexts), missing: null };
+const textListOrNull: Field = { fits: orNull(isTextList), missing: null };
 
 const statuses = ["passing", "warning", "critical"];
 const kinds: readonly string[] = [...Object.keys(checkKinds), "maintenance"];
 
 const serviceFields: Fields = {
-	...fieldsLike(contentOf(serviceMsgpack.zero)),
+	...fieldsLike(recordContent(serviceMsgpack.zero)),
 	id: required(isText),
 	service: required((value) => isText(value) && value !== ""),
 	taggedAddresses: {
-		fits: orNull(recordOf(shaped({ address: required(isText), port: required(isNumber) }))),
+		fits: orNull(recordOf(hasShape({ address: required(isText), port: required(isNumber) }))),
 		missing: null,
 	},
 	meta: { fits: orNull(recordOf(isText)), missing: null },
 	ports: optional((value) => Array.isArray(value) && value.length > 0 && value.every(isRecord)),
 	socketPath: optional(isText),
 	weights: {
-		fits: shaped({ passing: required(isNumber), warning: required(isNumber) }),
+		fits: hasShape({ passing: required(isNumber), warning: required(isNumber) }),
 		missing: { passing: 1, warning: 1 },
 	},
 	locality: optional(isRecord),
@@ -95,7 +95,7 @@ function fieldLike(empty: unknown): Field {
 	if (typeof empty === "string") return text;
 	if (typeof empty === "number") return number;
 	if (typeof empty === "boolean") return flag;
-	return empty === null ? textsOrNull : { fits: isRecord, missing: empty };
+	return empty === null ? textListOrNull : { fits: isRecord, missing: empty };
 }
 
 const planFields: Fields = {
@@ -104,19 +104,19 @@ const planFields: Fields = {
 	timeoutMs: number,
 	ttlMs: number,
 	http: optional(
-		shaped({
+		hasShape({
 			url: required(isText),
 			method: required(isText),
-			header: required(recordOf(isTexts)),
+			header: required(recordOf(isTextList)),
 			body: required(isText),
 			tlsServerName: required(isText),
 		}),
 	),
 	target: optional(isText),
-	tls: optional(shaped({ serverName: required(isText) })),
-	docker: optional(shaped({ containerId: required(isText) })),
-	args: optional(isTexts),
-	alias: optional(shaped({ node: required(isText), serviceId: required(isText) })),
+	tls: optional(hasShape({ serverName: required(isText) })),
+	docker: optional(hasShape({ containerId: required(isText) })),
+	args: optional(isTextList),
+	alias: optional(hasShape({ node: required(isText), serviceId: required(isText) })),
 	successBeforePassing: number,
 	failuresBeforeWarning: number,
 	failuresBeforeCritical: number,
@@ -132,9 +132,9 @@ const stateFields: Fields = {
 	expiresAtMs: required(isNumber),
 };
 
-export function storedService(value: unknown): LocalService | undefined {
-	const record = complete(value, { token: text });
-	const content = complete(record?.["content"], serviceFields);
+export function parseStoredService(value: unknown): LocalService | undefined {
+	const record = completeRecord(value, { token: text });
+	const content = completeRecord(record?.["content"], serviceFields);
 	return content === undefined ? undefined : ({ ...record, content, source: "api" } as unknown as LocalService);
 }
 
@@ -142,26 +142,26 @@ export function storedService(value: unknown): LocalService | undefined {
  * Parses `{ plan, content, token }`: the check as it was registered, and the content that it starts with after a
  * restart.
  */
-export function storedCheck(value: unknown): LocalCheck | undefined {
-	const record = complete(value, { token: text });
-	const plan = complete(record?.["plan"], planFields);
-	const content = complete(plan?.["content"], checkFields);
-	const current = complete(record?.["content"], checkFields);
+export function parseStoredCheck(value: unknown): LocalCheck | undefined {
+	const record = completeRecord(value, { token: text });
+	const plan = completeRecord(record?.["plan"], planFields);
+	const content = completeRecord(plan?.["content"], checkFields);
+	const current = completeRecord(record?.["content"], checkFields);
 	if (record === undefined || content === undefined || current === undefined) return undefined;
 
 	const check = { registered: { ...plan, content }, current, token: record["token"], source: "api" };
 	return check as unknown as LocalCheck;
 }
 
-export function storedTtlState(value: unknown): TtlState | undefined {
-	return complete(value, stateFields) as TtlState | undefined;
+export function parseStoredTtlState(value: unknown): TtlState | undefined {
+	return completeRecord(value, stateFields) as TtlState | undefined;
 }
 
 /**
  * Returns the record with defaults for its missing fields, or undefined if a field is invalid. Unlisted fields are
  * kept.
  */
-function complete(value: unknown, fields: Fields): Readonly<Record<string, unknown>> | undefined {
+function completeRecord(value: unknown, fields: Fields): Readonly<Record<string, unknown>> | undefined {
 	if (!isRecord(value)) return undefined;
 
 	const completed: Record<string, unknown> = { ...value };

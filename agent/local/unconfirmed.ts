@@ -1,6 +1,6 @@
 import {
 	containerKey,
-	isContainerOf,
+	isOwnedContainer,
 	unconfirmedCheck,
 	unconfirmedPrefix,
 } from "../../lib/catalog/container-instances.ts";
@@ -26,10 +26,10 @@ export interface ContainerRule {
 export function needsConfirmation({ id, meta }: ServiceContent, rule: ContainerRule): boolean {
 	if (rule.trustsContainers === true) return false;
 	const { containerOwner: owner } = rule;
-	return meta?.[containerKey] !== undefined || (owner !== undefined && isContainerOf(owner, id, meta));
+	return meta?.[containerKey] !== undefined || (owner !== undefined && isOwnedContainer(owner, id, meta));
 }
 
-export function unconfirmedId(serviceId: string): string {
+export function unconfirmedCheckId(serviceId: string): string {
 	return `${unconfirmedPrefix}${serviceId}`;
 }
 
@@ -37,9 +37,9 @@ export function unconfirmedId(serviceId: string): string {
  * Returns the critical check that keeps clients away from a restored service until it is registered again. It has no
  * probe.
  */
-export function unconfirmed({ content: service, token }: LocalService): LocalCheck {
+export function createUnconfirmedCheck({ content: service, token }: LocalService): LocalCheck {
 	const plan = maintenanceCheck(service, unconfirmedCheck.notes);
-	const content = { ...plan.content, checkId: unconfirmedId(service.id), name: unconfirmedCheck.name, type: "" };
+	const content = { ...plan.content, checkId: unconfirmedCheckId(service.id), name: unconfirmedCheck.name, type: "" };
 	return { registered: { ...plan, content }, current: Object.freeze(content), token, source: "api" };
 }
 
@@ -48,5 +48,5 @@ export function unconfirmed({ content: service, token }: LocalService): LocalChe
  * never remove them.
  */
 export function isStored({ source, current }: LocalCheck): boolean {
-	return source === "api" && current.checkId !== unconfirmedId(current.serviceId);
+	return source === "api" && current.checkId !== unconfirmedCheckId(current.serviceId);
 }

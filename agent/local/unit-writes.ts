@@ -73,7 +73,7 @@ export function createUnitWrites(
 	let isFailing = false;
 	let retriedAllAtMs = Number.NEGATIVE_INFINITY;
 
-	function stateOf(unit: string): UnitState {
+	function getOrCreateState(unit: string): UnitState {
 		const state = states.get(unit) ?? newState();
 		states.set(unit, state);
 		return state;
@@ -82,7 +82,7 @@ export function createUnitWrites(
 	function push(unit: string, checkIds?: Iterable<string>): Promise<void> {
 		if (closed) return Promise.resolve();
 
-		const state = stateOf(unit);
+		const state = getOrCreateState(unit);
 		addPending(state, checkIds);
 		const version = ++state.version;
 
@@ -154,14 +154,14 @@ export function createUnitWrites(
 			const versionsBefore = new Map([...states].map(([unit, state]) => [unit, state.version]));
 			return async (found, names) => {
 				for (const unit of new Set([...found.keys(), ...states.keys(), ...names])) {
-					const state = stateOf(unit);
+					const state = getOrCreateState(unit);
 					// A unit that was written while the catalog was being read is newer than what was read.
 					if (state.running || state.version !== (versionsBefore.get(unit) ?? 0)) continue;
 					state.present = found.get(unit) ?? { checks: new Map() };
 					state.isCompared = true;
 				}
 
-				const isComplete = [...found.keys()].every((unit) => stateOf(unit).isCompared);
+				const isComplete = [...found.keys()].every((unit) => getOrCreateState(unit).isCompared);
 				const differing = [...states].filter(([unit, { present }]) => writer.differs(unit, present));
 				for (const [unit, state] of states) forgetIfGone(unit, state);
 

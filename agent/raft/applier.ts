@@ -1,12 +1,12 @@
 import { assert, DiscoError } from "../../lib/errors.ts";
 import type { Entry, Raft } from "./core/index.ts";
 import { isNewerData, leadershipLost } from "./log-errors.ts";
-import { givingWay, paced } from "./paced.ts";
-import { ProgressReports, type RecoveryProgress } from "./progress.ts";
+import { createYielder, paced } from "./paced.ts";
+import { ProgressReporter, type RecoveryProgress } from "./progress.ts";
 import type { Proposals } from "./proposals.ts";
 import type { RaftStore, SnapshotHead } from "./raft-store.ts";
 import type { StateMachine } from "./replicated-log.ts";
-import { type GatheredSnapshot, RestoreGathering } from "./restore-entries.ts";
+import { type AssembledSnapshot, RestoreAssembler } from "./restore-entries.ts";
 import { SnapshotSchedule, type SnapshotScheduleOptions } from "./snapshot-schedule.ts";
 
 /** Number of entries that are applied before other tasks get a turn. */
@@ -19,7 +19,7 @@ const trailingBytesDefault = 64 * 1024 * 1024;
 const snapshotRetryMs = 5_000;
 
 /** A caller that is waiting for a log operation to finish. */
-export interface Waiting {
+export interface Waiter {
 	readonly resolve: () => void;
 	readonly reject: (error: DiscoError) => void;
 }
@@ -43,12 +43,12 @@ interface ApplierOptions<Result> extends SnapshotScheduleOptions {
 /** Applies committed entries to the state machine, in order, and writes its snapshots. */
 export class Applier<Result> {
 	readonly #options: ApplierOptions<Result>;
-	readonly #gathering = new RestoreGathering();
-	readonly #progress: ProgressReports;
+	readonly #assembler = new RestoreAssembler();
+	readonly #progress: ProgressReporter;
 	readonly #schedule: SnapshotSchedule;
 	#appliedIndex: number;
 	#indexOffset: number;
-	#waits: { readonly index: number; readonly waiting: Waiting }[] = [];
+	#waits: { readonly index: number; readonly waiting: Waiter }[] = [];
 	#snapshotting: Promise<void> | undefined;
 	#retryAtMs = Number.NEGATIVE_INFINITY;
 	/** Set while a snapshot is being restored or a large command is still being applied. */
@@ -56,7 +56,7 @@ export class Applier<Result> {
 
 	constructor(options: ApplierOptions<Result>) {
 		this.#options = options;
-		this.#progress = new ProgressReports(options.clock, options.onProgress);
+		this.#progress = new ProgressReporter(options.clock, options.onProgress);
 		this.#schedule = new SnapshotSchedule(options);
 		this.#appliedIndex = options.head?.index ?? 0;
 		this.#indexOffset = options.head?.indexOffset ?? 0;
@@ -100,7 +100,7 @@ export class Applier<Result> {
 	}
 
 	/** Resolves `waiting` when everything through `index` is applied. */
-	whenApplied(index: number, waiting: Waiting): void {
+	whenApplied(index: number, waiting: Waiter): void {
 		if (this.#appliedIndex >= index) waiting.resolve();
 		else this.#waits.push({ index, waiting });
 	}
@@ -123,7 +123,7 @@ export class Applier<Result> {
 		this.#appliedIndex = head.index;
 		this.#indexOffset = head.indexOffset;
 		this.#schedule.began();
-		this.#gathering.abandon();
+		this.#assembler.abandon();
 		this.#settleWaits();
 	}
 
@@ -131,7 +131,7 @@ export class Applier<Result> {
 	#apply(entry: Entry): boolean {
 		this.#schedule.applied(entry.data.length);
 		if (entry.type === "restore") return this.#applyRestore(entry);
-		if (entry.type === "no-op") this.#gathering.abandon();
+		if (entry.type === "no-op") this.#assembler.abandon();
 
 		const index = entry.index + this.#indexOffset;
 		const isCommand = entry.type === "command";
@@ -155,7 +155,7 @@ export class Applier<Result> {
 	}
 
 	#applyRestore(entry: Entry): boolean {
-		const whole = this.#gathering.add(entry.data);
+		const whole = this.#assembler.add(entry.data);
 		const done = (error?: DiscoError) => {
 			this.#appliedIndex = entry.index;
 			const committed = { index: entry.index + this.#indexOffset, result: undefined as Result };
@@ -187,11 +187,11 @@ export class Applier<Result> {
 		return false;
 	}
 
-	async #replaceState({ pieces, options }: GatheredSnapshot): Promise<void> {
+	async #replaceState({ pieces, options }: AssembledSnapshot): Promise<void> {
 		await this.#snapshotting;
 		const { machine, clock } = this.#options;
 		// Without pauses, restoring a large state would block heartbeats long enough for the leader to lose leadership.
-		await machine.restore(paced(pieces, givingWay(clock)), options);
+		await machine.restore(paced(pieces, createYielder(clock)), options);
 	}
 
 	#settleWaits(): void {
@@ -222,7 +222,7 @@ export class Applier<Result> {
 		const index = this.#appliedIndex;
 		// A snapshot includes the configuration as of its index. The committed configuration matches only once everything
 		// committed has been applied.
-		if (this.#busy !== undefined || index !== raft.commitIndex || index === 0 || this.#gathering.active)
+		if (this.#busy !== undefined || index !== raft.commitIndex || index === 0 || this.#assembler.active)
 			return undefined;
 		if (machine.settled?.() !== undefined) return undefined;
 

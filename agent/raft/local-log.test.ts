@@ -113,12 +113,12 @@ describe("the local log", () => {
 			const disk = new FakeDisk();
 			const { log, failures } = await started(disk);
 			await log.propose(bytes("kept"));
-			disk.plant(failing(operation, code));
+			disk.injectErrors(failing(operation, code));
 			const refused = await Promise.allSettled([log.propose(bytes("a")), log.propose(bytes("b")), log.barrier()]);
 			expect(refused.map((outcome) => outcome.status === "rejected" && outcome.reason.code)).toEqual(
 				Array(3).fill("LOG_FAILED"),
 			);
-			disk.plant(undefined);
+			disk.injectErrors(undefined);
 			await expect(log.propose(bytes("c"))).rejects.toMatchObject({ code: "LOG_FAILED" });
 			await expect(log.verifyLeader()).rejects.toMatchObject({ code: "LOG_FAILED" });
 			expect(failures).toHaveLength(1);
@@ -142,10 +142,10 @@ describe("the local log", () => {
 			onSnapshotFailed,
 		});
 		await log.start();
-		disk.plant(failing("rename", "EIO"));
+		disk.injectErrors(failing("rename", "EIO"));
 		for (let at = 0; at < 12; at++) await log.propose(bytes(`${at}`));
 		await log.close();
-		disk.plant(undefined);
+		disk.injectErrors(undefined);
 		expect(problems.length).toBeGreaterThan(0);
 		expect((await started(disk)).machine.applied).toEqual(machine.applied);
 		expect((await disk.list("raft")).filter((name) => name.endsWith(".tmp"))).toEqual([]);

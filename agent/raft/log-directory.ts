@@ -43,19 +43,19 @@ export interface LogFiles {
 }
 
 export function segmentPath(dir: string, firstIndex: number): string {
-	return `${dir}/log-${digits(firstIndex)}`;
+	return `${dir}/log-${padIndex(firstIndex)}`;
 }
 
 export function snapshotPath(dir: string, index: number): string {
-	return `${dir}/snapshot-${digits(index)}`;
+	return `${dir}/snapshot-${padIndex(index)}`;
 }
 
 export function stagedSnapshotPath(dir: string, index: number): string {
-	return `${dir}/${stagedPrefix}${digits(index)}`;
+	return `${dir}/${stagedPrefix}${padIndex(index)}`;
 }
 
 /** Marks the directory as having the Raft layout. */
-export async function markRaft(disk: Disk, dir: string): Promise<void> {
+export async function writeRaftLayout(disk: Disk, dir: string): Promise<void> {
 	await disk.writeAtomic(`${dir}/${layoutFile}`, new TextEncoder().encode(`${raftFormat}\n`));
 }
 
@@ -65,8 +65,8 @@ export async function missingFiles(disk: Disk, dir: string, { segments, snapshot
 	const expected = [
 		layoutFile,
 		"vote",
-		...segments.map((first) => `log-${digits(first)}`),
-		...snapshots.map((index) => `snapshot-${digits(index)}`),
+		...segments.map((first) => `log-${padIndex(first)}`),
+		...snapshots.map((index) => `snapshot-${padIndex(index)}`),
 	];
 	return expected.filter((name) => !found.includes(name));
 }
@@ -83,17 +83,17 @@ export async function openLogDir(
 	upgrade?: () => Promise<void>,
 ): Promise<LogFiles> {
 	await disk.makeDir(dir);
-	const layout = await layoutOf(disk, dir);
+	const layout = await readLogLayout(disk, dir);
 	const names = await disk.list(dir);
 
-	const isPrevious = layout === localFormat || names.some((name) => numberOf(name, stagedPrefix) !== undefined);
-	if (upgrade !== undefined && isPrevious) {
+	const hasPreviousLayout = layout === localFormat || names.some((name) => parseFileNumber(name, stagedPrefix) !== undefined);
+	if (upgrade !== undefined && hasPreviousLayout) {
 		await upgrade();
 		return openLogDir(disk, dir, knownFormat);
 	}
 
 	for (const name of names) if (name.endsWith(".tmp")) await disk.remove(`${dir}/${name}`);
-	const files = { segments: numbersOf(names, "log-"), snapshots: numbersOf(names, "snapshot-") };
+	const files = { segments: parseFileNumbers(names, "log-"), snapshots: parseFileNumbers(names, "snapshot-") };
 
 	const path = `${dir}/${layoutFile}`;
 	if (layout === undefined && files.segments.length + files.snapshots.length > 0)
@@ -114,10 +114,10 @@ export async function openLogDir(
  * Returns the layout of a log directory ("disco-log 1", "disco-raft 1"), or undefined for a new directory. Fails with
  * `LOG_FORMAT_UNKNOWN` if the directory holds another program's state.
  */
-export async function layoutOf(disk: Disk, dir: string): Promise<string | undefined> {
+export async function readLogLayout(disk: Disk, dir: string): Promise<string | undefined> {
 	const path = `${dir}/${layoutFile}`;
 	const found = (await disk.read(path)) ?? (await disk.read(`${dir}/${previousLayoutFile}`));
-	if (found === undefined || isBlank(found)) return layoutByFiles(await disk.list(dir));
+	if (found === undefined || isBlank(found)) return inferLayout(await disk.list(dir));
 
 	const line = new TextDecoder().decode(found.subarray(0, layoutBytesMax));
 	if (found.length <= layoutBytesMax && /^disco-[a-z]+ \d+\n$/.test(line)) return line.trim();
@@ -141,21 +141,21 @@ function isBlank(bytes: Uint8Array): boolean {
 /**
  * Infers the layout from the other files. The previous layout had no vote file, and the upgrade writes that file last.
  */
-function layoutByFiles(names: readonly string[]): string | undefined {
+function inferLayout(names: readonly string[]): string | undefined {
 	if (names.includes("vote")) return raftFormat;
-	return numbersOf(names, "log-").length + numbersOf(names, "snapshot-").length > 0 ? localFormat : undefined;
+	return parseFileNumbers(names, "log-").length + parseFileNumbers(names, "snapshot-").length > 0 ? localFormat : undefined;
 }
 
-function numbersOf(names: readonly string[], prefix: string): number[] {
-	return names.map((name) => numberOf(name, prefix)).filter((number) => number !== undefined);
+function parseFileNumbers(names: readonly string[], prefix: string): number[] {
+	return names.map((name) => parseFileNumber(name, prefix)).filter((number) => number !== undefined);
 }
 
 /** Returns the number in a file's name, or undefined if the name has another form. */
-export function numberOf(name: string, prefix: string): number | undefined {
+export function parseFileNumber(name: string, prefix: string): number | undefined {
 	const number = name.startsWith(prefix) ? name.slice(prefix.length) : "";
 	return /^\d{20}$/.test(number) ? Number(number) : undefined;
 }
 
-function digits(index: number): string {
+function padIndex(index: number): string {
 	return String(index).padStart(20, "0");
 }

@@ -20,6 +20,6 @@ export async function* paced(
 }
 
 /** Returns a function that lets all other tasks of the process run, such as Raft's heartbeats. */
-export function givingWay(clock: Clock): () => Promise<void> {
+export function createYielder(clock: Clock): () => Promise<void> {
 	return () => new Promise((resolve) => void clock.after(0, resolve));
 }

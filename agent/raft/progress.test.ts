@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
-import { ProgressReports } from "./progress.ts";
+import { ProgressReporter } from "./progress.ts";
 
 it("is told each two seconds of a long piece of work, and not of short ones", () => {
 	const clock = new FakeClock();
 	const told: string[] = [];
-	const progress = new ProgressReports(clock, ({ entryCount }) => told.push(`${clock.monotonicMs()}: ${entryCount}`));
+	const progress = new ProgressReporter(clock, ({ entryCount }) => told.push(`${clock.monotonicMs()}: ${entryCount}`));
 	for (let piece = 0; piece < 5; piece++) {
 		progress.at({ stage: "applied", entryCount: piece, ofCount: 9 });
 		clock.advance(1_500);

@@ -11,7 +11,7 @@ export interface RecoveryProgress {
 }
 
 /** Reports the progress of a task every two seconds. Reports nothing for shorter tasks. */
-export class ProgressReports {
+export class ProgressReporter {
 	readonly #clock: Clock;
 	readonly #report: (progress: RecoveryProgress) => void;
 	/** Undefined while no task is running. */

@@ -61,7 +61,7 @@ export class Proposals<Result> {
 			if (proposal.index < index || proposal.term !== term) proposal.reject(leadershipLost());
 			else if (outcome instanceof DiscoError) proposal.reject(outcome);
 			else proposal.resolve(outcome);
-			this.#shorten();
+			this.#trim();
 		}
 	}
 
@@ -74,7 +74,7 @@ export class Proposals<Result> {
 	}
 
 	/** Frees the settled proposals. */
-	#shorten(): void {
+	#trim(): void {
 		if (this.count === 0) this.#list.length = 0;
 		else if (this.#settled >= settledMax) this.#list.splice(0, this.#settled);
 		else return;

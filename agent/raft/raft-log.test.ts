@@ -165,7 +165,7 @@ describe("the log of several servers", () => {
 		let failuresLeft = 1;
 		servers.disks
 			.get("a")
-			?.plant((tried) => (tried === "rename" && failuresLeft-- > 0 ? new DiscoError("EIO", "EIO") : undefined));
+			?.injectErrors((tried) => (tried === "rename" && failuresLeft-- > 0 ? new DiscoError("EIO", "EIO") : undefined));
 		await servers.start("b");
 		await servers.during(leader.changeConfiguration({ kind: "add-non-voter", id: "b", address: "b:8300" }));
 		await servers.during(leader.propose(bytes("joined")));
@@ -268,7 +268,7 @@ describe("the log of several servers", () => {
 			const leader = await servers.cluster(["a", "b", "c"], { onFailed: (error) => failures.push(error) });
 			const [id] = [...servers.logs].find(([, log]) => log === leader) ?? ["?"];
 			for (const other of servers.logs.keys()) if (other !== id) servers.down.add(other);
-			servers.disks.get(id)?.plant((tried) => (tried === operation ? new DiscoError(code, code) : undefined));
+			servers.disks.get(id)?.injectErrors((tried) => (tried === operation ? new DiscoError(code, code) : undefined));
 			const proposal = leader.propose(bytes("x"));
 			await expect(servers.during(proposal)).rejects.toMatchObject({ code: "LOG_FAILED" });
 			expect(leader.state().role).toBe("failed");

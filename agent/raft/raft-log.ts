@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import type { Waiting } from "./applier.ts";
+import type { Waiter } from "./applier.ts";
 import type { Configuration, ConfigurationChange, Peer, Request, Response } from "./core/index.ts";
 import {
 	assertEntrySize,
@@ -30,7 +30,7 @@ export interface RaftLogOptions<Result> extends RaftLoopOptions<Result> {
 }
 
 /** The number of entries that may be in flight at the same time while a snapshot is being restored. */
-const restoredTogether = 16;
+const restoreInFlightMax = 16;
 
 /** The cluster as this server sees it. The indexes are log indexes, not state machine indexes. */
 export interface ClusterView {
@@ -54,7 +54,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	/** The last value that `onLeading` was called with. */
 	#established = false;
 	#startedMs = 0;
-	#changes: { readonly index: number; readonly term: number; readonly waiting: Waiting }[] = [];
+	#changes: { readonly index: number; readonly term: number; readonly waiting: Waiter }[] = [];
 
 	constructor(options: RaftLogOptions<Result>) {
 		this.#options = options;
@@ -83,12 +83,12 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	 * nothing on a server that has a log or has seen a term. Fails with `CONFIGURATION_INVALID`.
 	 */
 	bootstrap(configuration: Configuration): boolean {
-		return this.#running().with((raft) => raft.bootstrap(configuration));
+		return this.#requireLoop().with((raft) => raft.bootstrap(configuration));
 	}
 
 	/** Handles a request from another server. `state` holds the bytes that follow a snapshot request. */
 	async handle(request: Request, state?: AsyncIterable<Uint8Array>): Promise<Response> {
-		const loop = this.#running();
+		const loop = this.#requireLoop();
 		return new Promise((reply) => loop.handle(request, state, reply));
 	}
 
@@ -103,17 +103,17 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	async verifyLeader(): Promise<void> {
-		const loop = this.#running();
+		const loop = this.#requireLoop();
 		return new Promise((resolve, reject) =>
-			loop.with((raft) => raft.askLeadership({ resolve, reject } satisfies Waiting)),
+			loop.with((raft) => raft.askLeadership({ resolve, reject } satisfies Waiter)),
 		);
 	}
 
 	async restore({ giveWay, ...snapshot }: ForeignSnapshot): Promise<number> {
-		let last = 0;
+		let lastIndex = 0;
 		let waiting: Promise<Committed<Result>>[] = [];
 		const settle = async () => {
-			for (const { index } of await Promise.all(waiting)) last = index;
+			for (const { index } of await Promise.all(waiting)) lastIndex = index;
 			waiting = [];
 		};
 
@@ -122,12 +122,12 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 			// `settle` reports the error later. This keeps it from counting as an unhandled rejection in the meantime.
 			proposed.catch(() => undefined);
 			waiting.push(proposed);
-			if (waiting.length === restoredTogether) await settle();
+			if (waiting.length === restoreInFlightMax) await settle();
 			await giveWay();
 		}
 
 		await settle();
-		return last;
+		return lastIndex;
 	}
 
 	/**
@@ -135,7 +135,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	 * errors of `core/change-configuration.ts` and with `LEADERSHIP_LOST`.
 	 */
 	async changeConfiguration(change: ConfigurationChange, previousIndex = 0): Promise<number> {
-		const loop = this.#running();
+		const loop = this.#requireLoop();
 		const index = loop.with((raft) => raft.changeConfiguration(change, previousIndex));
 		const { term } = loop.raft;
 		return new Promise((resolve, reject) => {
@@ -148,9 +148,9 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	 * over. Fails with `TRANSFER_FAILED` or `TRANSFER_REFUSED`.
 	 */
 	async transferLeadership(target?: string): Promise<void> {
-		const loop = this.#running();
+		const loop = this.#requireLoop();
 		return new Promise((resolve, reject) =>
-			loop.with((raft) => raft.transferLeadership(target, { resolve, reject } satisfies Waiting)),
+			loop.with((raft) => raft.transferLeadership(target, { resolve, reject } satisfies Waiter)),
 		);
 	}
 
@@ -168,7 +168,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 		const { clock } = this.#options;
 		if (loop === undefined || !alive) {
 			const role = this.#failure === undefined ? "stopped" : "failed";
-			return { ...nothing, role, lastContactMs: clock.monotonicMs() - this.#startedMs };
+			return { ...emptyState, role, lastContactMs: clock.monotonicMs() - this.#startedMs };
 		}
 
 		const { raft, applier } = loop;
@@ -198,7 +198,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	cluster(): ClusterView {
-		const { raft } = this.#running();
+		const { raft } = this.#requireLoop();
 		const nowMs = this.#options.clock.monotonicMs();
 		const followers = raft
 			.followers()
@@ -224,7 +224,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	async #propose(type: "command" | "barrier" | "restore", data: Uint8Array): Promise<Committed<Result>> {
-		const loop = this.#running();
+		const loop = this.#requireLoop();
 		const { problem } = loop.fullDisk;
 		if (problem !== undefined) throw problem;
 		if (!this.#proposals.hasRoom(data.length) || loop.raft.logSizeBytes > logBytesMax)
@@ -243,7 +243,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 			this.#failure = failure;
 			this.#rejectAll(failure);
 			this.#leadingTerm = 0;
-			this.#tellLeading(false);
+			this.#notifyLeading(false);
 			return;
 		}
 
@@ -253,25 +253,25 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 
 		const leadingTerm = raft.role === "leader" ? raft.term : 0;
 		if (leadingTerm !== this.#leadingTerm) {
-			const led = this.#leadingTerm !== 0;
+			const wasLeader = this.#leadingTerm !== 0;
 			this.#leadingTerm = leadingTerm;
-			if (led) {
-				this.#rejectDecisions(leadershipLost());
+			if (wasLeader) {
+				this.#rejectUncommitted(leadershipLost());
 				this.#loop?.applier.rejectWaits(noLeader());
-				this.#tellLeading(false);
+				this.#notifyLeading(false);
 			}
 			if (leadingTerm !== 0) this.#options.onElected?.(leadingTerm);
 		}
 
 		const { leadingSinceIndex } = raft;
 		const applied = this.#loop?.applier.appliedIndex ?? 0;
-		if (leadingSinceIndex !== undefined && applied >= leadingSinceIndex) this.#tellLeading(true);
+		if (leadingSinceIndex !== undefined && applied >= leadingSinceIndex) this.#notifyLeading(true);
 	}
 
-	#tellLeading(leads: boolean): void {
-		if (leads === this.#established) return;
-		this.#established = leads;
-		this.#options.onLeading?.(leads);
+	#notifyLeading(isLeading: boolean): void {
+		if (isLeading === this.#established) return;
+		this.#established = isLeading;
+		this.#options.onLeading?.(isLeading);
 	}
 
 	#settleChanges(commitIndex: number): void {
@@ -284,17 +284,17 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 		}
 	}
 
-	#rejectDecisions(error: DiscoError): void {
+	#rejectUncommitted(error: DiscoError): void {
 		this.#proposals.rejectAll(error);
 		for (const { waiting } of this.#changes.splice(0)) waiting.reject(error);
 	}
 
 	#rejectAll(error: DiscoError): void {
-		this.#rejectDecisions(error);
+		this.#rejectUncommitted(error);
 		this.#loop?.applier.rejectWaits(error);
 	}
 
-	#running(): RaftLoop<Result> {
+	#requireLoop(): RaftLoop<Result> {
 		if (this.#failure !== undefined) throw this.#failure;
 		if (this.#loop === undefined) throw logNotStarted();
 		if (!this.#loop.isRunning) throw logClosed();
@@ -302,7 +302,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	}
 }
 
-const nothing: Omit<LogState, "role" | "lastContactMs"> = {
+const emptyState: Omit<LogState, "role" | "lastContactMs"> = {
 	knownLeader: false,
 	term: 0,
 	lastIndex: 0,

@@ -1,6 +1,6 @@
 import type { Clock, Disk, Random, Timer } from "../../lib/env/index.ts";
 import { assert, DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import { Applier, type Waiting } from "./applier.ts";
+import { Applier, type Waiter } from "./applier.ts";
 import type { SnapshotRequest, Timings } from "./core/index.ts";
 import {
 	type Call,
@@ -15,8 +15,8 @@ import {
 } from "./core/index.ts";
 import { FullDisk } from "./full-disk.ts";
 import { isNewerData, logFailed, noLeader, transferFailed, waitedForSpace } from "./log-errors.ts";
-import { givingWay, paced } from "./paced.ts";
-import { ProgressReports, type RecoveryProgress } from "./progress.ts";
+import { createYielder, paced } from "./paced.ts";
+import { ProgressReporter, type RecoveryProgress } from "./progress.ts";
 import type { Proposals } from "./proposals.ts";
 import { RaftStore, type SnapshotHead, type StoredSnapshot } from "./raft-store.ts";
 import type { RaftTransport } from "./raft-transport.ts";
@@ -78,17 +78,17 @@ const inFlightMax = 2;
 /** If a timer fires more than this late, the process is assumed to have stalled. */
 const stallMs = 50;
 
-const nobodyWaits: Waiting = { resolve: () => undefined, reject: () => undefined };
+const noopWaiter: Waiter = { resolve: () => undefined, reject: () => undefined };
 
 /** A request from another server that is waiting for our reply. */
-interface Asked {
+interface IncomingRequest {
 	readonly reply: (response: Response) => void;
 	/** The bytes that follow a snapshot request. */
 	readonly state: AsyncIterable<Uint8Array> | undefined;
 }
 
-interface ArrivedSnapshot {
-	readonly incoming: Asked;
+interface ReceivedSnapshot {
+	readonly incoming: IncomingRequest;
 	readonly request: SnapshotRequest;
 	readonly head: SnapshotHead;
 	readonly pieces: readonly Uint8Array[];
@@ -110,11 +110,11 @@ export class RaftLoop<Result> {
 	readonly #onStep: (failure: DiscoError | undefined) => void;
 
 	#running = true;
-	#poked = false;
+	#isStepScheduled = false;
 	#storing: Promise<void> | undefined;
 	/** Whether entries are being written. When the write finishes, the next batch is written and a step follows. */
 	#isWriting = false;
-	#arrived: ArrivedSnapshot | undefined;
+	#arrived: ReceivedSnapshot | undefined;
 	#receiving = false;
 	#installing = false;
 	#rewriteDue = false;
@@ -136,7 +136,7 @@ export class RaftLoop<Result> {
 		this.#options = options;
 		this.#store = parts.store;
 		this.#proposals = parts.proposals;
-		this.fullDisk = new FullDisk({ ...options, onAttempt: (failedCount) => this.#spaceTried(failedCount) });
+		this.fullDisk = new FullDisk({ ...options, onAttempt: (failedCount) => this.#onDiskFullAttempt(failedCount) });
 		this.#onStep = parts.onStep;
 
 		this.raft = parts.raft;
@@ -154,11 +154,11 @@ export class RaftLoop<Result> {
 		},
 	): Promise<RaftLoop<Result>> {
 		const { self, timings, random, rules = raftRules, clock } = options;
-		const reading = new ProgressReports(clock, options.onProgress);
+		const reading = new ProgressReporter(clock, options.onProgress);
 		const storeOptions = {
 			...options,
 			upgrade: () => upgradeLocalLog(options),
-			giveWay: givingWay(clock),
+			giveWay: createYielder(clock),
 			onRead: (entryCount: number) => reading.at({ stage: "read", entryCount }),
 		};
 
@@ -208,17 +208,17 @@ export class RaftLoop<Result> {
 			// The log must not change while a snapshot is replacing the state. The leader will retry.
 			if (this.#installing && request.kind === "append" && request.entries.length > 0)
 				reply({ term, success: false, lastIndex, noRetryBackoff: false });
-			else this.raft.receive(request, { reply, state } satisfies Asked);
+			else this.raft.receive(request, { reply, state } satisfies IncomingRequest);
 		});
 		this.poke();
 	}
 
 	/** Schedules a step for the core's outputs. Several calls in the same turn of the event loop cause only one step. */
 	poke(): void {
-		if (this.#poked || !this.#running) return;
-		this.#poked = true;
+		if (this.#isStepScheduled || !this.#running) return;
+		this.#isStepScheduled = true;
 		void Promise.resolve().then(() => {
-			this.#poked = false;
+			this.#isStepScheduled = false;
 			if (this.#running) this.#guarded(() => this.#step());
 		});
 	}
@@ -261,7 +261,7 @@ export class RaftLoop<Result> {
 
 	#step(): void {
 		this.#tick();
-		this.#act(this.raft.takeOutputs());
+		this.#handleOutputs(this.raft.takeOutputs());
 		if (!this.#installing) this.applier.applyCommitted();
 		this.#onStep(undefined);
 		this.raft.forgetApplied(this.applier.appliedIndex);
@@ -290,7 +290,7 @@ export class RaftLoop<Result> {
 			if (hardStateAfter !== undefined) await this.fullDisk.write(() => this.#store.saveHardState(hardStateAfter));
 			if (!this.#running) return false;
 			this.raft.batchStored(batch);
-			this.#act(batch.outputs);
+			this.#handleOutputs(batch.outputs);
 			return true;
 		}
 
@@ -316,14 +316,14 @@ export class RaftLoop<Result> {
 	 * leader asks another server to take over, because a quorum may still have space. Proposals that are still waiting
 	 * after the second attempt are rejected.
 	 */
-	#spaceTried(failedCount: number): void {
+	#onDiskFullAttempt(failedCount: number): void {
 		if (failedCount <= 1) this.#options.onDiskFull?.(failedCount === 1);
 		if (failedCount === 0) return;
 		if (failedCount > 1) this.#proposals.rejectAll(waitedForSpace(this.#options.dir));
 
 		if (this.raft.role !== "leader") return;
 		try {
-			this.with((raft) => raft.transferLeadership(undefined, nobodyWaits));
+			this.with((raft) => raft.transferLeadership(undefined, noopWaiter));
 		} catch (error) {
 			// Expected if there is no other voter, the previous transfer is still running, or this server has just stepped
 			// down.
@@ -366,27 +366,27 @@ export class RaftLoop<Result> {
 		}
 	}
 
-	#act(outputs: readonly Output[]): void {
+	#handleOutputs(outputs: readonly Output[]): void {
 		for (const output of outputs) {
 			switch (output.kind) {
 				case "call":
 					void this.#call(output.call);
 					break;
 				case "answer":
-					(output.token as Asked).reply(output.response);
+					(output.token as IncomingRequest).reply(output.response);
 					break;
 				case "install":
-					void this.#receive(output.token as Asked, output.request);
+					void this.#receive(output.token as IncomingRequest, output.request);
 					break;
 				case "verified":
-					this.applier.whenApplied(output.readIndex, output.token as Waiting);
+					this.applier.whenApplied(output.readIndex, output.token as Waiter);
 					break;
 				case "not-leader":
-					(output.token as Waiting).reject(noLeader());
+					(output.token as Waiter).reject(noLeader());
 					break;
 				case "transferred":
-					if (output.success) (output.token as Waiting).resolve();
-					else (output.token as Waiting).reject(transferFailed());
+					if (output.success) (output.token as Waiter).resolve();
+					else (output.token as Waiter).reject(transferFailed());
 			}
 		}
 	}
@@ -397,7 +397,7 @@ export class RaftLoop<Result> {
 	async #call(call: Call): Promise<void> {
 		let response: Response | undefined;
 		try {
-			response = await this.#answerTo(call);
+			response = await this.#send(call);
 		} catch {}
 
 		if (!this.#running) return;
@@ -409,7 +409,7 @@ export class RaftLoop<Result> {
 		this.poke();
 	}
 
-	async #answerTo(call: Call): Promise<Response | undefined> {
+	async #send(call: Call): Promise<Response | undefined> {
 		const { transport } = this.#options;
 		if (call.request.kind !== "snapshot") return transport.call(call);
 		const snapshot = await this.#snapshotToSend(call.request.snapshot.index);
@@ -433,7 +433,7 @@ export class RaftLoop<Result> {
 	}
 
 	/** Receives a snapshot from the leader, one at a time. Never throws. */
-	async #receive(incoming: Asked, request: SnapshotRequest): Promise<void> {
+	async #receive(incoming: IncomingRequest, request: SnapshotRequest): Promise<void> {
 		const busy = this.#receiving;
 		this.#receiving = true;
 
@@ -453,14 +453,14 @@ export class RaftLoop<Result> {
 	 * Replaces the state and the log with a snapshot. The state machine goes first, because a snapshot that it cannot
 	 * read must not replace the stored one.
 	 */
-	async #install({ incoming, request, head, pieces }: ArrivedSnapshot): Promise<void> {
+	async #install({ incoming, request, head, pieces }: ReceivedSnapshot): Promise<void> {
 		this.#installing = true;
 		try {
 			await this.applier.idle();
 			if (!this.#running || !this.raft.stillNeeded(incoming, request)) return;
 
 			try {
-				await this.#options.machine.restore(paced(pieces, givingWay(this.#options.clock)));
+				await this.#options.machine.restore(paced(pieces, createYielder(this.#options.clock)));
 			} catch (error) {
 				if (isNewerData(error)) throw error;
 				this.raft.installFailed(incoming);

@@ -26,7 +26,7 @@ async function open(disk: FakeDisk) {
 }
 
 /** Restarts the store and returns the index and term of all entries as text. */
-async function found(disk: FakeDisk): Promise<string> {
+async function reopenAndList(disk: FakeDisk): Promise<string> {
 	const { store, restored } = await open(disk);
 	await store.close();
 	return restored.entries.map(({ index, term }) => `${index}/${term}`).join(" ");
@@ -57,11 +57,11 @@ describe("Raft's store", () => {
 		await store.append([entry(1, 1), entry(2, 1), entry(3, 1)]);
 		await store.append([entry(4, 1)]);
 		await store.append([entry(3, 2), entry(4, 2)]);
-		expect(await found(disk)).toBe("1/1 2/1 3/2 4/2");
+		expect(await reopenAndList(disk)).toBe("1/1 2/1 3/2 4/2");
 		await store.append([entry(1, 3)]);
 		await store.append([entry(2, 3)]);
 		await store.close();
-		expect(await found(disk)).toBe("1/3 2/3");
+		expect(await reopenAndList(disk)).toBe("1/3 2/3");
 	});
 
 	it("opens after an older version has replaced all entries by a snapshot", async () => {
@@ -87,7 +87,7 @@ describe("Raft's store", () => {
 		const again = await open(disk);
 		await again.store.append([entry(3, 1)]);
 		await again.store.close();
-		expect(await found(disk)).toBe("1/1 2/1 3/1");
+		expect(await reopenAndList(disk)).toBe("1/1 2/1 3/1");
 		await disk.remove(`${dir}/${(await disk.list(dir)).findLast((name) => name.startsWith("log-"))}`);
 		await expect(open(disk)).rejects.toMatchObject({ code: "LOG_CORRUPT" });
 	});
@@ -249,13 +249,13 @@ describe("Raft's store", () => {
 		await store.close();
 		const name = (await disk.list(dir)).find((each) => each.startsWith("log-"));
 		disk.edit(`${dir}/${name}`, (bytes) => bytes.subarray(0, bytes.length - 1).slice());
-		expect(await found(disk)).toBe("1/1 2/1");
+		expect(await reopenAndList(disk)).toBe("1/1 2/1");
 	});
 
 	it("tells when the disk fails", async () => {
 		const disk = new FakeDisk();
 		const { store } = await open(disk);
-		disk.plant(() => new DiscoError("ENOSPC", "no space left on device"));
+		disk.injectErrors(() => new DiscoError("ENOSPC", "no space left on device"));
 		await expect(store.append([entry(1, 1)])).rejects.toMatchObject({ code: "ENOSPC" });
 		await expect(store.saveHardState({ term: 1, votedFor: "a" })).rejects.toMatchObject({ code: "ENOSPC" });
 	});

@@ -5,7 +5,7 @@ import type { Configuration, Entry, HardState, Restored, SnapshotMeta } from "./
 import { hardStateWithoutFile, readHardState, type StoredHardState, writeHardState } from "./hard-state.ts";
 import {
 	type LogFiles,
-	markRaft,
+	writeRaftLayout,
 	missingFiles,
 	openLogDir,
 	raftFormat,
@@ -13,7 +13,7 @@ import {
 	snapshotPath,
 } from "./log-directory.ts";
 import type { LogEntry, StoredEntryType } from "./segment-format.ts";
-import { corrupt, scanSegmentInParts } from "./segment-scan.ts";
+import { logCorrupt, scanSegmentInParts } from "./segment-scan.ts";
 import { SegmentWriter } from "./segment-writer.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot-file.ts";
 
@@ -72,7 +72,7 @@ export class RaftStore {
 
 	private constructor(options: StoreOptions, files: LogFiles, lastIndex: number, snapshotIndex: number) {
 		this.#options = options;
-		const onBegun = (firstIndex: number) => this.#noteSegment(firstIndex);
+		const onBegun = (firstIndex: number) => this.#recordNewestSegment(firstIndex);
 		this.#writer = new SegmentWriter({ ...options, segments: files.segments, onBegun });
 		this.#lastIndex = lastIndex;
 		this.#snapshotIndex = snapshotIndex;
@@ -94,11 +94,11 @@ export class RaftStore {
 		const stored = await readHardState(disk, dir);
 		requireNewestSegment(dir, files, stored);
 
-		const { snapshot, damaged } = await newestSnapshot(options, files);
+		const { snapshot, damaged } = await readNewestSnapshot(options, files);
 		const store = new RaftStore(options, files, 0, snapshot?.head.index ?? 0);
 		store.#hardState = stored;
 		const entries = await store.#recoverEntries(snapshot?.head, damaged);
-		await store.#replaceSnapshots(damaged);
+		await store.#setAsideSnapshots(damaged);
 
 		let hardState: StoredHardState | undefined = stored;
 		if (hardState === undefined) {
@@ -113,12 +113,12 @@ export class RaftStore {
 			await store.saveHardState(hardState);
 		}
 
-		const { newestSegment: _, ...ofCore } = hardState;
-		return { store, restored: { hardState: ofCore, snapshot: snapshot?.head, entries }, snapshot };
+		const { newestSegment: _, ...coreHardState } = hardState;
+		return { store, restored: { hardState: coreHardState, snapshot: snapshot?.head, entries }, snapshot };
 	}
 
 	/** Renames damaged snapshots whose entries are still in the log. */
-	async #replaceSnapshots(damaged: readonly DamagedSnapshot[]): Promise<void> {
+	async #setAsideSnapshots(damaged: readonly DamagedSnapshot[]): Promise<void> {
 		const { disk, dir, onRepaired } = this.#options;
 		for (const { index } of damaged) {
 			const path = snapshotPath(dir, index);
@@ -137,7 +137,7 @@ export class RaftStore {
 	}
 
 	/** Records the newest segment in the vote file, so that the next startup notices if that segment is missing. */
-	async #noteSegment(newestSegment: number): Promise<void> {
+	async #recordNewestSegment(newestSegment: number): Promise<void> {
 		if (this.#hardState === undefined || this.#hardState.newestSegment === newestSegment) return;
 		await this.#writeHardState({ ...this.#hardState, newestSegment });
 	}
@@ -158,7 +158,7 @@ export class RaftStore {
 			"entries are stored without gaps",
 		);
 
-		await this.#writer.append(entries.map(storedEntry));
+		await this.#writer.append(entries.map(toStoredEntry));
 		this.#lastIndex = first.index + entries.length - 1;
 	}
 
@@ -202,7 +202,7 @@ export class RaftStore {
 	async rewrite(hardState: HardState, head: SnapshotHead, pieces: Iterable<Uint8Array>, entries: readonly Entry[]) {
 		const { disk, dir } = this.#options;
 		await disk.makeDir(dir);
-		await markRaft(disk, dir);
+		await writeRaftLayout(disk, dir);
 
 		await this.#writeSnapshot(head, pieces);
 		await this.#segmentWork.run(() => this.#dropFrom(0));
@@ -250,10 +250,10 @@ export class RaftStore {
 		const bytes = (await disk.read(path)) ?? new Uint8Array();
 
 		const segment = { path, firstIndex: last, last: true, throughIndex: index - 1 };
-		const whole = await scanSegmentInParts(bytes, segment, this.#options.giveWay ?? noPause);
-		if (last + whole.entries.length !== index)
-			throw corrupt(path, whole.wholeSizeBytes, `entry ${last + whole.entries.length} cannot be read`);
-		await this.#writer.reopenLast(whole.wholeSizeBytes, whole.salt);
+		const scanned = await scanSegmentInParts(bytes, segment, this.#options.giveWay ?? noPause);
+		if (last + scanned.entries.length !== index)
+			throw logCorrupt(path, scanned.wholeSizeBytes, `entry ${last + scanned.entries.length} cannot be read`);
+		await this.#writer.reopenLast(scanned.wholeSizeBytes, scanned.salt);
 	}
 
 	/**
@@ -261,7 +261,7 @@ export class RaftStore {
 	 */
 	async #dropFrom(index: number): Promise<void> {
 		if ((this.#writer.segments.at(-1) ?? -1) < index) return;
-		await this.#noteSegment(this.#writer.segments.findLast((first) => first < index) ?? 0);
+		await this.#recordNewestSegment(this.#writer.segments.findLast((first) => first < index) ?? 0);
 		while ((this.#writer.segments.at(-1) ?? -1) >= index) await this.#writer.dropLast();
 	}
 
@@ -282,12 +282,12 @@ export class RaftStore {
 				at === 0 ? Math.min(firstIndex, snapshotIndex + 1) : (entries.at(-1)?.index ?? firstIndex - 1) + 1;
 			if (firstIndex !== expected && damaged[0] !== undefined) throw damaged[0].error;
 			if (firstIndex !== expected)
-				throw corrupt(path, 0, `entries ${expected} to ${firstIndex - 1} are missing before this file`);
+				throw logCorrupt(path, 0, `entries ${expected} to ${firstIndex - 1} are missing before this file`);
 
 			const bytes = (await disk.read(path)) ?? new Uint8Array();
 			const segment = { path, firstIndex, last };
 			const { entries: found, wholeSizeBytes, salt } = await scanSegmentInParts(bytes, segment, giveWay);
-			for (const entry of found) entries.push(entryOf(entry));
+			for (const entry of found) entries.push(fromStoredEntry(entry));
 			onRead?.(entries.length);
 
 			if (!last) continue;
@@ -305,9 +305,9 @@ export class RaftStore {
 		if (missing !== undefined) throw missing.error;
 
 		const atSnapshot = entries[snapshotIndex - (entries[0]?.index ?? 0)];
-		const belongs =
+		const matchesSnapshot =
 			snapshotIndex === 0 || atSnapshot?.term === snapshot?.term || entries[0]?.index === snapshotIndex + 1;
-		if (!belongs) {
+		if (!matchesSnapshot) {
 			// The entries are older than the snapshot, or were written by a deposed leader (Raft figure 13, step 7).
 			entries.length = 0;
 			await this.#dropFrom(0);
@@ -347,7 +347,7 @@ interface DamagedSnapshot {
 }
 
 /** Returns the newest readable snapshot, and the damaged ones that are newer. */
-async function newestSnapshot(
+async function readNewestSnapshot(
 	options: StoreOptions,
 	{ snapshots }: LogFiles,
 ): Promise<{ readonly snapshot: StoredSnapshot | undefined; readonly damaged: readonly DamagedSnapshot[] }> {
@@ -356,7 +356,7 @@ async function newestSnapshot(
 		try {
 			const snapshot = await readStoredSnapshot(options, index);
 			if (snapshot?.head.index !== index)
-				throw corrupt(snapshotPath(options.dir, index), 12, "the index in the file differs from the one in its name");
+				throw logCorrupt(snapshotPath(options.dir, index), 12, "the index in the file differs from the one in its name");
 
 			// The process may have crashed after writing the new snapshot but before removing the old one.
 			for (const older of snapshots) if (older < index) await options.disk.remove(snapshotPath(options.dir, older));
@@ -411,12 +411,12 @@ function* withHead(head: SnapshotHead, pieces: Iterable<Uint8Array>): Generator<
 	yield* pieces;
 }
 
-function storedEntry({ index, term, type, data, configuration }: Entry): LogEntry {
+function toStoredEntry({ index, term, type, data, configuration }: Entry): LogEntry {
 	const command = configuration === undefined ? data : new TextEncoder().encode(JSON.stringify(configuration));
 	return { type: storedTypes[type], term, index, command };
 }
 
-function entryOf({ index, term, type: stored, command }: LogEntry): Entry {
+function fromStoredEntry({ index, term, type: stored, command }: LogEntry): Entry {
 	const type = entryTypes.get(stored);
 	assert(type !== undefined, "every stored entry type is known");
 	if (type !== "configuration") return { index, term, type, data: command };

@@ -1,10 +1,10 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { assertValid, type Configuration, type Peer, type Restored } from "./core/index.ts";
+import { assertValidConfiguration, type Configuration, type Peer, type Restored } from "./core/index.ts";
 import type { RaftStore, SnapshotHead, StoredSnapshot, StoreOptions } from "./raft-store.ts";
 import type { StateMachine } from "./replicated-log.ts";
-import { RestoreGathering } from "./restore-entries.ts";
+import { RestoreAssembler } from "./restore-entries.ts";
 
-interface Opened {
+interface OpenedStore {
 	readonly store: RaftStore;
 	readonly restored: Restored;
 	readonly snapshot: StoredSnapshot | undefined;
@@ -20,9 +20,9 @@ interface Opened {
  */
 export async function recoverPeers<Result>(
 	options: StoreOptions & { readonly machine: StateMachine<Result>; readonly self: Peer },
-	opened: Opened,
-	open: () => Promise<Opened>,
-): Promise<Opened> {
+	opened: OpenedStore,
+	open: () => Promise<OpenedStore>,
+): Promise<OpenedStore> {
 	const { disk, dir, machine } = options;
 	const path = `${dir}/peers.json`;
 	const content = await disk.read(path);
@@ -32,14 +32,14 @@ export async function recoverPeers<Result>(
 	const { store, restored, snapshot } = opened;
 	const last = restored.entries.at(-1) ?? restored.snapshot;
 	if (last === undefined)
-		throw invalid(
+		throw invalidPeers(
 			path,
 			"this server has no log to recover; remove the file, or start the cluster with bootstrap_expect",
 		);
 
 	if (snapshot !== undefined) await machine.restore(snapshot.pieces);
 	let indexOffset = snapshot?.head.indexOffset ?? 0;
-	const gathering = new RestoreGathering();
+	const gathering = new RestoreAssembler();
 	for (const entry of restored.entries) {
 		if (entry.index <= (snapshot?.head.index ?? 0)) continue;
 		if (entry.type === "command") machine.apply(entry.index + indexOffset, entry.data);
@@ -76,22 +76,22 @@ function parsePeers(path: string, text: string): Configuration {
 		const list = JSON.parse(text) as unknown;
 		if (!Array.isArray(list)) throw new Error("the content is not a list");
 		const configuration = { servers: list.map(parsePeer) };
-		assertValid(configuration);
+		assertValidConfiguration(configuration);
 		return configuration;
 	} catch (error) {
-		throw invalid(path, errorMessage(error));
+		throw invalidPeers(path, errorMessage(error));
 	}
 }
 
-function parsePeer(given: unknown, at: number): Configuration["servers"][number] {
-	const peer = (given ?? {}) as { readonly id?: unknown; readonly address?: unknown; readonly non_voter?: unknown };
+function parsePeer(value: unknown, at: number): Configuration["servers"][number] {
+	const peer = (value ?? {}) as { readonly id?: unknown; readonly address?: unknown; readonly non_voter?: unknown };
 	const { id, address, non_voter: nonVoter = false } = peer;
 	if (typeof id !== "string" || typeof address !== "string" || typeof nonVoter !== "boolean")
 		throw new Error(`server ${at + 1} needs "id" and "address" as strings (and "non_voter", if set, as true or false)`);
 	return { id, address, voter: !nonVoter };
 }
 
-function invalid(path: string, why: string): DiscoError {
+function invalidPeers(path: string, why: string): DiscoError {
 	return new DiscoError(
 		"PEERS_INVALID",
 		`${path}: ${why}; expected a list such as [{"id": "NODE-ID", "address": "10.0.0.1:8300", "non_voter": false}]`,

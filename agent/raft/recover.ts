@@ -3,7 +3,7 @@ import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { openLogDir, segmentPath, snapshotPath } from "./log-directory.ts";
 import type { StateMachine } from "./replicated-log.ts";
 import type { LogEntry } from "./segment-format.ts";
-import { corrupt, scanSegment } from "./segment-scan.ts";
+import { logCorrupt, scanSegment } from "./segment-scan.ts";
 import { SegmentWriter } from "./segment-writer.ts";
 import { readSnapshot } from "./snapshot-file.ts";
 
@@ -36,7 +36,7 @@ export async function recover<Result>(options: {
 		const last = at === kept.length - 1;
 		const expected = at === 0 ? Math.min(firstIndex, lastIndex + 1) : lastIndex + 1;
 		if (firstIndex !== expected)
-			throw corrupt(path, 0, `entries ${expected} to ${firstIndex - 1} are missing before this file`);
+			throw logCorrupt(path, 0, `entries ${expected} to ${firstIndex - 1} are missing before this file`);
 
 		const bytes = (await disk.read(path)) ?? new Uint8Array();
 		const { entries, wholeSizeBytes, salt } = scanSegment(bytes, { path, firstIndex, last });
@@ -64,7 +64,7 @@ async function restoreNewest<Result>(
 	const path = snapshotPath(dir, newest);
 	const snapshot = await readSnapshot(disk, path);
 	if (snapshot === undefined || snapshot.head.index !== newest)
-		throw corrupt(path, 12, "the index in the file differs from the one in its name");
+		throw logCorrupt(path, 12, "the index in the file differs from the one in its name");
 
 	await machine.restore(snapshot.pieces);
 	// The process may have crashed after writing the new snapshot but before removing the old ones.

@@ -9,10 +9,10 @@ import type { ForeignSnapshot } from "./replicated-log.ts";
  */
 const pieceBytesMax = 512 * 1024;
 /** Size of the last entry without options. */
-const headBytes = 9;
+const endEntryBytes = 9;
 
 /** A snapshot that has been reassembled from its entries. */
-export interface GatheredSnapshot {
+export interface AssembledSnapshot {
 	readonly pieces: readonly Uint8Array[];
 	readonly newestIndex: number;
 	readonly options: Uint8Array | undefined;
@@ -44,10 +44,10 @@ export function* restoreCommands({
 		}
 	if (usedBytes > 1) yield entry.slice(0, usedBytes);
 
-	const end = new Uint8Array(headBytes + options.length);
+	const end = new Uint8Array(endEntryBytes + options.length);
 	end[0] = 2;
 	new DataView(end.buffer).setBigUint64(1, BigInt(newestIndex));
-	end.set(options, headBytes);
+	end.set(options, endEntryBytes);
 	yield end;
 }
 
@@ -55,7 +55,7 @@ export function* restoreCommands({
  * Reassembles a snapshot as its entries are applied. The start of another snapshot or of a new leader's term discards
  * the collected pieces.
  */
-export class RestoreGathering {
+export class RestoreAssembler {
 	#pieces: Uint8Array[] | undefined;
 
 	/**
@@ -74,7 +74,7 @@ export class RestoreGathering {
 	 * Adds an entry. For the last entry of a snapshot, returns the whole snapshot, or "discarded" if its pieces were
 	 * discarded earlier.
 	 */
-	add(command: Uint8Array): GatheredSnapshot | "discarded" | undefined {
+	add(command: Uint8Array): AssembledSnapshot | "discarded" | undefined {
 		const [kind] = command;
 		if (kind === 0) this.#pieces = [];
 		else if (kind === 1) this.#pieces?.push(command.subarray(1));
@@ -85,7 +85,7 @@ export class RestoreGathering {
 			if (pieces === undefined) return "discarded";
 
 			const newestIndex = new DataView(command.buffer, command.byteOffset).getBigUint64(1);
-			const options = command.length > headBytes ? command.slice(headBytes) : undefined;
+			const options = command.length > endEntryBytes ? command.slice(endEntryBytes) : undefined;
 			return { pieces, newestIndex: Number(newestIndex), options };
 		}
 		return undefined;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { FakeDisk, fakeRandom, settle } from "../../lib/env/testing/index.ts";
-import { RestoreGathering, restoreCommands } from "./restore-entries.ts";
+import { RestoreAssembler, restoreCommands } from "./restore-entries.ts";
 import { LocalLog } from "./testing/local-log.ts";
-import { bytes, foreign, List } from "./testing/shared-tests.ts";
+import { bytes, foreignSnapshot, List } from "./testing/shared-tests.ts";
 
 async function onDisk(disk: FakeDisk) {
 	const machine = new List();
@@ -16,7 +16,7 @@ describe("a foreign snapshot on disk", () => {
 		const disk = new FakeDisk();
 		const first = await onDisk(disk);
 		for (const command of ["a", "b", "c"]) await first.log.propose(bytes(command));
-		const restored = first.log.restore(foreign('["x"]', 900));
+		const restored = first.log.restore(foreignSnapshot('["x"]', 900));
 		const after = first.log.propose(bytes("y"));
 		await Promise.all([restored, after]);
 		const found = await onDisk(disk.crash(fakeRandom(7)));
@@ -39,7 +39,7 @@ describe("a foreign snapshot on disk", () => {
 				await log.start();
 				for (const command of ["a", "b"]) await log.propose(bytes(command));
 				answered = 1;
-				await log.restore(foreign('["x"]', 50));
+				await log.restore(foreignSnapshot('["x"]', 50));
 				answered = 2;
 				await log.propose(bytes("y"));
 				answered = 3;
@@ -60,7 +60,7 @@ describe("a foreign snapshot on disk", () => {
 });
 
 it("reports a snapshot whose pieces were discarded by a new leadership", () => {
-	const gathering = new RestoreGathering();
+	const gathering = new RestoreAssembler();
 	const [begin = bytes(""), piece = bytes(""), end = bytes("")] = restoreCommands({
 		pieces: [bytes("x")],
 		newestIndex: 9,

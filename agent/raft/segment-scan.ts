@@ -62,11 +62,11 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 	const header = decodeSegmentHeader(bytes);
 	if (header === undefined) {
 		if (last && bytes.length <= segmentHeaderBytes) return { entries: [], wholeSizeBytes: 0, salt: 0 };
-		throw corrupt(path, 0, "the header is damaged");
+		throw logCorrupt(path, 0, "the header is damaged");
 	}
 	if (header.version !== segmentFormatVersion) throw unknownFormat(path, header.version, segmentFormatVersion);
 	if (header.firstIndex !== firstIndex)
-		throw corrupt(path, 12, `the file begins with entry ${header.firstIndex}, but its name says ${firstIndex}`);
+		throw logCorrupt(path, 12, `the file begins with entry ${header.firstIndex}, but its name says ${firstIndex}`);
 
 	let { salt } = header;
 	const entries: LogEntry[] = [];
@@ -74,11 +74,11 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 
 	// Version 0.1.0 appended a second header to a segment that a crash had left without entries.
 	for (
-		let again = repeatedHeader(bytes, offset);
-		again?.firstIndex === firstIndex;
-		again = repeatedHeader(bytes, offset)
+		let repeated = decodeHeaderAt(bytes, offset);
+		repeated?.firstIndex === firstIndex;
+		repeated = decodeHeaderAt(bytes, offset)
 	) {
-		salt = again.salt;
+		salt = repeated.salt;
 		offset += segmentHeaderBytes;
 	}
 
@@ -93,9 +93,9 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 
 			const unreadable = { offset, index: expected, salt };
 			if (!last || (yield* laterBatchFollows(bytes, unreadable)))
-				throw corrupt(path, offset, `entry ${expected} is damaged, although later entries are intact`);
+				throw logCorrupt(path, offset, `entry ${expected} is damaged, although later entries are intact`);
 			if (!mayBeUnfinished(bytes, unreadable))
-				throw corrupt(
+				throw logCorrupt(
 					path,
 					offset,
 					`entry ${expected}, one of the last ones, is damaged (\`truncate -s ${offset} ${path}\` removes it and all later entries; this lets a single server start without a backup)`,
@@ -104,7 +104,7 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 		}
 
 		if (entry.term < term)
-			throw corrupt(path, offset, `entry ${expected} has term ${entry.term}, but the previous entry has term ${term}`);
+			throw logCorrupt(path, offset, `entry ${expected} has term ${entry.term}, but the previous entry has term ${term}`);
 		term = entry.term;
 		entries.push(entry);
 		offset = entry.endOffset;
@@ -112,11 +112,11 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 	}
 }
 
-function repeatedHeader(bytes: Uint8Array, offset: number): SegmentHead | undefined {
+function decodeHeaderAt(bytes: Uint8Array, offset: number): SegmentHead | undefined {
 	return decodeSegmentHeader(bytes.subarray(offset, offset + segmentHeaderBytes));
 }
 
-export function corrupt(path: string, offset: number, why: string): DiscoError {
+export function logCorrupt(path: string, offset: number, why: string): DiscoError {
 	return new DiscoError(
 		"LOG_CORRUPT",
 		`${path}, offset ${offset}: ${why}. In a cluster, move the data directory aside, remove this server (run disco operator raft remove-peer -id=ID on another one) and restart it; on a single server, restore the directory from a backup`,

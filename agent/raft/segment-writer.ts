@@ -59,7 +59,7 @@ export class SegmentWriter {
 
 		await this.#removeUnfinished();
 		if (this.#newSegmentDue || (this.#open?.file.sizeBytes ?? 0) >= segmentSizeBytesMax) await this.closeSegment();
-		this.#open ??= await this.#begin(first.index);
+		this.#open ??= await this.#createSegment(first.index);
 
 		const open = this.#open;
 		const { file, salt } = open;
@@ -127,7 +127,7 @@ export class SegmentWriter {
 		}
 	}
 
-	async #begin(firstIndex: number): Promise<OpenSegment> {
+	async #createSegment(firstIndex: number): Promise<OpenSegment> {
 		const file = await this.#disk.openAppend(segmentPath(this.#dir, firstIndex));
 		const salt = Math.floor(this.#random.next() * 2 ** 32);
 

@@ -8,7 +8,7 @@ import { decodeRequest, encodeResponse, type ReceivedRequest } from "./wire/inde
 /** Limits the size of a request. This is enough for a call with 64 entries (Consul's maximum) of the largest size. */
 const requestBytesMax = 192 * 1024 * 1024;
 /** Limits the pending requests on one connection. At the limit, no more requests are read. */
-const unansweredMax = 256;
+const pendingRequestsMax = 256;
 
 /**
  * Serves the Raft requests on a connection, in order, until the peer closes it. The first byte of the connection has
@@ -24,7 +24,7 @@ export async function serveRaftStream(
 ): Promise<void> {
 	const incoming = new Incoming(connection.incoming);
 	const replies = new InOrder();
-	let unanswered = 0;
+	let pendingCount = 0;
 	let broken = false;
 
 	try {
@@ -39,7 +39,7 @@ export async function serveRaftStream(
 			// process.
 			reply.catch(() => undefined);
 
-			unanswered++;
+			pendingCount++;
 			void replies.run(async () => {
 				try {
 					await connection.write(encodeResponse(request.kind, server.self, await reply));
@@ -47,12 +47,12 @@ export async function serveRaftStream(
 					broken = true;
 					await connection.close();
 				} finally {
-					unanswered--;
+					pendingCount--;
 				}
 			});
 
 			// The bytes of a snapshot come between its request and the next one.
-			if (state !== undefined || unanswered >= unansweredMax) await replies.idle();
+			if (state !== undefined || pendingCount >= pendingRequestsMax) await replies.idle();
 			if (state !== undefined) for await (const _ of state);
 		}
 		await replies.idle();

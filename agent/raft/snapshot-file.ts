@@ -1,7 +1,7 @@
 import { crc32 } from "../../lib/checksum/index.ts";
 import type { Disk } from "../../lib/env/index.ts";
 import type { Position } from "./core/index.ts";
-import { corrupt, unknownFormat } from "./segment-scan.ts";
+import { logCorrupt, unknownFormat } from "./segment-scan.ts";
 
 /**
  * A snapshot file starts with a header: `DISCSNAP`, the format version (4 bytes), the index (8), the term (8), and a
@@ -35,10 +35,10 @@ export async function writeSnapshot(
 			const checksum = crc32(piece);
 			checksums.add(checksum);
 			// The event loop runs other tasks while this waits for the disk, so a large snapshot does not block it.
-			await file.append([frame(piece.length, checksum), piece]);
+			await file.append([encodeFrame(piece.length, checksum), piece]);
 		}
 
-		await file.append([frame(0, checksums.value)]);
+		await file.append([encodeFrame(0, checksums.value)]);
 		await file.sync();
 		await file.close();
 	} catch (error) {
@@ -70,16 +70,16 @@ export async function readSnapshot(
 	let offset = headerBytes;
 
 	for (;;) {
-		if (offset + frameBytes > bytes.length) throw corrupt(path, offset, "the snapshot is truncated");
+		if (offset + frameBytes > bytes.length) throw logCorrupt(path, offset, "the snapshot is truncated");
 		const length = view.getUint32(offset);
 		const checksum = view.getUint32(offset + 4);
 		if (length === 0) {
-			if (checksum !== checksums.value) throw corrupt(path, offset, "pieces of the snapshot are missing");
+			if (checksum !== checksums.value) throw logCorrupt(path, offset, "pieces of the snapshot are missing");
 			return { head, pieces };
 		}
 
 		const piece = bytes.subarray(offset + frameBytes, offset + frameBytes + length);
-		if (piece.length < length || crc32(piece) !== checksum) throw corrupt(path, offset, "the snapshot is damaged");
+		if (piece.length < length || crc32(piece) !== checksum) throw logCorrupt(path, offset, "the snapshot is damaged");
 		checksums.add(checksum);
 		pieces.push(piece);
 		offset += frameBytes + length;
@@ -109,16 +109,16 @@ function encodeHead({ index, term }: Position): Uint8Array {
 
 function decodeHead(bytes: Uint8Array, path: string): Position {
 	if (bytes.length < headerBytes || magic.some((byte, at) => bytes[at] !== byte))
-		throw corrupt(path, 0, "this is not a snapshot");
+		throw logCorrupt(path, 0, "this is not a snapshot");
 
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-	if (view.getUint32(28) !== crc32(bytes.subarray(0, 28))) throw corrupt(path, 0, "the snapshot's header is damaged");
+	if (view.getUint32(28) !== crc32(bytes.subarray(0, 28))) throw logCorrupt(path, 0, "the snapshot's header is damaged");
 	const version = view.getUint32(8);
 	if (version !== snapshotFormatVersion) throw unknownFormat(path, version, snapshotFormatVersion);
 	return { index: Number(view.getBigUint64(12)), term: Number(view.getBigUint64(20)) };
 }
 
-function frame(length: number, checksum: number): Uint8Array {
+function encodeFrame(length: number, checksum: number): Uint8Array {
 	const bytes = new Uint8Array(frameBytes);
 	const view = new DataView(bytes.buffer);
 	view.setUint32(0, length);

@@ -20,17 +20,17 @@ export async function receiveState(
 ): Promise<{ readonly indexOffset: number; readonly pieces: Uint8Array[] }> {
 	const pieces: Uint8Array[] = [];
 	const head = new Uint8Array(headBytes);
-	let have = 0;
+	let headBytesRead = 0;
 
 	for await (const chunk of chunks) {
-		const headPart = chunk.subarray(0, Math.max(0, headBytes - have));
-		head.set(headPart, have);
-		have += headPart.length;
+		const headPart = chunk.subarray(0, Math.max(0, headBytes - headBytesRead));
+		head.set(headPart, headBytesRead);
+		headBytesRead += headPart.length;
 		// Copy the data, because the chunk is a view of a buffer that is reused.
 		if (chunk.length > headPart.length) pieces.push(chunk.slice(headPart.length));
 	}
 
-	if (have < headBytes) throw new DiscoError("SNAPSHOT_INVALID", "the snapshot from the leader was truncated");
+	if (headBytesRead < headBytes) throw new DiscoError("SNAPSHOT_INVALID", "the snapshot from the leader was truncated");
 	const indexOffset = Number(new DataView(head.buffer).getBigUint64(0));
 	assert(Number.isSafeInteger(indexOffset), "indexes are safe integers");
 	return { indexOffset, pieces };

@@ -1,6 +1,6 @@
 import type { Disk, Random } from "../../lib/env/index.ts";
 import type { Server } from "./core/index.ts";
-import { layoutOf, raftFormat } from "./log-directory.ts";
+import { readLogLayout, raftFormat } from "./log-directory.ts";
 import { newestConfiguration, RaftStore } from "./raft-store.ts";
 
 /**
@@ -14,7 +14,7 @@ export async function storedServers(options: {
 	/** See `StoreOptions`. */
 	readonly onRepaired: (text: string) => void;
 }): Promise<readonly Server[]> {
-	if ((await layoutOf(options.disk, options.dir)) !== raftFormat) return [];
+	if ((await readLogLayout(options.disk, options.dir)) !== raftFormat) return [];
 	const { store, restored, snapshot } = await RaftStore.open(options);
 	await store.close();
 	return newestConfiguration(snapshot?.head, restored.entries)?.servers ?? [];

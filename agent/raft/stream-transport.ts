@@ -52,16 +52,16 @@ export class StreamTransport implements RaftTransport {
 	}
 
 	async call({ to, ...rest }: Call, state?: StateStream): Promise<Response> {
-		if (this.#closed) throw lost("the transport is closed");
+		if (this.#closed) throw connectionLost("the transport is closed");
 		const call = { ...rest, to: { id: to.id, address: this.#addressOf(to) } };
 
 		if (state !== undefined) {
 			const lane = new Lane(this.#network, this.#clock, parseAddress(call.to.address));
 			const timeoutMs = call.timeoutMs * Math.max(1, state.sizeBytes / snapshotBytesPerTimeout);
-			return lane.call({ ...call, timeoutMs }, state).finally(() => lane.close(lost("the snapshot was sent")));
+			return lane.call({ ...call, timeoutMs }, state).finally(() => lane.close(connectionLost("the snapshot was sent")));
 		}
 
-		const key = `${call.to.address} ${laneOf(call)}`;
+		const key = `${call.to.address} ${chooseLane(call)}`;
 		let lane = this.#lanes.get(key);
 		if (lane === undefined || lane.isClosed) {
 			lane = new Lane(this.#network, this.#clock, parseAddress(call.to.address));
@@ -72,12 +72,12 @@ export class StreamTransport implements RaftTransport {
 
 	close(): void {
 		this.#closed = true;
-		for (const lane of this.#lanes.values()) lane.close(lost("the server is shutting down"));
+		for (const lane of this.#lanes.values()) lane.close(connectionLost("the server is shutting down"));
 		this.#lanes.clear();
 	}
 }
 
-function laneOf({ request }: Call): string {
+function chooseLane({ request }: Call): string {
 	if (request.kind !== "append") return "votes";
 	return request.entries.length === 0 && request.commitIndex === 0 ? "heartbeats" : "entries";
 }
@@ -101,7 +101,7 @@ class Lane {
 	call(call: Call, state?: StateStream): Promise<Response> {
 		return new Promise((resolve, reject) => {
 			if (this.isClosed || this.#pending.length >= pendingMax) {
-				reject(lost("too many calls are pending"));
+				reject(connectionLost("too many calls are pending"));
 				return;
 			}
 
@@ -135,7 +135,7 @@ class Lane {
 
 	#retireIfIdle(): void {
 		if (this.#onRetired === undefined || (this.#pending.length > 0 && !this.isClosed)) return;
-		this.close(lost("the connection was replaced"));
+		this.close(connectionLost("the connection was replaced"));
 		this.#onRetired();
 	}
 
@@ -157,7 +157,7 @@ class Lane {
 			await connection.write(encodeRequest(call.request, state?.sizeBytes ?? 0));
 			for (const piece of state?.pieces ?? []) await connection.write(piece);
 		} catch (error) {
-			this.close(asLost(error));
+			this.close(toTransportError(error));
 		}
 	}
 
@@ -168,19 +168,19 @@ class Lane {
 
 			const incoming = new Incoming(connection.incoming);
 			while (!this.isClosed) {
-				const answered = await incoming.value((buffer, offset) => this.#parse(buffer, offset), responseBytesMax);
-				if (answered === undefined) {
-					this.#olderPeer();
-					throw lost("the peer closed the connection");
+				const reply = await incoming.value((buffer, offset) => this.#parse(buffer, offset), responseBytesMax);
+				if (reply === undefined) {
+					this.#grantUnsupportedPreVote();
+					throw connectionLost("the peer closed the connection");
 				}
 
 				const pending = this.#pending.shift();
-				if (answered instanceof DiscoError) pending?.reject(answered);
-				else pending?.resolve(answered);
+				if (reply instanceof DiscoError) pending?.reject(reply);
+				else pending?.resolve(reply);
 				this.#retireIfIdle();
 			}
 		} catch (error) {
-			this.close(asLost(error));
+			this.close(toTransportError(error));
 		}
 	}
 
@@ -197,7 +197,7 @@ class Lane {
 	 * Treats a pending pre-vote as granted when the peer closes the connection, because that is how peers without
 	 * pre-vote support react to the request.
 	 */
-	#olderPeer(): void {
+	#grantUnsupportedPreVote(): void {
 		const next = this.#pending[0];
 		if (next?.call.request.kind !== "pre-vote") return;
 		this.#pending.shift();
@@ -211,10 +211,10 @@ function parseAddress(address: string): Address {
 	return { host, port: Number(address.slice(colon + 1)) };
 }
 
-function lost(why: string): DiscoError {
+function connectionLost(why: string): DiscoError {
 	return new DiscoError("CONNECTION_LOST", why, { retryable: true });
 }
 
-function asLost(error: unknown): DiscoError {
-	return error instanceof DiscoError ? error : lost(String(error));
+function toTransportError(error: unknown): DiscoError {
+	return error instanceof DiscoError ? error : connectionLost(String(error));
 }

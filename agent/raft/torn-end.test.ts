@@ -67,7 +67,7 @@ it("an unfinished write is not mistaken for damage", async () => {
 		const disk = new FakeDisk();
 		const { store } = await open(disk);
 		await store.append([command(1, 10)]);
-		disk.plant((operation) => {
+		disk.injectErrors((operation) => {
 			// The power fails while the second write is being synced.
 			if (operation === "sync") throw new Error("no power");
 			return undefined;
@@ -125,7 +125,7 @@ it("a write that a full disk cut short does not stay in front of a new segment",
  * Counts how often the reader pauses on a segment whose only entry is incomplete and has a value that repeats these
  * bytes.
  */
-async function pausesFor(repeated: Uint8Array): Promise<number> {
+async function countPauses(repeated: Uint8Array): Promise<number> {
 	const batch = encodeBatch([{ type: "command", term: 1, index: 1, command: Buffer.alloc(256 * 1024, repeated) }], 9);
 	const file = Buffer.concat([encodeSegmentHeader({ firstIndex: 1, salt: 9 }), batch.subarray(0, -1)]);
 	let pauses = 0;
@@ -137,7 +137,7 @@ async function pausesFor(repeated: Uint8Array): Promise<number> {
 }
 
 it("an unfinished value with many zeros costs no checksums, and one that imitates entries is searched with pauses", async () => {
-	expect(await pausesFor(Uint8Array.of(0, 2))).toBe(0);
+	expect(await countPauses(Uint8Array.of(0, 2))).toBe(0);
 	const other = encodeBatch([{ type: "command", term: 1, index: 2, command: new Uint8Array(8_192) }], 1);
-	expect(await pausesFor(other.subarray(0, 32))).toBeGreaterThan(10);
+	expect(await countPauses(other.subarray(0, 32))).toBeGreaterThan(10);
 });

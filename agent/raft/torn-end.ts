@@ -54,7 +54,7 @@ export function* laterBatchFollows(
 		}
 
 		const entry = decodeEntry(bytes, offset, salt);
-		if (entry !== undefined && batchBegin(entry) > index) return true;
+		if (entry !== undefined && firstIndexOfBatch(entry) > index) return true;
 	}
 
 	return false;
@@ -72,7 +72,7 @@ function mayBeEntry(bytes: Uint8Array, offset: number): boolean {
 	return bytes[offset + 4] === 0 && bytes[offset + 8] === 0 && bytes[offset + 16] === 0 && bytes[offset + 24] === 0;
 }
 
-function batchBegin(entry: StoredEntry): number {
+function firstIndexOfBatch(entry: StoredEntry): number {
 	return entry.index - entry.batchPosition;
 }
 
@@ -89,7 +89,7 @@ export function mayBeUnfinished(bytes: Uint8Array, { offset, index, salt }: Unre
 	if (header.index !== index || header.length > entrySizeBytesMax || hasWrongLength(bytes, offset, salt)) return false;
 
 	const end = headerEnd + header.length;
-	return end > bytes.length || (hasEmptySector(bytes, offset, end) && !hasWrongBit(bytes, offset, end, salt));
+	return end > bytes.length || (hasEmptySector(bytes, offset, end) && !hasFlippedBit(bytes, offset, end, salt));
 }
 
 /**
@@ -110,7 +110,7 @@ function nextSector(offset: number): number {
  * Returns whether the entry is intact except for one flipped bit in a sector that was written. In that case its empty
  * sectors are not gaps: many commands end with zeros, which may be all that falls into their last sector.
  */
-function hasWrongBit(bytes: Uint8Array, offset: number, end: number, salt: number): boolean {
+function hasFlippedBit(bytes: Uint8Array, offset: number, end: number, salt: number): boolean {
 	if (end - offset > searchedBytesMax) return false;
 
 	const copy = bytes.slice(offset, end);

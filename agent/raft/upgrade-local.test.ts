@@ -35,7 +35,7 @@ class List implements StateMachine<number> {
 }
 
 /** Creates a data directory in the previous layout, and returns it together with the commands that it contains. */
-async function previous(random: Random, delay?: (operation: DiskOperation) => Promise<void>) {
+async function createPreviousLayout(random: Random, delay?: (operation: DiskOperation) => Promise<void>) {
 	const disk = new FakeDisk(delay === undefined ? {} : { delay });
 	const machine = new List();
 	for (let life = 0; life < between(random, 1, 4); life++) {
@@ -94,7 +94,7 @@ async function expectUpgraded(disk: FakeDisk, items: readonly string[]): Promise
 describe("the log of a single server", () => {
 	it("becomes Raft's, with everything in it", async () => {
 		for (let seed = 0; seed < 50; seed++) {
-			const { disk, items } = await previous(fakeRandom(seed));
+			const { disk, items } = await createPreviousLayout(fakeRandom(seed));
 			await expectUpgraded(disk, items);
 			expect(text((await disk.read("raft/raft.db")) ?? new Uint8Array())).toBe("disco-raft 1\n");
 		}
@@ -114,11 +114,11 @@ describe("the log of a single server", () => {
 
 	it("stays as it was when the disk fails on the way", async () => {
 		for (const operation of ["open", "append", "sync", "rename", "write", "remove"] as const) {
-			const { disk, items } = await previous(fakeRandom(3));
-			disk.plant((tried) => (tried === operation ? new DiscoError("ENOSPC", "no space left") : undefined));
+			const { disk, items } = await createPreviousLayout(fakeRandom(3));
+			disk.injectErrors((tried) => (tried === operation ? new DiscoError("ENOSPC", "no space left") : undefined));
 			const { log } = raftLog(disk);
 			await log.start().catch(() => undefined);
-			disk.plant(undefined);
+			disk.injectErrors(undefined);
 			await log.close();
 			await expectUpgraded(disk, items);
 		}
@@ -139,7 +139,7 @@ async function crashingAt(seed: number, steps: readonly number[]): Promise<numbe
 		stop();
 		await new Promise(() => undefined);
 	};
-	const made = await previous(fakeRandom(seed), delay);
+	const made = await createPreviousLayout(fakeRandom(seed), delay);
 	const chance = fakeRandom(seed + 1);
 	let { disk } = made;
 	for (const step of steps) {

@@ -2,10 +2,10 @@ import type { Disk, Random } from "../../lib/env/index.ts";
 import type { Peer } from "./core/index.ts";
 import { writeHardState } from "./hard-state.ts";
 import {
-	layoutOf,
+	readLogLayout,
 	localFormat,
-	markRaft,
-	numberOf,
+	writeRaftLayout,
+	parseFileNumber,
 	snapshotPath,
 	stagedPrefix,
 	stagedSnapshotPath,
@@ -34,14 +34,14 @@ export interface UpgradeOptions<Result> {
  */
 export async function upgradeLocalLog<Result>(options: UpgradeOptions<Result>): Promise<void> {
 	const { disk, dir } = options;
-	if ((await layoutOf(disk, dir)) === localFormat) await convert(options);
+	if ((await readLogLayout(disk, dir)) === localFormat) await convert(options);
 	await finish(disk, dir);
 }
 
 async function convert<Result>(options: UpgradeOptions<Result>): Promise<void> {
 	const { disk, dir, self, machine } = options;
 	for (const name of await disk.list(dir))
-		if (numberOf(name, stagedPrefix) !== undefined) await disk.remove(`${dir}/${name}`);
+		if (parseFileNumber(name, stagedPrefix) !== undefined) await disk.remove(`${dir}/${name}`);
 
 	const { writer, lastIndex, lastTerm } = await recover(options);
 	await writer.closeSegment();
@@ -50,16 +50,16 @@ async function convert<Result>(options: UpgradeOptions<Result>): Promise<void> {
 	const head = { index: lastIndex, term: lastTerm, configuration, configurationIndex: lastIndex, indexOffset: 0 };
 	if (lastIndex > 0) await writeStoredSnapshot(disk, stagedSnapshotPath(dir, lastIndex), head, machine.snapshot());
 	await writeHardState(disk, dir, { term: lastTerm, votedFor: undefined });
-	await markRaft(disk, dir);
+	await writeRaftLayout(disk, dir);
 }
 
 async function finish(disk: Disk, dir: string): Promise<void> {
 	const names = await disk.list(dir);
-	const index = names.map((name) => numberOf(name, stagedPrefix)).find((number) => number !== undefined);
+	const index = names.map((name) => parseFileNumber(name, stagedPrefix)).find((number) => number !== undefined);
 	if (index === undefined) return;
 
 	for (const name of names) {
-		if (numberOf(name, "log-") === undefined && numberOf(name, "snapshot-") === undefined) continue;
+		if (parseFileNumber(name, "log-") === undefined && parseFileNumber(name, "snapshot-") === undefined) continue;
 		await disk.remove(`${dir}/${name}`);
 	}
 	await disk.rename(stagedSnapshotPath(dir, index), snapshotPath(dir, index));

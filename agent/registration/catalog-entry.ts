@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { CheckContent, Deregistration, Registration, ServiceContent } from "../state/index.ts";
-import { checkTypeOf } from "./check-kinds.ts";
-import { meansAllAddresses } from "./service-registration.ts";
+import { inferCheckType } from "./check-kinds.ts";
+import { isWildcardAddress } from "./service-registration.ts";
 
 /** A catalog registration before validation. Strings that are missing from the request are empty. */
 export interface ReceivedRegistration extends Omit<Registration, "checks"> {
@@ -30,24 +30,24 @@ export function completeRegistration(given: ReceivedRegistration): Registration 
 		meta,
 		...(locality === undefined ? {} : { locality }),
 		skipNodeUpdate,
-		...(service === undefined ? {} : { service: registeredService(service) }),
-		checks: checks.map((check) => registeredCheck(check, node)),
+		...(service === undefined ? {} : { service: validateService(service) }),
+		checks: checks.map((check) => validateCheck(check, node)),
 	};
 }
 
-function registeredService(service: ServiceContent): ServiceContent {
+function validateService(service: ServiceContent): ServiceContent {
 	if (service.service === "") throw invalid("Must provide service name (Service.Service) when service ID is provided");
-	if (meansAllAddresses(service.address)) throw invalid("Invalid service address");
+	if (isWildcardAddress(service.address)) throw invalid("Invalid service address");
 	return completeService(service);
 }
 
-function registeredCheck(
-	{ node: named, ...given }: ReceivedRegistration["checks"][number],
+function validateCheck(
+	{ node: checkNode, ...given }: ReceivedRegistration["checks"][number],
 	node: string,
 ): CheckContent {
 	const check = completeCheck(given);
-	if (named !== "" && named !== node) {
-		throw invalid(`Node '${named}' for check '${check.checkId}' doesn't match register request node '${node}'`);
+	if (checkNode !== "" && checkNode !== node) {
+		throw invalid(`Node '${checkNode}' for check '${check.checkId}' doesn't match register request node '${node}'`);
 	}
 	if (check.checkId === "") throw invalid("Must provide check ID or name");
 	return check;
@@ -64,7 +64,7 @@ export function completeCheck(check: CheckContent): CheckContent {
 		...check,
 		checkId: check.checkId || check.name,
 		status: check.status || "critical",
-		type: check.type || checkTypeOf(check.definition),
+		type: check.type || inferCheckType(check.definition),
 	};
 }
 

@@ -14,11 +14,11 @@ import {
 import type { Deregistration, Registration, ServiceContent } from "../state/index.ts";
 import { checkInput } from "../structs/index.ts";
 import { completeDeregistration, completeRegistration } from "./catalog-entry.ts";
-import { requireFewChecks } from "./checks-limit.ts";
-import { localityField, localityOf } from "./locality.ts";
+import { enforceChecksLimit } from "./checks-limit.ts";
+import { localityField, parseLocality } from "./locality.ts";
 import { serviceContent } from "./service-content.ts";
 import { aliases, commonFields } from "./service-fields.ts";
-import { checkMeta } from "./service-registration.ts";
+import { validateServiceMeta } from "./service-registration.ts";
 
 const serviceShape = {
 	...commonFields,
@@ -75,7 +75,7 @@ export function parseRegistration(
 	ownDatacenter: string,
 ): { readonly registration: Registration; readonly datacenter: string } {
 	const value = bodyValue(body);
-	requireFewChecks(value);
+	enforceChecksLimit(value);
 	const fields = registrationObject(value, "");
 
 	const registration = completeRegistration({
@@ -85,7 +85,7 @@ export function parseRegistration(
 		datacenter: ownDatacenter,
 		taggedAddresses: fields.TaggedAddresses ?? null,
 		meta: fields.NodeMeta ?? null,
-		...localityOf(fields.Locality, invalid),
+		...parseLocality(fields.Locality, invalid),
 		skipNodeUpdate: fields.SkipNodeUpdate ?? false,
 		...(fields.Service === undefined ? {} : { service: catalogService(fields.Service, invalid) }),
 		// `Check` comes last, so that it replaces a check with the same ID in `Checks`.
@@ -94,7 +94,7 @@ export function parseRegistration(
 
 	// Metadata is validated only for HTTP requests, because other agents have already validated that of their own
 	// services.
-	if (fields.Service?.Meta !== undefined) checkMeta(fields.Service.Meta, invalid);
+	if (fields.Service?.Meta !== undefined) validateServiceMeta(fields.Service.Meta, invalid);
 	return { datacenter: fields.Datacenter ?? "", registration };
 }
 
@@ -103,7 +103,7 @@ export function parseRegistration(
  * message.
  */
 export function catalogService(fields: ServiceBody, failure: (message: string) => DiscoError): ServiceContent {
-	return serviceContent(fields.Service ?? "", fields, weightsOf, failure);
+	return serviceContent(fields.Service ?? "", fields, weightsOrDefault, failure);
 }
 
 const weightMax = 65_535;
@@ -112,10 +112,10 @@ const weightMax = 65_535;
  * Returns the weights, or 1 and 1 if they are absent or invalid. This matches Consul's recorded behaviour; the agent's
  * own endpoints reject invalid weights.
  */
-function weightsOf(weights: ServiceBody["Weights"]): ServiceContent["weights"] {
+function weightsOrDefault(weights: ServiceBody["Weights"]): ServiceContent["weights"] {
 	const { Passing: passing = 0, Warning: warning = 0 } = weights ?? {};
-	const good = passing >= 1 && passing <= weightMax && warning >= 0 && warning <= weightMax;
-	return good ? { passing, warning } : { passing: 1, warning: 1 };
+	const isValid = passing >= 1 && passing <= weightMax && warning >= 0 && warning <= weightMax;
+	return isValid ? { passing, warning } : { passing: 1, warning: 1 };
 }
 
 /** Parses the body of `PUT /v1/catalog/deregister`. Fails like `parseRegistration`. */

@@ -68,7 +68,7 @@ const durations: ReadonlySet<string> = new Set(
  * Returns whether all fields are absent or have Go's zero value, such as a TTL of 0s. Such a `Check` counts as no
  * check.
  */
-export function isNoCheck(check: CheckFields): boolean {
+export function isEmptyCheck(check: CheckFields): boolean {
 	return Object.values(check).every((value) => !value);
 }
 
@@ -78,10 +78,10 @@ export function isNoCheck(check: CheckFields): boolean {
  */
 export const singleCheckFields: Decoder<CheckFields> = withSchema(schemaOf(checkFields), (value, field) => {
 	const check = checkFields(value, field);
-	if (!isNoCheck(check) || !isObject(value)) return check;
+	if (!isEmptyCheck(check) || !isObject(value)) return check;
 
-	for (const [given, member] of value) {
-		const folded = foldedName(given);
+	for (const [memberName, member] of value) {
+		const folded = foldedName(memberName);
 		const name = [...durations].find((each) => each.toLowerCase() === folded || each === aliases[folded]);
 		if (name !== undefined && member === "") {
 			throw new DiscoError(
@@ -95,7 +95,7 @@ export const singleCheckFields: Decoder<CheckFields> = withSchema(schemaOf(check
 });
 
 /** Returns the options in the API's format, with durations as strings and without the token. */
-export function writtenCheck({ Token: _, ...check }: CheckFields): CheckOptions {
+export function toApiCheck({ Token: _, ...check }: CheckFields): CheckOptions {
 	return Object.fromEntries(
 		Object.entries(check)
 			.filter(([, value]) => value !== undefined)

@@ -35,12 +35,12 @@ export type CheckKindName = keyof typeof checkKinds;
 const kinds = Object.entries(checkKinds) as readonly [CheckKindName, CheckKind][];
 
 /** Returns the kinds that the options select. Only the first one counts. */
-export function kindsOf(options: Readonly<Partial<Record<keyof CheckOptions, unknown>>>): readonly CheckKindName[] {
-	return kinds.flatMap(([name, { selectedBy }]) => (selectedBy.some((each) => isGiven(options[each])) ? [name] : []));
+export function selectCheckKinds(options: Readonly<Partial<Record<keyof CheckOptions, unknown>>>): readonly CheckKindName[] {
+	return kinds.flatMap(([name, { selectedBy }]) => (selectedBy.some((each) => isSet(options[each])) ? [name] : []));
 }
 
 /** Returns whether an option differs from Go's zero value. A negative duration also counts as absent. */
-function isGiven(value: unknown): boolean {
+function isSet(value: unknown): boolean {
 	if (typeof value === "number") return value > 0;
 	return value !== undefined && value !== "";
 }
@@ -49,7 +49,7 @@ function isGiven(value: unknown): boolean {
  * Returns the type of a check that is registered in the catalog with this definition, or an empty string if the
  * definition does not describe a complete check.
  */
-export function checkTypeOf(definition: Readonly<Record<string, unknown>>): string {
+export function inferCheckType(definition: Readonly<Record<string, unknown>>): string {
 	const { Interval: interval, ScriptArgs: args } = definition;
 	const [type = ""] =
 		kinds.find(([kind, { selectedBy, needsInterval }]) => {

@@ -5,8 +5,8 @@ import { hideUrlSecrets } from "../../lib/net/url-secrets.ts";
 import type { CheckContent, ServiceContent } from "../state/index.ts";
 import { emptyCheck } from "../structs/index.ts";
 import { outputSizeBytesDefault, type ProbePlan } from "../util/probe-plan.ts";
-import { type CheckFields, writtenCheck } from "./check-fields.ts";
-import { type CheckKind, type CheckKindName, checkKinds, kindsOf } from "./check-kinds.ts";
+import { type CheckFields, toApiCheck } from "./check-fields.ts";
+import { type CheckKind, type CheckKindName, checkKinds, selectCheckKinds } from "./check-kinds.ts";
 
 /** Describes how to run a check; parsed from `AgentCheckRegistration`. Times are in milliseconds. */
 export interface CheckPlan extends ProbePlan {
@@ -24,7 +24,7 @@ export interface CheckPlan extends ProbePlan {
 /**
  * Returns the fields that a check copies from its service. They are copied again whenever the service is re-registered.
  */
-export function copiedFromService(
+export function inheritedServiceFields(
 	service: ServiceContent,
 ): Pick<CheckContent, "serviceId" | "serviceName" | "serviceTags"> {
 	return { serviceId: service.id, serviceName: service.service, serviceTags: service.tags };
@@ -35,7 +35,7 @@ const timeoutDefaultMs = 10_000;
 const scriptTimeoutDefaultMs = 30_000;
 
 /** What a plan needs in addition to the check's own fields. */
-interface CheckPlace {
+interface CheckContext {
 	readonly checkId: string;
 	readonly name: string;
 	/** Empty for a node check. */
@@ -53,10 +53,10 @@ interface CheckPlace {
  * Builds the plan for a check. Fails with `CHECK_INVALID` in the same cases as Consul: nothing to probe, both an
  * interval and a TTL, a probe without an interval, or an unknown status.
  */
-export function checkPlan(check: CheckFields, place: CheckPlace): CheckPlan {
-	const args = scriptArguments(check, place.allowScriptText);
-	const kinds = kindsOf({ ...check, ScriptArgs: args });
-	refuseContradictions(check, kinds, place.allowScriptText);
+export function buildCheckPlan(check: CheckFields, context: CheckContext): CheckPlan {
+	const args = scriptArguments(check, context.allowScriptText);
+	const kinds = selectCheckKinds({ ...check, ScriptArgs: args });
+	validateFieldCombination(check, kinds, context.allowScriptText);
 	const [kind] = kinds;
 	if (kind === undefined) throw invalid(nothingToCheck);
 
@@ -69,22 +69,22 @@ export function checkPlan(check: CheckFields, place: CheckPlace): CheckPlan {
 		// The local agent copies the name and tags of the service into the check.
 		content: {
 			...emptyCheck,
-			checkId: place.checkId,
-			name: place.name,
-			status: statusOf(check),
+			checkId: context.checkId,
+			name: context.name,
+			status: initialStatus(check),
 			// Notes often contain the check's URL, and anyone who can read the catalog can see them.
 			notes: hideUrlSecrets(check.Notes ?? ""),
-			serviceId: place.serviceId,
+			serviceId: context.serviceId,
 			type: kind,
-			interval: intervalMs > 0 ? formatDuration(intervalMs) : place.zeroDuration,
-			timeout: timeoutMs > 0 ? formatDuration(timeoutMs) : place.zeroDuration,
+			interval: intervalMs > 0 ? formatDuration(intervalMs) : context.zeroDuration,
+			timeout: timeoutMs > 0 ? formatDuration(timeoutMs) : context.zeroDuration,
 		},
 		kind,
 		intervalMs,
 		timeoutMs: timeoutMs > 0 ? timeoutMs : fallbackTimeoutMs,
 		ttlMs: check.TTL ?? 0,
 		...(kind === "http" ? { http: httpProbe(check) } : {}),
-		...connectionOf(check, kind),
+		...connectionSettings(check, kind),
 		...(kind === "docker" ? { docker: { containerId: check.DockerContainerID ?? "" } } : {}),
 		...(kind === "alias" ? { alias: { node: check.AliasNode ?? "", serviceId: check.AliasService ?? "" } } : {}),
 		...(args === undefined ? {} : { args }),
@@ -93,7 +93,7 @@ export function checkPlan(check: CheckFields, place: CheckPlace): CheckPlan {
 		failuresBeforeCritical: check.FailuresBeforeCritical ?? 0,
 		deregisterCriticalServiceAfterMs: check.DeregisterCriticalServiceAfter ?? 0,
 		outputSizeBytesMax: outputMaxSize > 0 ? outputMaxSize : outputSizeBytesDefault,
-		definition: writtenCheck(check),
+		definition: toApiCheck(check),
 	};
 }
 
@@ -112,7 +112,7 @@ const nothingToCheck = "TTL must be > 0 for TTL checks; or specify HTTP, TCP or 
  * omit the command and use the container's own health status, and `OSService` checks are allowed (Consul supports them
  * only on Windows).
  */
-function refuseContradictions(check: CheckFields, kinds: readonly CheckKindName[], lenient: boolean): void {
+function validateFieldCombination(check: CheckFields, kinds: readonly CheckKindName[], lenient: boolean): void {
 	const interval = check.Interval ?? 0;
 	const ttl = check.TTL ?? 0;
 	const alias = kinds.includes("alias");
@@ -150,7 +150,7 @@ function httpProbe(check: CheckFields): NonNullable<CheckPlan["http"]> {
 }
 
 /** Returns what a probe needs to connect: its target, and the TLS settings if the connection uses TLS. */
-function connectionOf(check: CheckFields, kind: CheckKindName): Pick<CheckPlan, "target" | "tls"> {
+function connectionSettings(check: CheckFields, kind: CheckKindName): Pick<CheckPlan, "target" | "tls"> {
 	const { selectedBy, isTarget, tls }: CheckKind = checkKinds[kind];
 	const [option] = selectedBy;
 	const usesTls = tls !== undefined && (check[tls[0]] ?? tls[1]);
@@ -162,7 +162,7 @@ function connectionOf(check: CheckFields, kind: CheckKindName): Pick<CheckPlan, 
 }
 
 /** Returns a check's initial status, which defaults to critical. */
-function statusOf(check: { readonly Status?: string }): CheckStatus {
+function initialStatus(check: { readonly Status?: string }): CheckStatus {
 	const status = check.Status ?? "";
 	if (status === "") return "critical";
 

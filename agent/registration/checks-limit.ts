@@ -5,7 +5,7 @@ import { foldedName, isObject, type Json } from "../../lib/json/index.ts";
 const checksMax = 8_192;
 
 /** Fails with `CHECK_INVALID` if a registration has too many checks. Called before the registration is decoded. */
-export function requireFewChecks(registration: Json): void {
+export function enforceChecksLimit(registration: Json): void {
 	let count = 0;
 	for (const [name, value] of isObject(registration) ? registration : [])
 		if (Array.isArray(value) && foldedName(name) === "checks") count += value.length;

@@ -17,17 +17,17 @@ export {
 	registrationObject,
 	serviceObject,
 } from "./catalog-registration.ts";
-export { type CheckFields, checkFields, headerField, writtenCheck } from "./check-fields.ts";
+export { type CheckFields, checkFields, headerField, toApiCheck } from "./check-fields.ts";
 export { checkKinds } from "./check-kinds.ts";
-export { type CheckPlan, copiedFromService, parseStatus } from "./check-plan.ts";
-export { localityField, localityOf } from "./locality.ts";
+export { type CheckPlan, inheritedServiceFields, parseStatus } from "./check-plan.ts";
+export { localityField, parseLocality } from "./locality.ts";
 export { maintenanceContent, maintenanceId } from "./maintenance.ts";
-export { connectOf, proxyField } from "./mesh-fields.ts";
-export { type RegistrationRules, refuseScripts, runsCommand, type Source } from "./rules.ts";
+export { normalizeConnect, proxyField } from "./mesh-fields.ts";
+export { type RegistrationRules, assertScriptsAllowed, runsCommand, type Source } from "./rules.ts";
 export { parseServiceRegistration, parseServiceRegistrations, serviceBody, servicesBody } from "./service-bodies.ts";
-export { addressFields, type ServiceFields, serviceFields, writtenService } from "./service-fields.ts";
+export { addressFields, type ServiceFields, serviceFields, toApiService } from "./service-fields.ts";
 export {
-	registrationOf,
+	buildServiceRegistration,
 	type ServiceRegistration,
 	standaloneCheck,
 } from "./service-registration.ts";

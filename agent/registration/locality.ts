@@ -12,7 +12,7 @@ export const localityField: Decoder<LocalityFields> = objectOf(shape);
  * Returns the `locality` field for a record, or an empty object if no locality was specified. `failure` creates the
  * error to throw from a message.
  */
-export function localityOf(
+export function parseLocality(
 	{ Region: region = "", Zone: zone = "" }: LocalityFields = {},
 	failure: (message: string) => DiscoError,
 ): { readonly locality?: Locality } {

@@ -1,7 +1,7 @@
 import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../lib/api/index.ts";
 import type { CheckContent, ServiceContent } from "../state/index.ts";
 import { emptyCheck } from "../structs/index.ts";
-import { copiedFromService } from "./check-plan.ts";
+import { inheritedServiceFields } from "./check-plan.ts";
 
 /** Returns the ID of the maintenance check of a service, or of the node if no service is given. */
 export function maintenanceId(serviceId: string | undefined): string {
@@ -14,7 +14,7 @@ export function maintenanceId(serviceId: string | undefined): string {
  * users.
  */
 export function maintenanceContent(service: ServiceContent | undefined, reason: string): CheckContent {
-	const what = service === undefined ? "node" : "service";
+	const subject = service === undefined ? "node" : "service";
 	return {
 		...emptyCheck,
 		checkId: maintenanceId(service?.id),
@@ -22,9 +22,9 @@ export function maintenanceContent(service: ServiceContent | undefined, reason: 
 		status: "critical",
 		notes:
 			reason === ""
-				? `Maintenance mode is enabled for this ${what}, but no reason was provided. This is a default message.`
+				? `Maintenance mode is enabled for this ${subject}, but no reason was provided. This is a default message.`
 				: reason,
-		...(service === undefined ? {} : copiedFromService(service)),
+		...(service === undefined ? {} : inheritedServiceFields(service)),
 		type: "maintenance",
 	};
 }

@@ -116,11 +116,11 @@ export function connectField(sidecar: Decoder<unknown>): Decoder<MeshFields> {
 		{ Native: boolean, SidecarService: sidecar, PeerMeta: anything },
 		{ ignoreUnknown, aliases: { sidecar_service: "SidecarService" } },
 	);
-	return withSchema({ type: "object" }, (value, field) => connectOf(connect(value, field)));
+	return withSchema({ type: "object" }, (value, field) => normalizeConnect(connect(value, field)));
 }
 
 /** Returns a service's `Connect` without its zero-valued fields. */
-export function connectOf({
+export function normalizeConnect({
 	Native: isNative = false,
 	SidecarService: service,
 }: {
@@ -135,7 +135,7 @@ export function connectOf({
 }
 
 /** Returns the service mesh fields for a record, omitting empty ones. */
-export function meshFieldsOf({
+export function pickMeshFields({
 	Proxy: proxyFields = {},
 	Connect: connectFields = {},
 }: {

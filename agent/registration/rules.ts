@@ -28,7 +28,7 @@ export function runsCommand({ kind, args }: Pick<CheckPlan, "kind" | "args">): b
  * Fails with `SCRIPT_CHECKS_OFF` for a check that runs a command, unless the rules allow it. Any client that may
  * register such checks can run commands on this machine.
  */
-export function refuseScripts(plan: CheckPlan, { source, scriptChecks }: RegistrationRules): void {
+export function assertScriptsAllowed(plan: CheckPlan, { source, scriptChecks }: RegistrationRules): void {
 	if (!scriptChecks && runsCommand(plan)) throw new DiscoError("SCRIPT_CHECKS_OFF", scriptsOffText[source]);
 }
 

@@ -2,10 +2,10 @@ import type { Steps } from "../../lib/async/steps.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { JsonBody } from "../../lib/json/index.ts";
 import { bodyValue, type Decoder, foldedName, isObject, type Json, listOf } from "../../lib/json/index.ts";
-import { requireFewChecks } from "./checks-limit.ts";
+import { enforceChecksLimit } from "./checks-limit.ts";
 import type { RegistrationRules } from "./rules.ts";
 import { lenientServiceFields, serviceFields } from "./service-fields.ts";
-import { registrationOf, type ServiceRegistration } from "./service-registration.ts";
+import { buildServiceRegistration, type ServiceRegistration } from "./service-registration.ts";
 
 /** The bodies that `parseServiceRegistration` and `parseServiceRegistrations` accept, for the OpenAPI document. */
 export const serviceBody: Decoder<unknown> = serviceFields;
@@ -16,7 +16,7 @@ export const servicesBody: Decoder<unknown> = listOf(serviceFields);
  * `SERVICE_INVALID` or `CHECK_INVALID`.
  */
 export function parseServiceRegistration(body: JsonBody, rules: RegistrationRules): ServiceRegistration {
-	return decodedRegistration(bodyValue(body), rules);
+	return decodeRegistration(bodyValue(body), rules);
 }
 
 /**
@@ -37,7 +37,7 @@ export function* parseServiceRegistrations(
 	for (const each of value as readonly Json[]) {
 		if (registrations.size > 0) yield;
 		try {
-			const registration = decodedRegistration(each, rules);
+			const registration = decodeRegistration(each, rules);
 			const { id } = registration.service;
 			if (registrations.has(id)) throw invalid(`id ${JSON.stringify(id)} is in the list twice`);
 			registrations.set(id, registration);
@@ -52,10 +52,10 @@ export function* parseServiceRegistrations(
 /** Maximum number of services in one request. */
 const registrationsMax = 1_000;
 
-function decodedRegistration(given: Json, rules: RegistrationRules): ServiceRegistration {
+function decodeRegistration(given: Json, rules: RegistrationRules): ServiceRegistration {
 	const value = rules.lenient ? withoutEnvelope(given) : given;
-	requireFewChecks(value);
-	return registrationOf((rules.lenient ? lenientServiceFields : serviceFields)(value, ""), rules);
+	enforceChecksLimit(value);
+	return buildServiceRegistration((rules.lenient ? lenientServiceFields : serviceFields)(value, ""), rules);
 }
 
 /** Unwraps a registration from a `{"service": ...}` envelope, the form that the published example uses. */

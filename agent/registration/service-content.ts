@@ -1,10 +1,10 @@
 import type { DiscoError } from "../../lib/errors.ts";
 import type { Decoded } from "../../lib/json/index.ts";
 import type { ServiceContent } from "../state/index.ts";
-import { localityOf } from "./locality.ts";
-import { meshFieldsOf } from "./mesh-fields.ts";
+import { parseLocality } from "./locality.ts";
+import { pickMeshFields } from "./mesh-fields.ts";
 import type { commonFields } from "./service-fields.ts";
-import { portsOf } from "./service-ports.ts";
+import { parseServicePorts } from "./service-ports.ts";
 
 type CommonFields = Decoded<typeof commonFields>;
 
@@ -15,7 +15,7 @@ type CommonFields = Decoded<typeof commonFields>;
 export function serviceContent(
 	service: string,
 	fields: CommonFields,
-	weightsOf: (given: CommonFields["Weights"]) => ServiceContent["weights"],
+	parseWeights: (given: CommonFields["Weights"]) => ServiceContent["weights"],
 	failure: (message: string) => DiscoError,
 ): ServiceContent {
 	const addresses = Object.entries(fields.TaggedAddresses ?? {}).map(
@@ -30,11 +30,11 @@ export function serviceContent(
 		address: fields.Address ?? "",
 		taggedAddresses: addresses.length === 0 ? null : Object.fromEntries(addresses),
 		meta: fields.Meta ?? null,
-		...portsOf(fields, failure),
+		...parseServicePorts(fields, failure),
 		...(fields.SocketPath ? { socketPath: fields.SocketPath } : {}),
-		weights: weightsOf(fields.Weights),
+		weights: parseWeights(fields.Weights),
 		enableTagOverride: fields.EnableTagOverride ?? false,
-		...localityOf(fields.Locality, failure),
-		...meshFieldsOf(fields),
+		...parseLocality(fields.Locality, failure),
+		...pickMeshFields(fields),
 	};
 }

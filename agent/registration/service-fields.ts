@@ -12,7 +12,7 @@ import {
 	text,
 } from "../../lib/json/index.ts";
 import type { MeshFields } from "../state/index.ts";
-import { checkFields, singleCheckFields, writtenCheck } from "./check-fields.ts";
+import { checkFields, singleCheckFields, toApiCheck } from "./check-fields.ts";
 import { localityField } from "./locality.ts";
 import { connectField, proxyField } from "./mesh-fields.ts";
 import { portsField } from "./service-ports.ts";
@@ -24,7 +24,7 @@ const weightFields = objectOf({ Passing: integer, Warning: integer });
  * Decodes a sidecar registration that is nested in its service's registration. The result is in the API's format, with
  * its field names and with durations as strings.
  */
-const sidecar: Decoder<MeshFields> = (value, field) => writtenService(serviceFields(value, field));
+const sidecar: Decoder<MeshFields> = (value, field) => toApiService(serviceFields(value, field));
 
 /** The fields that a service has in every kind of registration. */
 export const commonFields = {
@@ -71,7 +71,7 @@ export const lenientServiceFields: Decoder<ServiceFields> = objectOf(
 );
 
 /** Returns the fields in the API's format, with durations as strings and without tokens. */
-export function writtenService({
+export function toApiService({
 	Token: _,
 	Check,
 	Checks,
@@ -79,7 +79,7 @@ export function writtenService({
 }: ServiceFields): Readonly<Record<string, unknown>> {
 	return {
 		...fields,
-		...(Check === undefined ? {} : { Check: writtenCheck(Check) }),
-		...(Checks === undefined ? {} : { Checks: Checks.map(writtenCheck) }),
+		...(Check === undefined ? {} : { Check: toApiCheck(Check) }),
+		...(Checks === undefined ? {} : { Checks: Checks.map(toApiCheck) }),
 	};
 }

@@ -12,7 +12,7 @@ export const portsField: Decoder<readonly PortFields[]> = listOf(objectOf(shape)
  * Returns a service's ports. If there are named ports, the default one is also the service's `port`, for clients that
  * support only one. `failure` creates the error to throw from a message.
  */
-export function portsOf(
+export function parseServicePorts(
 	{ Port: port = 0, Ports: given = [] }: { readonly Port?: number; readonly Ports?: readonly PortFields[] },
 	failure: (message: string) => DiscoError,
 ): { readonly port: number; readonly ports?: readonly ServicePort[] } {

@@ -2,9 +2,9 @@ import { metaProblem } from "../../lib/catalog/service-meta.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { parseIpAddress } from "../../lib/net/ip-address.ts";
 import type { ServiceContent } from "../state/index.ts";
-import { type CheckFields, isNoCheck } from "./check-fields.ts";
-import { type CheckPlan, checkPlan } from "./check-plan.ts";
-import { type RegistrationRules, refuseScripts } from "./rules.ts";
+import { type CheckFields, isEmptyCheck } from "./check-fields.ts";
+import { type CheckPlan, buildCheckPlan } from "./check-plan.ts";
+import { type RegistrationRules, assertScriptsAllowed } from "./rules.ts";
 import { serviceContent } from "./service-content.ts";
 import type { ServiceFields } from "./service-fields.ts";
 
@@ -20,23 +20,23 @@ export interface ServiceRegistration {
  * Builds a service's complete registration by filling in its ID, its tagged addresses, and the IDs and names of its
  * checks. Fails with `SERVICE_INVALID`, `CHECK_INVALID` or `SCRIPT_CHECKS_OFF`.
  */
-export function registrationOf(fields: ServiceFields, rules: RegistrationRules): ServiceRegistration {
-	const service = agentService(fields);
-	return { service, checks: serviceChecks(fields, service, rules), token: fields.Token ?? "" };
+export function buildServiceRegistration(fields: ServiceFields, rules: RegistrationRules): ServiceRegistration {
+	const service = buildService(fields);
+	return { service, checks: buildServiceChecks(fields, service, rules), token: fields.Token ?? "" };
 }
 
-function agentService(fields: ServiceFields): ServiceContent {
+function buildService(fields: ServiceFields): ServiceContent {
 	const name = fields.Name ?? "";
 	if (name === "") throw invalid('Missing service name; specify "Name"');
-	if (meansAllAddresses(fields.Address ?? "")) throw invalid("Invalid service address");
+	if (isWildcardAddress(fields.Address ?? "")) throw invalid("Invalid service address");
 
-	const service = serviceContent(name, fields, weightsOf, invalid);
-	if (service.meta !== null) checkMeta(service.meta, invalid);
+	const service = serviceContent(name, fields, parseWeights, invalid);
+	if (service.meta !== null) validateServiceMeta(service.meta, invalid);
 	return Object.freeze({ ...service, id: service.id || name, taggedAddresses: withAddressTags(service) });
 }
 
 /** Returns whether an address is a wildcard, which a service can listen on but no client can connect to. */
-export function meansAllAddresses(address: string): boolean {
+export function isWildcardAddress(address: string): boolean {
 	return address === "0.0.0.0" || address === "::" || address === "[::]";
 }
 
@@ -52,7 +52,7 @@ function withAddressTags({ address, port, taggedAddresses }: ServiceContent): Se
  * Validates the weights, which default to 1 and 1. Passing must be at least 1 and Warning at least 0. Both must be at
  * most 65535, because they become DNS weights.
  */
-function weightsOf(weights: ServiceFields["Weights"]): ServiceContent["weights"] {
+function parseWeights(weights: ServiceFields["Weights"]): ServiceContent["weights"] {
 	if (weights === undefined) return { passing: 1, warning: 1 };
 	const passing = weights.Passing ?? 0;
 	const warning = weights.Warning ?? 0;
@@ -63,7 +63,7 @@ function weightsOf(weights: ServiceFields["Weights"]): ServiceContent["weights"]
 }
 
 /** Validates a service's metadata. `failure` creates the error to throw from a message. */
-export function checkMeta(meta: Readonly<Record<string, string>>, failure: (message: string) => DiscoError): void {
+export function validateServiceMeta(meta: Readonly<Record<string, string>>, failure: (message: string) => DiscoError): void {
 	const problem = metaProblem(meta);
 	if (problem !== undefined) throw failure(`Invalid Service Meta: ${problem}`);
 }
@@ -72,21 +72,21 @@ export function checkMeta(meta: Readonly<Record<string, string>>, failure: (mess
  * Builds the plans for a service's checks. A single check's default ID is `service:ID`. Multiple checks are numbered
  * from 1 across `Check` and `Checks`, counting those that have an explicit ID.
  */
-function serviceChecks(fields: ServiceFields, service: ServiceContent, rules: RegistrationRules): readonly CheckPlan[] {
+function buildServiceChecks(fields: ServiceFields, service: ServiceContent, rules: RegistrationRules): readonly CheckPlan[] {
 	const all: CheckFields[] = [];
-	if (fields.Check !== undefined && !isNoCheck(fields.Check)) all.push(fields.Check);
+	if (fields.Check !== undefined && !isEmptyCheck(fields.Check)) all.push(fields.Check);
 	all.push(...(fields.Checks ?? []));
 
 	return all.map((check, position) => {
-		const numbered = all.length > 1 ? `service:${service.id}:${position + 1}` : `service:${service.id}`;
-		const plan = checkPlan(check, {
-			checkId: check.CheckID || check.ID || numbered,
+		const defaultId = all.length > 1 ? `service:${service.id}:${position + 1}` : `service:${service.id}`;
+		const plan = buildCheckPlan(check, {
+			checkId: check.CheckID || check.ID || defaultId,
 			name: check.Name || `Service '${service.service}' check`,
 			serviceId: service.id,
 			zeroDuration: "",
 			allowScriptText: rules.lenient,
 		});
-		refuseScripts(plan, rules);
+		assertScriptsAllowed(plan, rules);
 		return plan;
 	});
 }
@@ -101,7 +101,7 @@ export function standaloneCheck(check: CheckFields, { source, lenient }: Registr
 	const checkId = check.ID || check.CheckID || name;
 	if (checkId === "") throw new DiscoError("CHECK_INVALID", "the check has no name; set name");
 
-	return checkPlan(check, {
+	return buildCheckPlan(check, {
 		checkId,
 		name,
 		serviceId: check.ServiceID ?? "",

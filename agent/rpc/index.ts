@@ -3,12 +3,12 @@
  * serves.
  */
 
-export { askForCertificate } from "./forward/ask-for-certificate.ts";
+export { requestFirstCertificate } from "./forward/ask-for-certificate.ts";
 export { createForwardingEndpoints, type ForwardingEndpoints } from "./forward/create-forwarding-endpoints.ts";
 export { createDatacenterEndpoints, type DatacenterEndpoints } from "./forward/datacenter-endpoints.ts";
 export type { WanServer } from "./forward/datacenter-router.ts";
 export { storedRole, storedToken } from "./forward/families/acl-convert.ts";
-export { askKeyrings } from "./forward/families/keyring.ts";
+export { createKeyringEndpoint } from "./forward/families/keyring.ts";
 export { serveSnapshots } from "./forward/families/snapshot.ts";
 export { routeToDatacenters } from "./forward/route-datacenters.ts";
 export { createServedMethods } from "./forward/served-methods.ts";

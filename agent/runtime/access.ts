@@ -27,7 +27,7 @@ export interface Access {
 }
 
 /** Access control that can be reconfigured while the server is running. */
-export interface ChangingAccess extends Access {
+export interface ReplaceableAccess extends Access {
 	/** Switches to these endpoints and this configuration for all later requests. */
 	replace(own: Endpoints, config: RuntimeConfig): void;
 }
@@ -47,25 +47,25 @@ export function observesUses({ enabled, defaultPolicy, countsOnly = false }: Acl
 }
 
 /** Wraps the server's own endpoints in the ACL guard. */
-export function openAccess(own: Endpoints, config: RuntimeConfig, deps: AccessDependencies): ChangingAccess {
-	let present = accessOf(own, config, deps);
+export function openAccess(own: Endpoints, config: RuntimeConfig, deps: AccessDependencies): ReplaceableAccess {
+	let current = createAccess(own, config, deps);
 	// A server without a data directory never gets an identity, so its access control never changes.
-	const switched = config.dataDir === "" ? undefined : switchEndpoints(present.endpoints);
+	const switchable = config.dataDir === "" ? undefined : switchEndpoints(current.endpoints);
 
 	return {
 		get permissions() {
-			return present.permissions;
+			return current.permissions;
 		},
-		endpoints: switched?.endpoints ?? present.endpoints,
-		requireEvent: (token, name) => present.requireEvent(token, name),
-		replace(changed, next) {
-			present = accessOf(changed, next, deps);
-			switched?.switchTo(present.endpoints);
+		endpoints: switchable?.endpoints ?? current.endpoints,
+		requireEvent: (token, name) => current.requireEvent(token, name),
+		replace(nextEndpoints, next) {
+			current = createAccess(nextEndpoints, next, deps);
+			switchable?.switchTo(current.endpoints);
 		},
 	};
 }
 
-function accessOf(own: Endpoints, config: RuntimeConfig, deps: AccessDependencies): Access {
+function createAccess(own: Endpoints, config: RuntimeConfig, deps: AccessDependencies): Access {
 	if (config.acl.enabled) return guardedAccess(own, config, deps);
 
 	const { acl: _, ...others } = own;
@@ -87,21 +87,21 @@ function guardedAccess(
 ): Access {
 	const { acl, datacenter } = config;
 	const tables = () => store.acl;
-	const elsewhere =
+	const fromPrimary =
 		config.primaryDatacenter === datacenter || acl.tokenReplication || own.acl === undefined
 			? undefined
 			: primaryPermissions({ config, acl: own.acl, tables, clock, logger });
 
-	const found = createServerPermissions({
+	const resolver = createServerPermissions({
 		tables,
 		hash: cacheHashes(sha256),
 		datacenter,
 		defaultPolicy: acl.defaultPolicy,
 		clock,
-		elsewhere,
+		elsewhere: fromPrimary,
 	});
 
-	const observed = observesUses(acl) ? observeServerPermissions(found, uses, acl.countsOnly) : found;
+	const observed = observesUses(acl) ? observeServerPermissions(resolver, uses, acl.countsOnly) : resolver;
 	const permissions = withServerRecoveryToken(observed, tokens, config.nodeName);
 
 	return {

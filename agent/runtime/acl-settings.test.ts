@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
 import { loadAgentConfig } from "../config/index.ts";
 import { StateStore } from "../state/index.ts";
-import { aclSettings, aclStored } from "./acl-settings.ts";
+import { aclSettings, waitForAclIndex } from "./acl-settings.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "disco-acl-"));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
@@ -48,7 +48,7 @@ describe("the settings of a server's access control", () => {
 
 it("the agent can wait until the built-in tokens exist", async () => {
 	const store = new StateStore({ wakeSlices: (slice) => void setImmediate(slice), hashSecret: String });
-	const begun = aclStored(store, 1);
+	const begun = waitForAclIndex(store, 1);
 	const policy = { id: "1", name: "p", description: "", rules: "", datacenters: [] };
 	store.aclChange(1, [{ kind: "policy-set", policy }]);
 	await expect(begun).resolves.toBeUndefined();

@@ -55,7 +55,7 @@ export function aclSettings(
  * Resolves when this server has stored the policies, roles and tokens up to an index. Index 1 waits for those that the
  * first leader creates; until then, every token is unknown.
  */
-export async function aclStored(store: StateStore, index: number): Promise<void> {
+export async function waitForAclIndex(store: StateStore, index: number): Promise<void> {
 	for (;;) {
 		const watchSet = new WatchSet();
 		const { acl } = store;

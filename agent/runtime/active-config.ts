@@ -56,11 +56,11 @@ export interface ActiveConfig {
  * Fails with `TLS_FILE_INVALID`, or with the error of an invalid service, check or watch.
  */
 export function createActiveConfig(
-	first: RuntimeConfig,
+	initial: RuntimeConfig,
 	readAgain: (() => Promise<RuntimeConfig>) | undefined,
 	logger: Logger,
 ): ActiveConfig {
-	let certified = (config: RuntimeConfig) => config;
+	let addCertificate = (config: RuntimeConfig) => config;
 	let certificateCount = 0;
 	const tlsListeners: ((tls: HttpTls) => void)[] = [];
 
@@ -68,15 +68,15 @@ export function createActiveConfig(
 	function* load(config: RuntimeConfig): Steps<LoadedConfig> {
 		return {
 			config,
-			definitions: yield* parseDefinitions(config, first.scriptChecks.file),
-			httpTls: httpTls(certified(config)),
+			definitions: yield* parseDefinitions(config, initial.scriptChecks.file),
+			httpTls: httpTls(addCertificate(config)),
 		};
 	}
 
-	let current = withoutPause(load(first));
-	warn(current, logger);
+	let current = withoutPause(load(initial));
+	logWarnings(current, logger);
 
-	const parts: PrepareReload[] = [];
+	const preparers: PrepareReload[] = [];
 	let allowReloads: () => void = () => {};
 	// Reloads run one at a time, so that an older configuration never replaces a newer one.
 	const reloads = new InOrder();
@@ -94,32 +94,32 @@ export function createActiveConfig(
 		if (readAgain === undefined) return;
 
 		const next = await inSlices(load(await readAgain()), nodeClock);
-		const certifiedBefore = certificateCount;
-		const changes = parts.map((prepare) => prepare(next));
+		const certificateCountBefore = certificateCount;
+		const changes = preparers.map((prepare) => prepare(next));
 		for (const change of changes) await change();
 
 		// A new certificate may have arrived in the meantime.
-		activate(certificateCount === certifiedBefore ? next : { ...next, httpTls: httpTls(certified(next.config)) });
+		activate(certificateCount === certificateCountBefore ? next : { ...next, httpTls: httpTls(addCertificate(next.config)) });
 		logger.setLevel(next.config.log.level, next.config.log.ofModules);
-		warn(next, logger);
+		logWarnings(next, logger);
 		logger.info("configuration reloaded");
 	}
 
 	return {
 		current: () => current,
-		onReload: (prepare) => void parts.push(prepare),
+		onReload: (prepare) => void preparers.push(prepare),
 		onHttpTls: (changed) => void tlsListeners.push(changed),
 		certify(withCertificate) {
-			certified = withCertificate;
+			addCertificate = withCertificate;
 			certificateCount++;
-			activate({ ...current, httpTls: httpTls(certified(current.config)) });
+			activate({ ...current, httpTls: httpTls(addCertificate(current.config)) });
 		},
 		allowReloads,
 		reload: () => reloads.run(reloadNow),
 	};
 }
 
-function warn({ config: { warnings, tls } }: LoadedConfig, logger: Logger): void {
-	const ofKeys = openKeyWarnings([tls.https, tls.internalRpc]);
-	for (const warning of [...warnings, ...ofKeys]) logger.warn(warning);
+function logWarnings({ config: { warnings, tls } }: LoadedConfig, logger: Logger): void {
+	const keyWarnings = openKeyWarnings([tls.https, tls.internalRpc]);
+	for (const warning of [...warnings, ...keyWarnings]) logger.warn(warning);
 }

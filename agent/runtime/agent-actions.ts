@@ -13,21 +13,21 @@ const pauseMs = 200;
  * Lets the leader find and notify the agents in the gossip pool. `onOwnActions` is called when there are actions for
  * this agent.
  */
-export function agentPool(parts: {
+export function agentPool(deps: {
 	readonly node: string;
 	/** Returns the gossip pool, or undefined while it is not open. */
 	readonly pool: () => LanPool | undefined;
 	readonly onOwnActions: () => void;
 }): AgentPool {
-	const { node, pool, onOwnActions } = parts;
+	const { node, pool, onOwnActions } = deps;
 	return {
 		find(wanted) {
-			const folded = wanted.toLowerCase();
-			if (folded === node.toLowerCase()) return { name: node, isAlive: true, isDisco: true };
+			const lowerCaseName = wanted.toLowerCase();
+			if (lowerCaseName === node.toLowerCase()) return { name: node, isAlive: true, isDisco: true };
 
 			const member = pool()
 				?.members()
-				.find(({ name }) => name.toLowerCase() === folded);
+				.find(({ name }) => name.toLowerCase() === lowerCaseName);
 			if (member === undefined) return undefined;
 			const { name, status, tags } = member;
 			return { name, isAlive: status === "alive", isDisco: tags["build"]?.endsWith(":disco") === true };
@@ -55,13 +55,13 @@ export interface ActionDependencies {
 export function createActionRunner(deps: ActionDependencies): () => void {
 	const { clock, logger } = deps;
 	let isBusy = false;
-	let isWanted = false;
+	let shouldRunAgain = false;
 
 	async function run(): Promise<void> {
 		isBusy = true;
-		isWanted = false;
+		shouldRunAgain = false;
 		try {
-			await fetchAndDo(deps);
+			await fetchAndPerform(deps);
 		} catch (error) {
 			const isDenied = errorCode(error) === "PERMISSION_DENIED";
 			const advice = isDenied ? "; the agent's token needs node:write for this node" : "";
@@ -70,17 +70,17 @@ export function createActionRunner(deps: ActionDependencies): () => void {
 
 		clock.after(pauseMs, () => {
 			isBusy = false;
-			if (isWanted) void run();
+			if (shouldRunAgain) void run();
 		});
 	}
 
 	return () => {
-		if (isBusy) isWanted = true;
+		if (isBusy) shouldRunAgain = true;
 		else void run();
 	};
 }
 
-async function fetchAndDo(deps: ActionDependencies): Promise<void> {
+async function fetchAndPerform(deps: ActionDependencies): Promise<void> {
 	const { local, tokens, logger } = deps;
 	const agents = deps.agents();
 	if (agents === undefined) return;
@@ -90,7 +90,7 @@ async function fetchAndDo(deps: ActionDependencies): Promise<void> {
 
 	await Promise.all(
 		actions.map(async (action) => {
-			const outcome = await outcomeOf(action, deps);
+			const outcome = await tryAction(action, deps);
 			const { kind, serviceId: service, enable } = action;
 			logger.info("performed an action requested by another agent", { kind, service, enable, ...outcome });
 			await agents.report(local.nodeName, { id: action.id, ...outcome }, options);
@@ -98,16 +98,16 @@ async function fetchAndDo(deps: ActionDependencies): Promise<void> {
 	);
 }
 
-async function outcomeOf(action: PendingAction, deps: ActionDependencies) {
+async function tryAction(action: PendingAction, deps: ActionDependencies) {
 	try {
-		await doAction(action, deps);
+		await performAction(action, deps);
 		return { code: "", message: "" };
 	} catch (error) {
 		return { code: errorCode(error) ?? "ACTION_FAILED", message: errorMessage(error) };
 	}
 }
 
-async function doAction(action: PendingAction, { local, tokens }: ActionDependencies): Promise<void> {
+async function performAction(action: PendingAction, { local, tokens }: ActionDependencies): Promise<void> {
 	const { kind, serviceId, serviceName, enable, reason } = action;
 	if (serviceId === "") {
 		if (kind === "deregister") throw new DiscoError("ACTION_UNKNOWN", "an agent cannot remove its own node");

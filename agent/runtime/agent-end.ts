@@ -1,9 +1,9 @@
 import type { AgentContext } from "./agent-context.ts";
-import { bounded, closeAll } from "./closers.ts";
+import { waitAtMost, closeAll } from "./closers.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 
 /** The ways to shut down a running agent. */
-export interface AgentEnd {
+export interface AgentShutdown {
 	/** Leaves the pool and stops the agent. */
 	leave(): Promise<void>;
 	/**
@@ -20,12 +20,12 @@ export interface AgentEnd {
 /** Limits the time for closing. Anything that is still open after that is closed when the process exits. */
 const closeMsMax = 10_000;
 /** The time allowed for sending the response to `/v1/agent/leave` before the agent closes its connections. */
-const responseMs = 50;
+const leaveResponseMs = 50;
 
-export function createAgentEnd(
+export function createAgentShutdown(
 	{ clock, logger, opened }: AgentContext,
 	{ server, pool }: Pick<OwnDatacenter, "server" | "pool">,
-): AgentEnd {
+): AgentShutdown {
 	let markLeft: () => void = () => {};
 	const left = new Promise<void>((resolve) => {
 		markLeft = resolve;
@@ -46,7 +46,7 @@ export function createAgentEnd(
 	}
 
 	function close(): Promise<void> {
-		closing ??= bounded(stop(), closeMsMax);
+		closing ??= waitAtMost(stop(), closeMsMax);
 		return closing;
 	}
 
@@ -62,7 +62,7 @@ export function createAgentEnd(
 		async leaveOverHttp() {
 			leavingPool ??= leavePool();
 			await leavingPool;
-			clock.after(responseMs, () => void leave());
+			clock.after(leaveResponseMs, () => void leave());
 		},
 		left,
 		close,

@@ -6,14 +6,14 @@ import { type UserEvent, type WriteOptions, withAclSwitch } from "../endpoints/i
 import type { AgentTokens } from "../local/index.ts";
 import { createForwardingEndpoints, type ForwardingEndpoints } from "../rpc/index.ts";
 import { guardEvents, orAnonymous } from "../security/authorization/index.ts";
-import { allowAll, observer, type PermissionsSource, type UseLog } from "../security/policy/index.ts";
+import { allowAll, createPermissionsObserver, type PermissionsSource, type UseLog } from "../security/policy/index.ts";
 import { observesUses } from "./access.ts";
-import { aliveServers, serversOf } from "./cluster/index.ts";
+import { aliveServers, serversInDatacenter } from "./cluster/index.ts";
 import { createClientPermissions, withRecoveryToken } from "./credentials/index.ts";
 import { encodeUserEvent, type LanPool } from "./pool/index.ts";
 
 /** The options for reading a token. Any server may reply, even while the datacenter has no leader. */
-const readToken = { datacenter: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
+const tokenReadOptions = { datacenter: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 
 /** A client agent's connection to the servers. */
 export interface ClientConnection {
@@ -28,7 +28,7 @@ export interface ClientConnection {
  * Returns the endpoints of a client agent, which forward requests to a server found through gossip. Without a server,
  * every request fails with `NO_LEADER`.
  */
-export function clientEndpoints(parts: {
+export function clientEndpoints(deps: {
 	readonly config: RuntimeConfig;
 	readonly tokens: AgentTokens;
 	/** Returns the gossip pool, or undefined while it is not open. */
@@ -42,7 +42,7 @@ export function clientEndpoints(parts: {
 	/** Records the permissions that tokens use at this agent without a matching rule, if `observesUses` is true. */
 	readonly uses: UseLog;
 }): ClientConnection {
-	const { config, pool, clock, random, network, logger } = parts;
+	const { config, pool, clock, random, network, logger } = deps;
 	const members = () => pool()?.members() ?? [];
 
 	const sendElsewhere = async (event: UserEvent, { datacenter, token }: WriteOptions) => {
@@ -50,20 +50,20 @@ export function clientEndpoints(parts: {
 		await endpoints.spreadEvent?.(datacenter, { name: event.name, payload, token });
 	};
 
-	const permissionsOf = (settings: AclConfig) => {
+	const createPermissions = (settings: AclConfig) => {
 		if (!settings.enabled) return undefined;
 
 		const source = createClientPermissions({
 			config: settings,
 			datacenter: config.datacenter,
-			readToken: async (token) => (await acl?.expandedToken(undefined, { ...readToken, token }))?.value,
+			readToken: async (token) => (await acl?.expandedToken(undefined, { ...tokenReadOptions, token }))?.value,
 			clock,
 			logger: logger.named("agent.acl"),
 		});
-		return withRecoveryToken(observed(source, settings, parts.uses), parts.tokens, config.nodeName);
+		return withRecoveryToken(withUseRecording(source, settings, deps.uses), deps.tokens, config.nodeName);
 	};
 
-	let permissions = permissionsOf(config.acl);
+	let permissions = createPermissions(config.acl);
 
 	const { acl, ...endpoints } = createForwardingEndpoints({
 		network,
@@ -74,20 +74,20 @@ export function clientEndpoints(parts: {
 		own: undefined,
 		leads: () => false,
 		leaderAddress: () => "",
-		servers: () => aliveServers(serversOf(members(), config.datacenter), config.nodeName),
+		servers: () => aliveServers(serversInDatacenter(members(), config.datacenter), config.nodeName),
 		memberCount: () => members().length,
 		event: guardEvents(
 			eventEndpoints({
 				clock,
 				random,
-				audience: parts.eventAudience,
-				send: parts.sendEvent,
+				audience: deps.eventAudience,
+				send: deps.sendEvent,
 				datacenter: config.datacenter,
 				sendElsewhere,
 			}),
 			{
 				datacenter: config.datacenter,
-				permissions: { permissionsOf: (secret) => permissions?.permissionsOf(secret) ?? anybody },
+				permissions: { permissionsOf: (secret) => permissions?.permissionsOf(secret) ?? unrestricted },
 			},
 		),
 		holdTimeoutMs: config.cluster.rpcHoldMs,
@@ -100,19 +100,19 @@ export function clientEndpoints(parts: {
 			return permissions;
 		},
 		replaceAccess(next) {
-			permissions = permissionsOf(next.acl);
+			permissions = createPermissions(next.acl);
 		},
 	};
 }
 
 /** The permissions of every request while ACLs are disabled. */
-const anybody = { accessorId: "", permissions: allowAll };
+const unrestricted = { accessorId: "", permissions: allowAll };
 
-function observed(source: PermissionsSource, acl: AclConfig, uses: UseLog): PermissionsSource {
+function withUseRecording(source: PermissionsSource, acl: AclConfig, uses: UseLog): PermissionsSource {
 	if (!observesUses(acl)) return source;
 
 	const { countsOnly = false } = acl;
-	const observe = observer(uses, countsOnly);
+	const observe = createPermissionsObserver(uses, countsOnly);
 	return {
 		permissionsOf(secret) {
 			const found = countsOnly ? orAnonymous(source, secret) : source.permissionsOf(secret);

@@ -22,7 +22,7 @@ export async function closeAll(opened: Closer[], logger: Logger): Promise<void> 
  * Resolves when `work` settles, or after `ms` at the latest. Errors are ignored, because they have already been logged
  * or the work is retried elsewhere.
  */
-export async function bounded(work: Promise<unknown>, ms: number): Promise<void> {
+export async function waitAtMost(work: Promise<unknown>, ms: number): Promise<void> {
 	let timer: NodeJS.Timeout | undefined;
 	const limit = new Promise<void>((resolve) => {
 		timer = setTimeout(resolve, ms);

@@ -1,10 +1,10 @@
 import { isMaintenanceCheck } from "../../lib/api/index.ts";
-import { jsonOf } from "../../lib/json/index.ts";
+import { fromPlainData } from "../../lib/json/index.ts";
 import type { ForeignRecords } from "../local/index.ts";
 import {
 	checkFields,
 	type RegistrationRules,
-	registrationOf,
+	buildServiceRegistration,
 	serviceFields,
 	standaloneCheck,
 } from "../registration/index.ts";
@@ -42,10 +42,10 @@ const storedServiceFields = [
  */
 export const consulRecords: ForeignRecords = {
 	service(file) {
-		const { Token: token, Service: given } = file as { readonly Token: string; readonly Service: Fields };
-		const fields = Object.fromEntries(storedServiceFields.map((name) => [name, given[name]]));
-		const registration = jsonOf(withoutEmpty({ ...fields, Name: given["Service"] }));
-		return { content: registrationOf(serviceFields(registration, ""), rules).service, token };
+		const { Token: token, Service: service } = file as { readonly Token: string; readonly Service: Fields };
+		const fields = Object.fromEntries(storedServiceFields.map((name) => [name, service[name]]));
+		const registration = fromPlainData(withoutEmpty({ ...fields, Name: service["Service"] }));
+		return { content: buildServiceRegistration(serviceFields(registration, ""), rules).service, token };
 	},
 
 	check(file) {
@@ -57,7 +57,7 @@ export const consulRecords: ForeignRecords = {
 		const isMaintenance = isMaintenanceCheck(String(CheckID));
 		const plan = isMaintenance
 			? maintenancePlan(Check)
-			: standaloneCheck(checkFields(jsonOf(withoutEmpty(fields)), ""), rules);
+			: standaloneCheck(checkFields(fromPlainData(withoutEmpty(fields)), ""), rules);
 
 		const content = { ...plan.content, serviceName: String(ServiceName), serviceTags: ServiceTags as string[] | null };
 		return { plan: { ...plan, content }, content, token };

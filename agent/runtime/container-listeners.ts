@@ -1,9 +1,9 @@
 /** Serves DNS and the HTTP API on Docker's gateway address if DISCO_FOR_CONTAINERS requests them. */
 import { getServers } from "node:dns";
-import { onceForEach } from "../../lib/collections/memoize.ts";
+import { memoizeByObject } from "../../lib/collections/memoize.ts";
 import type { Address, Clock } from "../../lib/env/index.ts";
 import { errorCode } from "../../lib/errors.ts";
-import { readBridged } from "../../lib/node/bridges.ts";
+import { createBridgeCheck } from "../../lib/node/bridges.ts";
 import { forContainersError, readForContainers } from "../../lib/node/for-containers.ts";
 import { type DnsConfig, parseRecursor } from "../config/index.ts";
 import { createDnsServer, type DnsServerDependencies } from "../dns/index.ts";
@@ -49,7 +49,7 @@ export async function openContainerDns(
 	const recursors = machineResolvers(gateway);
 	if (recursors.length + config.dns.recursors.length === 0)
 		throw forContainersError("/etc/resolv.conf has no other name server to forward to; add -recursor=ADDRESS");
-	const withRecursors = onceForEach((dns: DnsConfig) => (dns.recursors.length > 0 ? dns : { ...dns, recursors }));
+	const withRecursors = memoizeByObject((dns: DnsConfig) => (dns.recursors.length > 0 ? dns : { ...dns, recursors }));
 
 	const server = createDnsServer({
 		...deps,
@@ -81,12 +81,12 @@ function machineResolvers(gateway: string): readonly Address[] {
  * accepts packets for the gateway on every interface.
  */
 function containersOnly(clock: Clock): (client: string) => boolean {
-	let isBridged = readBridged();
+	let isBridged = createBridgeCheck();
 	let readMs = clock.monotonicMs();
 
 	return (client) => {
 		if (clock.monotonicMs() - readMs > routesAgeMsMax) {
-			isBridged = readBridged();
+			isBridged = createBridgeCheck();
 			readMs = clock.monotonicMs();
 		}
 		return isBridged(client);

@@ -26,15 +26,15 @@ function hideProc(): void {
 const open = (dir: string) => openDataDir(dir, "", async () => undefined, silentLogger);
 
 /** Returns the PID of a child that has exited, so that no running process has it. */
-const endedPid = () => spawnSync("true").pid;
+const exitedPid = () => spawnSync("true").pid;
 
 describe("the lock on a data directory", () => {
 	it.each([
 		["on this machine", { host: hostname() }, false, true],
 		["in another container", { host: "other" }, false, false],
 		["on a Mac whose name has changed", { host: "other" }, true, true],
-		["that has ended, on this machine", { host: hostname(), pid: endedPid() }, false, false],
-		["that has ended, on a Mac whose name has changed", { host: "other", pid: endedPid() }, true, false],
+		["that has ended, on this machine", { host: hostname(), pid: exitedPid() }, false, false],
+		["that has ended, on a Mac whose name has changed", { host: "other", pid: exitedPid() }, true, false],
 	])("held by a process %s", async (_, holder, isMac, refuses) => {
 		if (isMac) hideProc();
 		const dir = mkdtempSync(join(tmpdir(), "disco-lock-"));

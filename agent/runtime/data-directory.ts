@@ -24,8 +24,8 @@ export interface DataDirectory {
  */
 export async function openDataDir(
 	path: string,
-	givenNodeId: string,
-	lostId: () => Promise<string | undefined>,
+	configuredNodeId: string,
+	recoverId: () => Promise<string | undefined>,
 	logger: Logger,
 ): Promise<DataDirectory> {
 	try {
@@ -35,37 +35,37 @@ export async function openDataDir(
 		await writeFile(probe, "");
 		await unlink(probe);
 	} catch (error) {
-		throw unusable(path, error);
+		throw unusableDirError(path, error);
 	}
 
 	const lock = await lockDir(path).catch((error: unknown) => {
-		throw error instanceof DiscoError ? error : unusable(path, error);
+		throw error instanceof DiscoError ? error : unusableDirError(path, error);
 	});
 
 	try {
 		await requireDirs(path, logger);
-		return { path, nodeId: await keptNodeId(path, givenNodeId, lostId, logger), lock, release: lock.release };
+		return { path, nodeId: await loadNodeId(path, configuredNodeId, recoverId, logger), lock, release: lock.release };
 	} catch (error) {
 		lock.release();
-		throw error instanceof DiscoError ? error : unusable(path, error);
+		throw error instanceof DiscoError ? error : unusableDirError(path, error);
 	}
 }
 
 /** The directories with registrations, which can be recreated, and the directories that a server cannot do without. */
 const replaceableDirs = ["services", "checks", "checks/state"];
-const neededDirs = ["serf", "raft"];
+const requiredDirs = ["serf", "raft"];
 
 /**
  * Checks that the subdirectories are not files, because repairing the file system after a crash can turn a directory
  * into a file.
  */
 async function requireDirs(path: string, logger: Logger): Promise<void> {
-	for (const name of [...replaceableDirs, ...neededDirs]) {
+	for (const name of [...replaceableDirs, ...requiredDirs]) {
 		const dir = join(path, name);
 		const found = await stat(dir).catch(() => undefined);
 		if (found === undefined || found.isDirectory()) continue;
 
-		if (neededDirs.includes(name))
+		if (requiredDirs.includes(name))
 			throw new DiscoError(
 				"DATA_FOLDER_UNUSABLE",
 				`${dir} is a file, but it must be a directory; restore it, or move the file away`,
@@ -83,10 +83,10 @@ async function requireDirs(path: string, logger: Logger): Promise<void> {
  * Returns the node's ID and saves it in the file `node-id`. In order of preference, it is the configured ID, the stored
  * one, a recovered one, or a new one.
  */
-async function keptNodeId(
+async function loadNodeId(
 	path: string,
-	given: string,
-	lostId: () => Promise<string | undefined>,
+	configuredId: string,
+	recoverId: () => Promise<string | undefined>,
 	logger: Logger,
 ): Promise<string> {
 	const file = join(path, "node-id");
@@ -96,29 +96,29 @@ async function keptNodeId(
 	});
 
 	// After a power cut, a small file can be empty or full of zero bytes.
-	const kept = (text ?? "").replaceAll("\0", "").trim().toLowerCase();
-	if (kept !== "" && !/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(kept)) {
+	const storedId = (text ?? "").replaceAll("\0", "").trim().toLowerCase();
+	if (storedId !== "" && !/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(storedId)) {
 		throw new DiscoError(
 			"DATA_FOLDER_UNUSABLE",
 			`${file} does not contain a UUID; remove the file, and the agent will recover its ID from the Raft log or create a new one`,
 		);
 	}
 
-	if (given === "" && kept !== "") return kept;
-	const recoveredId = given === "" ? await lostId() : undefined;
-	const id = given !== "" ? given : (recoveredId ?? uuid(nodeRandom));
-	if (id === kept) return id;
+	if (configuredId === "" && storedId !== "") return storedId;
+	const recoveredId = configuredId === "" ? await recoverId() : undefined;
+	const id = configuredId !== "" ? configuredId : (recoveredId ?? uuid(nodeRandom));
+	if (id === storedId) return id;
 
 	if (recoveredId !== undefined)
 		logger.warn(`${file} was missing or empty; the node keeps the ID that is in its Raft log`, { id });
-	else if (text !== undefined && kept === "" && given === "")
+	else if (text !== undefined && storedId === "" && configuredId === "")
 		logger.warn(`${file} was empty; the node now has a new ID`, { id });
 
 	await writeFileAtomic(file, id, { mode: 0o600 });
 	return id;
 }
 
-function unusable(path: string, error: unknown): DiscoError {
+function unusableDirError(path: string, error: unknown): DiscoError {
 	return new DiscoError(
 		"DATA_FOLDER_UNUSABLE",
 		`data directory ${path} cannot be used: ${errorMessage(error)}; use one that this user can write to (-data-dir)`,

@@ -5,14 +5,14 @@ import type { RuntimeConfig } from "../config/index.ts";
 import type { Coordinate } from "../endpoints/index.ts";
 import type { Coordinate as GossipCoordinate } from "../gossip/index.ts";
 import { createDatacenterEndpoints, type DatacenterEndpoints, type WanServer } from "../rpc/index.ts";
-import { allServersOf } from "./cluster/index.ts";
+import { serversInAllDatacenters } from "./cluster/index.ts";
 import type { LanPool } from "./pool/index.ts";
 
 /**
  * Opens the connections to other datacenters, whose servers are found in the WAN pool. Without that pool, this server
  * knows only its own datacenter.
  */
-export function openDatacenters(parts: {
+export function openDatacenters(deps: {
 	readonly config: RuntimeConfig;
 	/** Returns the gossip pool, or undefined while it is not open. */
 	readonly pool: () => LanPool | undefined;
@@ -23,7 +23,7 @@ export function openDatacenters(parts: {
 	readonly tokenElsewhere: (token: string) => string;
 	readonly logger: Logger;
 }): DatacenterEndpoints {
-	const { config, pool } = parts;
+	const { config, pool } = deps;
 	const { nodeName, datacenter } = config;
 
 	/**
@@ -34,7 +34,7 @@ export function openDatacenters(parts: {
 		const wan = pool()?.wan;
 		if (wan === undefined) return [self()];
 
-		return allServersOf(wan.members())
+		return serversInAllDatacenters(wan.members())
 			.filter(({ status }) => status !== "left")
 			.map((server) => ({
 				node: server.name.endsWith(`.${server.datacenter}`)
@@ -43,7 +43,7 @@ export function openDatacenters(parts: {
 				datacenter: server.datacenter,
 				address: server.address,
 				isAlive: server.status === "alive",
-				coordinate: coordinateOf(wan.coordinateOf(server.name)),
+				coordinate: fromGossipCoordinate(wan.coordinateOf(server.name)),
 			}));
 	}
 
@@ -58,11 +58,11 @@ export function openDatacenters(parts: {
 	}
 
 	return createDatacenterEndpoints({
-		...parts,
-		logger: parts.logger.named("agent.server.rpc"),
+		...deps,
+		logger: deps.logger.named("agent.server.rpc"),
 		datacenter,
 		servers,
-		coordinate: () => coordinateOf(pool()?.wan?.coordinateOf(`${nodeName}.${datacenter}`)),
+		coordinate: () => fromGossipCoordinate(pool()?.wan?.coordinateOf(`${nodeName}.${datacenter}`)),
 	});
 }
 
@@ -74,7 +74,7 @@ const origin: Coordinate = Object.freeze({
 	height: 1e-5,
 });
 
-function coordinateOf(coordinate: GossipCoordinate | undefined): Coordinate | undefined {
+function fromGossipCoordinate(coordinate: GossipCoordinate | undefined): Coordinate | undefined {
 	if (coordinate === undefined) return undefined;
 	const { Vec, Error: error, Adjustment: adjustment, Height: height } = coordinate;
 	return { vec: [...Vec], error, adjustment, height };

@@ -2,13 +2,13 @@ import { slicePauses } from "../../lib/async/in-slices.ts";
 import { type Steps, withoutPause } from "../../lib/async/steps.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { checkFieldsOf, type RuntimeConfig, serviceFieldsOf } from "../config/index.ts";
+import { toCheckFields, type RuntimeConfig, toServiceFields } from "../config/index.ts";
 import type { Batch, RunningLocalAgent } from "../local/index.ts";
 import {
 	type CheckPlan,
 	type RegistrationRules,
-	refuseScripts,
-	registrationOf,
+	assertScriptsAllowed,
+	buildServiceRegistration,
 	type ServiceRegistration,
 	standaloneCheck,
 } from "../registration/index.ts";
@@ -30,14 +30,14 @@ export function* parseDefinitions(config: RuntimeConfig, scriptChecks: boolean):
 
 	const services: ServiceRegistration[] = [];
 	for (const definition of config.services) {
-		services.push(named(definition, "service", () => registrationOf(serviceFieldsOf(definition), rules)));
+		services.push(withNamedErrors(definition, "service", () => buildServiceRegistration(toServiceFields(definition), rules)));
 		yield;
 	}
 
 	const checks: Definitions["checks"][number][] = [];
 	for (const definition of config.checks) {
-		const plan = named(definition, "check", () => standaloneCheck(checkFieldsOf(definition), rules));
-		named(definition, "check", () => refuseScripts(plan, rules));
+		const plan = withNamedErrors(definition, "check", () => standaloneCheck(toCheckFields(definition), rules));
+		withNamedErrors(definition, "check", () => assertScriptsAllowed(plan, rules));
 		checks.push({ plan, token: definition.token ?? "" });
 		yield;
 	}
@@ -67,8 +67,8 @@ export async function applyDefinitions(
 	definitions: Definitions,
 	reload?: { readonly dropApi: boolean },
 ): Promise<void> {
-	const written = await local.inBatch((batch) => register(batch, definitions, reload));
-	if (reload !== undefined) await written();
+	const waitForCatalog = await local.inBatch((batch) => register(batch, definitions, reload));
+	if (reload !== undefined) await waitForCatalog();
 }
 
 async function register(
@@ -89,29 +89,29 @@ async function register(
 
 	for (const { service, checks, token } of definitions.services) {
 		const options = { token, replaceExistingChecks: true, source: "file" } as const;
-		await local.registerService(service, checks, options).catch(nameDefinition("service", service.service));
+		await local.registerService(service, checks, options).catch(rethrowWithName("service", service.service));
 		await pause();
 	}
 
 	for (const { plan, token } of definitions.checks) {
-		await local.registerCheck(plan, { token, source: "file" }).catch(nameDefinition("check", plan.content.name));
+		await local.registerCheck(plan, { token, source: "file" }).catch(rethrowWithName("check", plan.content.name));
 		await pause();
 	}
 }
 
-const nameDefinition = (what: string, name: string) => (error: unknown) => {
-	throw withName(error, what, name);
+const rethrowWithName = (kind: string, name: string) => (error: unknown) => {
+	throw addDefinitionName(error, kind, name);
 };
 
-function named<Value>({ name, id }: { name?: string; id?: string }, what: string, make: () => Value): Value {
+function withNamedErrors<Value>({ name, id }: { name?: string; id?: string }, kind: string, make: () => Value): Value {
 	try {
 		return make();
 	} catch (error) {
-		throw withName(error, what, name ?? id ?? "");
+		throw addDefinitionName(error, kind, name ?? id ?? "");
 	}
 }
 
-function withName(error: unknown, what: string, name: string): unknown {
+function addDefinitionName(error: unknown, kind: string, name: string): unknown {
 	if (!(error instanceof DiscoError)) return error;
-	return new DiscoError(error.code, `${what} "${name}" in the configuration: ${error.message}`, { cause: error });
+	return new DiscoError(error.code, `${kind} "${name}" in the configuration: ${error.message}`, { cause: error });
 }

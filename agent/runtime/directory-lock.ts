@@ -42,7 +42,7 @@ export interface DirectoryLock {
  */
 export async function lockDir(path: string): Promise<DirectoryLock> {
 	const file = join(path, "lock");
-	let descriptor = await systemLock(path, file);
+	let descriptor = await acquireSystemLock(path, file);
 	const unlock = () => {
 		if (descriptor !== undefined) closeSync(descriptor);
 		descriptor = undefined;
@@ -50,7 +50,7 @@ export async function lockDir(path: string): Promise<DirectoryLock> {
 
 	let text: string;
 	try {
-		text = await takeFile(path, file);
+		text = await createLockFile(path, file);
 	} catch (error) {
 		unlock();
 		throw error;
@@ -60,18 +60,18 @@ export async function lockDir(path: string): Promise<DirectoryLock> {
 		async isHeld() {
 			const found = await readFile(file, "utf8").catch(() => undefined);
 			if (found === text) return true;
-			if (found !== undefined) throw inUse(path, parseHolder(found));
+			if (found !== undefined) throw dirInUseError(path, parseHolder(found));
 			return false;
 		},
 		async renew() {
 			// The operating system would reject a second lock on the same directory, even from the process that holds the
 			// first one.
-			if (descriptor === undefined || !isDir(descriptor, path)) {
-				const next = await systemLock(path, file);
+			if (descriptor === undefined || !isSameDir(descriptor, path)) {
+				const next = await acquireSystemLock(path, file);
 				unlock();
 				descriptor = next;
 			}
-			text = await takeFile(path, file);
+			text = await createLockFile(path, file);
 		},
 		release() {
 			releaseLock(file, text);
@@ -81,7 +81,7 @@ export async function lockDir(path: string): Promise<DirectoryLock> {
 }
 
 /** Returns whether an open descriptor still refers to the directory at this path. */
-function isDir(descriptor: number, path: string): boolean {
+function isSameDir(descriptor: number, path: string): boolean {
 	const open = fstatSync(descriptor);
 	const now = statSync(path);
 	return open.ino === now.ino && open.dev === now.dev;
@@ -91,13 +91,13 @@ function isDir(descriptor: number, path: string): boolean {
  * Locks the directory with flock. Returns the descriptor that holds the lock, or undefined if the system does not
  * support such locks.
  */
-async function systemLock(path: string, file: string): Promise<number | undefined> {
+async function acquireSystemLock(path: string, file: string): Promise<number | undefined> {
 	const lock = await tryFlock(path);
 	if (lock !== "taken") return lock;
-	throw inUse(path, parseHolder(await readFile(file, "utf8").catch(() => "")));
+	throw dirInUseError(path, parseHolder(await readFile(file, "utf8").catch(() => "")));
 }
 
-function inUse(path: string, holder: LockHolder | undefined): DiscoError {
+function dirInUseError(path: string, holder: LockHolder | undefined): DiscoError {
 	const where = holder === undefined || holder.host === hostname() ? "" : ` on ${holder.host}`;
 	const who = holder === undefined ? "another agent" : `the agent with process ID ${holder.pid}${where}`;
 	return new DiscoError(
@@ -107,7 +107,7 @@ function inUse(path: string, holder: LockHolder | undefined): DiscoError {
 }
 
 /** Creates the file `lock`, replacing a stale one, and returns its content. */
-async function takeFile(path: string, file: string): Promise<string> {
+async function createLockFile(path: string, file: string): Promise<string> {
 	const mine: LockHolder = { pid: process.pid, started: processStat(process.pid).started, host: hostname() };
 	const text = JSON.stringify(mine);
 
@@ -122,7 +122,7 @@ async function takeFile(path: string, file: string): Promise<string> {
 		}
 
 		const holder = parseHolder(await readFile(file, "utf8").catch(() => ""));
-		if (holder !== undefined && isRunning(holder)) throw inUse(path, holder);
+		if (holder !== undefined && isRunning(holder)) throw dirInUseError(path, holder);
 		// Rename the file instead of removing it: if two agents find the stale lock, only one of them can rename it.
 		const stale = `${file}.${process.pid}.stale`;
 		await rename(file, stale).catch(() => undefined);

@@ -9,9 +9,9 @@ import type { Endpoints, ReadOptions, ServiceContent } from "../endpoints/index.
 import { serfHealth } from "./node-entry.ts";
 
 const intervalMs = 5_000;
-const probesAtOnce = 64;
-const write = { datacenter: "", token: "" };
-const read: ReadOptions = { ...write, consistency: "stale", minIndex: 0, maxWaitMs: 0 };
+const concurrentProbesMax = 64;
+const writeOptions = { datacenter: "", token: "" };
+const readOptions: ReadOptions = { ...writeOptions, consistency: "stale", minIndex: 0, maxWaitMs: 0 };
 
 const plan: ProbePlan = {
 	content: { checkId: "", status: "" },
@@ -39,9 +39,9 @@ interface Dependencies {
  * do not depend on any one machine. Returns a function that stops them.
  */
 export function checkExternalServices({ endpoints, leads, clock, logger }: Dependencies): () => void {
-	const stopped = new AbortController();
-	const { signal } = stopped;
-	setMaxListeners(2 * probesAtOnce, signal);
+	const controller = new AbortController();
+	const { signal } = controller;
+	setMaxListeners(2 * concurrentProbesMax, signal);
 
 	void (async () => {
 		for (
@@ -56,16 +56,16 @@ export function checkExternalServices({ endpoints, leads, clock, logger }: Depen
 		}
 	})();
 
-	return () => stopped.abort();
+	return () => controller.abort();
 }
 
 async function checkAll({ catalog, health }: Endpoints, signal: AbortSignal): Promise<void> {
-	const { value: found } = await catalog.node(externalNode, read);
+	const { value: found } = await catalog.node(externalNode, readOptions);
 	if (found === undefined) return;
 
 	const { node, id, address, datacenter, taggedAddresses, meta } = found.node;
-	const place = { node, id, address, datacenter, taggedAddresses, meta, skipNodeUpdate: true };
-	const known = new Map((await health.node(externalNode, read)).value.map(({ checkId, status }) => [checkId, status]));
+	const nodeFields = { node, id, address, datacenter, taggedAddresses, meta, skipNodeUpdate: true };
+	const knownStatuses = new Map((await health.node(externalNode, readOptions)).value.map(({ checkId, status }) => [checkId, status]));
 
 	const check = async (service: ServiceContent) => {
 		const checkId = `service:${service.id}`;
@@ -73,17 +73,17 @@ async function checkAll({ catalog, health }: Endpoints, signal: AbortSignal): Pr
 
 		let outcome = await probe();
 		// Probe again before failing, because one lost connection must not take a site down.
-		if (outcome.status !== "passing" && known.get(checkId) === "passing") outcome = await probe();
-		if (outcome.status === known.get(checkId) || signal.aborted) return;
+		if (outcome.status !== "passing" && knownStatuses.get(checkId) === "passing") outcome = await probe();
+		if (outcome.status === knownStatuses.get(checkId) || signal.aborted) return;
 
 		const names = { checkId, name: "Accepts connections", serviceId: service.id, serviceName: service.service };
-		await catalog.register({ ...place, checks: [{ ...serfHealth, ...names, type: "tcp", ...outcome }] }, write);
+		await catalog.register({ ...nodeFields, checks: [{ ...serfHealth, ...names, type: "tcp", ...outcome }] }, writeOptions);
 	};
 
 	// An imported route that only redirects or rejects requests has no port.
-	const waiting = [...found.services.values()].filter(({ port }) => port > 0).values();
-	const work = async () => {
-		for (const service of waiting) await check(service);
+	const queue = [...found.services.values()].filter(({ port }) => port > 0).values();
+	const worker = async () => {
+		for (const service of queue) await check(service);
 	};
-	await Promise.all(Array.from({ length: probesAtOnce }, work));
+	await Promise.all(Array.from({ length: concurrentProbesMax }, worker));
 }

@@ -6,21 +6,21 @@ import { FakeClock } from "../../lib/env/testing/index.ts";
 import { createLogger } from "../../lib/log/index.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
 import { lockDir } from "./directory-lock.ts";
-import { guardDir } from "./guard-directory.ts";
+import { guardDataDir } from "./guard-directory.ts";
 
 const ends: (() => void)[] = [];
 afterEach(() => {
 	for (const end of ends.splice(0)) end();
 });
 
-async function world(registrationCount = 0) {
+async function setUp(registrationCount = 0) {
 	const dir = mkdtempSync(join(tmpdir(), "disco-guard-"));
 	const lock = await lockDir(dir);
 	for (const name of ["node-id", "raft-id"]) writeFileSync(join(dir, name), `${name}\n`);
 	const lines: string[] = [];
 	const calls: string[] = [];
 	const clock = new FakeClock();
-	const guard = guardDir({
+	const guard = guardDataDir({
 		dir,
 		lock,
 		disk: nodeDisk,
@@ -37,7 +37,7 @@ async function world(registrationCount = 0) {
 }
 
 it("rewrites the files of a deleted directory, and locks it again", async () => {
-	const { dir, lines, look } = await world();
+	const { dir, lines, look } = await setUp();
 	expect(lines).toEqual([]);
 	rmSync(dir, { recursive: true });
 	await look();
@@ -49,13 +49,13 @@ it("rewrites the files of a deleted directory, and locks it again", async () => 
 });
 
 it("writes the files of registrations again if they are missing for longer than a registration takes", async () => {
-	const { calls, look } = await world(2);
+	const { calls, look } = await setUp(2);
 	await look();
 	expect(calls).toEqual(["save"]);
 });
 
 it("stops the agent if another one has taken over the directory, and writes nothing", async () => {
-	const { dir, lines, calls, look } = await world();
+	const { dir, lines, calls, look } = await setUp();
 	rmSync(join(dir, "node-id"));
 	writeFileSync(join(dir, "lock"), JSON.stringify({ pid: 7, started: "1", host: "other" }));
 	await look();
@@ -65,7 +65,7 @@ it("stops the agent if another one has taken over the directory, and writes noth
 });
 
 it("stays the owner of the directory if only the files in it are deleted", async () => {
-	const { dir, calls, look } = await world();
+	const { dir, calls, look } = await setUp();
 	const members = join(dir, "serf", "local.snapshot");
 	mkdirSync(join(dir, "serf"));
 	writeFileSync(members, "alive: a 10.0.0.1:8301\n");

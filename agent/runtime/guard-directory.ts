@@ -6,10 +6,10 @@ import type { Logger } from "../../lib/log/index.ts";
 import type { DirectoryLock } from "./directory-lock.ts";
 
 /** The pause between two checks of the directory. */
-const lookMs = 5_000;
+const checkIntervalMs = 5_000;
 
 /** Small files that the agent writes and never deletes. Their content is kept in memory. */
-const keptFiles = [
+const cachedFiles = [
 	"node-id",
 	"raft-id",
 	"acl-tokens.json",
@@ -28,7 +28,7 @@ const keptFiles = [
  */
 const watchedPaths = [".", "cluster", "serf", "serf/local.snapshot", "raft", "services", "checks"];
 /** While none of these paths changes, only one in this many checks reads the files. */
-const looksPerReading = 12;
+const checksPerFullRead = 12;
 
 /** Returns whether a file name is that of a stored service or check (see `agent/local/local-store.ts`). */
 const isRegistration = (name: string) => /^[0-9a-f]{64}$/.test(name);
@@ -56,7 +56,7 @@ export interface GuardDependencies {
  * from memory. The agent would not notice such a loss otherwise, because the operating system keeps deleted files until
  * they are closed, and everything would be lost at the next start.
  */
-export function guardDir(deps: GuardDependencies): { readonly check: () => Promise<void>; readonly stop: () => void } {
+export function guardDataDir(deps: GuardDependencies): { readonly check: () => Promise<void>; readonly stop: () => void } {
 	const { dir, lock, disk, clock, logger } = deps;
 	const contents = new Map<string, Uint8Array>();
 	let device: number | undefined;
@@ -87,17 +87,17 @@ export function guardDir(deps: GuardDependencies): { readonly check: () => Promi
 		lastError = text;
 	}
 
-	async function restoreKept(): Promise<string[]> {
+	async function restoreCachedFiles(): Promise<string[]> {
 		const restored: string[] = [];
 
-		for (const name of keptFiles) {
+		for (const name of cachedFiles) {
 			const path = join(dir, name);
 			const content = await disk.read(path);
-			const known = contents.get(name);
+			const cached = contents.get(name);
 			if (content !== undefined) contents.set(name, content);
-			else if (known !== undefined) {
+			else if (cached !== undefined) {
 				await disk.makeDir(dirname(path));
-				await disk.writeAtomic(path, known, 0o600);
+				await disk.writeAtomic(path, cached, 0o600);
 				restored.push(name);
 			}
 		}
@@ -121,7 +121,7 @@ export function guardDir(deps: GuardDependencies): { readonly check: () => Promi
 		return ["services", "checks"];
 	}
 
-	async function look(): Promise<void> {
+	async function check(): Promise<void> {
 		try {
 			if (!(await isMounted())) return;
 
@@ -130,8 +130,8 @@ export function guardDir(deps: GuardDependencies): { readonly check: () => Promi
 				await lock.renew();
 			}
 
-			const inLog = (await deps.restoreLog()).map((name) => `raft/${name}`);
-			const restored = [...(await restoreKept()), ...inLog, ...(await restoreRegistrations())];
+			const logFiles = (await deps.restoreLog()).map((name) => `raft/${name}`);
+			const restored = [...(await restoreCachedFiles()), ...logFiles, ...(await restoreRegistrations())];
 			if (restored.length > 0)
 				logger.error(
 					"files in the data directory were deleted while this agent was running, and it has restored them from memory. To start with an empty data directory, stop the agent before you delete the files",
@@ -151,7 +151,7 @@ export function guardDir(deps: GuardDependencies): { readonly check: () => Promi
 	 * Reads the files twice after each change, because timestamps are coarse and a loss of registrations must be
 	 * confirmed by a second check.
 	 */
-	async function lookIfChanged(): Promise<void> {
+	async function checkIfChanged(): Promise<void> {
 		const results = await Promise.allSettled([
 			lock.isHeld(),
 			...watchedPaths.map(async (path) => (await stat(join(dir, path))).ctimeMs),
@@ -159,12 +159,12 @@ export function guardDir(deps: GuardDependencies): { readonly check: () => Promi
 		const version = results.map((result) => (result.status === "fulfilled" ? result.value : "failed")).join();
 		seen = { version, repeats: version === seen.version ? seen.repeats + 1 : 0 };
 
-		if (seen.repeats === 1 || seen.repeats % looksPerReading === 0 || wasMissing || lastError !== "") await look();
+		if (seen.repeats === 1 || seen.repeats % checksPerFullRead === 0 || wasMissing || lastError !== "") await check();
 	}
 
-	function again(): void {
-		void lookIfChanged().finally(() => {
-			if (!isStopped) timer = afterAbout(lookMs, clock, again);
+	function checkAndReschedule(): void {
+		void checkIfChanged().finally(() => {
+			if (!isStopped) timer = afterAbout(checkIntervalMs, clock, checkAndReschedule);
 		});
 	}
 
@@ -173,6 +173,6 @@ export function guardDir(deps: GuardDependencies): { readonly check: () => Promi
 		timer?.cancel();
 	}
 
-	timer = clock.after(0, again);
-	return { check: look, stop };
+	timer = clock.after(0, checkAndReschedule);
+	return { check, stop };
 }

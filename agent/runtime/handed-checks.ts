@@ -5,7 +5,7 @@ import { unconfirmedPrefix } from "../../lib/catalog/container-instances.ts";
 import type { Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
-import { edgeStartOf, handedChecksFile as fileName } from "../../lib/process/edge-start.ts";
+import { readEdgeStart, handedChecksFile as fileName } from "../../lib/process/edge-start.ts";
 import type { LocalCheck, LocalStore, RunningLocalAgent } from "../local/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 
@@ -20,8 +20,8 @@ const ageMsMax = 60_000;
 const saveDelayMs = 100;
 
 /** In disco-edge, saves the statuses whenever they change. Returns a function that saves them one last time. */
-export function handChecksOver({ config, clock, logger }: AgentContext, local: RunningLocalAgent): () => Promise<void> {
-	if (edgeStartOf(process.env) === undefined) return async () => {};
+export function startCheckHandover({ config, clock, logger }: AgentContext, local: RunningLocalAgent): () => Promise<void> {
+	if (readEdgeStart(process.env) === undefined) return async () => {};
 	const writes = new InOrder();
 	let saved: string | undefined;
 	let timer: Timer | undefined;
@@ -34,11 +34,11 @@ export function handChecksOver({ config, clock, logger }: AgentContext, local: R
 		await nodeDisk.writeAtomic(join(config.dataDir, fileName), Buffer.from(text), 0o600);
 		saved = JSON.stringify(statuses);
 	};
-	const failed = (error: unknown) => logger.warn(`failed to write ${fileName}`, { error: errorMessage(error) });
+	const logFailure = (error: unknown) => logger.warn(`failed to write ${fileName}`, { error: errorMessage(error) });
 	const saveSoon = () => {
 		timer ??= clock.after(saveDelayMs, () => {
 			timer = undefined;
-			writes.run(() => save(true)).catch(failed);
+			writes.run(() => save(true)).catch(logFailure);
 		});
 	};
 
@@ -55,22 +55,22 @@ export function handChecksOver({ config, clock, logger }: AgentContext, local: R
  * Returns a store whose probed checks start with the statuses that the previous agent saved, and whether all of that
  * agent's containers were confirmed.
  */
-export async function withHandedChecks(
+export async function withInheritedStatuses(
 	context: AgentContext,
 	store: LocalStore,
 ): Promise<{ readonly store: LocalStore; readonly isConfirmed: boolean }> {
-	const statuses = await handedStatuses(context).catch((error: unknown) => {
+	const statuses = await readSavedStatuses(context).catch((error: unknown) => {
 		context.logger.warn(`ignoring ${fileName}`, { error: errorMessage(error) });
 		return undefined;
 	});
 	if (statuses === undefined) return { store, isConfirmed: false };
 
-	const continued = (check: LocalCheck): LocalCheck => {
+	const withSavedStatus = (check: LocalCheck): LocalCheck => {
 		const status = statuses.get(check.current.checkId);
 		if (status === undefined || check.registered.kind === "ttl") return check;
 		return { ...check, current: Object.freeze({ ...check.current, status }) };
 	};
-	const load = () => store.load().then((stored) => ({ ...stored, checks: stored.checks.map(continued) }));
+	const load = () => store.load().then((stored) => ({ ...stored, checks: stored.checks.map(withSavedStatus) }));
 
 	return {
 		store: { ...store, load },
@@ -78,8 +78,8 @@ export async function withHandedChecks(
 	};
 }
 
-async function handedStatuses({ config, clock }: AgentContext): Promise<Statuses | undefined> {
-	const start = edgeStartOf(process.env);
+async function readSavedStatuses({ config, clock }: AgentContext): Promise<Statuses | undefined> {
+	const start = readEdgeStart(process.env);
 	if (start === undefined) return undefined;
 
 	const path = join(config.dataDir, fileName);

@@ -22,7 +22,7 @@ export interface AgentHandlers {
  * Starts the handlers. If the HTTP API is disabled, nothing starts, and a warning is logged if any watches are
  * configured.
  */
-export function startHandlers(parts: {
+export function startHandlers(deps: {
 	readonly config: RuntimeConfig;
 	readonly tokens: AgentTokens;
 	/** Calls `listener` with each user event for this agent, until the returned function is called. */
@@ -32,7 +32,7 @@ export function startHandlers(parts: {
 	readonly random: Random;
 	readonly logger: Logger;
 }): AgentHandlers {
-	const { config, tokens, http, clock, random, logger } = parts;
+	const { config, tokens, http, clock, random, logger } = deps;
 
 	// Prefer an address without TLS, because these requests do not leave the machine.
 	const listening = http.find(({ secure }) => secure !== true) ?? http.find((each) => "port" in each);
@@ -45,15 +45,15 @@ export function startHandlers(parts: {
 		};
 	}
 
-	const own = { address: ownAddress(listening), ...(listening.secure === true ? { tls: ownTls(config) } : {}) };
+	const ownApi = { address: ownAddress(listening), ...(listening.secure === true ? { tls: ownTls(config) } : {}) };
 	const env = process.env;
-	const watches = createWatches({ ...own, env, clock, random, logger });
-	const remote = config.remoteExec
+	const watches = createWatches({ ...ownApi, env, clock, random, logger });
+	const remoteExec = config.remoteExec
 		? createRemoteExec({
-				...own,
+				...ownApi,
 				node: config.nodeName,
 				token: tokens.forAgent,
-				onEvent: parts.onUserEvent,
+				onEvent: deps.onUserEvent,
 				env,
 				logger,
 			})
@@ -62,7 +62,7 @@ export function startHandlers(parts: {
 	return {
 		replace: (list) => watches.replace(list),
 		async close() {
-			await Promise.all([watches.close(), remote?.close()]);
+			await Promise.all([watches.close(), remoteExec?.close()]);
 		},
 	};
 }
@@ -91,7 +91,7 @@ function ownAddress(listening: HttpListenAddress): string {
  */
 function ownTls({ tls: { https } }: RuntimeConfig) {
 	const { caFile, caFolder, certFile, keyFile } = https;
-	const serverName = certFile === "" ? undefined : firstName(certFile);
+	const serverName = certFile === "" ? undefined : firstDnsName(certFile);
 	return {
 		...(caFile === "" && caFolder === "" && certFile !== "" ? { caFile: certFile } : {}),
 		...(caFile === "" ? {} : { caFile }),
@@ -105,7 +105,7 @@ function ownTls({ tls: { https } }: RuntimeConfig) {
  * Returns the first DNS name of a certificate, from a text such as
  * `DNS:server.dc1.consul, DNS:localhost, IP Address:127.0.0.1`.
  */
-function firstName(certFile: string): string | undefined {
+function firstDnsName(certFile: string): string | undefined {
 	const { subjectAltName = "" } = new X509Certificate(readFileSync(certFile));
 	return /DNS:([^,\s]+)/.exec(subjectAltName)?.[1]?.replace(/^\*/, "any");
 }

@@ -12,14 +12,14 @@ import type { StateEngine } from "./state-engine.ts";
  */
 export function applyHistoryRules(
 	config: RuntimeConfig,
-	parts: {
+	deps: {
 		readonly engine: StateEngine;
 		readonly kv: Endpoints["kv"];
 		readonly clock: Clock;
 		readonly logger: Logger;
 	},
 ): () => Promise<void> {
-	const { engine, kv, clock, logger } = parts;
+	const { engine, kv, clock, logger } = deps;
 	const { store, leadership } = engine;
 
 	async function apply(): Promise<void> {

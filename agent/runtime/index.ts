@@ -1,7 +1,7 @@
-export { type SnapshotContent, savedServers, snapshotContent, summarizeSnapshot } from "../snapshot/index.ts";
+export { type SnapshotContent, savedServers, readSnapshotContent, summarizeSnapshot } from "../snapshot/index.ts";
 export { banner } from "./banner.ts";
 export { checkDefinitions } from "./definitions.ts";
 export { type RecoveredServer, reachableServers, recoverServer } from "./recover-server.ts";
 export { restoreCluster } from "./restore-cluster.ts";
-export { catchSignals, untilEnded } from "./signals.ts";
+export { catchSignals, runUntilStopped } from "./signals.ts";
 export { type AgentDependencies, type RunningAgent, startAgent } from "./start-agent.ts";

@@ -7,7 +7,7 @@ import type { HttpConfig, HttpListenAddress, HttpTls } from "../http/index.ts";
  * Consul.
  */
 function listenAddresses({ http, https, socketPermissions }: RuntimeConfig): readonly HttpListenAddress[] {
-	const of = ({ addresses, port }: ListenConfig) =>
+	const expand = ({ addresses, port }: ListenConfig) =>
 		(port < 0 ? [] : addresses).map(
 			(address): HttpListenAddress =>
 				address.startsWith("unix://")
@@ -15,7 +15,7 @@ function listenAddresses({ http, https, socketPermissions }: RuntimeConfig): rea
 					: { host: address, port },
 		);
 
-	return [...of(http), ...of(https).map((address) => ({ ...address, secure: true as const }))];
+	return [...expand(http), ...expand(https).map((address) => ({ ...address, secure: true as const }))];
 }
 
 /** Returns all addresses of the DNS interface, or none if its port is disabled. */

@@ -1,6 +1,6 @@
 import type { RuntimeConfig } from "../config/index.ts";
 import type { AclEndpoints, Endpoints } from "../endpoints/index.ts";
-import { askKeyrings } from "../rpc/index.ts";
+import { createKeyringEndpoint } from "../rpc/index.ts";
 import type { AclSettings } from "../security/authorization/index.ts";
 import { aclSettings } from "./acl-settings.ts";
 import { agentPool } from "./agent-actions.ts";
@@ -20,7 +20,7 @@ export interface LocalEndpoints {
 }
 
 export function openLocalEndpoints(deps: ServerDependencies, core: ServerCore, common: CommonClock): LocalEndpoints {
-	let settings = aclSettingsOf(deps, core, deps.config);
+	let settings = buildAclSettings(deps, core, deps.config);
 	let openAcl: (given: AclSettings) => AclEndpoints;
 	let own = createEndpoints(deps, core, common, {
 		...(settings === undefined ? {} : { acl: settings }),
@@ -32,7 +32,7 @@ export function openLocalEndpoints(deps: ServerDependencies, core: ServerCore, c
 	return {
 		current: () => own,
 		reconfigure(config) {
-			const next = aclSettingsOf(deps, core, config);
+			const next = buildAclSettings(deps, core, config);
 			if (next === undefined) return false;
 
 			const isNew = own.acl === undefined;
@@ -44,7 +44,7 @@ export function openLocalEndpoints(deps: ServerDependencies, core: ServerCore, c
 	};
 }
 
-function aclSettingsOf(
+function buildAclSettings(
 	deps: ServerDependencies,
 	{ datacenters }: ServerCore,
 	config: RuntimeConfig,
@@ -87,7 +87,7 @@ function createEndpoints(
 		domain: config.dns.domain,
 		datacenters,
 		...acl,
-		enrollment: () => secureSettings(deps, core, () => own),
+		enrollment: () => buildEnrollmentSettings(deps, core, () => own),
 		sessionTtlMinMs: config.cluster.sessionTtlMinMs,
 		leaderAddress: () => cluster.leaderAddress(),
 		peerAddresses: () => cluster.peerAddresses(),
@@ -96,7 +96,7 @@ function createEndpoints(
 		sendEvent: deps.sendEvent,
 		sendEventElsewhere: (event, { datacenter, token }) =>
 			datacenters.spreadEvent(datacenter, { name: event.name, payload: encodeUserEvent(event).payload, token }),
-		keyring: askKeyrings({
+		keyring: createKeyringEndpoint({
 			datacenter: config.datacenter,
 			nodeName: config.nodeName,
 			pool: deps.pool,
@@ -111,7 +111,7 @@ function createEndpoints(
 	return own;
 }
 
-function secureSettings(deps: ServerDependencies, { cluster, datacenters }: ServerCore, own: () => Endpoints) {
+function buildEnrollmentSettings(deps: ServerDependencies, { cluster, datacenters }: ServerCore, own: () => Endpoints) {
 	return enrollmentSettings(deps.active.current().config, {
 		servers: () => cluster.peerAddresses(),
 		members: () => deps.pool()?.members() ?? [],

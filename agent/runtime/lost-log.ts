@@ -29,10 +29,10 @@ export async function requireLog(
 		identity !== undefined && (identity.stage === undefined || includesStage(identity.stage, "enforced"));
 	const file = join(dataDir, fileName);
 	const dir = join(dataDir, "raft");
-	const present = `${nodeId}\n${datacenter}\n${isSecure ? "secure\n" : ""}`;
+	const expectedText = `${nodeId}\n${datacenter}\n${isSecure ? "secure\n" : ""}`;
 
 	const text = new TextDecoder().decode(await nodeDisk.read(file));
-	const [known, knownDatacenter = "", protection = ""] = text.trim().split("\n");
+	const [storedNodeId, storedDatacenter = "", protection = ""] = text.trim().split("\n");
 
 	if (protection === "secure" && identity === undefined)
 		throw new DiscoError(
@@ -42,13 +42,13 @@ export async function requireLog(
 				`to start a single server without protection, remove ${file}`,
 		);
 
-	if (known === nodeId && knownDatacenter !== "" && knownDatacenter !== datacenter)
+	if (storedNodeId === nodeId && storedDatacenter !== "" && storedDatacenter !== datacenter)
 		throw new DiscoError(
 			"DATACENTER_CHANGED",
-			`${dir} contains the data of datacenter ${knownDatacenter}, but this server is configured for ${datacenter}. Start it with -datacenter=${knownDatacenter}, or with an empty data directory. To rename the datacenter and keep its data, remove ${file} first`,
+			`${dir} contains the data of datacenter ${storedDatacenter}, but this server is configured for ${datacenter}. Start it with -datacenter=${storedDatacenter}, or with an empty data directory. To rename the datacenter and keep its data, remove ${file} first`,
 		);
 
-	if (known === nodeId && (await nodeDisk.list(dir)).length === 0)
+	if (storedNodeId === nodeId && (await nodeDisk.list(dir)).length === 0)
 		throw new DiscoError(
 			"LOG_MISSING",
 			`${dir} is missing or empty, but this server previously stored its Raft log there. If the directory was moved, move it back; if its disk is not mounted, mount it. If the data is lost: ` +
@@ -58,7 +58,7 @@ export async function requireLog(
 
 	return {
 		async begun() {
-			if (text !== present) await nodeDisk.writeAtomic(file, new TextEncoder().encode(present));
+			if (text !== expectedText) await nodeDisk.writeAtomic(file, new TextEncoder().encode(expectedText));
 		},
 	};
 }

@@ -12,16 +12,16 @@ import { type Server, storedServers } from "../raft/index.ts";
  *
  * Fails with `DATA_FOLDER_UNUSABLE` if the log lists several servers and this one cannot be identified by its address.
  */
-export async function lostNodeId(config: RuntimeConfig, logger: Logger): Promise<string | undefined> {
+export async function recoverNodeId(config: RuntimeConfig, logger: Logger): Promise<string | undefined> {
 	if (!config.server || config.dev) return undefined;
 
 	const dir = join(config.dataDir, "raft");
 	const onRepaired = (text: string) => logger.error(text);
 	const servers = await storedServers({ disk: nodeDisk, dir, random: nodeRandom, onRepaired });
-	return ownId(servers, hostPort(config.advertiseAddress, config.ports.server), join(config.dataDir, "node-id"));
+	return findOwnServerId(servers, hostPort(config.advertiseAddress, config.ports.server), join(config.dataDir, "node-id"));
 }
 
-export function ownId(servers: readonly Server[], address: string, file: string): string | undefined {
+export function findOwnServerId(servers: readonly Server[], address: string, file: string): string | undefined {
 	if (servers.length <= 1) return servers[0]?.id;
 
 	const [own, ...others] = servers.filter((server) => server.address === address);

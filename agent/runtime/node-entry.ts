@@ -124,4 +124,4 @@ export function ownMember(config: RuntimeConfig, nodeId: string): AgentMemberRec
 }
 
 /** The gossip tag of a restarted agent that has not yet corrected the addresses of its containers in the catalog. */
-export const behindTag = "disco_behind";
+export const staleAddressesTag = "disco_behind";

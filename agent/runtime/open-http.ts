@@ -5,24 +5,24 @@ import { fileURLToPath } from "node:url";
 import { writeFileAtomic } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { DnsServer } from "../dns/index.ts";
-import { createHttpServer, type HttpListenAddress, type HttpServerOptions, type Judge } from "../http/index.ts";
+import { createHttpServer, type HttpListenAddress, type HttpServerOptions, type ComputeVerdict } from "../http/index.ts";
 import type { LocalAgent } from "../local/index.ts";
 import type { ServerPermissions } from "../security/authorization/index.ts";
 import { allowAll } from "../security/policy/index.ts";
 import type { AgentContext } from "./agent-context.ts";
-import type { AgentEnd } from "./agent-end.ts";
+import type { AgentShutdown } from "./agent-end.ts";
 import { openAudit } from "./audit/index.ts";
-import { aliveServers, serversOf } from "./cluster/index.ts";
+import { aliveServers, serversInDatacenter } from "./cluster/index.ts";
 import { containerHttpAddresses } from "./container-listeners.ts";
 import { clusterActions } from "./credentials/stages/index.ts";
 import { startHandlers } from "./handlers.ts";
 import { httpConfig } from "./listening.ts";
 import { metricFilter } from "./metrics/index.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
-import { ownKeys } from "./own-keys.ts";
+import { createOwnKeysReader } from "./own-keys.ts";
 import type { RpcTls } from "./rpc-tls.ts";
 import { selfBody } from "./self.ts";
-import { countProblems, createJudge, incidentRecorder } from "./verdict/index.ts";
+import { countProblems, createJudge, createIncidentRecorder } from "./verdict/index.ts";
 
 /** The parts of the agent that the HTTP API uses. */
 export interface HttpDependencies {
@@ -32,7 +32,7 @@ export interface HttpDependencies {
 	readonly local: LocalAgent;
 	readonly dns: DnsServer;
 	readonly rpcTls: RpcTls;
-	readonly end: AgentEnd;
+	readonly end: AgentShutdown;
 	/** Shown in the web UI of `disco dev`. */
 	readonly devStatus: (() => unknown) | undefined;
 }
@@ -68,7 +68,7 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 			return deps.datacenter.permissions;
 		},
 		pool,
-		self: () => self(context, deps),
+		self: () => describeSelf(context, deps),
 		reload: active.reload,
 		leave: deps.end.leaveOverHttp,
 		cluster: clusterActions(context, deps.datacenter),
@@ -128,14 +128,14 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
  * Returns the function that computes the cluster's status. On a server, it also starts the status metrics and the
  * recording of incidents.
  */
-function openVerdict(context: AgentContext, deps: HttpDependencies, notifyFailures: () => readonly string[]): Judge {
+function openVerdict(context: AgentContext, deps: HttpDependencies, notifyFailures: () => readonly string[]): ComputeVerdict {
 	const { config, active, consumers, metrics, clock, logger, opened } = context;
 	const { server } = deps.datacenter;
-	const readKeys = ownKeys(context, deps.datacenter);
+	const readKeys = createOwnKeysReader(context, deps.datacenter);
 
 	const judge = createJudge({
 		config,
-		self: () => self(context, deps),
+		self: () => describeSelf(context, deps),
 		local: deps.local,
 		consumers,
 		certificates: () => ({
@@ -149,22 +149,22 @@ function openVerdict(context: AgentContext, deps: HttpDependencies, notifyFailur
 	});
 	if (server === undefined) return judge;
 
-	const record = incidentRecorder({
+	const record = createIncidentRecorder({
 		readKeys,
 		endpoints: () => server.unguarded(),
 		clock,
 		logger: logger.named("agent"),
 	});
 
-	const follows = () => server.engine.leadership?.leads() === false;
+	const isFollower = () => server.engine.leadership?.leads() === false;
 	const verdict = async () => {
-		if (follows() && server.cluster.leaderAddress() !== "") return undefined;
+		if (isFollower() && server.cluster.leaderAddress() !== "") return undefined;
 
 		const reader = { endpoints: server.unguarded(), token: "", permissions: allowAll, mayReadAgent: true };
-		const made = await judge({ ...reader, datacenter: "", withRoutes: true });
+		const result = await judge({ ...reader, datacenter: "", withRoutes: true });
 		// The metrics must not wait for a write.
-		if (!follows() && consumers !== undefined) void record(made);
-		return made;
+		if (!isFollower() && consumers !== undefined) void record(result);
+		return result;
 	};
 
 	opened.push(countProblems({ verdict, metrics, clock, logger: logger.named("agent") }));
@@ -178,7 +178,7 @@ function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
 
 	return {
 		store,
-		mayAnswer() {
+		mayServeReads() {
 			const { knownLeader, isLeaseOver = false } = log.state();
 			return knownLeader && !isLeaseOver && leadership?.leads() !== false;
 		},
@@ -186,11 +186,11 @@ function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
 			leadership?.observe(changed);
 			server.onAccess(changed);
 		},
-		hasLastingPermissions: (token) => server.permissions === undefined || isLasting(server.permissions, token),
+		hasLastingPermissions: (token) => server.permissions === undefined || hasNonExpiringPermissions(server.permissions, token),
 	};
 }
 
-function isLasting(permissions: ServerPermissions, token: string): boolean {
+function hasNonExpiringPermissions(permissions: ServerPermissions, token: string): boolean {
 	// With a cached response, its denials would be counted only once.
 	if (permissions.countsOnly === true) return false;
 
@@ -207,27 +207,27 @@ function isLasting(permissions: ServerPermissions, token: string): boolean {
 }
 
 function uiOptions({
-	uiDir: usersDir,
+	uiDir: customDir,
 	uiPath: contentPath,
 	uiReadOnly: isReadOnly,
 	uiMetrics: metrics,
 	uiDashboards: dashboards,
 	primaryDatacenter,
 }: RuntimeConfig) {
-	if (usersDir === "") return { dir: uiDir(), contentPath, isReadOnly, dashboards, metrics };
-	return { dir: usersDir, contentPath, users: { primaryDatacenter }, metrics };
+	if (customDir === "") return { dir: builtInUiDir(), contentPath, isReadOnly, dashboards, metrics };
+	return { dir: customDir, contentPath, users: { primaryDatacenter }, metrics };
 }
 
 /**
  * Returns the directory with the built web UI, which is next to the program. When running from source, it is in dist/.
  */
-function uiDir(): string {
+function builtInUiDir(): string {
 	const here = dirname(fileURLToPath(import.meta.url));
 	return basename(here) === "runtime" ? join(here, "../../dist/ui") : join(here, "ui");
 }
 
 /** Returns the body of `/v1/agent/self`. */
-function self({ config, active, nodeId }: AgentContext, { datacenter, local }: HttpDependencies) {
+function describeSelf({ config, active, nodeId }: AgentContext, { datacenter, local }: HttpDependencies) {
 	const { server, pool } = datacenter;
 	const etcd = server?.engine.etcd;
 
@@ -239,7 +239,7 @@ function self({ config, active, nodeId }: AgentContext, { datacenter, local }: H
 		etcd: etcd && (() => etcd.log.figures()),
 		leaderAddress: server?.cluster.leaderAddress,
 		peerAddresses: server?.cluster.peerAddresses,
-		knownServerCount: () => aliveServers(serversOf(pool?.members() ?? [], config.datacenter), config.nodeName).length,
+		knownServerCount: () => aliveServers(serversInDatacenter(pool?.members() ?? [], config.datacenter), config.nodeName).length,
 		knownDatacenterCount: server && (() => server.datacenters.names().length),
 		leaderChangeCount: server?.cluster.leaderChangeCount,
 		nameConflicts: () => pool?.nameConflicts() ?? [],

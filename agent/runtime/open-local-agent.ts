@@ -1,5 +1,5 @@
 import { nodeDisk } from "../../lib/node/index.ts";
-import { createCheckSchedule, probes, probesWithOwnTls } from "../checks/index.ts";
+import { createCheckSchedule, probes, probesWithAgentTls } from "../checks/index.ts";
 import {
 	type CheckRunner,
 	createDiskStore,
@@ -9,12 +9,12 @@ import {
 	type RunningLocalAgent,
 	readAhead,
 } from "../local/index.ts";
-import { aclStored } from "./acl-settings.ts";
+import { waitForAclIndex } from "./acl-settings.ts";
 import type { AgentContext } from "./agent-context.ts";
-import { bounded } from "./closers.ts";
+import { waitAtMost } from "./closers.ts";
 import { consulRecords } from "./consul-records.ts";
 import { applyDefinitions } from "./definitions.ts";
-import { handChecksOver, withHandedChecks } from "./handed-checks.ts";
+import { startCheckHandover, withInheritedStatuses } from "./handed-checks.ts";
 import { consulService, nodeIdentity, serfHealth } from "./node-entry.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 
@@ -27,11 +27,11 @@ const firstSyncMsMax = 5_000;
  */
 export async function readRegistrations(context: AgentContext) {
 	const { config, logger } = context;
-	const plain =
+	const baseStore =
 		config.dev || config.dataDir === ""
 			? memoryStore
 			: createDiskStore(nodeDisk, config.dataDir, logger.named("agent.local"), consulRecords);
-	const { store, isConfirmed } = await withHandedChecks(context, plain);
+	const { store, isConfirmed } = await withInheritedStatuses(context, baseStore);
 
 	const rule = {
 		trustsContainers: config.compat || isConfirmed,
@@ -73,7 +73,7 @@ export async function openLocalAgent(
 	});
 
 	opened.push(() => local.close());
-	opened.push(handChecksOver(context, local));
+	opened.push(startCheckHandover(context, local));
 
 	await applyDefinitions(local, active.current().definitions);
 	active.onReload(
@@ -83,11 +83,11 @@ export async function openLocalAgent(
 	);
 
 	if (server?.cluster.standsAlone() === true) {
-		await bounded(server.cluster.settled(), firstSyncMsMax);
+		await waitAtMost(server.cluster.settled(), firstSyncMsMax);
 		// Other datacenters copy their tokens from the primary datacenter, which this server joins only after startup.
 		const createsTokens = config.acl.enabled && config.primaryDatacenter === config.datacenter;
-		if (createsTokens) await bounded(aclStored(server.engine.store, 1), firstSyncMsMax);
-		await bounded(local.compare(), firstSyncMsMax);
+		if (createsTokens) await waitAtMost(waitForAclIndex(server.engine.store, 1), firstSyncMsMax);
+		await waitAtMost(local.compare(), firstSyncMsMax);
 	}
 
 	return local;
@@ -97,7 +97,7 @@ function openChecks({ config, active, clock, random, logger, opened }: AgentCont
 	const checks = createCheckSchedule({
 		clock,
 		random,
-		probes: config.agentTlsForChecks ? probesWithOwnTls(() => active.current().httpTls.files) : probes,
+		probes: config.agentTlsForChecks ? probesWithAgentTls(() => active.current().httpTls.files) : probes,
 		report,
 		eagerStart: !config.compat,
 		logger: logger.named("agent.checks"),

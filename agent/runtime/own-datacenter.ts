@@ -9,12 +9,12 @@ import { type PermissionsSource, UseLog } from "../security/policy/index.ts";
 import { observesUses } from "./access.ts";
 import type { AgentContext } from "./agent-context.ts";
 import { type ClientConnection, clientEndpoints } from "./client-endpoints.ts";
-import { noteRegistrations, reportUses } from "./credentials/index.ts";
+import { recordRegistrationUses, reportUses } from "./credentials/index.ts";
 import { countClientCalls, countMemberEvents } from "./metrics/index.ts";
-import { behindTag, ownMember } from "./node-entry.ts";
+import { staleAddressesTag, ownMember } from "./node-entry.ts";
 import { type LanPool, openPool } from "./pool/index.ts";
 import type { RpcTls } from "./rpc-tls.ts";
-import { tracesTo } from "./send-telemetry.ts";
+import { createTraceExporter } from "./send-telemetry.ts";
 import { type RunningServer, startServer } from "./server.ts";
 
 /** This agent's connection to its datacenter. */
@@ -44,7 +44,7 @@ export interface OwnDatacenter {
  */
 export async function openOwnDatacenter(
 	context: AgentContext,
-	parts: {
+	deps: {
 		readonly rpcTls: RpcTls;
 		readonly localServices: EventAudience["services"];
 		/** Returns the registrations at this agent, or undefined while they are not loaded. */
@@ -55,7 +55,7 @@ export async function openOwnDatacenter(
 	},
 ): Promise<OwnDatacenter> {
 	const { config, active, nodeId, tokens, clock, random, metrics, logger, opened } = context;
-	const { rpcTls } = parts;
+	const { rpcTls } = deps;
 	const countMember = countMemberEvents(metrics, clock);
 	const eventListeners = new Set<(event: UserEvent) => void>();
 	let pool: LanPool | undefined;
@@ -81,7 +81,7 @@ export async function openOwnDatacenter(
 		sendEvent: (event: UserEvent) => pool?.send(event),
 		eventAudience: {
 			node: config.nodeName,
-			services: parts.localServices,
+			services: deps.localServices,
 			onEvent: (event: UserEvent) => {
 				for (const listener of eventListeners) listener(event);
 			},
@@ -92,12 +92,12 @@ export async function openOwnDatacenter(
 		? await startServer({
 				...common,
 				onActions,
-				onUnusable: parts.onUnusable,
+				onUnusable: deps.onUnusable,
 				nodeId,
 				rpcTls,
 				metrics,
 				queue: context.queue,
-				sendTraces: tracesTo(context),
+				sendTraces: createTraceExporter(context),
 				stopping: context.stopping,
 				opened,
 			})
@@ -105,13 +105,13 @@ export async function openOwnDatacenter(
 	const connection = server ?? openClient(common, context);
 	const endpoints = server?.endpoints ?? countClientCalls(connection.endpoints, metrics);
 
-	let { isBehind } = parts;
-	const tagsOf = (present: RuntimeConfig) => ({
-		...ownMember(present, nodeId).tags,
+	let { isBehind } = deps;
+	const buildTags = (current: RuntimeConfig) => ({
+		...ownMember(current, nodeId).tags,
 		...server?.capacity.tags(),
-		...(isBehind && { [behindTag]: "1" }),
+		...(isBehind && { [staleAddressesTag]: "1" }),
 	});
-	const self = { ...ownMember(config, nodeId), tags: tagsOf(config) };
+	const self = { ...ownMember(config, nodeId), tags: buildTags(config) };
 
 	pool = await openPool({
 		config,
@@ -124,7 +124,7 @@ export async function openOwnDatacenter(
 		logger: logger.named("agent.server.serf.lan"),
 		wanLogger: logger.named("agent.server.serf.wan"),
 		joinsWan: config.server && config.ports.serfWan > 0,
-		fetchKey: (reference) => gossipKey(reference, context, endpoints),
+		fetchKey: (reference) => fetchGossipKey(reference, context, endpoints),
 		// A copy of the identity file is then enough to return to the cluster.
 		onKey: async (key) => {
 			if (config.identity !== undefined)
@@ -137,45 +137,45 @@ export async function openOwnDatacenter(
 			countMember(member);
 			server?.cluster.memberChanged(member, hasExpired);
 		},
-		onNameConflict: parts.onUnusable,
+		onNameConflict: deps.onUnusable,
 	});
 	opened.push(() => pool?.close());
 
-	let announced = config;
-	const announce = () => pool?.setTags(tagsOf(announced));
+	let announcedConfig = config;
+	const announce = () => pool?.setTags(buildTags(announcedConfig));
 	server?.capacity.onTags(announce);
-	if (JSON.stringify(tagsOf(config)) !== JSON.stringify(self.tags)) announce();
+	if (JSON.stringify(buildTags(config)) !== JSON.stringify(self.tags)) announce();
 	server?.cluster.begin();
 
 	let isReporting = false;
 
-	function report({ acl }: RuntimeConfig): void {
+	function startReportingUses({ acl }: RuntimeConfig): void {
 		recordSources(acl.countsOnly === true);
 		if (isReporting || !observesUses(acl)) return;
 		isReporting = true;
 
-		const { acl: family } = endpoints;
+		const { acl: aclEndpoints } = endpoints;
 		opened.push(
 			reportUses({
 				uses,
-				acl: () => family,
+				acl: () => aclEndpoints,
 				token: tokens.forAgent,
 				clock,
 				logger: logger.named("agent.acl"),
 				noteOthers: async () => {
 					const { permissions } = connection;
-					const local = parts.local();
+					const local = deps.local();
 					if (permissions === undefined || local === undefined || !observesUses(active.current().config.acl)) return;
 					await withSource(
 						() => config.advertiseAddress,
-						() => noteRegistrations(local, { permissions, tokens, nodeName: config.nodeName }),
+						() => recordRegistrationUses(local, { permissions, tokens, nodeName: config.nodeName }),
 					);
 				},
 			}),
 		);
 	}
 
-	report(config);
+	startReportingUses(config);
 
 	// A reload changes these settings only in a cluster that is being secured in stages. Other clusters have to restart
 	// each agent.
@@ -184,9 +184,9 @@ export async function openOwnDatacenter(
 		connection.replaceAccess(next.config);
 		await pool?.encrypt(next.config.gossip);
 		// Consul's clients use TLS for all connections only if a server's tags advertise TLS.
-		announced = next.config;
+		announcedConfig = next.config;
 		announce();
-		report(next.config);
+		startReportingUses(next.config);
 	});
 
 	return {
@@ -213,7 +213,7 @@ export async function openOwnDatacenter(
 }
 
 /** Fetches the gossip key for a reference from the leader. Only agents that belong to the cluster can do this. */
-async function gossipKey(
+async function fetchGossipKey(
 	reference: Uint8Array,
 	{ config, tokens }: AgentContext,
 	{ enrollment }: GuardedEndpoints,
@@ -224,8 +224,8 @@ async function gossipKey(
 	return new Uint8Array(Buffer.from(key, "base64"));
 }
 
-function openClient(parts: Parameters<typeof clientEndpoints>[0], { opened }: AgentContext): ClientConnection {
-	const connection = clientEndpoints(parts);
+function openClient(deps: Parameters<typeof clientEndpoints>[0], { opened }: AgentContext): ClientConnection {
+	const connection = clientEndpoints(deps);
 	opened.push(() => connection.endpoints.close());
 	return connection;
 }

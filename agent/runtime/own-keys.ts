@@ -5,10 +5,10 @@ import type { AgentContext } from "./agent-context.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 
 /** Lists the keys in which disco records its own state. It uses the agent's permissions, and works without a leader. */
-export type OwnKeys = (prefix: string, signal: ReadOptions["signal"]) => Promise<Result<readonly KvRecord[]>>;
+export type OwnKeysReader = (prefix: string, signal: ReadOptions["signal"]) => Promise<Result<readonly KvRecord[]>>;
 
 /** A server reads its own state directly. A client agent needs a token that may read the keys. */
-export function ownKeys(context: AgentContext, { server, endpoints, permissions }: OwnDatacenter): OwnKeys {
+export function createOwnKeysReader(context: AgentContext, { server, endpoints, permissions }: OwnDatacenter): OwnKeysReader {
 	return (prefix, signal) => {
 		const token = server === undefined && permissions !== undefined ? clientToken(context) : "";
 

@@ -16,7 +16,7 @@ const eventName = "disco-protect";
  */
 export function protectServices(
 	{ store, leadership }: Pick<StateEngine, "store" | "leadership">,
-	parts: {
+	deps: {
 		readonly active: Pick<ActiveConfig, "current">;
 		readonly event: () => Endpoints["event"];
 		readonly metrics: Metrics<AgentMetricName>;
@@ -24,7 +24,7 @@ export function protectServices(
 		readonly logger: Logger;
 	},
 ): Protection {
-	const { active, metrics, clock, logger } = parts;
+	const { active, metrics, clock, logger } = deps;
 	const protection = createProtection({
 		store,
 		clock,
@@ -40,7 +40,7 @@ export function protectServices(
 
 			if (leadership?.leads() === false) return;
 			const payload = new TextEncoder().encode(JSON.stringify({ Service: service, Instances: instances }));
-			parts
+			deps
 				.event()
 				?.fire(
 					{ name: eventName, payload, nodeFilter: "", serviceFilter: "", tagFilter: "" },

@@ -8,7 +8,7 @@ import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { type Server, storedServers } from "../raft/index.ts";
 import { openDataDir } from "./data-directory.ts";
-import { lostNodeId } from "./lost-node-id.ts";
+import { recoverNodeId } from "./lost-node-id.ts";
 
 const connectMsMax = 3_000;
 
@@ -29,9 +29,9 @@ export interface RecoveredServer {
  */
 export async function recoverServer(
 	config: RuntimeConfig,
-	parts: { readonly network: Pick<Network, "connect">; readonly force: boolean; readonly logger: Logger },
+	options: { readonly network: Pick<Network, "connect">; readonly force: boolean; readonly logger: Logger },
 ): Promise<RecoveredServer | undefined> {
-	const { network, force, logger } = parts;
+	const { network, force, logger } = options;
 	if (config.engine !== undefined)
 		throw new DiscoError(
 			"SERVER_DATA_MISSING",
@@ -40,7 +40,7 @@ export async function recoverServer(
 
 	const dir = join(config.dataDir, "raft");
 	const onRepaired = (text: string) => logger.error(text);
-	const dataDir = await openDataDir(config.dataDir, config.nodeId, () => lostNodeId(config, logger), logger);
+	const dataDir = await openDataDir(config.dataDir, config.nodeId, () => recoverNodeId(config, logger), logger);
 
 	try {
 		const servers = await storedServers({ disk: nodeDisk, dir, random: nodeRandom, onRepaired });
@@ -53,9 +53,9 @@ export async function recoverServer(
 		const id = dataDir.nodeId;
 		const others = servers.filter((each) => each.id !== id);
 		if (others.length === 0) return undefined;
-		if (!force) await requireLost(others, network);
+		if (!force) await requireUnreachable(others, network);
 
-		const copy = await copyOf(dir);
+		const copy = await backUpDir(dir);
 		const own = { id, address: hostPort(config.advertiseAddress, config.ports.server), non_voter: false };
 		await nodeDisk.writeAtomic(join(dir, "peers.json"), new TextEncoder().encode(JSON.stringify([own])));
 		return { lost: others.map(({ address }) => address), copy };
@@ -65,7 +65,7 @@ export async function recoverServer(
 }
 
 /** Fails if any of the servers is reachable, because they may then still have a quorum and newer data. */
-async function requireLost(servers: readonly Server[], network: Pick<Network, "connect">): Promise<void> {
+async function requireUnreachable(servers: readonly Server[], network: Pick<Network, "connect">): Promise<void> {
 	const [first] = await reachableServers(
 		servers.map(({ address }) => address),
 		network,
@@ -97,7 +97,7 @@ export async function reachableServers(
 }
 
 /** Copies the directory to a timestamped sibling, and returns the copy's path. */
-async function copyOf(dir: string): Promise<string> {
+async function backUpDir(dir: string): Promise<string> {
 	const copy = `${dir}-before-recovery-${new Date(nodeClock.nowMs()).toISOString().replaceAll(/[:.]/g, "-")}`;
 	const partial = `${dir}-before-recovery.partial`;
 	await rm(partial, { recursive: true, force: true });

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { ConsumerLog, renewalOf } from "../datacenter/consumers/index.ts";
+import { ConsumerLog, encodeRenewal } from "../datacenter/consumers/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 import { reportConsumers } from "./report-consumers.ts";
 
@@ -41,7 +41,7 @@ it("reports a change after a second, and the same list every 30 seconds", async 
 	const { clock, log, sent, stop } = start("1.14.4:0.2.0:disco");
 	await clock.advanceAsync(60_000);
 	expect(sent).toEqual([]);
-	log.watching(watching);
+	log.recordWatch(watching);
 	await clock.advanceAsync(2_000);
 	expect(sent).toEqual(["n1"]);
 	await clock.advanceAsync(62_000);
@@ -53,7 +53,7 @@ it("sends nothing to servers of Consul, and pauses after a failure", async () =>
 	const consul = start("1.14.4:abc");
 	const failing = start("1.14.4:0.2.0:disco", "Permission denied");
 	for (const { log, clock } of [consul, failing]) {
-		log.watching(watching);
+		log.recordWatch(watching);
 		await clock.advanceAsync(20_500);
 	}
 	expect(consul.sent).toEqual([]);
@@ -66,10 +66,10 @@ it("sends nothing to servers of Consul, and pauses after a failure", async () =>
 it("does not let many clients delay a balancer's state, and repeats it for a new leader", async () => {
 	const { clock, log, reports, stop } = start("1.14.4:0.3.0:disco");
 	const balancer = { Name: "b", ID: "1", Host: "", Version: "", StartedAt: "", Ready: true, Files: [], Routes: [] };
-	for (let count = 0; count < 5_000; count++) log.watching({ ...watching, request: String(count) });
-	log.announced({ ...balancer, Summary: "first" }, "127.0.0.1");
+	for (let count = 0; count < 5_000; count++) log.recordWatch({ ...watching, request: String(count) });
+	log.recordAnnouncement({ ...balancer, Summary: "first" }, "127.0.0.1");
 	await clock.advanceAsync(1_000);
-	log.announced({ ...balancer, Summary: "second" }, "127.0.0.1");
+	log.recordAnnouncement({ ...balancer, Summary: "second" }, "127.0.0.1");
 	await clock.advanceAsync(200);
 	expect(reports).toMatchObject([
 		{ Clients: { length: 5_000 } },
@@ -96,10 +96,10 @@ const idleBalancer = {
 it("renews an unchanged report, and sends all of it to a leader that refuses that", async () => {
 	for (const refuses of [false, true]) {
 		const { clock, log, reports, stop } = start("1.14.4:0.4.0:disco", undefined, refuses);
-		log.announced(idleBalancer, "127.0.0.1");
+		log.recordAnnouncement(idleBalancer, "127.0.0.1");
 		await clock.advanceAsync(6_000);
 
-		expect(JSON.stringify(reports[1])).toBe(renewalOf(reports[0]?.SentMs));
+		expect(JSON.stringify(reports[1])).toBe(encodeRenewal(reports[0]?.SentMs));
 		const areWhole = reports.map(({ Tools }) => Array.isArray(Tools));
 		expect(areWhole).toEqual(refuses ? [true, false, true, true, true] : [true, false, false, false]);
 		stop();
@@ -108,7 +108,7 @@ it("renews an unchanged report, and sends all of it to a leader that refuses tha
 
 it("reports within 0.2 seconds that an announcement has expired", async () => {
 	const { clock, log, reports, stop } = start("1.14.4:0.4.0:disco");
-	log.announced({ ...idleBalancer, ValidMs: 5_300 }, "127.0.0.1");
+	log.recordAnnouncement({ ...idleBalancer, ValidMs: 5_300 }, "127.0.0.1");
 
 	await clock.advanceAsync(5_500);
 	expect(reports.at(-1)?.Tools).toEqual([]);

@@ -2,7 +2,7 @@ import type { Tool } from "../../lib/api/index.ts";
 import { type Clock, untilBeatMs } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { type ConsumerLog, renewalOf } from "../datacenter/index.ts";
+import { type ConsumerLog, encodeRenewal } from "../datacenter/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 import type { AgentMemberRecord } from "../local/index.ts";
 
@@ -40,7 +40,7 @@ function isDiscoServer({ tags }: Pick<AgentMemberRecord, "tags">): boolean {
  * Reports the programs that use this agent to the leader, shortly after each change and then periodically. Returns a
  * function that stops reporting.
  */
-export function reportConsumers(parts: {
+export function reportConsumers(deps: {
 	readonly log: ConsumerLog;
 	readonly node: string;
 	readonly endpoints: Endpoints;
@@ -49,7 +49,7 @@ export function reportConsumers(parts: {
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): () => void {
-	const { log, node, endpoints, members, token, clock, logger } = parts;
+	const { log, node, endpoints, members, token, clock, logger } = deps;
 	const startMs = clock.monotonicMs();
 
 	/** The last report about clients, and the last report about tools. */
@@ -57,31 +57,31 @@ export function reportConsumers(parts: {
 	let tools = { version: 0, atMs: startMs };
 	let prunedAtMs = startMs;
 	let notBeforeMs = 0;
-	let hasEnded = false;
+	let isStopped = false;
 	/** A short message that extends the last report. It is not used for a while after a leader has rejected one. */
 	let renewal = "";
 	let noRenewalUntilMs = 0;
 	/** Whether the next tick is scheduled early, or a tick is running. */
-	let isHurried = false;
-	let timer = clock.after(tickMs, next);
+	let isTickSoon = false;
+	let timer = clock.after(tickMs, tick);
 
 	log.onToolChanged = () => {
-		if (isHurried || hasEnded) return;
-		isHurried = true;
+		if (isTickSoon || isStopped) return;
+		isTickSoon = true;
 		timer.cancel();
-		timer = clock.after(toolsDelayMs, next);
+		timer = clock.after(toolsDelayMs, tick);
 	};
 
-	function next(): void {
-		isHurried = true;
+	function tick(): void {
+		isTickSoon = true;
 		const nowMs = clock.monotonicMs();
 		if (nowMs - prunedAtMs >= pruneMs) {
 			prunedAtMs = nowMs;
 			log.prune();
 		}
 
-		const present = log.tools();
-		const toolsRepeatMs = repeatMsOf(present);
+		const currentTools = log.tools();
+		const toolsRepeatMs = toolsRepeatIntervalMs(currentTools);
 		const maySendClients = nowMs - clients.atMs >= Math.min(clients.count * pauseMsPerEntry, repeatMs);
 		const areClientsDue = maySendClients && (log.version !== clients.version || nowMs - clients.atMs >= repeatMs);
 		const areToolsDue = log.toolsVersion !== tools.version || nowMs - tools.atMs >= toolsRepeatMs - toleranceMs;
@@ -99,11 +99,11 @@ export function reportConsumers(parts: {
 		void send().finally(() => schedule(log.toolsVersion !== toolsVersion));
 	}
 
-	function schedule(hasNews: boolean): void {
-		if (hasEnded) return;
+	function schedule(toolsChanged: boolean): void {
+		if (isStopped) return;
 
-		isHurried = hasNews || log.toolsExpireAtMs - clock.monotonicMs() < tickMs;
-		timer = clock.after(isHurried ? toolsDelayMs : untilBeatMs(tickMs, clock), next);
+		isTickSoon = toolsChanged || log.toolsExpireAtMs - clock.monotonicMs() < tickMs;
+		timer = clock.after(isTickSoon ? toolsDelayMs : untilBeatMs(tickMs, clock), tick);
 	}
 
 	/** Extends the last report. Returns false if the leader needs a full report instead. */
@@ -129,7 +129,7 @@ export function reportConsumers(parts: {
 		try {
 			const encoded = JSON.stringify({ ...list, ToolsValidMs: validMs });
 			await endpoints.consumers?.report(node, encoded, { datacenter: "", token: token() });
-			renewal = renewalOf(list.SentMs);
+			renewal = encodeRenewal(list.SentMs);
 			if (withClients) clients = { ...clients, version };
 			tools = { version: toolsVersion, atMs: nowMs };
 		} catch (error) {
@@ -143,7 +143,7 @@ export function reportConsumers(parts: {
 	}
 
 	return () => {
-		hasEnded = true;
+		isStopped = true;
 		timer.cancel();
 	};
 }
@@ -152,7 +152,7 @@ export function reportConsumers(parts: {
  * Returns the interval at which unchanged tools are reported again. It is short for tools with routes or problems,
  * because a new leader needs those quickly and few agents have any.
  */
-function repeatMsOf(tools: readonly Tool[]): number {
+function toolsRepeatIntervalMs(tools: readonly Tool[]): number {
 	const isUrgent = tools.some(
 		({ Routes, Ready, Problems = [] }) => Routes !== undefined || !Ready || Problems.length > 0,
 	);

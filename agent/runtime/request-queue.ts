@@ -13,21 +13,21 @@ const logEveryMs = 10_000;
 const measureEveryMs = 10;
 
 /** Creates the queue for the requests of all clients and agents. Rejected requests are counted and logged. */
-export function createRequestQueue(parts: {
+export function createRequestQueue(deps: {
 	/** Whether to handle every request, however late, as Consul does. */
 	readonly compat: boolean;
 	readonly metrics: Metrics<AgentMetricName>;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): FairQueue {
-	const { clock, logger, metrics } = parts;
+	const { clock, logger, metrics } = deps;
 	let refused = 0;
 	let logged = 0;
 	let nextLogMs = Number.NEGATIVE_INFINITY;
 
 	const queue = new FairQueue(clock, {
-		refusesSlow: !parts.compat,
-		usedMs: createUsedTime(clock, () => {
+		refusesSlow: !deps.compat,
+		usedMs: createCpuClock(clock, () => {
 			const { user, system } = process.cpuUsage();
 			return (user + system) / 1_000;
 		}),
@@ -55,7 +55,7 @@ export function createRequestQueue(parts: {
  * all threads, so without that cap, requests would seem to wait several times longer while the thread pool or the
  * garbage collector is busy.
  */
-export function createUsedTime(clock: Clock, processMs: () => number): () => number {
+export function createCpuClock(clock: Clock, processMs: () => number): () => number {
 	let usedMs = 0;
 	let lastMs = clock.monotonicMs();
 	let lastProcessMs = processMs();

@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { objectOf, parseObject } from "../../lib/json/json-object.ts";
+import { asObject, parseObject } from "../../lib/json/json-object.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
@@ -32,7 +32,7 @@ export async function restoreCluster(
 		{
 			server: { id: nodeId, address: hostPort(advertiseAddress, ports.server), voter: true },
 			pieces: encodeSnapshot({
-				records: recordsOfNewCluster(withLostNodesFailed(snapshot.records, keepsAgents), keepsAgents),
+				records: recordsForNewCluster(withLostNodesFailed(snapshot.records, keepsAgents), keepsAgents),
 			}),
 			newestIndex: snapshot.newestIndex,
 		},
@@ -43,7 +43,7 @@ export async function restoreCluster(
  * Drops the previous CA and join tokens from the records, and the tokens of agents that do not belong to the new
  * cluster.
  */
-function recordsOfNewCluster(records: readonly SnapshotRecord[], keepsAgents: boolean): readonly SnapshotRecord[] {
+function recordsForNewCluster(records: readonly SnapshotRecord[], keepsAgents: boolean): readonly SnapshotRecord[] {
 	const lost = new Set<string>();
 	for (const { kind, value } of records)
 		if (kind === "admission" && (!keepsAgents || value.kind === "server" || value.isRemoved))
@@ -77,7 +77,7 @@ export function withLostNodesFailed(
 			return [{ kind, value: { ...value, status: "critical", output: "The cluster was restored without this agent" } }];
 		if (kind !== "kv" || !value.key.startsWith(routeKeys.owners)) return [record];
 
-		const primary = objectOf(parseObject(Buffer.from(value.value).toString())["Primary"]);
+		const primary = asObject(parseObject(Buffer.from(value.value).toString())["Primary"]);
 		return lost.has(primary["Node"]) ? [] : [record];
 	});
 }

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectTls, createSecureContext } from "node:tls";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
-import { servedCertificate } from "../../lib/api/verdict/machine/certificates.ts";
+import { readServedCertificate } from "../../lib/api/verdict/machine/certificates.ts";
 import type { Connection } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -57,7 +57,7 @@ function configOfHcl(hcl: string) {
 }
 
 /** Returns a logger that collects the warnings. */
-function listening(): { readonly logger: Logger; readonly lines: string[] } {
+function createRecordingLogger(): { readonly logger: Logger; readonly lines: string[] } {
 	const lines: string[] = [];
 	const logger = {
 		...silentLogger,
@@ -78,7 +78,7 @@ async function startServer(
 	config: ReturnType<typeof configOf>,
 	port: { readonly handshakeTimeoutMs?: number } = {},
 ): Promise<TestServer> {
-	const { logger, lines } = listening();
+	const { logger, lines } = createRecordingLogger();
 	const tls = createRpcTls(config, logger);
 	const raft: string[] = [];
 	const table = [served(methods.ping, async () => ({})), served(methods.leader, async () => "x".repeat(3_000_000))];
@@ -110,7 +110,7 @@ async function echoAtEnd(connection: Connection): Promise<void> {
 }
 
 function clientOf(config: ReturnType<typeof configOf>, { port }: TestServer, datacenter = "dc1") {
-	const { logger, lines } = listening();
+	const { logger, lines } = createRecordingLogger();
 	const tls = createRpcTls(config, logger);
 	const network = tls.networkTo(datacenter);
 	const to = { host: "127.0.0.1", port };
@@ -440,7 +440,7 @@ describe("hostile peers", () => {
 
 it("a server logs nothing when another agent reads the dates of its certificate", async () => {
 	const config = configOf(serverPair, verifyAll);
-	const { logger, lines } = listening();
+	const { logger, lines } = createRecordingLogger();
 	const tls = createRpcTls(config, logger);
 	const admissions: Promise<unknown>[] = [];
 	const listener = await listenOnServerPort({
@@ -458,7 +458,7 @@ it("a server logs nothing when another agent reads the dates of its certificate"
 		},
 	});
 	ends.push(() => listener.close());
-	const found = await servedCertificate("127.0.0.1", listener.local.port, { source: "port", isServerPort: true });
+	const found = await readServedCertificate("127.0.0.1", listener.local.port, { source: "port", isServerPort: true });
 	expect(found?.notAfterMs).toBeGreaterThan(Date.now());
 	expect(await Promise.all(admissions)).toHaveLength(1);
 	expect(lines).toEqual([]);

@@ -3,7 +3,7 @@ import { createSecureContext, type SecureContext } from "node:tls";
 import type { Address, Connection, Network } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { firstByteOf, nodeClock, nodeNetwork } from "../../lib/node/index.ts";
+import { peekFirstByte, nodeClock, nodeNetwork } from "../../lib/node/index.ts";
 import {
 	type AcceptedTls,
 	connectTls,
@@ -22,16 +22,16 @@ const tlsRecord = 0x16;
  * The fraction of the server port's timeout that a TLS handshake may take. It is below 1, so that the handshake fails
  * first and its reason is logged.
  */
-const handshakePart = 0.98;
+const handshakeTimeoutFraction = 0.98;
 /**
  * A server that rejects our certificate closes the connection within this time. If it closes later, it is shutting
  * down.
  */
 const refusalMsMax = 2_000;
 /** The same warning about the same peer is logged at most once in this time. */
-const quietMs = 10_000;
+const warnIntervalMs = 10_000;
 /** The maximum number of warnings that are remembered to suppress duplicates. */
-const quietMax = 1_000;
+const recentWarningsMax = 1_000;
 
 /** TLS between agents, as configured in `tls.internal_rpc`. */
 export interface RpcTls {
@@ -48,7 +48,7 @@ export interface RpcTls {
 	 * certificate, or undefined to accept it. Returns a function that repeats the check for all open connections, and
 	 * closes those that now fail it.
 	 */
-	judge(refusalOf: (certificate: X509Certificate) => string | undefined): () => void;
+	judge(checkCertificate: (certificate: X509Certificate) => string | undefined): () => void;
 	/** Resolves when all connections to servers that were opened with previous settings are closed. */
 	replaced(): Promise<unknown>;
 	/** Returns the addresses of agents that are connected to the server port without TLS. */
@@ -68,7 +68,7 @@ export interface RpcTls {
 }
 
 /** The active settings and files. */
-interface Current {
+interface TlsState {
 	readonly tls: RuntimeConfig["tls"]["internalRpc"];
 	readonly files: TlsFiles;
 	readonly context: SecureContext;
@@ -82,15 +82,15 @@ interface Current {
  * Loads the TLS files, and secures this agent's connections to and from server ports. Fails with `TLS_FILE_INVALID`.
  */
 export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
-	let current = read(config);
-	let clientAuthorities: readonly X509Certificate[] = [];
-	const acceptor = createTlsAcceptor(accepting(current.files), {
+	let current = loadTlsState(config);
+	let clientCas: readonly X509Certificate[] = [];
+	const acceptor = createTlsAcceptor(acceptorFiles(current.files), {
 		protocols: [...Object.keys(nativeProtocols), joinProtocol],
-		handshakeTimeoutMs: Math.ceil(config.cluster.serverPort.handshakeTimeoutMs * handshakePart),
+		handshakeTimeoutMs: Math.ceil(config.cluster.serverPort.handshakeTimeoutMs * handshakeTimeoutFraction),
 	});
-	const warn = warnRarely(logger);
+	const warn = createThrottledWarn(logger);
 
-	let refusalOf: Parameters<RpcTls["judge"]>[0] = () => undefined;
+	let checkCertificate: Parameters<RpcTls["judge"]>[0] = () => undefined;
 	const listeners: (() => Promise<unknown>)[] = [];
 	let replaced: Promise<unknown> = Promise.resolve();
 	const plain = new Set<Connection>();
@@ -101,8 +101,8 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 	 * Returns the files for incoming connections. `ca` is set even if it is empty, because Node would otherwise trust the
 	 * public CAs.
 	 */
-	function accepting({ ca = [], ...files }: TlsFiles): TlsFiles {
-		return { ...files, ca: [...ca, ...clientAuthorities.map(String)] };
+	function acceptorFiles({ ca = [], ...files }: TlsFiles): TlsFiles {
+		return { ...files, ca: [...ca, ...clientCas.map(String)] };
 	}
 
 	async function connect(datacenter: string, to: Address, options: Parameters<Network["connect"]>[1]) {
@@ -119,7 +119,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 				serverName: tls.verifyServerHostname ? serverName(datacenter, domain) : undefined,
 				timeoutMs: options.timeoutMs,
 				halfOpen: options.halfOpen ?? false,
-				onSilentEnd: () => silentEnd(server, untilMs),
+				onSilentEnd: () => silentCloseError(server, untilMs),
 			});
 		} catch (error) {
 			void plain.close();
@@ -132,7 +132,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 	 * Returns the error for a connection that the server closed without replying. With TLS 1.3, a server checks our
 	 * certificate only after the handshake has succeeded on our side.
 	 */
-	function silentEnd(server: string, untilMs: number): DiscoError {
+	function silentCloseError(server: string, untilMs: number): DiscoError {
 		const why =
 			"it closed the connection after the handshake: it is shutting down, or it rejected our certificate (see its log)";
 		if (nodeClock.monotonicMs() < untilMs) warn("failed to connect to a server over TLS", { server }, why);
@@ -147,32 +147,32 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 		}),
 		async admit(connection) {
 			const { tls, files } = current;
-			const first = await firstByteOf(connection);
+			const first = await peekFirstByte(connection);
 			const isNative = first === tlsRecord;
 			const isWithoutCertificate = first === firstBytes.tlsWithoutCertificate;
 
 			if (first !== firstBytes.tls && !isNative && !isWithoutCertificate) {
 				if (tls.verifyIncoming && first !== undefined)
-					throw refused("it does not use TLS, which verify_incoming requires; set verify_outgoing = true there");
+					throw refusalError("it does not use TLS, which verify_incoming requires; set verify_outgoing = true there");
 				plain.add(connection);
 				return { connection, onEnd: () => plain.delete(connection) };
 			}
 
 			if (files.cert === undefined)
-				throw refused("it uses TLS, but this agent has no certificate; set cert_file and key_file here");
+				throw refusalError("it uses TLS, but this agent has no certificate; set cert_file and key_file here");
 
 			const peer = await acceptor.accept(connection, { skipBytes: isNative ? 0 : 1 });
 			try {
 				if (isWithoutCertificate) return { connection: peer.connection, isWithoutCertificate };
 				if (peer.protocol === joinProtocol) {
-					if (!current.admitsAgents) throw refused("it wants to join, but this cluster does not have its own CA");
+					if (!current.admitsAgents) throw refusalError("it wants to join, but this cluster does not have its own CA");
 					return { connection: peer.connection, joinBinding: peer.exportKey(bindingBytes, bindingLabel) };
 				}
 
-				const refusal = peer.certificate === undefined ? undefined : refusalOf(peer.certificate);
-				if (refusal !== undefined) throw refused(refusal);
+				const refusal = peer.certificate === undefined ? undefined : checkCertificate(peer.certificate);
+				if (refusal !== undefined) throw refusalError(refusal);
 
-				const result = admitted(current, peer, { isNative, clientCas: clientAuthorities });
+				const result = authorizeConnection(current, peer, { isNative, clientCas });
 				if (peer.certificate !== undefined) secured.set(peer.connection, peer.certificate);
 				return { ...result, onEnd: () => secured.delete(peer.connection) };
 			} catch (error) {
@@ -181,11 +181,11 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 			}
 		},
 		onRefused: ({ host }, error) => warn("refused a connection to the server port", { from: host }, error.message),
-		judge(given) {
-			refusalOf = given;
+		judge(check) {
+			checkCertificate = check;
 			return () => {
 				for (const [connection, certificate] of secured) {
-					const why = given(certificate);
+					const why = check(certificate);
 					if (why === undefined) continue;
 					logger.info("closed a connection to the server port", { from: connection.remote.host, why });
 					void connection.close();
@@ -200,21 +200,21 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 			verifyServerHostname: current.tls.verifyServerHostname,
 		}),
 		acceptClientsOf(caCerts) {
-			clientAuthorities = caCerts.map((each) => new X509Certificate(each));
-			acceptor.replace(accepting(current.files));
+			clientCas = caCerts.map((each) => new X509Certificate(each));
+			acceptor.replace(acceptorFiles(current.files));
 		},
 		prepare(next) {
-			const ready = read(next);
+			const loaded = loadTlsState(next);
 			return () => {
 				const before = current;
-				current = ready;
-				acceptor.replace(accepting(ready.files));
+				current = loaded;
+				acceptor.replace(acceptorFiles(loaded.files));
 
 				// Servers may soon reject our previous certificate, and their own certificates may come from a compromised CA.
-				const isOther = leafOf(before.files) !== leafOf(ready.files) || trustsLess(before.files, ready.files);
-				if (before.tls.verifyOutgoing !== ready.tls.verifyOutgoing || (ready.tls.verifyOutgoing && isOther))
+				const certificatesChanged = leafCertificate(before.files) !== leafCertificate(loaded.files) || dropsTrustedCa(before.files, loaded.files);
+				if (before.tls.verifyOutgoing !== loaded.tls.verifyOutgoing || (loaded.tls.verifyOutgoing && certificatesChanged))
 					replaced = Promise.all(listeners.map((listener) => listener()));
-				if (ready.tls.verifyIncoming) for (const connection of plain) void connection.close();
+				if (loaded.tls.verifyIncoming) for (const connection of plain) void connection.close();
 			};
 		},
 	};
@@ -224,16 +224,16 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
  * Decides what an accepted connection may be used for. Native TLS always requires a certificate, as in Consul. Fails
  * with `TLS_REFUSED`.
  */
-function admitted(
-	{ tls, ...current }: Current,
+function authorizeConnection(
+	{ tls, ...current }: TlsState,
 	accepted: AcceptedTls,
 	{
 		isNative,
-		clientCas: clientAuthorities,
+		clientCas,
 	}: { readonly isNative: boolean; readonly clientCas: readonly X509Certificate[] },
 ): AdmittedConnection {
 	const { connection, certificate, fault, protocol = "" } = accepted;
-	if (certificate === undefined && (tls.verifyIncoming || isNative)) throw refused(fault);
+	if (certificate === undefined && (tls.verifyIncoming || isNative)) throw refusalError(fault);
 
 	const name = serverName(current.datacenter, current.domain);
 	const mayBeServer =
@@ -242,7 +242,7 @@ function admitted(
 		certificate?.checkHost(name, { subject: "never" }) !== undefined;
 	const isClientCertificate =
 		certificate !== undefined &&
-		clientAuthorities.some((each) => certificate.checkIssued(each) && certificate.verify(each.publicKey));
+		clientCas.some((each) => certificate.checkIssued(each) && certificate.verify(each.publicKey));
 
 	let raft: { readonly raftRefusal?: string } = {};
 	if (!mayBeServer) raft = { raftRefusal: `it acts as a server, but its certificate is not valid for ${name}` };
@@ -253,11 +253,11 @@ function admitted(
 	if (!isNative) return { connection, ...raft };
 
 	const firstByte = Object.hasOwn(nativeProtocols, protocol) ? nativeProtocols[protocol] : undefined;
-	if (firstByte === undefined) throw refused("it does not offer any protocol that this port supports (ALPN)");
+	if (firstByte === undefined) throw refusalError("it does not offer any protocol that this port supports (ALPN)");
 	return { connection, firstByte, ...raft };
 }
 
-function read({ tls, datacenter, dns, identity }: RuntimeConfig): Current {
+function loadTlsState({ tls, datacenter, dns, identity }: RuntimeConfig): TlsState {
 	const files = readTlsFiles(tls.internalRpc);
 	const context = createSecureContext(contextOptions(files));
 	const admitsAgents = identity?.kind === "server";
@@ -265,11 +265,11 @@ function read({ tls, datacenter, dns, identity }: RuntimeConfig): Current {
 }
 
 /** Returns this agent's certificate without the CA certificates that follow it in the same PEM text. */
-function leafOf({ cert = "" }: TlsFiles): string {
+function leafCertificate({ cert = "" }: TlsFiles): string {
 	return cert.slice(0, cert.indexOf("-----END "));
 }
 
-function trustsLess({ ca: before = [] }: TlsFiles, { ca: now = [] }: TlsFiles): boolean {
+function dropsTrustedCa({ ca: before = [] }: TlsFiles, { ca: now = [] }: TlsFiles): boolean {
 	return before.some((each) => !now.includes(each));
 }
 
@@ -278,23 +278,23 @@ function serverName(datacenter: string, domain: string): string {
 	return `server.${datacenter}.${domain}`;
 }
 
-function refused(why: string): DiscoError {
+function refusalError(why: string): DiscoError {
 	return new DiscoError("TLS_REFUSED", why);
 }
 
-type WarnRarely = (text: string, peer: Readonly<Record<string, string>>, why: string) => void;
+type ThrottledWarn = (text: string, peer: Readonly<Record<string, string>>, why: string) => void;
 
 /**
  * Returns a function that logs warnings but drops duplicates, so that peers that keep retrying cannot flood the log.
  */
-function warnRarely(logger: Logger): WarnRarely {
-	const quiet = new Set<string>();
+function createThrottledWarn(logger: Logger): ThrottledWarn {
+	const recent = new Set<string>();
 	return (text, peer, why) => {
 		const line = `${text} ${JSON.stringify(peer)} ${why}`;
-		if (quiet.has(line) || quiet.size >= quietMax) return;
+		if (recent.has(line) || recent.size >= recentWarningsMax) return;
 
-		quiet.add(line);
-		setTimeout(() => quiet.delete(line), quietMs).unref();
+		recent.add(line);
+		setTimeout(() => recent.delete(line), warnIntervalMs).unref();
 		logger.warn(text, { ...peer, why });
 	};
 }

@@ -3,7 +3,7 @@ import { ownAddresses } from "../../lib/api/verdict/machine/addresses.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { apiVersion, version } from "../../lib/version.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import type { EtcdFigures } from "../etcd/index.ts";
+import type { EtcdStats } from "../etcd/index.ts";
 import type { AgentMemberRecord, LocalAgent } from "../local/index.ts";
 import type { LogState } from "../raft/index.ts";
 import { nodeMeta } from "./node-entry.ts";
@@ -20,7 +20,7 @@ export interface SelfDependencies {
 	readonly leaderAddress?: (() => string) | undefined;
 	readonly peerAddresses?: (() => readonly string[]) | undefined;
 	/** Only on servers whose log is in etcd. */
-	readonly etcd?: (() => EtcdFigures) | undefined;
+	readonly etcd?: (() => EtcdStats) | undefined;
 	/** Returns the number of servers that this agent can send requests to. */
 	readonly knownServerCount: () => number;
 	/** Only on servers: the number of known datacenters, and the members of the WAN pool. */
@@ -73,7 +73,7 @@ export function selfBody(deps: SelfDependencies) {
 
 /** Returns the part of the configuration that `disco doctor` checks, without secrets. */
 function debugConfig(config: RuntimeConfig): Readonly<Record<string, unknown>> {
-	const listening = (scheme: string, { addresses, port }: RuntimeConfig["http"]) => {
+	const listenUrls = (scheme: string, { addresses, port }: RuntimeConfig["http"]) => {
 		if (port < 0) return [];
 		return addresses.map((address) => {
 			if (address.startsWith("unix://")) return address;
@@ -84,7 +84,7 @@ function debugConfig(config: RuntimeConfig): Readonly<Record<string, unknown>> {
 
 	return {
 		ClientAddrs: config.clientAddresses,
-		DNSAddrs: [...listening("tcp", config.dnsListen), ...listening("udp", config.dnsListen)],
+		DNSAddrs: [...listenUrls("tcp", config.dnsListen), ...listenUrls("udp", config.dnsListen)],
 		DNSDomain: `${config.dns.domain}.`,
 		DNSOnlyPassing: config.dns.onlyPassing,
 		DNSPort: config.dnsListen.port,
@@ -97,8 +97,8 @@ function debugConfig(config: RuntimeConfig): Readonly<Record<string, unknown>> {
 		EnableDebug: false,
 		EnableLocalScriptChecks: config.scriptChecks.file,
 		EnableRemoteScriptChecks: config.scriptChecks.api,
-		HTTPAddrs: listening("tcp", config.http),
-		HTTPSAddrs: listening("tcp", config.https),
+		HTTPAddrs: listenUrls("tcp", config.http),
+		HTTPSAddrs: listenUrls("tcp", config.https),
 		ACLsEnabled: config.acl.enabled,
 		ACLResolverSettings: {
 			ACLsEnabled: config.acl.enabled,
@@ -122,12 +122,12 @@ function stats(deps: SelfDependencies): Readonly<Record<string, Readonly<Record<
 	const acl = config.acl.enabled ? "enabled" : "disabled";
 	const failure = deps.joinFailure();
 
-	const serf = (members: readonly AgentMemberRecord[]) => {
-		const inState = (wanted: string) => String(members.filter(({ status }) => status === wanted).length);
+	const serfStats = (members: readonly AgentMemberRecord[]) => {
+		const countWithStatus = (wanted: string) => String(members.filter(({ status }) => status === wanted).length);
 		return {
 			encrypted: String(config.encrypted),
-			failed: inState("failed"),
-			left: inState("left"),
+			failed: countWithStatus("failed"),
+			left: countWithStatus("left"),
 			members: String(members.length),
 		};
 	};
@@ -162,14 +162,14 @@ function stats(deps: SelfDependencies): Readonly<Record<string, Readonly<Record<
 			resident_bytes: String(process.memoryUsage.rss()),
 		},
 		serf_lan: {
-			...serf(local.members()),
+			...serfStats(local.members()),
 			...(hasLostAddress(config.advertiseAddress) ? { address_gone: "true" } : {}),
 			name_conflicts: deps.nameConflicts().join("; "),
 			...(failure === undefined
 				? {}
 				: { join_failure: failure.code, join_failure_text: failure.text, join_failure_advice: failure.advice }),
 		},
-		...(log === undefined ? {} : { serf_wan: serf(deps.wanMembers?.() ?? local.members().slice(0, 1)) }),
+		...(log === undefined ? {} : { serf_wan: serfStats(deps.wanMembers?.() ?? local.members().slice(0, 1)) }),
 	};
 }
 
@@ -181,7 +181,7 @@ function hasLostAddress(address: string): boolean {
 	return addressesAtStart.includes(address) && !ownAddresses().includes(address);
 }
 
-function etcdStats(figures: EtcdFigures): Readonly<Record<string, string>> {
+function etcdStats(figures: EtcdStats): Readonly<Record<string, string>> {
 	return {
 		database_bytes: String(figures.databaseBytes),
 		endpoint: figures.endpoint,

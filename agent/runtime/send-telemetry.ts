@@ -1,7 +1,7 @@
 import type { Trace } from "../../lib/api/index.ts";
 import {
-	familiesOf,
-	familiesOfReport,
+	buildMetricFamilies,
+	reportToFamilies,
 	processMetrics,
 	processReadings,
 	unusedFamilies,
@@ -27,12 +27,12 @@ export function sendMetrics({ config, metrics, clock, logger }: AgentContext): P
 		load: async (isForPage) => () => {
 			const report = metrics.report();
 			const own = [
-				...familiesOfReport(report, metricsPrefix),
+				...reportToFamilies(report, metricsPrefix),
 				...(isForPage ? unusedFamilies(report, metricsPrefix) : []),
 			];
 			return [
 				...own.filter(({ name, path = name }) => isShown(path)),
-				...familiesOf(processMetrics, processReadings()),
+				...buildMetricFamilies(processMetrics, processReadings()),
 			];
 		},
 	});
@@ -42,17 +42,17 @@ export function sendMetrics({ config, metrics, clock, logger }: AgentContext): P
  * Returns a function that sends traces to the configured OTLP receivers. If there are none, the sender's code is never
  * loaded.
  */
-export function tracesTo({ config, clock, logger, opened }: AgentContext): (traces: readonly Trace[]) => Promise<void> {
+export function createTraceExporter({ config, clock, logger, opened }: AgentContext): (traces: readonly Trace[]) => Promise<void> {
 	const destinations = [...config.telemetry.destinations, ...destinationsIn(process.env)];
 	if (!destinations.some(({ kind }) => kind === "otlp")) return async () => {};
 
-	const end = new AbortController();
-	opened.push(() => end.abort());
-	const world = { clock, logger: logger.named("agent"), signal: end.signal };
+	const controller = new AbortController();
+	opened.push(() => controller.abort());
+	const deps = { clock, logger: logger.named("agent"), signal: controller.signal };
 
 	let send: ((traces: readonly Trace[]) => Promise<void>) | undefined;
 	return async (traces) => {
-		send ??= (await import("../../lib/telemetry/index.ts")).createTraceSender(destinations, world);
+		send ??= (await import("../../lib/telemetry/index.ts")).createTraceSender(destinations, deps);
 		await send(traces);
 	};
 }

@@ -10,10 +10,10 @@ import {
 	startServer,
 	write,
 } from "../datacenter/testing/test-server.ts";
-import { stateMachine } from "../fsm/index.ts";
+import { createStateMachine } from "../fsm/index.ts";
 
 /** Returns an object that receives the promise's value or error once it settles. */
-function outcomeOf<Value>(promise: Promise<Value>) {
+function trackOutcome<Value>(promise: Promise<Value>) {
 	const outcome: { value?: Value; error?: unknown } = {};
 	promise.then(
 		(value) => {
@@ -33,7 +33,7 @@ describe("blocking queries", () => {
 		const { endpoints, clock } = await startServer();
 		await endpoints.kv.write(put("a", "1"), write);
 		const { index } = await endpoints.kv.get("a", at);
-		const waiting = outcomeOf(endpoints.kv.get("a", { ...at, minIndex: index }));
+		const waiting = trackOutcome(endpoints.kv.get("a", { ...at, minIndex: index }));
 		await endpoints.kv.write(put("b", "1"), write);
 		await endpoints.kv.write(put("a", "1"), write);
 		await clock.advanceAsync(100);
@@ -48,7 +48,7 @@ describe("blocking queries", () => {
 		const { endpoints, clock } = await startServer();
 		await endpoints.catalog.register(registration("n1", { service: service("web", {}) }), write);
 		const { index } = await endpoints.internal.catalogOverview(at);
-		const waiting = outcomeOf(endpoints.internal.catalogOverview({ ...at, minIndex: index }));
+		const waiting = trackOutcome(endpoints.internal.catalogOverview({ ...at, minIndex: index }));
 		await clock.advanceAsync(100);
 		expect(waiting).toEqual({});
 		await endpoints.catalog.register(registration("n1", { service: service("api", {}) }), write);
@@ -59,7 +59,7 @@ describe("blocking queries", () => {
 	it("returns the current result when the wait ends, between maxWaitMs and a sixteenth later", async () => {
 		const { endpoints, clock } = await startServer();
 		await endpoints.kv.write(put("a", "1"), write);
-		const waiting = outcomeOf(endpoints.kv.get("a", { ...at, minIndex: 99, maxWaitMs: 1600 }));
+		const waiting = trackOutcome(endpoints.kv.get("a", { ...at, minIndex: 99, maxWaitMs: 1600 }));
 		await clock.advanceAsync(1599);
 		expect(waiting).toEqual({});
 		await clock.advanceAsync(101);
@@ -76,7 +76,7 @@ describe("blocking queries", () => {
 	it("ends when the client has gone, and leaves nothing behind", async () => {
 		const { endpoints, clock, store } = await startServer();
 		const gone = new AbortController();
-		const waiting = outcomeOf(endpoints.kv.list("p/", { ...at, minIndex: 5, signal: gone.signal }));
+		const waiting = trackOutcome(endpoints.kv.list("p/", { ...at, minIndex: 5, signal: gone.signal }));
 		await settle();
 		expect(store.counts().watchedTopics).toBe(1);
 		gone.abort();
@@ -88,23 +88,23 @@ describe("blocking queries", () => {
 
 	it("refuses a waiter too many and takes one again when another is done", async () => {
 		const { endpoints, clock } = await startServer({ waitersMax: 1 });
-		const first = outcomeOf(endpoints.kv.get("a", { ...at, minIndex: 5 }));
+		const first = trackOutcome(endpoints.kv.get("a", { ...at, minIndex: 5 }));
 		await expect(endpoints.kv.get("b", { ...at, minIndex: 5 })).rejects.toMatchObject({ code: "WAITERS_TOO_MANY" });
 		await clock.advanceAsync(11_000);
 		expect(first.value).toBeDefined();
-		const again = outcomeOf(endpoints.kv.get("b", { ...at, minIndex: 5 }));
+		const again = trackOutcome(endpoints.kv.get("b", { ...at, minIndex: 5 }));
 		await settle();
 		expect(again).toEqual({});
 	});
 
 	it("wakes who waits when a snapshot is restored, also when the index went back", async () => {
 		const { endpoints, clock, store } = await startServer();
-		const empty = [...stateMachine(store).snapshot()];
+		const empty = [...createStateMachine(store).snapshot()];
 		for (const value of ["1", "2", "3"]) await endpoints.kv.write(put("a", value), write);
 		const { index } = await endpoints.kv.get("a", at);
-		const waiting = outcomeOf(endpoints.kv.get("a", { ...at, minIndex: index }));
+		const waiting = trackOutcome(endpoints.kv.get("a", { ...at, minIndex: index }));
 		await settle();
-		await stateMachine(store).restore(empty);
+		await createStateMachine(store).restore(empty);
 		await clock.advanceAsync(0);
 		expect(waiting.value?.value).toBeUndefined();
 		expect(waiting.value?.index).toBeLessThan(index);

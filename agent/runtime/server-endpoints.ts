@@ -33,7 +33,7 @@ import {
 	onlyDatacenter,
 	type Protection,
 	type ReadOptions,
-	requireLeads,
+	requireLeadership,
 	type Server,
 	type ServerPool,
 	type UserEvent,
@@ -100,7 +100,7 @@ interface ServerEndpointsOptions {
 	readonly offerWaiting?: (waiting: () => number) => void;
 }
 
-const nobody: EventAudience = { node: "", services: () => [] };
+const emptyAudience: EventAudience = { node: "", services: () => [] };
 
 /** Creates the endpoints that read from this server's state and write through its log. */
 export function createServerEndpoints(options: ServerEndpointsOptions): Endpoints {
@@ -128,8 +128,8 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			return { index, value, knownLeader, lastContactMs };
 		},
 
-		readNow({ datacenter: wanted, consistency }, query) {
-			if (consistency === "consistent" || (wanted !== "" && wanted !== datacenter)) return undefined;
+		readNow({ datacenter: requested, consistency }, query) {
+			if (consistency === "consistent" || (requested !== "" && requested !== datacenter)) return undefined;
 
 			const { knownLeader, lastContactMs, isLeaseOver = false } = log.state();
 			const needsLeader = consistency !== "stale";
@@ -163,9 +163,9 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			return { index, result };
 		},
 
-		async admit(admitted) {
-			requireDatacenter(admitted, datacenter);
-			await requireConsistency({ consistency: "default", ...admitted }, options);
+		async admit(request) {
+			requireDatacenter(request, datacenter);
+			await requireConsistency({ consistency: "default", ...request }, options);
 		},
 	};
 
@@ -208,7 +208,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 		event: eventEndpoints({
 			clock,
 			random,
-			audience: options.eventAudience ?? nobody,
+			audience: options.eventAudience ?? emptyAudience,
 			send: options.sendEvent,
 			datacenter,
 			sendElsewhere: options.sendEventElsewhere,
@@ -247,12 +247,12 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			? {}
 			: { operator: operatorEndpoints(server, options.serverPool, options.keyring) }),
 		status: {
-			async leader(wanted = "") {
-				requireDatacenter({ datacenter: wanted }, datacenter);
+			async leader(requested = "") {
+				requireDatacenter({ datacenter: requested }, datacenter);
 				return options.leaderAddress();
 			},
-			async peers(wanted = "") {
-				requireDatacenter({ datacenter: wanted }, datacenter);
+			async peers(requested = "") {
+				requireDatacenter({ datacenter: requested }, datacenter);
 				return options.peerAddresses();
 			},
 		},
@@ -303,7 +303,7 @@ function requireConsistency(
 		});
 	}
 
-	requireLeads(leadership);
+	requireLeadership(leadership);
 	return consistency === "consistent" || isLeaseOver ? log.verifyLeader() : undefined;
 }
 
@@ -314,5 +314,5 @@ function requireConsistency(
 function requireCurrentSize({ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">): void {
 	if (leadership?.leads() !== false) return;
 	const { role } = log.state();
-	if (role !== "stopped" && role !== "failed") requireLeads(leadership);
+	if (role !== "stopped" && role !== "failed") requireLeadership(leadership);
 }

@@ -8,7 +8,7 @@ import { currentSealKey, removedIds, serveJoin } from "./credentials/index.ts";
 import { countServedCalls } from "./metrics/index.ts";
 import type { ServerCore, ServerDependencies } from "./server-dependencies.ts";
 
-interface Served {
+interface PortServices {
 	readonly endpoints: GuardedEndpoints;
 	readonly grpc: GrpcService;
 	readonly access: Access;
@@ -22,7 +22,7 @@ interface Served {
 export async function openServerPort(
 	{ config, active, pool, network, rpcTls, queue, metrics, clock, logger }: ServerDependencies,
 	{ engine, cluster, datacenters }: ServerCore,
-	{ endpoints, grpc, access, explain }: Served,
+	{ endpoints, grpc, access, explain }: PortServices,
 ): Promise<Listener | undefined> {
 	const { server: port } = config.ports;
 	if (port < 0) {

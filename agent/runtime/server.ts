@@ -8,15 +8,15 @@ import type { AclEndpoints, Endpoints, Explain, GuardedEndpoints } from "../endp
 import { encodeCommand } from "../fsm/index.ts";
 import type { Server } from "../raft/index.ts";
 import { callServer, createForwardingEndpoints, createGrpcService, methods, routeToDatacenters } from "../rpc/index.ts";
-import { type ServerPermissions, tokenElsewhere } from "../security/authorization/index.ts";
+import { type ServerPermissions, remoteTokenMapper } from "../security/authorization/index.ts";
 import type { StateStore } from "../state/index.ts";
-import { type ChangingAccess, openAccess } from "./access.ts";
-import { aclStored } from "./acl-settings.ts";
+import { type ReplaceableAccess, openAccess } from "./access.ts";
+import { waitForAclIndex } from "./acl-settings.ts";
 import { guardMemory, watchCapacity } from "./capacity/index.ts";
-import { bounded } from "./closers.ts";
-import { aliveServers, type Cluster, type CommonClock, commonClock, openCluster } from "./cluster/index.ts";
+import { waitAtMost } from "./closers.ts";
+import { aliveServers, type Cluster, type CommonClock, createCommonClock, openCluster } from "./cluster/index.ts";
 import { addManagementToken, followCa, followRemovals, foundCluster } from "./credentials/index.ts";
-import { leaveLeadership } from "./credentials/stages/leave-leadership.ts";
+import { handLeadershipToSigner } from "./credentials/stages/leave-leadership.ts";
 import { openDatacenters } from "./datacenters.ts";
 import { checkExternalServices } from "./external-checks.ts";
 import { applyHistoryRules } from "./history-rules.ts";
@@ -75,30 +75,30 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 	followIdentities(deps, core);
 	const poolOpened = await followRemovals(deps, engine.store);
 
-	const common = openCommonClock(deps, cluster);
-	const local: LocalEndpoints = openLocalEndpoints(deps, core, common);
+	const sharedClock = openCommonClock(deps, cluster);
+	const local: LocalEndpoints = openLocalEndpoints(deps, core, sharedClock);
 
 	const { consumers, kv } = local.current();
 	const leads = () => engine.log.state().role === "leader";
 	opened.push(checkExternalServices({ endpoints: local.current, leads, clock, logger: logger.named("agent.server") }));
 	if (consumers !== undefined) {
-		opened.push(traceChanges({ consumers, leads, metrics, send: deps.sendTraces, clock: common, logger }));
+		opened.push(traceChanges({ consumers, leads, metrics, send: deps.sendTraces, clock: sharedClock, logger }));
 	}
 
-	const found = (present: RuntimeConfig) =>
-		foundIfAclsOn(present, { engine, acl: local.current().acl, clock: common, logger });
-	found(config);
+	const initializeCluster = (current: RuntimeConfig) =>
+		foundClusterIfAclsOn(current, { engine, acl: local.current().acl, clock: sharedClock, logger });
+	initializeCluster(config);
 
 	const accessListeners: (() => void)[] = [];
-	const access: ChangingAccess = openAccess(local.current(), config, {
+	const access: ReplaceableAccess = openAccess(local.current(), config, {
 		tokens,
-		clock: common,
+		clock: sharedClock,
 		store: engine.store,
 		uses: deps.uses,
 		logger: logger.named("agent.acl"),
 	});
 
-	const endpoints = routedEndpoints(deps, core, access.endpoints);
+	const endpoints = createRoutedEndpoints(deps, core, access.endpoints);
 	const grpc = createGrpcService(endpoints);
 	engine.store.observe({ restored: () => grpc.restored() });
 	opened.push(() => grpc.close());
@@ -110,7 +110,7 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 		endpoints,
 		grpc,
 		access,
-		explain: (...asked) => explain(...asked),
+		explain: (...args) => explain(...args),
 	});
 	opened.push(() => listener?.close());
 
@@ -123,7 +123,7 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 			return access.permissions;
 		},
 		replaceAccess(next) {
-			if (local.reconfigure(next)) found(next);
+			if (local.reconfigure(next)) initializeCluster(next);
 			access.replace(local.current(), next);
 			for (const changed of accessListeners) changed();
 		},
@@ -202,7 +202,7 @@ function openCore(
 	const datacenters = openDatacenters({
 		...deps,
 		networkTo: deps.rpcTls.networkTo,
-		tokenElsewhere: tokenElsewhere(() => engine.store.acl),
+		tokenElsewhere: remoteTokenMapper(() => engine.store.acl),
 	});
 	opened.push(() => datacenters.close());
 
@@ -222,7 +222,7 @@ function followIdentities(deps: ServerDependencies, { engine, cluster }: ServerC
 
 	const { leadership } = engine;
 	if (leadership !== undefined) {
-		const stop = leaveLeadership({
+		const stop = handLeadershipToSigner({
 			store: engine.store,
 			leadership,
 			clock,
@@ -239,7 +239,7 @@ function followIdentities(deps: ServerDependencies, { engine, cluster }: ServerC
 	}
 }
 
-function foundIfAclsOn(
+function foundClusterIfAclsOn(
 	config: RuntimeConfig,
 	{
 		engine,
@@ -266,13 +266,13 @@ function foundIfAclsOn(
 }
 
 /** Returns endpoints that send each request to the leader or datacenter that must handle it. */
-function routedEndpoints(
+function createRoutedEndpoints(
 	deps: ServerDependencies,
 	{ engine, cluster, datacenters }: ServerCore,
 	own: GuardedEndpoints,
 ): GuardedEndpoints {
 	return routeToDatacenters({
-		own: engine.leadership === undefined ? own : answeringAmongOthers(deps, { own, cluster, store: engine.store }),
+		own: engine.leadership === undefined ? own : forwardToLeader(deps, { own, cluster, store: engine.store }),
 		datacenter: deps.config.datacenter,
 		endpointsOf: (name) => datacenters.endpointsOf(name),
 	});
@@ -283,24 +283,24 @@ function openCommonClock(
 	{ config, network, clock, logger, opened }: ServerDependencies,
 	cluster: Cluster,
 ): CommonClock {
-	const common = commonClock({
+	const sharedClock = createCommonClock({
 		clock,
 		others: () => aliveServers(cluster.servers(), config.nodeName),
-		timeOf: async (address) => {
-			const question = { method: methods.clock, timeoutMs: clockTimeoutMs };
-			return (await callServer({ network, clock }, address, question)).NowMs;
+		fetchTime: async (address) => {
+			const request = { method: methods.clock, timeoutMs: clockTimeoutMs };
+			return (await callServer({ network, clock }, address, request)).NowMs;
 		},
 		isAlone: () => cluster.standsAlone(),
 		logger: logger.named("agent.server"),
 	});
 
-	opened.push(common.close);
-	common.begin();
-	return common;
+	opened.push(sharedClock.close);
+	sharedClock.begin();
+	return sharedClock;
 }
 
 /** Returns endpoints that forward to the leader every request that this server cannot handle as a follower. */
-function answeringAmongOthers(
+function forwardToLeader(
 	{ config, network, clock, random, logger, opened }: ServerDependencies,
 	{ own, cluster, store }: { readonly own: GuardedEndpoints; readonly cluster: Cluster; readonly store: StateStore },
 ): GuardedEndpoints {
@@ -319,7 +319,7 @@ function answeringAmongOthers(
 		servers: () => aliveServers(cluster.servers(), config.nodeName),
 		event: undefined,
 		holdTimeoutMs: config.cluster.rpcHoldMs,
-		...(isPrimary ? { untilAclStored: (index) => bounded(aclStored(store, index), aclStoredMsMax) } : {}),
+		...(isPrimary ? { untilAclStored: (index) => waitAtMost(waitForAclIndex(store, index), aclStoredMsMax) } : {}),
 	});
 
 	opened.push(() => forwarding.close());

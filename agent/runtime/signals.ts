@@ -13,7 +13,7 @@ const leaveMsMax = 15_000;
  * The code is 0 after a leave and after SIGTERM, because service managers report any other code as a failure. It is 1
  * after SIGINT without a leave. With `-compat`, it is 1 after every stop without a leave, as in Consul.
  */
-export async function untilEnded(
+export async function runUntilStopped(
 	agent: RunningAgent,
 	config: RuntimeConfig,
 	logger: Logger,
@@ -42,18 +42,18 @@ export async function untilEnded(
 			return 1;
 		}
 
-		const leaves = first === "SIGINT" ? !config.skipLeaveOnInterrupt : config.leaveOnTerminate;
-		logger.info(leaves ? `received ${first}; leaving the pool and stopping` : `received ${first}; stopping`);
-		if (!leaves) {
+		const shouldLeave = first === "SIGINT" ? !config.skipLeaveOnInterrupt : config.leaveOnTerminate;
+		logger.info(shouldLeave ? `received ${first}; leaving the pool and stopping` : `received ${first}; stopping`);
+		if (!shouldLeave) {
 			const outcome = await Promise.race([agent.close().then(() => "closed" as const), signals.next()]);
 			return first === "SIGTERM" && outcome === "closed" && !config.compat ? 0 : 1;
 		}
 
 		let timer: NodeJS.Timeout | undefined;
-		const tooLong = new Promise<"late">((resolve) => {
+		const timeout = new Promise<"late">((resolve) => {
 			timer = setTimeout(() => resolve("late"), leaveMsMax);
 		});
-		const outcome = await Promise.race([agent.leave().then(() => "left"), signals.next(), tooLong]);
+		const outcome = await Promise.race([agent.leave().then(() => "left"), signals.next(), timeout]);
 		clearTimeout(timer);
 		return outcome === "left" ? 0 : 1;
 	} finally {
@@ -77,18 +77,18 @@ export interface SignalQueue {
  * signal during startup terminates the process immediately.
  */
 export function catchSignals(): SignalQueue {
-	const seen: NodeJS.Signals[] = [];
+	const pending: NodeJS.Signals[] = [];
 	let wake: (() => void) | undefined;
-	let tellFirst: (signal: NodeJS.Signals) => void = () => {};
+	let resolveFirst: (signal: NodeJS.Signals) => void = () => {};
 	const first = new Promise<NodeJS.Signals>((resolve) => {
-		tellFirst = resolve;
+		resolveFirst = resolve;
 	});
 
 	const onSignal = (signal: NodeJS.Signals) => {
-		seen.push(signal);
-		tellFirst(signal);
+		pending.push(signal);
+		resolveFirst(signal);
 		if (wake !== undefined) wake();
-		else if (seen.length > 1) process.exit(1);
+		else if (pending.length > 1) process.exit(1);
 	};
 	process.on("SIGINT", onSignal);
 	process.on("SIGTERM", onSignal);
@@ -96,12 +96,12 @@ export function catchSignals(): SignalQueue {
 	return {
 		first,
 		async next() {
-			while (seen.length === 0) {
+			while (pending.length === 0) {
 				await new Promise<void>((resolve) => {
 					wake = resolve;
 				});
 			}
-			return seen.shift() ?? "SIGTERM";
+			return pending.shift() ?? "SIGTERM";
 		},
 		close() {
 			process.off("SIGINT", onSignal);

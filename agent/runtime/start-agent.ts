@@ -11,10 +11,10 @@ import { withoutOtherIncarnations } from "../security/identity/index.ts";
 import { type ActiveConfig, createActiveConfig } from "./active-config.ts";
 import { createActionRunner } from "./agent-actions.ts";
 import type { AgentContext } from "./agent-context.ts";
-import { createAgentEnd } from "./agent-end.ts";
+import { createAgentShutdown } from "./agent-end.ts";
 import { startBackups } from "./backups/index.ts";
 import { type Closer, closeAll } from "./closers.ts";
-import { aliveServers, serversOf } from "./cluster/index.ts";
+import { aliveServers, serversInDatacenter } from "./cluster/index.ts";
 import { openContainerDns } from "./container-listeners.ts";
 import {
 	type AutoEncrypt,
@@ -23,16 +23,16 @@ import {
 	keepIncarnation,
 	openAgentTokens,
 	openTokensFile,
-	renewalByServers,
-	renewalOfFiles,
+	serverRenewalAdvice,
+	fileRenewalAdvice,
 	startAutoEncrypt,
 	watchCertificates,
 } from "./credentials/index.ts";
 import { type DataDirectory, openDataDir } from "./data-directory.ts";
 import { derivedNodeId } from "./derived-node-id.ts";
-import { guardDir } from "./guard-directory.ts";
+import { guardDataDir } from "./guard-directory.ts";
 import { dnsAddresses } from "./listening.ts";
-import { lostNodeId } from "./lost-node-id.ts";
+import { recoverNodeId } from "./lost-node-id.ts";
 import { agentMetrics, dumpOnSignal, registerGauges, secondsLeft, watchServer } from "./metrics/index.ts";
 import { type HttpDependencies, openHttp } from "./open-http.ts";
 import { openLocalAgent, readRegistrations } from "./open-local-agent.ts";
@@ -107,7 +107,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 	const active = createActiveConfig(config, deps.reloadConfig, logger);
 	const rpcTls = createRpcTls(config, logger.named("agent.tls"));
 	const dir = config.dataDir === "" ? undefined : await openDir(config, logger, opened);
-	const nodeId = dir?.nodeId ?? idWithoutDir(config);
+	const nodeId = dir?.nodeId ?? nodeIdWithoutDataDir(config);
 	deps.onIdentity?.(nodeId);
 	logger.debug("starting", { node: config.nodeName, id: nodeId, data: config.dataDir || "memory" });
 
@@ -128,7 +128,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 		opened,
 	};
 
-	const certified = ownCertificate(context, rpcTls);
+	const withCertificate = setUpAutoEncrypt(context, rpcTls);
 	let giveUp: () => void = () => {};
 	const gaveUp = new Promise<void>((resolve) => {
 		giveUp = resolve;
@@ -149,22 +149,22 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 
 	const actions = { local, agents: () => endpoints.agents, tokens, clock: nodeClock, logger: logger.named("agent") };
 	datacenter.onActions(createActionRunner(actions));
-	active.onReload((next) => rpcTls.prepare(certified(next.config)));
+	active.onReload((next) => rpcTls.prepare(withCertificate(next.config)));
 	await datacenter.server?.keepHistory();
 
 	const dns = await openDns(context, endpoints);
-	const end = createAgentEnd(context, datacenter);
+	const end = createAgentShutdown(context, datacenter);
 	registerMetrics(context, { datacenter, local, dns, rpcTls });
 	if (deps.writeMetrics !== undefined) opened.push(dumpOnSignal(metrics, config.telemetry, deps.writeMetrics));
 	const http = await openHttp(context, { datacenter, endpoints, local, dns, rpcTls, end, devStatus: deps.devStatus });
 	active.allowReloads();
 
 	startIdentity(context, datacenter, rpcTls);
-	startTaggedParts(context, datacenter);
+	startTagPublishers(context, datacenter);
 	startCertificateWatch(context, rpcTls);
 	startCoordinates(context, datacenter);
 	startConsumerReports(context, datacenter);
-	if (dir !== undefined) startGuard(context, dir, { local, datacenter, onTaken: giveUp });
+	if (dir !== undefined) startDataDirGuard(context, dir, { local, datacenter, onTaken: giveUp });
 	opened.push(await sendMetrics(context));
 
 	const onTried = () => datacenter.server?.cluster.joinTried?.();
@@ -177,7 +177,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
  * Starts `auto_encrypt` if it is configured. Returns a function that adds the certificate issued by the servers to a
  * configuration.
  */
-function ownCertificate(
+function setUpAutoEncrypt(
 	{ config, active, tokens, clock, random, logger, opened }: AgentContext,
 	rpcTls: RpcTls,
 ): AutoEncrypt["apply"] {
@@ -204,17 +204,17 @@ function startIdentity(
 	datacenter: OwnDatacenter,
 	rpcTls: RpcTls,
 ): void {
-	let kept: string | undefined;
+	let currentToken: string | undefined;
 	let stop = () => {};
 	opened.push(() => stop());
 
-	const keep = (present: RuntimeConfig) => {
-		if (present.identity === undefined || present.identity.tokens.agent === kept) return;
+	const restartIfChanged = (current: RuntimeConfig) => {
+		if (current.identity === undefined || current.identity.tokens.agent === currentToken) return;
 
-		kept = present.identity.tokens.agent;
+		currentToken = current.identity.tokens.agent;
 		stop();
-		stop = keepIdentity(present, {
-			servers: () => aliveServers(serversOf(datacenter.members(), config.datacenter), config.nodeName),
+		stop = keepIdentity(current, {
+			servers: () => aliveServers(serversInDatacenter(datacenter.members(), config.datacenter), config.nodeName),
 			join: () =>
 				gossipAddresses(withoutOtherIncarnations(datacenter.members()).filter(({ name }) => name !== config.nodeName)),
 			store: datacenter.server?.engine.store,
@@ -229,15 +229,15 @@ function startIdentity(
 		});
 	};
 
-	keep(config);
-	active.onReload((next) => () => keep(next.config));
+	restartIfChanged(config);
+	active.onReload((next) => () => restartIfChanged(next.config));
 }
 
 /**
  * Starts the components that publish their state in the agent's gossip tags: the incarnation, removed agents and
  * backups.
  */
-function startTaggedParts(context: AgentContext, { server, pool, members }: OwnDatacenter): void {
+function startTagPublishers(context: AgentContext, { server, pool, members }: OwnDatacenter): void {
 	if (pool !== undefined) {
 		keepIncarnation(context, pool);
 		server?.poolOpened(pool);
@@ -248,25 +248,25 @@ function startTaggedParts(context: AgentContext, { server, pool, members }: OwnD
 
 /** Warns when this agent's certificates are about to expire or have expired. */
 function startCertificateWatch({ config, active, clock, logger, opened }: AgentContext, rpcTls: RpcTls): void {
-	const isRenewed = config.identity !== undefined || config.autoEncrypt !== undefined;
+	const isAutoRenewed = config.identity !== undefined || config.autoEncrypt !== undefined;
 
 	const watch = watchCertificates({
-		firstMs: isRenewed ? renewedWithinMs : 0,
+		firstMs: isAutoRenewed ? renewedWithinMs : 0,
 		certificates: () => {
-			const { config: present, httpTls } = active.current();
-			const { https, internalRpc } = present.tls;
+			const { config: current, httpTls } = active.current();
+			const { https, internalRpc } = current.tls;
 
-			const ofAgents = { pem: rpcTls.certificate(), ...rpcTls.verification(), file: internalRpc.certFile };
-			const ofApi = { pem: httpTls.files.cert, authorities: httpTls.files.ca ?? [], file: https.certFile };
+			const rpcCertificate = { pem: rpcTls.certificate(), ...rpcTls.verification(), file: internalRpc.certFile };
+			const httpsCertificate = { pem: httpTls.files.cert, authorities: httpTls.files.ca ?? [], file: https.certFile };
 			const renewed = {
-				source: present.identity === undefined ? "auto_encrypt" : "cluster/identity.json",
-				renewal: renewalByServers,
+				source: current.identity === undefined ? "auto_encrypt" : "cluster/identity.json",
+				renewal: serverRenewalAdvice,
 			};
 
-			return [ofAgents, ofApi].flatMap(({ pem, authorities, file }) =>
+			return [rpcCertificate, httpsCertificate].flatMap(({ pem, authorities, file }) =>
 				pem === undefined
 					? []
-					: [{ pem, authorities, ...(file === "" ? renewed : { source: file, renewal: renewalOfFiles }) }],
+					: [{ pem, authorities, ...(file === "" ? renewed : { source: file, renewal: fileRenewalAdvice }) }],
 			);
 		},
 		warningDays: () => active.current().config.httpSettings.certificateDays.warningDays,
@@ -278,25 +278,25 @@ function startCertificateWatch({ config, active, clock, logger, opened }: AgentC
 	opened.push(watch.stop);
 }
 
-function idWithoutDir(config: RuntimeConfig): string {
+function nodeIdWithoutDataDir(config: RuntimeConfig): string {
 	if (config.nodeId !== "") return config.nodeId;
 	return config.engine === undefined ? uuid(nodeRandom) : derivedNodeId(config.datacenter, config.nodeName);
 }
 
 async function openDir(config: RuntimeConfig, logger: Logger, opened: Closer[]): Promise<DataDirectory> {
-	const dir = await openDataDir(config.dataDir, config.nodeId, () => lostNodeId(config, logger), logger);
+	const dir = await openDataDir(config.dataDir, config.nodeId, () => recoverNodeId(config, logger), logger);
 	opened.push(() => dir.release());
 	return dir;
 }
 
 /** Restores files that are deleted from the data directory while the agent is running. */
-function startGuard(
+function startDataDirGuard(
 	{ clock, logger, opened }: AgentContext,
 	{ path, lock }: DataDirectory,
 	parts: { readonly local: RunningLocalAgent; readonly datacenter: OwnDatacenter; readonly onTaken: () => void },
 ): void {
 	const { local, datacenter, onTaken } = parts;
-	const guard = guardDir({
+	const guard = guardDataDir({
 		dir: path,
 		lock,
 		disk: nodeDisk,
@@ -313,8 +313,8 @@ function startGuard(
 
 /** Opens the agent's own tokens, which a reload may change. */
 async function openTokens(config: RuntimeConfig, active: ActiveConfig, logger: Logger): Promise<AgentTokens> {
-	const isKept = config.acl.tokenPersistence && config.dataDir !== "";
-	const file = isKept ? openTokensFile(config.dataDir, nodeDisk) : undefined;
+	const isPersisted = config.acl.tokenPersistence && config.dataDir !== "";
+	const file = isPersisted ? openTokensFile(config.dataDir, nodeDisk) : undefined;
 	const tokens = await openAgentTokens(config.acl, file, logger.named("agent"));
 	active.onReload((next) => () => tokens.reload(next.config.acl));
 	return tokens;

@@ -7,12 +7,12 @@ import { nodeClock, nodeDisk, nodeRandom, sha256 } from "../../lib/node/index.ts
 import { ownMemory } from "../../lib/start/heap.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { Leadership } from "../endpoints/index.ts";
-import { type CommandResult, stateMachine } from "../fsm/index.ts";
+import { type CommandResult, createStateMachine } from "../fsm/index.ts";
 import { MemoryLog, type Peer, type ReplicatedLog } from "../raft/index.ts";
 import { StateStore } from "../state/index.ts";
-import { logBytesOf } from "./capacity/budget.ts";
+import { logBudgetBytes } from "./capacity/budget.ts";
 import { requireRoomForSnapshots } from "./capacity/memory-guard.ts";
-import { type EtcdEngine, etcdEngine, type RaftEngine, raftEngine } from "./cluster/index.ts";
+import { type EtcdEngine, createEtcdEngine, type RaftEngine, createRaftEngine } from "./cluster/index.ts";
 
 /** A server's state and the log that changes it. */
 export interface StateEngine {
@@ -48,8 +48,8 @@ export async function openEngine(
 
 	if (config.engine !== undefined) {
 		const { engine, cluster, datacenter } = config;
-		checkOwnLog(config, logger);
-		const etcd = await etcdEngine({ ...common, config: engine, cluster, datacenter });
+		checkUnusedRaftState(config, logger);
+		const etcd = await createEtcdEngine({ ...common, config: engine, cluster, datacenter });
 		return { store: etcd.store, log: etcd.log, leadership: etcd.leadership, etcd };
 	}
 
@@ -65,11 +65,11 @@ export async function openEngine(
 	const memory = ownMemory();
 	requireRoomForSnapshots(dir, memory);
 
-	const engine = raftEngine({
+	const engine = createRaftEngine({
 		...common,
 		config: config.cluster,
 		dir,
-		logBytes: logBytesOf(memory),
+		logBytes: logBudgetBytes(memory),
 		disk: nodeDisk,
 		network,
 	});
@@ -80,7 +80,7 @@ export async function openEngine(
  * Warns if the data directory contains Raft state, which a server that uses etcd ignores. Fails with `RESTORE_REFUSED`
  * if that state has just been restored.
  */
-function checkOwnLog({ dataDir, identity }: RuntimeConfig, logger: Logger): void {
+function checkUnusedRaftState({ dataDir, identity }: RuntimeConfig, logger: Logger): void {
 	const dir = join(dataDir, "raft");
 	if (dataDir === "" || !existsSync(dir)) return;
 
@@ -99,5 +99,5 @@ function checkOwnLog({ dataDir, identity }: RuntimeConfig, logger: Logger): void
 /** Returns an engine that keeps the state only in memory (`-dev`). */
 export function memoryEngine(): StateEngine {
 	const store = new StateStore({ wakeSlices, hashSecret: sha256 });
-	return { store, log: new MemoryLog({ machine: stateMachine(store) }) };
+	return { store, log: new MemoryLog({ machine: createStateMachine(store) }) };
 }

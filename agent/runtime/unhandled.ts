@@ -24,19 +24,19 @@ const exitCode = 70;
  * Returns the handler for uncaught errors. Connection errors are only logged. Any other error may have corrupted the
  * agent's state, so it is logged with its cause and `exit` is called.
  */
-export function createUnhandledListener(logger: Logger, end: (exitCode: number) => void): (error: unknown) => void {
+export function createUnhandledListener(logger: Logger, exit: (exitCode: number) => void): (error: unknown) => void {
 	return (error) => {
 		const code = errorCode(error);
-		const isOfConnection = code !== undefined && connectionCodes.has(code) && hasSystemCall(error);
-		const fields = { error: errorMessage(error), stack: stackOf(error) };
+		const isConnectionError = code !== undefined && connectionCodes.has(code) && hasSystemCall(error);
+		const fields = { error: errorMessage(error), stack: formatStack(error) };
 
-		if (isOfConnection) {
+		if (isConnectionError) {
 			logger.error("unhandled connection error; the agent keeps running. Please report this", fields);
 			return;
 		}
 
 		logger.error("unhandled error; the agent is stopping. Please report this", fields);
-		end(exitCode);
+		exit(exitCode);
 	};
 }
 
@@ -45,10 +45,10 @@ function hasSystemCall(error: unknown): boolean {
 	return error instanceof Error && "syscall" in error;
 }
 
-function stackOf(error: unknown): string | undefined {
+function formatStack(error: unknown): string | undefined {
 	if (!(error instanceof Error)) return undefined;
 	const own = error.stack ?? "";
-	return error.cause === undefined ? own : `${own}\ncaused by ${stackOf(error.cause) ?? String(error.cause)}`;
+	return error.cause === undefined ? own : `${own}\ncaused by ${formatStack(error.cause) ?? String(error.cause)}`;
 }
 
 /** Handles uncaught errors of the whole process until the returned function is called. */

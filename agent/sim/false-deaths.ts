@@ -22,7 +22,7 @@ interface JamOptions {
  * by any member, and `byOthers` only those by healthy members. Reproduces the anomaly from the Lifeguard paper (Dadgar
  * et al. 2018), in which messages are repeatedly held up while timers keep running.
  */
-export async function falseDeaths(
+export async function measureFalseDeaths(
 	options: JamOptions,
 ): Promise<{ readonly byAnybody: number; readonly byOthers: number }> {
 	const { seed, nodeCount, jammedShare, jamMs, freeMs, minutes, lifeguard } = options;
@@ -50,11 +50,11 @@ export async function falseDeaths(
 	}
 	await simulation.run(minutes * 60_000);
 
-	const names = new Set(jammed.map((index) => `node-${index}`));
-	const wrong = pool.accusations.filter(({ of }) => !names.has(of));
+	const jammedNames = new Set(jammed.map((index) => `node-${index}`));
+	const falseAccusations = pool.accusations.filter(({ of }) => !jammedNames.has(of));
 	const perNodeAndHour = (count: number) => count / nodeCount / (minutes / 60);
 	return {
-		byAnybody: perNodeAndHour(wrong.length),
-		byOthers: perNodeAndHour(wrong.filter(({ by }) => !names.has(by)).length),
+		byAnybody: perNodeAndHour(falseAccusations.length),
+		byOthers: perNodeAndHour(falseAccusations.filter(({ by }) => !jammedNames.has(by)).length),
 	};
 }

@@ -8,7 +8,7 @@ import {
 	serfSettings,
 } from "../gossip/index.ts";
 import { NodeDirectory } from "../gossip/swim/node-directory.ts";
-import { addressBytes, nodeStateOf, type PoolNode } from "../gossip/swim/pool-node.ts";
+import { addressBytes, toNodeState, type PoolNode } from "../gossip/swim/pool-node.ts";
 import type { Simulation } from "./simulation.ts";
 
 export interface GossipPoolOptions {
@@ -37,7 +37,7 @@ type MutableMember = { -readonly [Field in keyof PoolMember]: PoolMember[Field] 
 	readonly receivedEvents: Map<string, number>;
 };
 
-/** Records that one member (`by`) declared another (`of`) failed. */
+/** Records that one member (`by`) declared another (`accused`) failed. */
 export interface Accusation {
 	readonly atMs: number;
 	readonly by: string;
@@ -94,13 +94,13 @@ export class GossipPool {
 	async bootSettled(): Promise<void> {
 		const { nodeCount } = this.#options;
 		await this.boot(0);
-		const first = this.#at(0).serf;
+		const first = this.#getMember(0).serf;
 
 		// The members' states differ only in name and address.
-		const state = nodeStateOf(first.swim.members.self as PoolNode);
-		const others = Array.from({ length: nodeCount - 1 }, (_, at) => at + 1);
+		const state = toNodeState(first.swim.members.self as PoolNode);
+		const others = Array.from({ length: nodeCount - 1 }, (_, offset) => offset + 1);
 		first.swim.members.merge(
-			others.map((index) => ({ ...state, Name: nameOf(index), Addr: addressBytes(addressOf(index)) })),
+			others.map((index) => ({ ...state, Name: memberName(index), Addr: addressBytes(memberAddress(index)) })),
 		);
 
 		for (const index of others) this.#create(index).serf.adopt(first);
@@ -124,8 +124,8 @@ export class GossipPool {
 	/** Creates a member without starting it. */
 	#create(index: number): MutableMember {
 		const { simulation, swim, serf: settings = serfSettings } = this.#options;
-		const address = addressOf(index);
-		const name = nameOf(index);
+		const address = memberAddress(index);
+		const name = memberName(index);
 		const { clock, random, network } = simulation.boot(address);
 
 		const serf = new Serf({
@@ -167,9 +167,9 @@ export class GossipPool {
 		let packets = 0;
 		let bytes = 0;
 		for (const { address } of this.#members) {
-			const one = this.#options.simulation.sent(address);
-			packets += one.packetCount;
-			bytes += one.packetBytes;
+			const sent = this.#options.simulation.sent(address);
+			packets += sent.packetCount;
+			bytes += sent.packetBytes;
 		}
 
 		return { packets, bytes };
@@ -177,8 +177,8 @@ export class GossipPool {
 
 	/** Joins the member at `index` to the member at `to`. Resolves with whether the join succeeded. */
 	async join(index: number, to: number): Promise<boolean> {
-		const target = { host: addressOf(to), port: gossipPort };
-		return this.#at(index)
+		const target = { host: memberAddress(to), port: gossipPort };
+		return this.#getMember(index)
 			.serf.join([target], { ignoreOld: false })
 			.then(
 				() => true,
@@ -187,37 +187,37 @@ export class GossipPool {
 	}
 
 	crash(index: number): void {
-		this.#at(index).state = "crashed";
-		this.#options.simulation.crash(addressOf(index));
+		this.#getMember(index).state = "crashed";
+		this.#options.simulation.crash(memberAddress(index));
 	}
 
 	pause(index: number): void {
-		this.#at(index).paused = true;
-		this.#options.simulation.pause(addressOf(index));
+		this.#getMember(index).paused = true;
+		this.#options.simulation.pause(memberAddress(index));
 	}
 
 	resume(index: number): void {
-		this.#at(index).paused = false;
-		this.#options.simulation.resume(addressOf(index));
+		this.#getMember(index).paused = false;
+		this.#options.simulation.resume(memberAddress(index));
 	}
 
 	/** Delays the member's messages but not its timers. The member counts as paused. */
 	jam(index: number): void {
-		this.#at(index).paused = true;
-		this.#options.simulation.jam(addressOf(index));
+		this.#getMember(index).paused = true;
+		this.#options.simulation.jam(memberAddress(index));
 	}
 
 	unjam(index: number): void {
-		this.#at(index).paused = false;
-		this.#options.simulation.unjam(addressOf(index));
+		this.#getMember(index).paused = false;
+		this.#options.simulation.unjam(memberAddress(index));
 	}
 
 	async leave(index: number): Promise<void> {
-		const member = this.#at(index);
+		const member = this.#getMember(index);
 		member.state = "left";
 		await member.serf.leave();
 		await member.serf.close();
-		this.#options.simulation.crash(addressOf(index));
+		this.#options.simulation.crash(memberAddress(index));
 	}
 
 	/** Returns whether all running members see each other as alive. */
@@ -227,7 +227,7 @@ export class GossipPool {
 	}
 
 	/** Counts, for each status, how many running members see the named member in that status. */
-	viewsOf(name: string): ReadonlyMap<Member["status"] | "unknown", number> {
+	countStatusViews(name: string): ReadonlyMap<Member["status"] | "unknown", number> {
 		const views = new Map<Member["status"] | "unknown", number>();
 		for (const { serf } of this.running()) {
 			const status = serf.statusOf(name) ?? "unknown";
@@ -236,7 +236,7 @@ export class GossipPool {
 		return views;
 	}
 
-	#at(index: number): MutableMember {
+	#getMember(index: number): MutableMember {
 		const member = this.#members[index];
 		if (member === undefined) throw new Error(`node ${index} does not exist`);
 		return member;
@@ -244,8 +244,8 @@ export class GossipPool {
 
 	#onEvent(member: MutableMember, event: SerfEvent): void {
 		const { simulation } = this.#options;
-		const about = "member" in event ? event.member.name : event.name;
-		simulation.trace(`${member.name} ${event.kind} ${about}`);
+		const subject = "member" in event ? event.member.name : event.name;
+		simulation.trace(`${member.name} ${event.kind} ${subject}`);
 
 		if (event.kind === "user") {
 			const key = new TextDecoder().decode(event.payload);
@@ -253,20 +253,20 @@ export class GossipPool {
 		}
 
 		if (event.kind === "failed") {
-			const of = this.#members[this.#indexes.get(about) ?? -1];
+			const accused = this.#members[this.#indexes.get(subject) ?? -1];
 			const atMs = simulation.clock.monotonicMs();
-			const isFalse = of?.state === "running" && !of.paused && atMs - of.bootedMs > suspicionMsMax;
-			this.accusations.push({ atMs, by: member.name, of: about, isFalse });
+			const isFalse = accused?.state === "running" && !accused.paused && atMs - accused.bootedMs > suspicionMsMax;
+			this.accusations.push({ atMs, by: member.name, of: subject, isFalse });
 		}
 
 		this.onEvent(member, event);
 	}
 }
 
-function nameOf(index: number): string {
+function memberName(index: number): string {
 	return `node-${index}`;
 }
 
-function addressOf(index: number): string {
+function memberAddress(index: number): string {
 	return `10.${index >> 16}.${(index >> 8) & 255}.${index & 255}`;
 }

@@ -21,7 +21,7 @@ export interface GossipScenario {
 	 */
 	readonly formed?: boolean;
 	/** How long faults are injected. */
-	readonly troubleSeconds: number;
+	readonly faultSeconds: number;
 	readonly swim?: SwimSettings;
 }
 
@@ -56,11 +56,11 @@ class ScenarioRun {
 	readonly #simulation: Simulation;
 	readonly #pool: GossipPool;
 	readonly #violations: string[] = [];
-	readonly #fired: { readonly name: string; readonly by: number }[] = [];
+	readonly #firedEvents: { readonly name: string; readonly by: number }[] = [];
 	/** When each fault ends, and the function that ends it. */
 	readonly #repairs: { readonly atMs: number; readonly repair: () => Promise<void> | void }[] = [];
 	/** Nodes that have never crashed or left. */
-	readonly #steady: Set<number>;
+	readonly #stableNodes: Set<number>;
 	readonly #left = new Set<number>();
 
 	constructor(scenario: GossipScenario) {
@@ -69,27 +69,27 @@ class ScenarioRun {
 		const faults = { delayMsMin: 1, delayMsMax, lossRate, duplicateRate };
 		this.#simulation = new Simulation({ seed, faults, diskDelayMsMax: 0 });
 		this.#pool = new GossipPool({ simulation: this.#simulation, nodeCount, swim });
-		this.#steady = new Set(Array.from({ length: nodeCount }, (_, index) => index));
+		this.#stableNodes = new Set(Array.from({ length: nodeCount }, (_, index) => index));
 	}
 
 	async run(): Promise<GossipReport> {
-		const { seed, troubleSeconds, nodeCount, faults } = this.#scenario;
+		const { seed, faultSeconds, nodeCount, faults } = this.#scenario;
 		await (this.#scenario.formed === true ? this.#pool.bootSettled() : this.#pool.bootAll());
-		await this.#until(() => this.#pool.isConverged(), 60, "the pool did not form");
+		await this.#runUntil(() => this.#pool.isConverged(), 60, "the pool did not form");
 
-		for (let second = 0; second < troubleSeconds; second++) {
-			await this.#second(second);
+		for (let second = 0; second < faultSeconds; second++) {
+			await this.#runSecond(second);
 			await this.#simulation.run(1000);
 		}
 
 		for (const { repair } of this.#repairs.splice(0)) await repair();
 		this.#simulation.weather.heal();
-		await this.#until(() => this.#isWhole(), settleSecondsMax, "the pool did not recover");
+		await this.#runUntil(() => this.#hasRecovered(), settleSecondsMax, "the pool did not recover");
 
 		this.#checkEvents();
 		const falseDeaths = this.#pool.accusations.filter(({ isFalse }) => isFalse).length;
-		const isCalm = faults.every((fault) => fault === "clock" || fault === "leave" || fault === "crash");
-		if (isCalm && falseDeaths > 0) this.#violations.push(`${falseDeaths} healthy members were declared failed`);
+		const forbidsFalseDeaths = faults.every((fault) => fault === "clock" || fault === "leave" || fault === "crash");
+		if (forbidsFalseDeaths && falseDeaths > 0) this.#violations.push(`${falseDeaths} healthy members were declared failed`);
 
 		const simulatedSeconds = this.#simulation.clock.monotonicMs() / 1000;
 		const { packets, bytes } = this.#pool.sent();
@@ -104,7 +104,7 @@ class ScenarioRun {
 		};
 	}
 
-	async #second(second: number): Promise<void> {
+	async #runSecond(second: number): Promise<void> {
 		const nowMs = this.#simulation.clock.monotonicMs();
 		const due = this.#repairs.filter(({ atMs }) => atMs <= nowMs);
 		for (const entry of due) {
@@ -112,54 +112,54 @@ class ScenarioRun {
 			await entry.repair();
 		}
 
-		if (second % 5 === 0) this.#fire(second);
+		if (second % 5 === 0) this.#fireEvent(second);
 
 		const { faults } = this.#scenario;
 		const { random } = this.#simulation;
 		if (faults.length > 0 && random.next() < 0.4)
-			this.#trouble(faults[between(random, 0, faults.length - 1)] ?? "clock");
+			this.#injectFault(faults[between(random, 0, faults.length - 1)] ?? "clock");
 	}
 
-	#fire(second: number): void {
-		const index = this.#pick();
+	#fireEvent(second: number): void {
+		const index = this.#pickNode();
 		if (index === undefined) return;
 
 		const name = `event-${second}`;
-		this.#fired.push({ name, by: index });
+		this.#firedEvents.push({ name, by: index });
 		this.#pool.members[index]?.serf.fire("test", new TextEncoder().encode(name));
 	}
 
-	#trouble(fault: GossipFault): void {
-		const index = this.#pick();
-		const other = this.#pick();
+	#injectFault(fault: GossipFault): void {
+		const index = this.#pickNode();
+		const other = this.#pickNode();
 		// Spare the first node, because the others join it.
 		if (index === undefined || other === undefined || index === 0 || index === other) return;
 
 		const { weather, random } = this.#simulation;
 		const address = this.#pool.members[index]?.address ?? "";
-		const forMs = between(random, 500, 12_000);
+		const durationMs = between(random, 500, 12_000);
 
 		if (fault === "crash") {
-			this.#steady.delete(index);
+			this.#stableNodes.delete(index);
 			this.#pool.crash(index);
-			this.#repair(forMs, async () => {
+			this.#scheduleRepair(durationMs, async () => {
 				await this.#pool.boot(index);
 				this.#joinUntilDone(index);
 			});
 		} else if (fault === "pause") {
 			this.#pool.pause(index);
-			this.#repair(forMs, () => this.#pool.resume(index));
+			this.#scheduleRepair(durationMs, () => this.#pool.resume(index));
 		} else if (fault === "partition") {
-			const part = this.#pool.members.filter(() => random.next() < 0.3).map((member) => member.address);
-			weather.cutOff(...part);
-			this.#repair(forMs, () => weather.heal());
+			const isolated = this.#pool.members.filter(() => random.next() < 0.3).map((member) => member.address);
+			weather.cutOff(...isolated);
+			this.#scheduleRepair(durationMs, () => weather.heal());
 		} else if (fault === "oneway") {
 			weather.block(address, this.#pool.members[other]?.address ?? "");
-			this.#repair(forMs, () => weather.heal());
+			this.#scheduleRepair(durationMs, () => weather.heal());
 		} else if (fault === "clock") {
 			this.#simulation.jumpClock(address, between(random, -3_600_000, 3_600_000));
-		} else if (this.#left.size < this.#scenario.nodeCount / 4 && this.#seesMost(index)) {
-			this.#steady.delete(index);
+		} else if (this.#left.size < this.#scenario.nodeCount / 4 && this.#canAnnounceLeave(index)) {
+			this.#stableNodes.delete(index);
 			this.#left.add(index);
 			void this.#pool.leave(index);
 		}
@@ -169,13 +169,13 @@ class ScenarioRun {
 	 * Returns whether the node can reach enough members to announce that it is leaving. A member that leaves during a
 	 * partition is later reported as failed.
 	 */
-	#seesMost(index: number): boolean {
+	#canAnnounceLeave(index: number): boolean {
 		if (!this.#simulation.weather.isWhole) return false;
 		const alive = this.#pool.members[index]?.serf.count("alive") ?? 0;
 		return alive > this.#pool.running().length / 2;
 	}
 
-	#repair(afterMs: number, repair: () => Promise<void> | void): void {
+	#scheduleRepair(afterMs: number, repair: () => Promise<void> | void): void {
 		this.#repairs.push({ atMs: this.#simulation.clock.monotonicMs() + afterMs, repair });
 	}
 
@@ -188,28 +188,28 @@ class ScenarioRun {
 	}
 
 	/** Picks a random node. Returns undefined if that node is not running or is paused. */
-	#pick(): number | undefined {
+	#pickNode(): number | undefined {
 		const index = between(this.#simulation.random, 0, this.#scenario.nodeCount - 1);
 		const member = this.#pool.members[index];
 		return member?.state === "running" && !member.paused ? index : undefined;
 	}
 
-	#isWhole(): boolean {
+	#hasRecovered(): boolean {
 		if (!this.#pool.isConverged()) return false;
 
 		for (const index of this.#left) {
-			const views = this.#pool.viewsOf(`node-${index}`);
+			const views = this.#pool.countStatusViews(`node-${index}`);
 			// A member that was down when the node left may never have learned about it.
 			if ([...views.keys()].some((status) => status !== "left" && status !== "unknown")) return false;
 		}
 
-		return this.#missing().length === 0;
+		return this.#findMissedEvents().length === 0;
 	}
 
-	#missing(): readonly string[] {
+	#findMissedEvents(): readonly string[] {
 		// An event can be lost if its sender crashed or left right afterwards, so count only the events from stable nodes.
-		const fired = this.#fired.filter(({ by }) => this.#steady.has(by));
-		return [...this.#steady].flatMap((index) => {
+		const fired = this.#firedEvents.filter(({ by }) => this.#stableNodes.has(by));
+		return [...this.#stableNodes].flatMap((index) => {
 			const received = this.#pool.members[index]?.receivedEvents;
 			return fired.flatMap(({ name }) => (received?.has(name) === true ? [] : [`node-${index} missed ${name}`]));
 		});
@@ -217,17 +217,17 @@ class ScenarioRun {
 
 	/** Checks that every stable node received every event, and that no member received an event twice. */
 	#checkEvents(): void {
-		this.#violations.push(...this.#missing().slice(0, 5));
+		this.#violations.push(...this.#findMissedEvents().slice(0, 5));
 		for (const { name, receivedEvents } of this.#pool.members)
 			for (const [event, count] of receivedEvents)
 				if (count > 1) this.#violations.push(`${name} received ${event} ${count} times`);
 	}
 
-	async #until(condition: () => boolean, secondsMax: number, otherwise: string): Promise<void> {
+	async #runUntil(condition: () => boolean, secondsMax: number, failure: string): Promise<void> {
 		for (let second = 0; second < secondsMax; second++) {
 			if (condition()) return;
 			await this.#simulation.run(1000);
 		}
-		this.#violations.push(`${otherwise} within ${secondsMax} s`);
+		this.#violations.push(`${failure} within ${secondsMax} s`);
 	}
 }

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { falseDeaths } from "./false-deaths.ts";
+import { measureFalseDeaths } from "./false-deaths.ts";
 import { gossipFaults, runGossipScenario } from "./gossip-scenario.ts";
 import { seedsTimeoutMs } from "./timeout.ts";
 
 const isExploring = process.env["DISCO_EXPLORE"] !== undefined;
-const base = { nodeCount: 16, duplicateRate: 0.05, delayMsMax: 40, troubleSeconds: 60 };
+const base = { nodeCount: 16, duplicateRate: 0.05, delayMsMax: 40, faultSeconds: 60 };
 
 it(
 	"nobody is taken for failed, every event arrives once and left stays left at 30 % loss, with crashes and jumping clocks",
@@ -39,6 +39,6 @@ it("the same seed is the same run", async () => {
 
 it("members with slow messages do not get healthy members declared failed, unless Lifeguard is off", async () => {
 	const jams = { seed: 7, nodeCount: 24, jammedShare: 0.1, jamMs: 8_000, freeMs: 50, minutes: 1 };
-	expect((await falseDeaths({ ...jams, lifeguard: true })).byOthers).toBe(0);
-	expect((await falseDeaths({ ...jams, lifeguard: false })).byOthers).toBeGreaterThan(10);
+	expect((await measureFalseDeaths({ ...jams, lifeguard: true })).byOthers).toBe(0);
+	expect((await measureFalseDeaths({ ...jams, lifeguard: false })).byOthers).toBeGreaterThan(10);
 }, 120_000);

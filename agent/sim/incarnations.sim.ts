@@ -2,9 +2,9 @@ import { expect, it } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
 import { Serf, serfSettings, swimPresets } from "../gossip/index.ts";
 import {
-	type Allegiance,
+	type IncarnationChoice,
 	followIncarnations,
-	incarnationOf,
+	readIncarnation,
 	incarnationTags,
 	withoutOtherIncarnations,
 } from "../security/identity/index.ts";
@@ -23,7 +23,7 @@ const hostOf = (name: Name) => `10.0.0.${Object.keys(agents).indexOf(name) + 1}`
 async function startPool(seed: number) {
 	const simulation = new Simulation({ seed, faults, diskDelayMsMax: 0 });
 	/** The identity files, which survive crashes. */
-	const stored = new Map<Name, Allegiance>();
+	const stored = new Map<Name, IncarnationChoice>();
 	/** For each agent, the cluster incarnations whose servers it would have sent writes to, in order. */
 	const used = new Map<Name, number[]>();
 	const reports = new Set<Name>();
@@ -32,7 +32,7 @@ async function startPool(seed: number) {
 		const { clock, random, network } = simulation.boot(hostOf(name));
 		const isServer = agents[name] !== undefined;
 		const start = stored.get(name) ?? { incarnation: agents[name] ?? 0 };
-		const tagsOf = ({ incarnation }: Allegiance) =>
+		const tagsOf = ({ incarnation }: IncarnationChoice) =>
 			new Map(Object.entries({ role: isServer ? "consul" : "node", dc: "dc1", ...incarnationTags(incarnation) }));
 		const members = () =>
 			serf
@@ -78,8 +78,8 @@ async function startPool(seed: number) {
 		function write(): void {
 			const history = used.get(name) ?? [];
 			for (const { status, tags } of withoutOtherIncarnations(members()))
-				if (status === "alive" && tags["role"] === "consul" && history.at(-1) !== incarnationOf(tags))
-					history.push(incarnationOf(tags));
+				if (status === "alive" && tags["role"] === "consul" && history.at(-1) !== readIncarnation(tags))
+					history.push(readIncarnation(tags));
 			used.set(name, history);
 			clock.after(500, write);
 		}

@@ -1,3 +1,3 @@
-export type { Surroundings } from "./machine.ts";
+export type { MachineEnvironment } from "./machine.ts";
 export { Simulation, type SimulationOptions } from "./simulation.ts";
 export type { NetworkFaults } from "./weather.ts";

@@ -75,14 +75,14 @@ class LargePoolRun {
 		await this.#simulation.run(3_000);
 
 		for (const step of steps) {
-			if (step === "event") await this.#event("first");
+			if (step === "event") await this.#fireEvent("first");
 			else if (step === "kill") await this.#kill(Math.ceil(nodeCount / 100));
 			else if (step === "leave") await this.#leave(nodeCount - 1);
 			else await this.#join();
 		}
 
 		// Check that events still reach every member after all these steps.
-		if (steps.length > 1) await this.#event("last");
+		if (steps.length > 1) await this.#fireEvent("last");
 
 		for (const { name, receivedEvents } of this.#pool.members)
 			for (const [event, count] of receivedEvents)
@@ -105,11 +105,11 @@ class LargePoolRun {
 		};
 	}
 
-	async #event(name: string): Promise<void> {
+	async #fireEvent(name: string): Promise<void> {
 		const members = this.#pool.running();
 		members[0]?.serf.fire(name, new TextEncoder().encode(name));
-		const known = this.#counting([`user ${name}`]);
-		await this.#watch(`an event (${name})`, known, members.length, { stepMs: 10, limitMs: 30_000 });
+		const known = this.#createCounter([`user ${name}`]);
+		await this.#measureSpread(`an event (${name})`, known, members.length, { stepMs: 10, limitMs: 30_000 });
 	}
 
 	async #kill(count: number): Promise<void> {
@@ -121,9 +121,9 @@ class LargePoolRun {
 		for (const name of names) this.#gone.add(name);
 		for (const index of killed) this.#pool.crash(index);
 
-		const known = this.#counting(names.map((name) => `failed ${name}`));
+		const known = this.#createCounter(names.map((name) => `failed ${name}`));
 		const wanted = count * this.#pool.running().length;
-		await this.#watch(`${count} killed members`, known, wanted, { stepMs: 250, limitMs: deathLimitMs });
+		await this.#measureSpread(`${count} killed members`, known, wanted, { stepMs: 250, limitMs: deathLimitMs });
 	}
 
 	/**
@@ -137,12 +137,12 @@ class LargePoolRun {
 		void this.#pool.leave(index);
 
 		const members = this.#pool.running();
-		const countOf = (...statuses: readonly MemberStatus[]) =>
+		const countByStatus = (...statuses: readonly MemberStatus[]) =>
 			members.filter(({ serf }) => statuses.includes(serf.statusOf(name) ?? "alive")).length;
-		const known = () => countOf("left", "failed");
-		await this.#watch("a leave", known, members.length, { stepMs: 50, limitMs: 30_000 });
+		const known = () => countByStatus("left", "failed");
+		await this.#measureSpread("a leave", known, members.length, { stepMs: 50, limitMs: 30_000 });
 
-		const failed = countOf("failed");
+		const failed = countByStatus("failed");
 		if (failed > 2 + members.length / 100) this.#violations.push(`${failed} members mistook a leave for a failure`);
 	}
 
@@ -159,17 +159,17 @@ class LargePoolRun {
 			});
 		}
 
-		const known = this.#counting(names.map((name) => `join ${name}`));
+		const known = this.#createCounter(names.map((name) => `join ${name}`));
 		const wanted = newcomerCount * (others + newcomerCount);
-		await this.#watch(`${newcomerCount} new members`, known, wanted, { stepMs: 50, limitMs: 60_000 });
+		await this.#measureSpread(`${newcomerCount} new members`, known, wanted, { stepMs: 50, limitMs: 60_000 });
 	}
 
 	/** Returns a function that counts how often these events were seen. */
-	#counting(keys: readonly string[]): () => number {
+	#createCounter(keys: readonly string[]): () => number {
 		return () => keys.reduce((sum, key) => sum + (this.#seen.get(key) ?? 0), 0);
 	}
 
-	async #watch(
+	async #measureSpread(
 		of: string,
 		known: () => number,
 		wanted: number,
@@ -183,13 +183,13 @@ class LargePoolRun {
 	}
 
 	#onEvent(member: PoolMember, event: SerfEvent): void {
-		const about = "member" in event ? event.member.name : event.name;
-		if (event.kind === "failed" && !this.#gone.has(about))
-			this.#violations.push(`${member.name} wrongly declared ${about} failed`);
+		const subject = "member" in event ? event.member.name : event.name;
+		if (event.kind === "failed" && !this.#gone.has(subject))
+			this.#violations.push(`${member.name} wrongly declared ${subject} failed`);
 
 		// A member that leaves still receives messages for a while.
 		if (member.state !== "running") return;
-		const key = `${event.kind} ${about}`;
+		const key = `${event.kind} ${subject}`;
 		this.#seen.set(key, (this.#seen.get(key) ?? 0) + 1);
 	}
 }

@@ -1,7 +1,7 @@
 import type { Address, Clock, Connection, Disk, Network, Random } from "../../lib/env/index.ts";
 
 /** The environment of a simulated program. It stops working when the program's machine crashes. */
-export interface Surroundings {
+export interface MachineEnvironment {
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly network: Network;
@@ -69,7 +69,7 @@ export class Machine {
 	 */
 	resume(): void {
 		this.#paused = false;
-		this.#goOn();
+		this.#releaseHeld();
 	}
 
 	jam(): void {
@@ -79,14 +79,14 @@ export class Machine {
 	/** Sends the held outgoing messages, then delivers the held incoming ones, both in their original order. */
 	unjam(): void {
 		this.#jammed = false;
-		this.#goOn();
+		this.#releaseHeld();
 	}
 
-	#goOn(): void {
+	#releaseHeld(): void {
 		while (this.#heldTimers.length > 0 && !this.#paused) this.#heldTimers.shift()?.();
 		while (this.#heldDepartures.length > 0 && !this.#jammed) this.#heldDepartures.shift()?.();
-		if (!this.#isDeaf) this.#heldPacketBytes = 0;
-		while (this.#heldArrivals.length > 0 && !this.#isDeaf) this.#heldArrivals.shift()?.();
+		if (!this.#holdsArrivals) this.#heldPacketBytes = 0;
+		while (this.#heldArrivals.length > 0 && !this.#holdsArrivals) this.#heldArrivals.shift()?.();
 	}
 
 	/** Changes the wall clock but not the monotonic clock. */
@@ -103,7 +103,7 @@ export class Machine {
 			after: (delayMs, callback) => {
 				let cancelled = false;
 				const timer = clock.after(delayMs / rate, () =>
-					this.#run(this.#paused, this.#heldTimers, () => {
+					this.#runOrHold(this.#paused, this.#heldTimers, () => {
 						if (!cancelled) callback();
 					}),
 				);
@@ -128,36 +128,36 @@ export class Machine {
 					send: (packet, to) => {
 						this.packetCount++;
 						this.packetBytes += packet.length;
-						this.#run(this.#jammed, this.#heldDepartures, () => socket.send(packet, to));
+						this.#runOrHold(this.#jammed, this.#heldDepartures, () => socket.send(packet, to));
 					},
 					close: () => socket.close(),
 				};
 			},
 			listen: (local, onConnection) =>
 				network.listen(local, (connection) =>
-					this.#run(this.#isDeaf, this.#heldArrivals, () => onConnection(this.#connection(connection))),
+					this.#runOrHold(this.#holdsArrivals, this.#heldArrivals, () => onConnection(this.#wrapConnection(connection))),
 				),
 			connect: async (to, options) => {
 				const connection = await network.connect(to, options);
 				await this.#untilRunning();
-				return this.#connection(connection);
+				return this.#wrapConnection(connection);
 			},
 		};
 	}
 
 	#receive(packet: Uint8Array, from: Address, onPacket: (packet: Uint8Array, from: Address) => void): void {
-		if (this.#isDeaf) {
+		if (this.#holdsArrivals) {
 			if (this.#heldPacketBytes + packet.length > heldPacketBytesMax) return;
 			this.#heldPacketBytes += packet.length;
 		}
-		this.#run(this.#isDeaf, this.#heldArrivals, () => onPacket(packet, from));
+		this.#runOrHold(this.#holdsArrivals, this.#heldArrivals, () => onPacket(packet, from));
 	}
 
-	get #isDeaf(): boolean {
+	get #holdsArrivals(): boolean {
 		return this.#paused || this.#jammed;
 	}
 
-	#connection(connection: Connection): Connection {
+	#wrapConnection(connection: Connection): Connection {
 		const untilRunning = () => this.#untilRunning();
 		async function* incoming(): AsyncGenerator<Uint8Array> {
 			for await (const chunk of connection.incoming) {
@@ -175,10 +175,10 @@ export class Machine {
 	}
 
 	async #untilRunning(): Promise<void> {
-		if (this.#isDeaf) await new Promise<void>((resolve) => this.#heldArrivals.push(resolve));
+		if (this.#holdsArrivals) await new Promise<void>((resolve) => this.#heldArrivals.push(resolve));
 	}
 
-	#run(mustWait: boolean, held: (() => void)[], callback: () => void): void {
+	#runOrHold(mustWait: boolean, held: (() => void)[], callback: () => void): void {
 		if (!this.#running) return;
 		if (mustWait || held.length > 0) held.push(callback);
 		else callback();

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Random } from "../../lib/env/index.ts";
 import { between, FakeClock, FakeDisk, FakeNetwork, fakeRandom } from "../../lib/env/testing/index.ts";
-import { Machine, type Surroundings } from "./machine.ts";
+import { Machine, type MachineEnvironment } from "./machine.ts";
 import { type NetworkFaults, SimulatedWeather } from "./weather.ts";
 
 export interface SimulationOptions {
@@ -33,7 +33,7 @@ export class Simulation {
 	}
 
 	/** Starts a machine, for the first time or after a crash. Its disk is in the state that the crash left it in. */
-	boot(address: string): Surroundings {
+	boot(address: string): MachineEnvironment {
 		const disk = this.#nodes.get(address)?.disk ?? new FakeDisk({ delay: () => this.#diskDelay() });
 		const machine = new Machine();
 		this.#nodes.set(address, { disk, machine });

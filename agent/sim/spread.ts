@@ -24,7 +24,7 @@ export const spreadShares = [0.5, 0.9, 0.99, 1] as const;
  */
 export async function watchSpread(
 	{ simulation, pool }: { readonly simulation: Simulation; readonly pool: GossipPool },
-	what: {
+	options: {
 		readonly of: string;
 		readonly known: () => number;
 		readonly wanted: number;
@@ -35,21 +35,21 @@ export async function watchSpread(
 	const startMs = simulation.clock.monotonicMs();
 	const before = pool.sent();
 
-	const reached: number[] = [];
+	const reachedAtMs: number[] = [];
 	for (;;) {
-		const passedMs = simulation.clock.monotonicMs() - startMs;
-		const known = what.known();
-		while (reached.length < spreadShares.length && known >= what.wanted * (spreadShares[reached.length] as number))
-			reached.push(passedMs);
+		const elapsedMs = simulation.clock.monotonicMs() - startMs;
+		const known = options.known();
+		while (reachedAtMs.length < spreadShares.length && known >= options.wanted * (spreadShares[reachedAtMs.length] as number))
+			reachedAtMs.push(elapsedMs);
 
-		if (reached.length === spreadShares.length || passedMs >= what.limitMs) break;
-		await simulation.run(what.stepMs);
+		if (reachedAtMs.length === spreadShares.length || elapsedMs >= options.limitMs) break;
+		await simulation.run(options.stepMs);
 	}
 
 	const after = pool.sent();
 	return {
-		of: what.of,
-		untilMs: spreadShares.map((_, at) => reached[at]),
+		of: options.of,
+		untilMs: spreadShares.map((_, index) => reachedAtMs[index]),
 		packetsEach: (after.packets - before.packets) / pool.members.length,
 		bytesEach: (after.bytes - before.bytes) / pool.members.length,
 	};

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { between } from "../../lib/env/testing/index.ts";
 import type { StateMachine } from "../raft/index.ts";
 import { LocalLog } from "../raft/testing/local-log.ts";
-import { Simulation, type Surroundings } from "./index.ts";
+import { Simulation, type MachineEnvironment } from "./index.ts";
 
 const addresses = ["10.0.0.1", "10.0.0.2"] as const;
 const port = 8300;
@@ -23,7 +23,7 @@ async function startNode(
 	peer: string,
 	delivered: Delivered,
 ): Promise<ReadonlySet<string>> {
-	const { clock, random, network, disk }: Surroundings = simulation.boot(self);
+	const { clock, random, network, disk }: MachineEnvironment = simulation.boot(self);
 	const stored = new Set<string>();
 	const machine: StateMachine<void> = {
 		apply: (_, command) => void stored.add(new TextDecoder().decode(command)),

@@ -68,15 +68,15 @@ export class SimulatedWeather implements Weather {
 
 		const delays: number[] = [];
 		for (let copy = 0; copy < copies; copy++) delays.push(this.#delayMs());
-		return this.#separated(from, to) ? [] : delays;
+		return this.#isSeparated(from, to) ? [] : delays;
 	}
 
 	stream(from: string, to: string): number | undefined {
 		const delayMs = this.#delayMs();
-		return this.#separated(from, to) || this.#blocked.has(`${to} ${from}`) ? undefined : delayMs;
+		return this.#isSeparated(from, to) || this.#blocked.has(`${to} ${from}`) ? undefined : delayMs;
 	}
 
-	#separated(from: string, to: string): boolean {
+	#isSeparated(from: string, to: string): boolean {
 		if (this.#cutOff.size > 0 && this.#cutOff.has(from) !== this.#cutOff.has(to)) return true;
 		return this.#blocked.size > 0 && this.#blocked.has(`${from} ${to}`);
 	}

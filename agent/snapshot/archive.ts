@@ -58,12 +58,12 @@ export async function* encodeArchive(
 }
 
 /** Returns the byte offset of the state in the unpacked archive. */
-export function stateOffsetOf(head: ArchiveHead, sizeBytes: number): number {
-	return partsAround(head, { sizeBytes, sha256: "" }).before.reduce((sum, piece) => sum + piece.length, 0);
+export function computeStateOffset(head: ArchiveHead, sizeBytes: number): number {
+	return buildTarEnvelope(head, { sizeBytes, sha256: "" }).before.reduce((sum, piece) => sum + piece.length, 0);
 }
 
 /** Returns the tar data that comes before and after the content of `state.bin`. */
-function partsAround({ index, term, nowMs }: ArchiveHead, state: Omit<StreamedState, "pieces">) {
+function buildTarEnvelope({ index, term, nowMs }: ArchiveHead, state: Omit<StreamedState, "pieces">) {
 	const meta: SnapshotMeta = {
 		Version: metaVersion,
 		ID: `${term}-${index}-${nowMs}`,
@@ -74,11 +74,11 @@ function partsAround({ index, term, nowMs }: ArchiveHead, state: Omit<StreamedSt
 	const metaBytes = new TextEncoder().encode(JSON.stringify(meta));
 	const sums = `${createHash("sha256").update(metaBytes).digest("hex")}  meta.json\n${state.sha256}  state.bin\n`;
 
-	const ofMeta = tarFrame("meta.json", metaBytes.length, nowMs);
-	const ofState = tarFrame("state.bin", state.sizeBytes, nowMs);
+	const metaFrame = tarFrame("meta.json", metaBytes.length, nowMs);
+	const stateFrame = tarFrame("state.bin", state.sizeBytes, nowMs);
 	return {
-		before: [ofMeta.before, metaBytes, ofMeta.after, ofState.before],
-		after: [ofState.after, ...encodeTar([{ name: "SHA256SUMS", pieces: [new TextEncoder().encode(sums)] }], nowMs)],
+		before: [metaFrame.before, metaBytes, metaFrame.after, stateFrame.before],
+		after: [stateFrame.after, ...encodeTar([{ name: "SHA256SUMS", pieces: [new TextEncoder().encode(sums)] }], nowMs)],
 	};
 }
 
@@ -87,7 +87,7 @@ export async function* encodeStreamedArchive(
 	head: ArchiveHead,
 	state: StreamedState,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-	const { before, after } = partsAround(head, state);
+	const { before, after } = buildTarEnvelope(head, state);
 
 	async function* pieces(): AsyncGenerator<Uint8Array> {
 		yield* before;
@@ -128,18 +128,18 @@ export async function decodeArchive(
 	if (expected.get("state.bin") !== (await inSlices(sha256([state]), nodeClock)))
 		fail("state.bin does not match its checksum");
 
-	return { meta: metaOf(metaBytes, state.length), state };
+	return { meta: parseMeta(metaBytes, state.length), state };
 }
 
 async function unpack(archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<Uint8Array> {
-	const unpacking = createGunzip({ chunkSize: unpackedPieceBytes });
+	const gunzip = createGunzip({ chunkSize: unpackedPieceBytes });
 	const packed = Readable.from(archive, { objectMode: false });
-	packed.on("error", (error) => unpacking.destroy(error));
+	packed.on("error", (error) => gunzip.destroy(error));
 	const pieces: Uint8Array[] = [];
 	let sizeBytes = 0;
 
 	try {
-		for await (const piece of packed.pipe(unpacking) as AsyncIterable<Uint8Array>) {
+		for await (const piece of packed.pipe(gunzip) as AsyncIterable<Uint8Array>) {
 			sizeBytes += piece.length;
 			if (sizeBytes > archiveSizeBytesMax)
 				throw new DiscoError("SNAPSHOT_TOO_LARGE", `the unpacked snapshot is larger than ${archiveSizeBytesMax} bytes`);
@@ -155,7 +155,7 @@ async function unpack(archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>)
 	return Buffer.concat(pieces);
 }
 
-function metaOf(bytes: Uint8Array, stateSizeBytes: number): SnapshotMeta {
+function parseMeta(bytes: Uint8Array, stateSizeBytes: number): SnapshotMeta {
 	let meta: Partial<SnapshotMeta>;
 	try {
 		meta = JSON.parse(new TextDecoder().decode(bytes)) as Partial<SnapshotMeta>;
@@ -183,6 +183,6 @@ function* sha256(pieces: readonly Uint8Array[]): Steps<string> {
 	return hash.digest("hex");
 }
 
-function fail(why: string): never {
-	throw new DiscoError("SNAPSHOT_INVALID", `the snapshot cannot be read: ${why}`);
+function fail(reason: string): never {
+	throw new DiscoError("SNAPSHOT_INVALID", `the snapshot cannot be read: ${reason}`);
 }

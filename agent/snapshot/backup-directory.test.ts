@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { startServer, write } from "../datacenter/testing/test-server.ts";
-import { stateMachine } from "../fsm/index.ts";
+import { createStateMachine } from "../fsm/index.ts";
 import { decodeArchive } from "./archive.ts";
 import { backupDir } from "./backup-directory.ts";
 import { readBackupFile } from "./backup-file.ts";
-import { snapshotContent } from "./content.ts";
+import { readSnapshotContent } from "./content.ts";
 import { summarizeSnapshot } from "./summary.ts";
 
 let dir: string;
@@ -26,12 +26,12 @@ async function snapshots() {
 	await endpoints.kv.write({ operation: "set", key: "a", value: randomBytes(valueBytes), flags: 0n }, write);
 	return (hour: number) => ({
 		head: { index: 9, term: 1, nowMs: hour * 3_600_000 },
-		state: stateMachine(store).snapshot(),
+		state: createStateMachine(store).snapshot(),
 	});
 }
 
 /** A disk that contains only the backup directory. */
-const diskOf = (sizeBytes: () => number) => async () => ({
+const fakeDisk = (sizeBytes: () => number) => async () => ({
 	sizeBytes: sizeBytes(),
 	freeBytes: sizeBytes() - readdirSync(dir).reduce((sum, name) => sum + statSync(join(dir, name)).size, 0),
 });
@@ -45,7 +45,7 @@ it("keeps the newest backups, which can be restored and only their owner can rea
 	const { path } = await backups.add(at(3), 2);
 	expect(await readdir(dir)).toEqual(["dc1-s1-19700101T020000Z.snap", basename(path), ...others]);
 	expect(statSync(path).mode & 0o777).toBe(0o600);
-	expect(summarizeSnapshot(await snapshotContent(createReadStream(path))).Keys).toBe(1);
+	expect(summarizeSnapshot(await readSnapshotContent(createReadStream(path))).Keys).toBe(1);
 });
 
 it("removes old backups when space is short, but never the newest, and then fails without leaving a file", async () => {
@@ -54,7 +54,7 @@ it("removes old backups when space is short, but never the newest, and then fail
 	const backups = backupDir(
 		dir,
 		"s1",
-		diskOf(() => sizeBytes),
+		fakeDisk(() => sizeBytes),
 	);
 	for (let hour = 1; hour <= 8; hour++) await backups.add(at(hour), 24);
 	const kept = await backups.list();

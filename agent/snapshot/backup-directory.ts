@@ -8,7 +8,7 @@ import { writeBackupFile } from "./backup-file.ts";
 /** Backups leave this many bytes free, or half of the disk if that is less. */
 const freeBytesMax = 1024 ** 3;
 /** The free space is measured again after this many bytes, because other programs also write to the disk. */
-const measuredBytes = 4 * 1024 ** 2;
+const recheckAfterBytes = 4 * 1024 ** 2;
 
 /** A backup that was verified by reading it back. */
 export interface Backup {
@@ -33,12 +33,12 @@ export interface BackupDirectory {
 }
 
 /** Manages one server's backups in `dir`. Their file names start with `owner`. */
-export function backupDir(dir: string, owner: string, spaceOf = diskSpace): BackupDirectory {
+export function backupDir(dir: string, owner: string, measureSpace = diskSpace): BackupDirectory {
 	const prefix = `${owner.replaceAll(/[^\w.-]/g, "_")}-`;
 
 	async function list(): Promise<readonly Backup[]> {
 		return (await nodeDisk.list(dir)).flatMap((name) => {
-			const timeMs = name.startsWith(prefix) ? timeOf(name.slice(prefix.length)) : Number.NaN;
+			const timeMs = name.startsWith(prefix) ? parseBackupTime(name.slice(prefix.length)) : Number.NaN;
 			return Number.isNaN(timeMs) ? [] : [{ path: join(dir, name), timeMs }];
 		});
 	}
@@ -48,34 +48,34 @@ export function backupDir(dir: string, owner: string, spaceOf = diskSpace): Back
 	 * Fails with `BACKUP_NO_SPACE` if that is not possible.
 	 */
 	async function makeRoom(wantedBytes: number): Promise<void> {
-		const { freeBytes, sizeBytes } = await spaceOf(dir);
-		const keptBytes = Math.min(sizeBytes / 2, freeBytesMax);
-		let lackingBytes = wantedBytes + keptBytes - freeBytes;
+		const { freeBytes, sizeBytes } = await measureSpace(dir);
+		const reserveBytes = Math.min(sizeBytes / 2, freeBytesMax);
+		let missingBytes = wantedBytes + reserveBytes - freeBytes;
 
 		const expendable: string[] = [];
-		for (const { path } of lackingBytes > 0 ? (await list()).slice(0, -1) : []) {
-			if (lackingBytes <= 0) break;
+		for (const { path } of missingBytes > 0 ? (await list()).slice(0, -1) : []) {
+			if (missingBytes <= 0) break;
 			expendable.push(path);
-			lackingBytes -= (await stat(path)).size;
+			missingBytes -= (await stat(path)).size;
 		}
 
-		if (lackingBytes > 0)
+		if (missingBytes > 0)
 			throw new DiscoError(
 				"BACKUP_NO_SPACE",
-				`the disk that holds ${dir} is nearly full, and backups must leave ${Math.ceil(keptBytes / 1024 ** 2)} MiB free; free up space or set backup.path`,
+				`the disk that holds ${dir} is nearly full, and backups must leave ${Math.ceil(reserveBytes / 1024 ** 2)} MiB free; free up space or set backup.path`,
 			);
 
 		for (const path of expendable) await nodeDisk.remove(path);
 	}
 
 	/** Returns a function that makes room for each piece of one backup. */
-	function reserving(): (sizeBytes: number) => Promise<void> {
+	function createReserver(): (sizeBytes: number) => Promise<void> {
 		let leftBytes = 0;
 		let writtenBytes = 0;
 
 		return async (sizeBytes) => {
 			if (sizeBytes > leftBytes) {
-				leftBytes = Math.max(sizeBytes, Math.min(writtenBytes, measuredBytes));
+				leftBytes = Math.max(sizeBytes, Math.min(writtenBytes, recheckAfterBytes));
 				await makeRoom(leftBytes);
 			}
 			leftBytes -= sizeBytes;
@@ -89,16 +89,16 @@ export function backupDir(dir: string, owner: string, spaceOf = diskSpace): Back
 			const timeMs = Math.floor(snapshot.head.nowMs / 1000) * 1000;
 			const path = join(dir, `${prefix}${new Date(timeMs).toISOString().replaceAll(/[-:]|\.000/g, "")}.snap`);
 			const partial = { path: join(dir, `.${prefix}partial`), scratch: join(dir, `.${prefix}scratch`) };
-			const clear = () => Promise.all(Object.values(partial).map((each) => rm(each, { force: true })));
+			const removePartialFiles = () => Promise.all(Object.values(partial).map((each) => rm(each, { force: true })));
 
 			await nodeDisk.makeDir(dir);
 			// A server that was killed may have left partial files behind.
-			await clear();
+			await removePartialFiles();
 			try {
-				await writeBackupFile(partial, snapshot, reserving());
+				await writeBackupFile(partial, snapshot, createReserver());
 				await nodeDisk.rename(partial.path, path);
 			} finally {
-				await clear();
+				await removePartialFiles();
 			}
 
 			// If the clock was set back, the new backup does not sort last by name.
@@ -113,9 +113,9 @@ export function backupDir(dir: string, owner: string, spaceOf = diskSpace): Back
  * Parses the time from a file name suffix such as `20260102T030405Z.snap`. Returns NaN if the suffix has another
  * format.
  */
-function timeOf(end: string): number {
+function parseBackupTime(suffix: string): number {
 	const pattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.snap$/;
-	return pattern.test(end) ? Date.parse(end.replace(pattern, "$1-$2-$3T$4:$5:$6Z")) : Number.NaN;
+	return pattern.test(suffix) ? Date.parse(suffix.replace(pattern, "$1-$2-$3T$4:$5:$6Z")) : Number.NaN;
 }
 
 async function diskSpace(dir: string): Promise<DiskSpace> {

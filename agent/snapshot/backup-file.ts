@@ -5,7 +5,7 @@ import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { decodeSnapshot } from "../fsm/index.ts";
-import { type ArchiveHead, encodeStreamedArchive, stateOffsetOf } from "./archive.ts";
+import { type ArchiveHead, encodeStreamedArchive, computeStateOffset } from "./archive.ts";
 
 /** Size of the pieces that are read from files. Decoding one takes a few milliseconds. */
 const pieceBytes = 256 * 1024;
@@ -22,16 +22,16 @@ export async function writeBackupFile(
 	{ head, state }: { readonly head: ArchiveHead; readonly state: Iterable<Uint8Array> },
 	reserve: (sizeBytes: number) => Promise<void>,
 ): Promise<void> {
-	const sum = await writePieces(scratch, state, { reserve, isSynced: false });
+	const digest = await writePieces(scratch, state, { reserve, isSynced: false });
 	const archive = encodeStreamedArchive(head, {
-		...sum,
+		...digest,
 		pieces: createReadStream(scratch, { highWaterMark: pieceBytes }),
 	});
 	await writePieces(path, archive, { reserve, isSynced: true });
-	await readBackupFile(path, head, sum);
+	await readBackupFile(path, head, digest);
 }
 
-interface Sum {
+interface Digest {
 	readonly sizeBytes: number;
 	readonly sha256: string;
 }
@@ -40,7 +40,7 @@ async function writePieces(
 	path: string,
 	pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
 	{ reserve, isSynced }: { readonly reserve: (sizeBytes: number) => Promise<void>; readonly isSynced: boolean },
-): Promise<Sum> {
+): Promise<Digest> {
 	const file = await open(path, "wx", 0o600);
 	const hash = createHash("sha256");
 	let sizeBytes = 0;
@@ -64,9 +64,9 @@ async function writePieces(
  * Unpacks a backup file, decodes every record, and checks that the state matches what was written. Fails with
  * `SNAPSHOT_INVALID`.
  */
-export async function readBackupFile(path: string, head: ArchiveHead, { sizeBytes, sha256 }: Sum): Promise<void> {
+export async function readBackupFile(path: string, head: ArchiveHead, { sizeBytes, sha256 }: Digest): Promise<void> {
 	const hash = createHash("sha256");
-	const from = stateOffsetOf(head, sizeBytes);
+	const from = computeStateOffset(head, sizeBytes);
 
 	async function* state(): AsyncGenerator<Uint8Array> {
 		// An error in either stream also ends the loop below.

@@ -1,6 +1,6 @@
 import { inSlices } from "../../lib/async/in-slices.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { snapshotRecordsOf } from "../fsm/index.ts";
+import { decodeSnapshotRecords } from "../fsm/index.ts";
 import type { SnapshotRecord } from "../state/index.ts";
 import { decodeArchive } from "./archive.ts";
 import { convertConsulState, isConsulState } from "./consul/consul-state.ts";
@@ -13,10 +13,10 @@ export interface SnapshotContent {
 }
 
 /** Reads the records from an archive in either format. Fails with `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`. */
-export async function snapshotContent(archive: AsyncIterable<Uint8Array>): Promise<SnapshotContent> {
+export async function readSnapshotContent(archive: AsyncIterable<Uint8Array>): Promise<SnapshotContent> {
 	const { meta, state } = await decodeArchive(archive);
 	const newestIndex = meta.Index;
-	if (!isConsulState(state)) return { records: [...snapshotRecordsOf(state)], newestIndex };
+	if (!isConsulState(state)) return { records: [...decodeSnapshotRecords(state)], newestIndex };
 
 	const records: SnapshotRecord[] = [];
 	await inSlices(

@@ -3,11 +3,11 @@ import { inSlices } from "../../lib/async/in-slices.ts";
 import { collectInSteps, pauseCounter, type Steps } from "../../lib/async/steps.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { pause } from "../../lib/env/index.ts";
-import { consulRecordsOfServers } from "../../lib/formats/consul-records.ts";
+import { consulInternalRecords } from "../../lib/formats/consul-records.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { requireDataFormat, type Server, type ServerPool, type SnapshotEndpoints } from "../endpoints/index.ts";
-import { type CommandResult, keepingEnrollment, snapshotRecordsOf, stateMachine } from "../fsm/index.ts";
+import { type CommandResult, encodeRestoreOptions, decodeSnapshotRecords, createStateMachine } from "../fsm/index.ts";
 import type { ReplicatedLog } from "../raft/index.ts";
 import { globalManagement } from "../security/policy/index.ts";
 import { decodeArchive, encodeArchive } from "./archive.ts";
@@ -23,23 +23,23 @@ const keptEnrollmentFormat = 4;
 /** Serves `/v1/snapshot` from this server's state. */
 export function snapshotEndpoints(
 	server: Server,
-	parts: {
+	deps: {
 		readonly log: ReplicatedLog<CommandResult>;
 		readonly pool: ServerPool | undefined;
 		readonly clock: Clock;
 		readonly logger: Logger;
 	},
 ): SnapshotEndpoints {
-	const { log, pool, clock, logger } = parts;
+	const { log, pool, clock, logger } = deps;
 	/** Restores run one at a time, because each needs twice as much memory as the whole state. */
 	const restores = new InOrder();
 
 	/** Converts the state of a Consul snapshot to disco's format, before anything is replaced. */
-	async function converted(state: Uint8Array): Promise<readonly Uint8Array[]> {
+	async function convertFromConsul(state: Uint8Array): Promise<readonly Uint8Array[]> {
 		const skipped = new Map<string, number>();
 		const pieces = await inSlices(encodeConsulState(state, skipped), nodeClock);
 
-		const lost = [...skipped].filter(([name]) => !consulRecordsOfServers.has(name));
+		const lost = [...skipped].filter(([name]) => !consulInternalRecords.has(name));
 		const leftOut = lost.map(([name, count]) => `${name} (${count})`).join(", ");
 		logger.info("restoring a Consul snapshot", { "records left out": leftOut || "none" });
 		return pieces;
@@ -49,36 +49,36 @@ export function snapshotEndpoints(
 	 * Returns the options for a restore. A cluster created by `disco cluster init` keeps its agents, join tokens and CAs,
 	 * and the caller's management token.
 	 */
-	function optionsFor(secretId: string): { readonly options?: Uint8Array } {
+	function restoreOptionsFor(secretId: string): { readonly options?: Uint8Array } {
 		const { enrollment, acl } = server.store;
 		if (enrollment.get().value === undefined) return {};
 		requireDataFormat(pool, keptEnrollmentFormat, "restoring a snapshot in this cluster");
 
 		const token = acl.tokens.withSecret(secretId).value;
 		const isManagement = token?.policies.includes(globalManagement.id) === true;
-		return { options: keepingEnrollment({ accessorId: isManagement ? token.accessorId : "" }) };
+		return { options: encodeRestoreOptions({ accessorId: isManagement ? token.accessorId : "" }) };
 	}
 
 	return {
 		async save(options) {
 			await server.store.settled();
-			const taken = await server.read({ ...options, minIndex: 0 }, () => ({
+			const snapshot = await server.read({ ...options, minIndex: 0 }, () => ({
 				index: Math.max(1, log.state().appliedIndex),
-				value: stateMachine(server.store).snapshot(),
+				value: createStateMachine(server.store).snapshot(),
 			}));
 
-			const { index } = taken;
+			const { index } = snapshot;
 			// Collect all pieces first, because an archive stores the size before the content.
-			const state = await inSlices(collectInSteps(taken.value), clock);
+			const state = await inSlices(collectInSteps(snapshot.value), clock);
 			return { archive: encodeArchive({ index, term: log.state().term, nowMs: clock.nowMs() }, state), index };
 		},
 		async restore(archive, options) {
 			await server.admit(options);
 			return restores.run(async () => {
 				const { meta, state } = await decodeArchive(archive);
-				const pieces = isConsulState(state) ? await converted(state) : await inSlices(checked(state), clock);
+				const pieces = isConsulState(state) ? await convertFromConsul(state) : await inSlices(validateAndSplit(state), clock);
 				const giveWay = () => pause(0, clock);
-				await log.restore({ pieces, newestIndex: meta.Index, giveWay, ...optionsFor(options.token) });
+				await log.restore({ pieces, newestIndex: meta.Index, giveWay, ...restoreOptionsFor(options.token) });
 			});
 		},
 	};
@@ -89,13 +89,13 @@ export function snapshotEndpoints(
  * more of it than this one during an upgrade, and their states would diverge. Fails with `SNAPSHOT_INVALID` or
  * `DATA_NEWER`.
  */
-function* checked(state: Uint8Array): Steps<Uint8Array[]> {
+function* validateAndSplit(state: Uint8Array): Steps<Uint8Array[]> {
 	const isPauseDue = pauseCounter();
-	for (const _record of snapshotRecordsOf(state)) if (isPauseDue()) yield;
-	return cut(state);
+	for (const _record of decodeSnapshotRecords(state)) if (isPauseDue()) yield;
+	return splitIntoPieces(state);
 }
 
-function cut(bytes: Uint8Array): Uint8Array[] {
+function splitIntoPieces(bytes: Uint8Array): Uint8Array[] {
 	const pieces: Uint8Array[] = [];
 	for (let from = 0; from < bytes.length; from += pieceSizeBytes)
 		pieces.push(bytes.subarray(from, from + pieceSizeBytes));

@@ -22,7 +22,7 @@ export class CoordinateTable {
 
 	/** Returns the coordinates of a node, ordered by segment. */
 	node(name: string, watchSet: WatchSet | undefined): QueryResult<readonly CoordinateRecord[]> {
-		return this.#table.toResult(Object.freeze(this.#of(name)), watchSet);
+		return this.#table.toResult(Object.freeze(this.#recordsForNode(name)), watchSet);
 	}
 
 	/**
@@ -37,7 +37,7 @@ export class CoordinateTable {
 	}
 
 	nodeGone(index: number, node: string): void {
-		const gone = this.#of(node);
+		const gone = this.#recordsForNode(node);
 		for (const record of gone) this.#table.delete(compositeKey(foldCase(record.node), record.segment));
 		if (gone.length > 0) this.#table.changed(index);
 	}
@@ -56,7 +56,7 @@ export class CoordinateTable {
 		this.#table.loadIndex(index);
 	}
 
-	#of(node: string): CoordinateRecord[] {
+	#recordsForNode(node: string): CoordinateRecord[] {
 		return this.#table.prefixed(compositeKey(foldCase(node)));
 	}
 }

@@ -17,7 +17,7 @@ const deleteAll: TxnOperation = {
 };
 
 /** Returns a store with keys inside and next to the prefix `app/`, and the slices that it schedules. */
-function filled(): { readonly store: StateStore; readonly slices: (() => void)[] } {
+function createFilledStore(): { readonly store: StateStore; readonly slices: (() => void)[] } {
 	const slices: (() => void)[] = [];
 	const store = new StateStore({ wakeSlices: (slice) => slices.push(slice), hashSecret: String });
 	store.setKvHistoryRules([{ prefix: "", revisionsMax: 2 }]);
@@ -40,8 +40,8 @@ const results = (store: StateStore) => [
 ];
 
 it("has the same results and snapshot as a store that deletes one key after another", async () => {
-	const { store, slices } = filled();
-	const other = filled().store;
+	const { store, slices } = createFilledStore();
+	const other = createFilledStore().store;
 	store.kvWrite(9_000, { operation: "delete-tree", prefix: "app/" }, origin);
 	other.txn(9_000, [deleteAll], origin);
 	expect(results(store)).toEqual(results(other));
@@ -63,8 +63,8 @@ const content = (store: StateStore) =>
 
 it("has the same state in the end, whenever later writes come and whatever the history forgets", async () => {
 	const random = fakeRandom(7);
-	const { store, slices } = filled();
-	const other = filled().store;
+	const { store, slices } = createFilledStore();
+	const other = createFilledStore().store;
 	const both = [store, other];
 	// These values fill the history, so that its eviction order matters.
 	const value = new Uint8Array(100_000);
@@ -107,7 +107,7 @@ it("has the same state in the end, whenever later writes come and whatever the h
 });
 
 it("completes the delete within the next write or snapshot that does not wait", () => {
-	const [{ store }, { store: other }, { store: third }] = [filled(), filled(), filled()];
+	const [{ store }, { store: other }, { store: third }] = [createFilledStore(), createFilledStore(), createFilledStore()];
 	for (const each of [store, other]) each.kvWrite(9_000, { operation: "delete-tree", prefix: "app/" }, origin);
 	third.txn(9_000, [deleteAll], origin);
 	expect([...other.snapshot().records]).toEqual([...third.snapshot().records]);
@@ -117,7 +117,7 @@ it("completes the delete within the next write or snapshot that does not wait", 
 });
 
 it("wakes only the queries that watch a deleted key, or a prefix at or next to one", () => {
-	const { store, slices } = filled();
+	const { store, slices } = createFilledStore();
 	const woken: string[] = [];
 	const wait = (name: string, read: (watchSet: WatchSet) => unknown) => {
 		const watchSet = new WatchSet();

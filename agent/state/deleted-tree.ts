@@ -11,9 +11,9 @@ export class DeletedTree {
 	readonly origin: WriteOrigin;
 	readonly #records: OrderedMap<KvRecord>;
 	/** Number of records that `take` has returned. */
-	#taken = 0;
+	#takenCount = 0;
 	/** The key in `#records` of the last record that `take` returned. */
-	#last: string | undefined;
+	#lastKey: string | undefined;
 
 	constructor(index: number, origin: WriteOrigin, records: OrderedMap<KvRecord>) {
 		this.index = index;
@@ -23,23 +23,23 @@ export class DeletedTree {
 
 	/** Whether `take` has returned all records. */
 	get isDrained(): boolean {
-		return this.#taken === this.#records.size;
+		return this.#takenCount === this.#records.size;
 	}
 
 	/** Returns up to `countMax` more records, in byte order. */
 	take(countMax: number): readonly KvRecord[] {
 		const next: KvRecord[] = [];
 		if (this.isDrained) return next;
-		this.#last = this.#records.visitSome("", { after: this.#last, countMax }, (record) => next.push(record));
-		this.#taken += next.length;
+		this.#lastKey = this.#records.visitSome("", { after: this.#lastKey, countMax }, (record) => next.push(record));
+		this.#takenCount += next.length;
 		return next;
 	}
 
 	/** Returns the record of a deleted key that `take` has not returned yet. */
 	getRemaining(key: string): KvRecord | undefined {
 		const orderKey = byteOrderKey(key);
-		const isLeft = !this.isDrained && (this.#last === undefined || orderKey > this.#last);
-		return isLeft ? this.#records.get(orderKey) : undefined;
+		const isRemaining = !this.isDrained && (this.#lastKey === undefined || orderKey > this.#lastKey);
+		return isRemaining ? this.#records.get(orderKey) : undefined;
 	}
 
 	has(key: string): boolean {

@@ -59,7 +59,7 @@ export interface EnrollmentContent {
 export interface EnrollmentRecord extends EnrollmentContent, Indexed {}
 
 /** The fields that logs and snapshots in data format 3 have instead of `authorities` and `signer`. */
-export interface FormerEnrollmentContent {
+export interface LegacyEnrollmentContent {
 	readonly authority: string;
 	readonly sealedKey: string;
 	readonly domain: string;
@@ -117,7 +117,7 @@ export interface AdmissionRecord {
 
 export type EnrollmentChange =
 	/** Has no effect if the cluster already has a CA. */
-	| { readonly kind: "create"; readonly content: EnrollmentContent | FormerEnrollmentContent }
+	| { readonly kind: "create"; readonly content: EnrollmentContent | LegacyEnrollmentContent }
 	/**
 	 * Replaces the content of the cluster's record if its `modifyIndex` is still `index`. Needs data format 4 on all
 	 * servers.
@@ -140,6 +140,6 @@ export type EnrollmentSnapshotRecord =
 	 * Also includes the fields of data format 3, so that older servers can read the snapshots of newer ones during an
 	 * upgrade. The kind keeps the name "membership", because `disco snapshot` displays it.
 	 */
-	| { readonly kind: "membership"; readonly value: FormerEnrollmentContent & Indexed & Partial<EnrollmentContent> }
+	| { readonly kind: "membership"; readonly value: LegacyEnrollmentContent & Indexed & Partial<EnrollmentContent> }
 	| { readonly kind: "join-token"; readonly value: JoinTokenRecord }
 	| { readonly kind: "admission"; readonly value: AdmissionRecord };

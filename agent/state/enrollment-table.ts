@@ -4,7 +4,7 @@ import type {
 	EnrollmentContent,
 	EnrollmentRecord,
 	EnrollmentSnapshotRecord,
-	FormerEnrollmentContent,
+	LegacyEnrollmentContent,
 	JoinTokenRecord,
 } from "./enrollment-records.ts";
 import { deepFreeze } from "./freeze.ts";
@@ -58,7 +58,7 @@ export class EnrollmentTable {
 		switch (change.kind) {
 			case "create":
 				if (this.#record !== undefined) return false;
-				this.#set({ ...completed(change.content), createIndex: index, modifyIndex: index });
+				this.#set({ ...toCurrentFormat(change.content), createIndex: index, modifyIndex: index });
 				return true;
 			case "set":
 				if (this.#record?.modifyIndex !== change.index) return false;
@@ -72,7 +72,7 @@ export class EnrollmentTable {
 			case "admit":
 				if (this.#admissions.get(change.admission.nodeId)?.isRemoved === true) return false;
 				if (this.isNameTaken(change.admission.node, change.admission.nodeId)) return false;
-				if (change.usedToken !== "" && !this.#use(change.usedToken)) return false;
+				if (change.usedToken !== "" && !this.#consumeToken(change.usedToken)) return false;
 				this.#admissions.set(change.admission.nodeId, Object.freeze(change.admission));
 				return true;
 			case "forget":
@@ -89,7 +89,7 @@ export class EnrollmentTable {
 		this.#watches.changed("table", "enrollment");
 	}
 
-	#use(id: string): boolean {
+	#consumeToken(id: string): boolean {
 		const token = this.#tokens.get(id);
 		if (token === undefined || token.usesLeft <= 0) return false;
 		this.#tokens.set(id, Object.freeze({ ...token, usesLeft: token.usesLeft - 1 }));
@@ -98,7 +98,7 @@ export class EnrollmentTable {
 
 	snapshot(): readonly EnrollmentSnapshotRecord[] {
 		return [
-			...(this.#record === undefined ? [] : [{ kind: "membership", value: withPreviousFields(this.#record) } as const]),
+			...(this.#record === undefined ? [] : [{ kind: "membership", value: withLegacyFields(this.#record) } as const]),
 			...this.tokens().map((value) => ({ kind: "join-token", value }) as const),
 			...this.admissions().map((value) => ({ kind: "admission", value }) as const),
 		];
@@ -108,7 +108,7 @@ export class EnrollmentTable {
 	load(record: EnrollmentSnapshotRecord): void {
 		if (record.kind === "membership") {
 			const { createIndex, modifyIndex, ...content } = record.value;
-			this.#record = deepFreeze({ ...completed(content), createIndex, modifyIndex });
+			this.#record = deepFreeze({ ...toCurrentFormat(content), createIndex, modifyIndex });
 		}
 		if (record.kind === "join-token") this.#tokens.set(record.value.id, Object.freeze(record.value));
 		if (record.kind === "admission") this.#admissions.set(record.value.nodeId, Object.freeze(record.value));
@@ -119,13 +119,13 @@ export class EnrollmentTable {
  * Converts the content to the current format. In data format 3, a cluster had a single CA, which signed all
  * certificates.
  */
-function completed(content: FormerEnrollmentContent | EnrollmentContent): EnrollmentContent {
-	const { authority, sealedKey, ...present } = content as FormerEnrollmentContent & Partial<EnrollmentContent>;
+function toCurrentFormat(content: LegacyEnrollmentContent | EnrollmentContent): EnrollmentContent {
+	const { authority, sealedKey, ...current } = content as LegacyEnrollmentContent & Partial<EnrollmentContent>;
 	const signer = { certificate: authority, chain: [], sealedKey, sealKeys: {} };
-	return { authorities: [authority], signer, ...present };
+	return { authorities: [authority], signer, ...current };
 }
 
-function withPreviousFields(record: EnrollmentRecord) {
+function withLegacyFields(record: EnrollmentRecord) {
 	const { certificate, sealedKey } = record.signer;
 	return { ...record, authority: certificate, sealedKey };
 }

@@ -83,6 +83,6 @@ export { checkBytes, keyBytes, recordBytes, serviceBytes } from "./sizes.ts";
 export type { SnapshotRecord, StateIndexes, StateRestore, StateSnapshot } from "./state-snapshot.ts";
 export { type StateObserver, StateStore } from "./state-store.ts";
 export type { SessionEnd } from "./tables.ts";
-export type { ChangeRecord, TimelineQuestion, TimelineRecord } from "./timeline-records.ts";
+export type { ChangeRecord, TimelineQuery, TimelineRecord } from "./timeline-records.ts";
 export { WatchSet } from "./watch-set.ts";
 export type { ChangeListener, SliceScheduler } from "./watches.ts";

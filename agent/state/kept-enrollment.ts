@@ -15,22 +15,22 @@ export interface KeptEnrollment {
  * The agents keep their ACL tokens, and so does the operator. Agent tokens in the snapshot that no longer belong to an
  * agent are deleted.
  */
-export function withKeptEnrollment(restored: Tables, present: Tables, { accessorId }: KeptEnrollment): Tables {
-	if (present.enrollment.get().value === undefined) return restored;
+export function withKeptEnrollment(restored: Tables, current: Tables, { accessorId }: KeptEnrollment): Tables {
+	if (current.enrollment.get().value === undefined) return restored;
 
-	const previousAgents = [...restored.enrollment.admissions(), ...present.enrollment.admissions()];
-	for (const id of previousAgents.flatMap((each) => each.accessorIds)) restored.acl.tokens.unload(id);
+	const knownAgents = [...restored.enrollment.admissions(), ...current.enrollment.admissions()];
+	for (const id of knownAgents.flatMap((each) => each.accessorIds)) restored.acl.tokens.unload(id);
 
-	const agents = present.enrollment.admissions().filter(({ isRemoved }) => !isRemoved);
-	const kept = [...agents.flatMap((each) => each.accessorIds), ...(accessorId === "" ? [] : [accessorId])];
-	for (const id of kept) {
-		const token = present.acl.tokens.get(id).value;
+	const agents = current.enrollment.admissions().filter(({ isRemoved }) => !isRemoved);
+	const keptTokenIds = [...agents.flatMap((each) => each.accessorIds), ...(accessorId === "" ? [] : [accessorId])];
+	for (const id of keptTokenIds) {
+		const token = current.acl.tokens.get(id).value;
 		if (token !== undefined) replaceToken(restored, token);
 	}
-	restored.acl.keepBootstrap(present.acl.bootstrapIndex);
+	restored.acl.keepBootstrap(current.acl.bootstrapIndex);
 
-	const hasCa = present.authority.get().value !== undefined;
-	return { ...restored, enrollment: present.enrollment, ...(hasCa ? { authority: present.authority } : {}) };
+	const hasCa = current.authority.get().value !== undefined;
+	return { ...restored, enrollment: current.enrollment, ...(hasCa ? { authority: current.authority } : {}) };
 }
 
 function replaceToken({ acl }: Tables, token: AclTokenRecord): void {

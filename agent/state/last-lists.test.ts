@@ -17,7 +17,7 @@ const change = fc.record({
 });
 
 /** Returns a store that has long lists of keys and checks and runs its slices immediately. */
-function filled() {
+function createFilledStore() {
 	const store = new StateStore({ wakeSlices: (slice) => void setImmediate(slice), hashSecret: String });
 	let index = 0;
 	const put = (key: string) =>
@@ -50,7 +50,7 @@ function filled() {
 it("after any changes, long lists are the same as freshly read ones", async () => {
 	await fc.assert(
 		fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 25 }), async (changes) => {
-			const { store, act } = filled();
+			const { store, act } = createFilledStore();
 			const reads = async () => [
 				await inSlices(store.kvList("a/"), clock),
 				await inSlices(store.checksInState("any"), clock),

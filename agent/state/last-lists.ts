@@ -12,7 +12,7 @@ const itemsMax = 1_000_000;
 /** With more changes than this, reading all items again is just as fast. */
 const changesMax = 512;
 
-interface Listed<Item> {
+interface CachedList<Item> {
 	readonly result: QueryResult<readonly Item[]>;
 	/** The position of the newest change that the list contains. */
 	readonly position: number;
@@ -22,13 +22,13 @@ interface Listed<Item> {
  * Caches long lists, so that the next result of the same query can be built by patching a copy with the items that have
  * changed. `getSortKey` returns the key by which the items are sorted.
  */
-export class LastLists<Item> {
-	readonly #orderOf: (item: Item) => string;
+export class ListCache<Item> {
+	readonly #getSortKey: (item: Item) => string;
 	readonly #changes = new RecentChanges();
-	readonly #lists = new BoundedMap<string, Listed<Item>>({ weightMax: itemsMax });
+	readonly #lists = new BoundedMap<string, CachedList<Item>>({ weightMax: itemsMax });
 
-	constructor(orderOf: (item: Item) => string) {
-		this.#orderOf = orderOf;
+	constructor(getSortKey: (item: Item) => string) {
+		this.#getSortKey = getSortKey;
 	}
 
 	/** The position after the last change. Lists that are read from now on contain all changes before it. */
@@ -37,14 +37,14 @@ export class LastLists<Item> {
 	}
 
 	/** Call this for each item that is added, changed or removed. */
-	changed(order: string): void {
-		if (this.#changes.add(order)) this.#lists.clear();
+	changed(sortKey: string): void {
+		if (this.#changes.add(sortKey)) this.#lists.clear();
 	}
 
 	/** Caches a result that was read at the given position. */
-	keep(question: string, result: QueryResult<readonly Item[]>, position = this.position): void {
+	keep(query: string, result: QueryResult<readonly Item[]>, position = this.position): void {
 		const { length } = result.value;
-		if (length >= lengthMin) this.#lists.set(question, { result, position }, length + 1);
+		if (length >= lengthMin) this.#lists.set(query, { result, position }, length + 1);
 	}
 
 	/**
@@ -53,17 +53,17 @@ export class LastLists<Item> {
 	 * in the list.
 	 */
 	refresh(
-		question: string,
-		itemAt: (order: string) => Item | undefined,
+		query: string,
+		itemAt: (sortKey: string) => Item | undefined,
 	): { readonly list: Item[]; readonly indexBefore: number; readonly changed: readonly Item[] } | undefined {
-		const last = this.#lists.get(question);
-		const orders = last === undefined ? undefined : this.#changes.since(last.position);
-		if (last === undefined || orders === undefined || orders.size > changesMax) return undefined;
+		const last = this.#lists.get(query);
+		const sortKeys = last === undefined ? undefined : this.#changes.since(last.position);
+		if (last === undefined || sortKeys === undefined || sortKeys.size > changesMax) return undefined;
 
-		const changes = new Map([...orders].map((order) => [order, itemAt(order)]));
+		const changes = new Map([...sortKeys].map((sortKey) => [sortKey, itemAt(sortKey)]));
 		const changed = [...changes.values()].filter((item) => item !== undefined);
 		const { value, index } = last.result;
-		return { list: patchedList(value, changes, this.#orderOf), indexBefore: index, changed };
+		return { list: patchedList(value, changes, this.#getSortKey), indexBefore: index, changed };
 	}
 
 	/** Call this instead of `changed` after a very large number of changes. */

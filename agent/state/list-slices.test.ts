@@ -11,7 +11,7 @@ const [nodeCount, serviceCount, instanceCount, checksOfNode] = [100, 200, 1_500,
 /**
  * Returns a store with 1,500 instances and 4,500 checks. Runs its slices, and changes the state during the first pause.
  */
-function filled({ services = serviceCount, instances = instanceCount, checks = checksOfNode } = {}) {
+function createFilledStore({ services = serviceCount, instances = instanceCount, checks = checksOfNode } = {}) {
 	const slices: (() => void)[] = [];
 	const clock = hurriedClock((slice) => slices.push(slice));
 	const store = new StateStore({ wakeSlices: (slice) => slices.push(slice), hashSecret: String });
@@ -62,7 +62,7 @@ function filled({ services = serviceCount, instances = instanceCount, checks = c
 }
 
 it("lists that are read in slices are the same as those that are read in one piece", async () => {
-	const [one, other] = [filled(), filled()];
+	const [one, other] = [createFilledStore(), createFilledStore()];
 	const { clock, store, finish } = one;
 	const change = () => {
 		for (const { register } of [one, other]) register(7, "v2");
@@ -90,7 +90,7 @@ it("lists that are read in slices are the same as those that are read in one pie
 });
 
 it("wakes queries that began to wait while a list was read", async () => {
-	const { clock, store, slices, register, finish } = filled();
+	const { clock, store, slices, register, finish } = createFilledStore();
 	const sets = Array.from({ length: 4 }, () => new WatchSet());
 	const [services, all, nodes, checks] = sets;
 	const reads = [
@@ -109,7 +109,7 @@ it("wakes queries that began to wait while a list was read", async () => {
 });
 
 it("finds the instances at an address after any change", () => {
-	const { store, register } = filled();
+	const { store, register } = createFilledStore();
 	const expected = (address: string) =>
 		withoutPause(store.allServices())
 			.value.flat()
@@ -126,7 +126,7 @@ it("finds the instances at an address after any change", () => {
 const oneLongService = { services: 1, instances: 2_500, checks: 1 };
 
 it("reads a service with many instances as it was at the call, and does not remember an outdated list", async () => {
-	const [{ clock, store, register, finish }, other] = [filled(oneLongService), filled(oneLongService)];
+	const [{ clock, store, register, finish }, other] = [createFilledStore(oneLongService), createFilledStore(oneLongService)];
 	const before = withoutPause(other.store.serviceInstances("service-0"));
 	const found = await finish(inSlices(store.serviceInstances("SERVICE-0"), clock), () => register(2_499, "v2"));
 	expect(isDeepStrictEqual(found, before)).toBe(true);
@@ -137,7 +137,7 @@ it("reads a service with many instances as it was at the call, and does not reme
 });
 
 it("makes one list of such a service at a time, and gives no reader one from before its call", async () => {
-	const { clock, store, slices, register, finish } = filled(oneLongService);
+	const { clock, store, slices, register, finish } = createFilledStore(oneLongService);
 	const reads = Array.from({ length: 20 }, (_, at) => {
 		register(at, "v2");
 		return inSlices(store.serviceInstances("service-0"), clock);
@@ -152,7 +152,7 @@ it("makes one list of such a service at a time, and gives no reader one from bef
 });
 
 it("wakes a query that began to wait while such a service was read", async () => {
-	const { clock, store, slices, register, finish } = filled(oneLongService);
+	const { clock, store, slices, register, finish } = createFilledStore(oneLongService);
 	const watchSet = new WatchSet();
 	const read = inSlices(store.serviceInstances("service-0", watchSet), clock);
 	let isWoken = false;
@@ -167,7 +167,7 @@ it("wakes a query that began to wait while such a service was read", async () =>
 });
 
 it("lists all services with an earlier index if one with many instances changes meanwhile, and then reads it again", async () => {
-	const { clock, store, register, finish } = filled({ services: 1, instances: 2_100, checks: 0 });
+	const { clock, store, register, finish } = createFilledStore({ services: 1, instances: 2_100, checks: 0 });
 	const changedCount = (lists: typeof first.value) =>
 		lists.flat().filter(({ service }) => service.tags?.[0] === "v2").length;
 	const first = await finish(inSlices(store.allServices(), clock), () => register(7, "v2"));
@@ -177,7 +177,7 @@ it("lists all services with an earlier index if one with many instances changes 
 });
 
 it("reads very many failing checks in slices", async () => {
-	const { clock, store, finish } = filled({ instances: 0, checks: 0 });
+	const { clock, store, finish } = createFilledStore({ instances: 0, checks: 0 });
 	const checks = Array.from({ length: 17_000 }, (_, number) => checkContent(`c${number}`, { status: "critical" }));
 	const node = { node: "n0", id: "", address: "10.0.0.0", datacenter: "dc1", taggedAddresses: null, meta: null };
 	store.register(1_000, { ...node, skipNodeUpdate: true, checks });

@@ -78,7 +78,7 @@ export class ListedTable<Value> {
 		});
 		this.#index = index;
 
-		this.#watches.whenHappened(() => {
+		this.#watches.afterCommit(() => {
 			this.#listed = undefined;
 		});
 		this.#watches.changed("table", this.#name);

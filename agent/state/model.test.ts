@@ -20,7 +20,7 @@ import {
 	Model,
 	type NodeRow,
 	type ServiceRow,
-	same,
+	equalsIgnoreCase,
 } from "./testing/reference-model.ts";
 
 // These functions reduce the records of the store and of the model to the fields that are compared.
@@ -38,7 +38,7 @@ const check = (row: CheckRow) => {
  * A query that is compared with the model. A result is "missing" if it is `undefined` or empty. Its index may then
  * advance with the table's index without waking waiters.
  */
-interface Question {
+interface ModelQuery {
 	readonly name: string;
 	ask(store: StateStore, watchSet?: WatchSet): { readonly index: number; readonly value: unknown };
 	/** Reduces the store's result to the fields that are compared. */
@@ -71,19 +71,19 @@ const keyRow = (row: { key: string; value: Uint8Array; session?: string; lockInd
 
 function question<Value>(
 	name: string,
-	missing: Question["missing"],
+	missing: ModelQuery["missing"],
 	ask: (store: StateStore, watchSet?: WatchSet) => { readonly index: number; readonly value: Value },
 	reduced: (value: Value) => unknown,
 	model: (model: Model) => unknown,
 	follows = model,
-): Question {
-	return { name, missing, ask, reduced: reduced as Question["reduced"], model, follows };
+): ModelQuery {
+	return { name, missing, ask, reduced: reduced as ModelQuery["reduced"], model, follows };
 }
 
 const keysBelow = (model: Model, prefix: string) =>
 	model.keys.filter(({ key }) => key.startsWith(prefix)).sort((a, b) => byText(a.key, b.key));
 
-const questions: readonly Question[] = [
+const questions: readonly ModelQuery[] = [
 	question(
 		"nodes",
 		"own",
@@ -136,7 +136,7 @@ const questions: readonly Question[] = [
 			"checks",
 			(s, w) => s.nodeChecks(name, w),
 			(rows) => rows.map(check),
-			(m) => m.checksBy((row) => same(row.node, name)).map(check),
+			(m) => m.checksBy((row) => equalsIgnoreCase(row.node, name)).map(check),
 		),
 		question(
 			"a node's services",
@@ -144,8 +144,8 @@ const questions: readonly Question[] = [
 			(s, w) => s.nodeServices(name, w),
 			(found) => found && { node: node(found.node), services: found.services.map(service) },
 			(m) => {
-				const row = m.nodes.find((other) => same(other.node, name));
-				const services = m.services.filter((other) => same(other.node, name));
+				const row = m.nodes.find((other) => equalsIgnoreCase(other.node, name));
+				const services = m.services.filter((other) => equalsIgnoreCase(other.node, name));
 				services.sort((a, b) => byText(a.id.toLowerCase(), b.id.toLowerCase()));
 				return row && { node: node(row), services: services.map(service) };
 			},
@@ -469,8 +469,8 @@ function queryContent({ id, name, session, template }: Command & { do: "query" }
 }
 
 /** Tracks the result of one query across all commands. */
-interface Follower {
-	readonly question: Question;
+interface QueryTracker {
+	readonly question: ModelQuery;
 	model: unknown;
 	/** Number of the last command that changed the result. */
 	changedAt: number;
@@ -486,7 +486,7 @@ it("the store agrees with the model on results, indexes, rejections and wake-ups
 			const store = new StateStore({ wakeSlices: (slice) => slices.push(slice), hashSecret: String });
 			const model = new Model();
 			const followers = questions.map(
-				(asked): Follower => ({
+				(asked): QueryTracker => ({
 					question: asked,
 					model: structuredClone(asked.follows(model)),
 					changedAt: 0,
@@ -498,17 +498,17 @@ it("the store agrees with the model on results, indexes, rejections and wake-ups
 			commands.forEach((given, before) => {
 				// Log indexes begin at 2, because 1 means "nothing written yet".
 				const at = before + 2;
-				for (const follower of followers) {
-					follower.woken = false;
+				for (const tracker of followers) {
+					tracker.woken = false;
 					const watchSet = new WatchSet();
-					follower.question.ask(store, watchSet);
+					tracker.question.ask(store, watchSet);
 					watchSet.wait(() => {
-						follower.woken = true;
+						tracker.woken = true;
 					});
 				}
 				expect(runOnStore(store, at, given), `command ${at}`).toEqual(model.at(at).run(at, given));
 				for (let slice = slices.shift(); slice !== undefined; slice = slices.shift()) slice();
-				for (const follower of followers) compare(follower, store, model, { at, passing: given.do === "txn" });
+				for (const tracker of followers) compare(tracker, store, model, { at, passing: given.do === "txn" });
 			});
 			const copy = new StateStore({ wakeSlices: () => undefined, hashSecret: String });
 			const restore = copy.restore();
@@ -521,37 +521,37 @@ it("the store agrees with the model on results, indexes, rejections and wake-ups
 });
 
 function compare(
-	follower: Follower,
+	tracker: QueryTracker,
 	store: StateStore,
 	model: Model,
 	/** If `passing` is true, a change may have been undone within the same command. */
 	now: { readonly at: number; readonly passing: boolean },
 ): void {
-	const { question: asked } = follower;
+	const { question: asked } = tracker;
 	const expected = structuredClone(asked.model(model));
 	const { index, value } = asked.ask(store);
 	const name = `${asked.name} after command ${now.at}`;
 	expect(asked.reduced(value as never), name).toEqual(expected);
 	const followed = structuredClone(asked.follows(model));
-	const changed = JSON.stringify(followed) !== JSON.stringify(follower.model);
+	const changed = JSON.stringify(followed) !== JSON.stringify(tracker.model);
 	if (asked.missing === "index not followed") return;
-	if (changed || (now.passing && index === now.at)) follower.changedAt = now.at;
+	if (changed || (now.passing && index === now.at)) tracker.changedAt = now.at;
 
-	if (asked.missing === "own") expect(index, name).toBe(Math.max(1, follower.changedAt));
+	if (asked.missing === "own") expect(index, name).toBe(Math.max(1, tracker.changedAt));
 	// Any named check may advance this index.
-	else if (asked.missing === "named checks") expect(index, name).toBeGreaterThanOrEqual(follower.changedAt);
-	else if (!isMissing(expected)) expect(index, name).toBe(follower.changedAt);
+	else if (asked.missing === "named checks") expect(index, name).toBeGreaterThanOrEqual(tracker.changedAt);
+	else if (!isMissing(expected)) expect(index, name).toBe(tracker.changedAt);
 	else if (asked.missing === "kv" && asked.name.startsWith("key "))
 		expect(index, name).toBe(Math.max(1, model.kvIndex));
 	else if (asked.missing === "extinction" && model.extinction > 0) expect(index, name).toBe(model.extinction);
-	else expect(index, name).toBeGreaterThanOrEqual(Math.max(1, follower.changedAt));
+	else expect(index, name).toBeGreaterThanOrEqual(Math.max(1, tracker.changedAt));
 
-	if (changed) expect(follower.woken, `${name}: woken`).toBe(true);
+	if (changed) expect(tracker.woken, `${name}: woken`).toBe(true);
 	// As in Consul, an empty prefix is affected by changes to its neighboring keys.
 	const followsOthers = asked.name.includes(" below ") && asked.missing === "kv" && isMissing(expected);
-	if (!changed && index === follower.index && !followsOthers)
-		expect(follower.woken, `${name}: left asleep`).toBe(false);
-	if (!changed && index === follower.index && typeof value === "object")
-		expect(value, `${name}: the same object`).toBe(follower.value);
-	Object.assign(follower, { model: followed, index, value });
+	if (!changed && index === tracker.index && !followsOthers)
+		expect(tracker.woken, `${name}: left asleep`).toBe(false);
+	if (!changed && index === tracker.index && typeof value === "object")
+		expect(value, `${name}: the same object`).toBe(tracker.value);
+	Object.assign(tracker, { model: followed, index, value });
 }

@@ -19,16 +19,16 @@ export class OrderedMap<Value> {
 	#tree: InstanceType<typeof BTree<string, Value>>;
 	#cursor: Cursor<Value>;
 	readonly #journal: Journal | undefined;
-	readonly #sizeOf: ((value: Value) => number) | undefined;
+	readonly #getSize: ((value: Value) => number) | undefined;
 	#sizeBytes = 0;
 
 	/**
 	 * With a journal, changes made during a transaction can be undone. With `getSize`, the map tracks the total size of
 	 * its values.
 	 */
-	constructor(journal?: Journal, sizeOf?: (value: Value) => number) {
+	constructor(journal?: Journal, getSize?: (value: Value) => number) {
 		this.#journal = journal;
-		this.#sizeOf = sizeOf;
+		this.#getSize = getSize;
 		this.#tree = new BTree<string, Value>(undefined, compare);
 		this.#cursor = new Cursor(this.#tree);
 	}
@@ -46,7 +46,7 @@ export class OrderedMap<Value> {
 	}
 
 	uncount(value: Value): void {
-		this.#sizeBytes -= this.#sizeOf?.(value) ?? 0;
+		this.#sizeBytes -= this.#getSize?.(value) ?? 0;
 	}
 
 	get(key: string): Value | undefined {
@@ -62,7 +62,7 @@ export class OrderedMap<Value> {
 	}
 
 	delete(key: string): boolean {
-		if (this.#sizeOf !== undefined || this.#journal?.recording === true) this.#changed(key, this.get(key), undefined);
+		if (this.#getSize !== undefined || this.#journal?.recording === true) this.#changed(key, this.get(key), undefined);
 		return this.#cursor.delete(key);
 	}
 
@@ -92,13 +92,13 @@ export class OrderedMap<Value> {
 		const { after, countMax } = range;
 		let count = 0;
 		let last: string | undefined;
-		let isOver = true;
+		let isExhausted = true;
 
 		visitFrom(this.#tree, after ?? prefix, (key, value) => {
 			if (key === after) return true;
 			if (!key.startsWith(prefix)) return false;
 			if (count === countMax) {
-				isOver = false;
+				isExhausted = false;
 				return false;
 			}
 			visit(value);
@@ -107,7 +107,7 @@ export class OrderedMap<Value> {
 			return true;
 		});
 
-		return isOver ? undefined : last;
+		return isExhausted ? undefined : last;
 	}
 
 	/** Returns the values whose key begins with `prefix`, in key order. */
@@ -159,13 +159,13 @@ export class OrderedMap<Value> {
 
 	/** Updates the total size after a key's value has changed, and records how to undo the change. */
 	#changed(key: string, before: Value | undefined, after: Value | undefined): void {
-		const sizeOf = this.#sizeOf;
-		if (sizeOf !== undefined)
-			this.#sizeBytes += (after === undefined ? 0 : sizeOf(after)) - (before === undefined ? 0 : sizeOf(before));
-		if (this.#journal?.recording === true) this.#noteInverse(this.#journal, key, before);
+		const getSize = this.#getSize;
+		if (getSize !== undefined)
+			this.#sizeBytes += (after === undefined ? 0 : getSize(after)) - (before === undefined ? 0 : getSize(before));
+		if (this.#journal?.recording === true) this.#recordUndo(this.#journal, key, before);
 	}
 
-	#noteInverse(journal: Journal, key: string, before: Value | undefined): void {
+	#recordUndo(journal: Journal, key: string, before: Value | undefined): void {
 		journal.note(() => {
 			if (before === undefined) this.delete(key);
 			else this.set(key, before);

@@ -5,19 +5,19 @@
 export function patchedList<Item>(
 	list: readonly Item[],
 	changes: ReadonlyMap<string, Item | undefined>,
-	orderOf: (item: Item) => string,
+	getSortKey: (item: Item) => string,
 ): Item[] {
 	const copy = [...list];
 
 	// Work backward, so that the earlier positions stay valid.
-	for (const order of [...changes.keys()].sort().reverse()) {
-		const at = positionOf(list, order, orderOf);
-		const known = list[at];
-		const isKnown = known !== undefined && orderOf(known) === order;
+	for (const sortKey of [...changes.keys()].sort().reverse()) {
+		const at = lowerBound(list, sortKey, getSortKey);
+		const existing = list[at];
+		const exists = existing !== undefined && getSortKey(existing) === sortKey;
 
-		const item = changes.get(order);
-		if (item === undefined) copy.splice(at, isKnown ? 1 : 0);
-		else if (isKnown) copy[at] = item;
+		const item = changes.get(sortKey);
+		if (item === undefined) copy.splice(at, exists ? 1 : 0);
+		else if (exists) copy[at] = item;
 		else copy.splice(at, 0, item);
 	}
 
@@ -25,12 +25,12 @@ export function patchedList<Item>(
 }
 
 /** Returns the position of the first item that does not sort before `sortKey`. */
-function positionOf<Item>(list: readonly Item[], order: string, orderOf: (item: Item) => string): number {
+function lowerBound<Item>(list: readonly Item[], sortKey: string, getSortKey: (item: Item) => string): number {
 	let from = 0;
 	let to = list.length;
 	while (from < to) {
 		const middle = (from + to) >>> 1;
-		if (orderOf(list[middle] as Item) < order) from = middle + 1;
+		if (getSortKey(list[middle] as Item) < sortKey) from = middle + 1;
 		else to = middle;
 	}
 	return from;

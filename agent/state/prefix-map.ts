@@ -24,9 +24,9 @@ export class PrefixMap<Value> {
 
 	delete(prefix: string): void {
 		if (!this.#values.delete(prefix)) return;
-		const left = (this.#lengths.get(prefix.length) ?? 1) - 1;
-		if (left === 0) this.#lengths.delete(prefix.length);
-		else this.#lengths.set(prefix.length, left);
+		const remaining = (this.#lengths.get(prefix.length) ?? 1) - 1;
+		if (remaining === 0) this.#lengths.delete(prefix.length);
+		else this.#lengths.set(prefix.length, remaining);
 	}
 
 	clear(): void {

@@ -31,7 +31,7 @@ export class QueryTable {
 	}
 
 	get(id: string, watchSet: WatchSet | undefined): QueryResult<PreparedQueryRecord | undefined> {
-		return this.#table.toResult(this.#record(id), watchSet);
+		return this.#table.toResult(this.#findById(id), watchSet);
 	}
 
 	/** Returns all queries, ordered by ID. */
@@ -43,15 +43,15 @@ export class QueryTable {
 	 * Finds a query by ID, then by name. Falls back to the template whose name is the longest prefix of the given name.
 	 */
 	resolve(idOrName: string): PreparedQueryRecord | undefined {
-		const byId = this.#record(idOrName);
+		const byId = this.#findById(idOrName);
 		if (byId !== undefined) return byId;
 
 		const name = foldCase(idOrName);
-		const byName = name === "" ? undefined : this.#named(name);
+		const byName = name === "" ? undefined : this.#findByName(name);
 		if (byName !== undefined) return byName;
 
 		for (let length = name.length; length >= 0; length--) {
-			const found = this.#named(name.slice(0, length));
+			const found = this.#findByName(name.slice(0, length));
 			if (found !== undefined && isTemplate(found)) return found;
 		}
 		return undefined;
@@ -62,7 +62,7 @@ export class QueryTable {
 	 * the name.
 	 */
 	set(index: number, content: PreparedQueryContent): void {
-		const previous = this.#record(content.id);
+		const previous = this.#findById(content.id);
 		this.#assertNameFree(content);
 		if (previous !== undefined) this.#unindex(previous);
 		this.#add({ ...content, createIndex: previous?.createIndex ?? index, modifyIndex: index });
@@ -71,7 +71,7 @@ export class QueryTable {
 
 	/** Does nothing if no query has this ID. */
 	delete(index: number, id: string): void {
-		const record = this.#record(id);
+		const record = this.#findById(id);
 		if (record === undefined) return;
 		this.#unindex(record);
 		this.#table.delete(compositeKey(foldCase(id)));
@@ -96,17 +96,17 @@ export class QueryTable {
 		this.#table.loadIndex(index);
 	}
 
-	#record(id: string): PreparedQueryRecord | undefined {
+	#findById(id: string): PreparedQueryRecord | undefined {
 		return this.#table.get(compositeKey(foldCase(id)));
 	}
 
-	#named(foldedName: string): PreparedQueryRecord | undefined {
+	#findByName(foldedName: string): PreparedQueryRecord | undefined {
 		const id = this.#idsByName.get(compositeKey(foldedName));
-		return id === undefined ? undefined : this.#record(id);
+		return id === undefined ? undefined : this.#findById(id);
 	}
 
 	#assertNameFree(content: PreparedQueryContent): void {
-		const holder = this.#named(foldCase(content.name));
+		const holder = this.#findByName(foldCase(content.name));
 		if (holder !== undefined && holder.id !== content.id && isIndexed(content)) {
 			throw invalid(
 				content.name === ""
@@ -116,7 +116,7 @@ export class QueryTable {
 		}
 
 		// Queries are looked up by ID first, so a name must not equal another query's ID.
-		if (content.name !== "" && this.#record(content.name) !== undefined)
+		if (content.name !== "" && this.#findById(content.name) !== undefined)
 			throw invalid(`name '${content.name}' aliases an existing query ID`);
 	}
 

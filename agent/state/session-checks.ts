@@ -2,7 +2,7 @@ import type { CatalogTables } from "./catalog/tables.ts";
 import type { CheckRecord, SessionRecord } from "./records.ts";
 
 /** Returns whether a check tracks a session. `SessionName` in its definition is the name of that session. */
-export function followsSession({ type }: CheckRecord): boolean {
+export function isSessionCheck({ type }: CheckRecord): boolean {
 	return type === "session";
 }
 
@@ -19,7 +19,7 @@ export function setSessionChecks(
 	const output = `Session '${id}' ${isAlive ? "in force" : "is invalid"}`;
 
 	for (const check of catalog.checksOfNode(node)) {
-		if (!followsSession(check) || check.definition["SessionName"] !== name) continue;
+		if (!isSessionCheck(check) || check.definition["SessionName"] !== name) continue;
 		if (check.status === status && check.output === output) continue;
 		catalog.putCheck(index, { ...check, status, output, modifyIndex: index });
 	}

@@ -56,7 +56,7 @@ export class SessionTable {
 		if (session === undefined) return;
 
 		this.#table.delete(compositeKey(id));
-		for (const [ids, key] of this.#places(session)) ids.delete(key);
+		for (const [ids, key] of this.#indexEntries(session)) ids.delete(key);
 		this.#table.changed(index);
 		this.#onEnd(index, session);
 	}
@@ -79,7 +79,7 @@ export class SessionTable {
 	/** Loads a snapshot record into a new table. */
 	load(record: SessionRecord): void {
 		this.#table.put(compositeKey(record.id), record);
-		for (const [ids, key] of this.#places(record)) ids.set(key, record.id);
+		for (const [ids, key] of this.#indexEntries(record)) ids.set(key, record.id);
 	}
 
 	/** Sets the table's index at the end of a restore. */
@@ -88,7 +88,7 @@ export class SessionTable {
 	}
 
 	/** Returns the session's entries in the derived indexes, as pairs of map and key. */
-	#places(session: SessionRecord): [OrderedMap<string>, string][] {
+	#indexEntries(session: SessionRecord): [OrderedMap<string>, string][] {
 		const { id } = session;
 		const name = foldCase(session.node);
 		return [

@@ -26,8 +26,8 @@ import type {
 	WithLostServers,
 } from "./records.ts";
 import type { Tables } from "./tables.ts";
-import type { ChangeRecord, TimelineQuestion, TimelineRecord } from "./timeline-records.ts";
-import { withValues } from "./timeline-values.ts";
+import type { ChangeRecord, TimelineQuery, TimelineRecord } from "./timeline-records.ts";
+import { withKeyValues } from "./timeline-values.ts";
 import { executeTxn } from "./transaction.ts";
 import type { WatchSet } from "./watch-set.ts";
 import type { Watches } from "./watches.ts";
@@ -246,17 +246,17 @@ export abstract class StateReads {
 
 	/** Returns the latest changes, newest first. Uses the index of the newest one. */
 	timeline(
-		question: TimelineQuestion,
+		query: TimelineQuery,
 		watchSet?: WatchSet,
 		mayRead: (change: ChangeRecord) => boolean = () => true,
 	): QueryResult<TimelineRecord> {
 		watchSet?.addTable(this.watches, "timeline");
 
 		const { timeline, catalog, history } = this.tables;
-		const value = timeline.read(question, {
+		const value = timeline.read(query, {
 			mayRead,
-			hosts: (node) => catalog.hasInstance(question.service ?? "", node),
-			complete: (change) => withValues(change, history),
+			hosts: (node) => catalog.hasInstance(query.service ?? "", node),
+			complete: (change) => withKeyValues(change, history),
 		});
 		return { index: value.changes[0]?.index ?? 1, value };
 	}
@@ -271,7 +271,7 @@ export abstract class StateReads {
 	}
 
 	/** Returns the leader that the timeline last recorded, or an empty string. */
-	notedLeader(): string {
+	recordedLeader(): string {
 		return this.tables.timeline.leader;
 	}
 

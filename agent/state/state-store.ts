@@ -25,12 +25,12 @@ import type {
 	WithLostServers,
 	WriteOrigin,
 } from "./records.ts";
-import { followsSession, setSessionChecks } from "./session-checks.ts";
+import { isSessionCheck, setSessionChecks } from "./session-checks.ts";
 import { checksOfSession } from "./session-table.ts";
 import { restoreInto, snapshotRecords } from "./snapshot-tables.ts";
 import { StateReads } from "./state-reads.ts";
 import type { StateRestore, StateSnapshot } from "./state-snapshot.ts";
-import { newTables, pastOfTables, type SessionEnd, sizeOfTables, type Tables } from "./tables.ts";
+import { newTables, sizeOfHistory, type SessionEnd, sizeOfTables, type Tables } from "./tables.ts";
 import { sessionChange } from "./timeline-changes.ts";
 import { executeTxn } from "./transaction.ts";
 import { type ChangeListener, type SliceScheduler, Watches } from "./watches.ts";
@@ -52,7 +52,7 @@ export class StateStore extends StateReads {
 	readonly #hashSecret: HashSecret;
 	readonly #observers: StateObserver[] = [];
 	/** Sessions that the current write has ended so far. */
-	#ended: SessionEnd[] = [];
+	#endedSessions: SessionEnd[] = [];
 	protected tables: Tables;
 	/** Resolves once the history has recorded all keys of a large recursive delete. */
 	#catchingUp: Promise<void> | undefined;
@@ -88,7 +88,7 @@ export class StateStore extends StateReads {
 
 	/** The estimated memory used by key revisions and tombstones. */
 	get pastBytes(): number {
-		return pastOfTables(this.tables);
+		return sizeOfHistory(this.tables);
 	}
 
 	/**
@@ -131,8 +131,8 @@ export class StateStore extends StateReads {
 	 * to a service that the node does not have.
 	 */
 	register(index: number, registration: Registration, origin?: WriteOrigin): void {
-		this.#recorded(index, origin, () => register(this.tables.catalog, index, registration));
-		this.#tellEnded();
+		this.#runWrite(index, origin, () => register(this.tables.catalog, index, registration));
+		this.#notifyEndedSessions();
 	}
 
 	/**
@@ -140,8 +140,8 @@ export class StateStore extends StateReads {
 	 * the target does not exist.
 	 */
 	deregister(index: number, deregistration: Deregistration, origin?: WriteOrigin): void {
-		this.#recorded(index, origin, () => deregister(this.tables.catalog, index, deregistration));
-		this.#tellEnded();
+		this.#runWrite(index, origin, () => deregister(this.tables.catalog, index, deregistration));
+		this.#notifyEndedSessions();
 	}
 
 	/**
@@ -149,10 +149,10 @@ export class StateStore extends StateReads {
 	 * fail with `SESSION_UNKNOWN`.
 	 */
 	kvWrite(index: number, write: KvWrite, origin?: WriteOrigin): boolean {
-		const happened = this.#recorded(index, origin, () => this.tables.kv.write(index, write, origin));
+		const isApplied = this.#runWrite(index, origin, () => this.tables.kv.write(index, write, origin));
 		if (!this.tables.history.isComplete) this.#catchingUp ??= this.#catchUp();
-		if (this.tables.kv.countsDeletedKeys) this.#uncounting ??= this.#uncount();
-		return happened;
+		if (this.tables.kv.countsDeletedKeys) this.#uncounting ??= this.#subtractDeletedSizes();
+		return isApplied;
 	}
 
 	/**
@@ -162,7 +162,7 @@ export class StateStore extends StateReads {
 	 */
 	completeWrite(): Promise<void> | undefined {
 		const { kv, history } = this.tables;
-		return kv.hasDeletedKeysLeft || history.isFarBehind ? this.#completeWrite() : undefined;
+		return kv.hasPendingTombstones || history.isFarBehind ? this.#completeWrite() : undefined;
 	}
 
 	/**
@@ -175,9 +175,9 @@ export class StateStore extends StateReads {
 	}
 
 	async #completeWrite(): Promise<void> {
-		while (this.tables.kv.hasDeletedKeysLeft) {
+		while (this.tables.kv.hasPendingTombstones) {
 			await this.watches.pause();
-			this.tables.kv.noteDeleted(deletedPerSlice);
+			this.tables.kv.addPendingTombstones(deletedPerSlice);
 		}
 		while (this.tables.history.isFarBehind) await this.watches.pause();
 	}
@@ -186,12 +186,12 @@ export class StateStore extends StateReads {
 		while (!this.tables.history.isComplete) {
 			await this.watches.pause();
 			// The next write waits for the tombstones, but not for the history.
-			if (!this.tables.kv.hasDeletedKeysLeft) this.tables.history.catchUp(revisionsPerSlice);
+			if (!this.tables.kv.hasPendingTombstones) this.tables.history.catchUp(revisionsPerSlice);
 		}
 		this.#catchingUp = undefined;
 	}
 
-	async #uncount(): Promise<void> {
+	async #subtractDeletedSizes(): Promise<void> {
 		while (this.tables.kv.countsDeletedKeys) {
 			await this.watches.pause();
 			this.tables.kv.uncountDeleted(uncountedPerSlice);
@@ -202,7 +202,7 @@ export class StateStore extends StateReads {
 	/** Drops the oldest revisions and tombstones until at most the given numbers are left. */
 	keepNewest({ revisions, tombstones }: PastCounts): void {
 		const { kv, history } = this.tables;
-		kv.noteDeleted();
+		kv.addPendingTombstones();
 		history.keepNewest(revisions);
 		kv.tombstones.keepNewest(tombstones);
 	}
@@ -210,7 +210,7 @@ export class StateStore extends StateReads {
 	/** Notifies the observers if the state has grown by another step. Called after each command. */
 	noteGrowth(tables = this.tables): void {
 		// During a restore, the new tables need memory in addition to the current ones.
-		const restoringBytes = tables === this.tables ? 0 : sizeOfTables(tables) + pastOfTables(tables);
+		const restoringBytes = tables === this.tables ? 0 : sizeOfTables(tables) + sizeOfHistory(tables);
 		const bytes = this.sizeBytes + this.pastBytes + restoringBytes;
 
 		const hasGrown = bytes >= this.#nextGrowthBytes;
@@ -229,9 +229,9 @@ export class StateStore extends StateReads {
 	 * `SESSION_EXISTS`.
 	 */
 	sessionCreate(index: number, session: SessionContent, origin?: WriteOrigin): void {
-		requireLivingChecks(this.tables, session);
+		requireHealthyChecks(this.tables, session);
 
-		const created = this.#recorded(index, origin, () => {
+		const created = this.#runWrite(index, origin, () => {
 			const { sessions, catalog, timeline } = this.tables;
 			sessions.create(index, session);
 			const record = sessions.get(session.id, undefined).value;
@@ -247,22 +247,22 @@ export class StateStore extends StateReads {
 
 	/** Ends a session, and releases or deletes its keys. Does nothing if the session does not exist. */
 	sessionDestroy(index: number, id: string, origin?: WriteOrigin): void {
-		this.#recorded(index, origin, () => this.tables.sessions.destroy(index, id));
-		this.#tellEnded();
+		this.#runWrite(index, origin, () => this.tables.sessions.destroy(index, id));
+		this.#notifyEndedSessions();
 	}
 
 	/** Adds a leader change to the timeline. */
 	leaderChanged(index: number, node: string, origin: WriteOrigin | undefined): void {
-		this.#recorded(index, origin, () => this.tables.timeline.leaderChanged(node));
+		this.#runWrite(index, origin, () => this.tables.timeline.leaderChanged(node));
 	}
 
 	/**
 	 * Creates or replaces a query. With `mustExist`, it only replaces one. Fails with `QUERY_INVALID` (another query has
 	 * the name), `SESSION_UNKNOWN` or `QUERY_UNKNOWN` (the query to replace does not exist).
 	 */
-	querySet(index: number, query: PreparedQueryContent, existing: boolean): void {
+	querySet(index: number, query: PreparedQueryContent, mustExist: boolean): void {
 		const { queries, sessions } = this.tables;
-		if (existing && queries.get(query.id, undefined).value === undefined) throw queryUnknown(query.id);
+		if (mustExist && queries.get(query.id, undefined).value === undefined) throw queryUnknown(query.id);
 		if (query.session !== "" && !sessions.has(query.session))
 			throw new DiscoError("SESSION_UNKNOWN", `invalid session ${JSON.stringify(query.session)}`);
 		queries.set(index, query);
@@ -298,9 +298,9 @@ export class StateStore extends StateReads {
 	}
 
 	enrollmentChange(index: number, change: EnrollmentChange): boolean {
-		const happened = this.tables.enrollment.apply(index, change);
-		if (happened) for (const observer of this.#observers) observer.enrollmentChanged?.();
-		return happened;
+		const isApplied = this.tables.enrollment.apply(index, change);
+		if (isApplied) for (const observer of this.#observers) observer.enrollmentChanged?.();
+		return isApplied;
 	}
 
 	/**
@@ -310,7 +310,7 @@ export class StateStore extends StateReads {
 	aclChange(index: number, changes: readonly AclChange[]): boolean {
 		return this.#transaction(
 			() => changes.every((change) => this.tables.acl.apply(index, change)),
-			(happened) => happened,
+			(isApplied) => isApplied,
 			{ index, origin: undefined },
 		);
 	}
@@ -329,7 +329,7 @@ export class StateStore extends StateReads {
 	 * its reader.
 	 */
 	snapshot(): StateSnapshot {
-		this.tables.kv.noteDeleted();
+		this.tables.kv.addPendingTombstones();
 		return { records: snapshotRecords(this.tables) };
 	}
 
@@ -364,54 +364,54 @@ export class StateStore extends StateReads {
 		{ index, origin }: { readonly index: number; readonly origin: WriteOrigin | undefined },
 	): Outcome {
 		const { journal, timeline, history, kv } = this.tables;
-		kv.noteDeleted();
+		kv.addPendingTombstones();
 		journal.begin();
 		timeline.begin(index, origin);
 		this.watches.hold();
 
-		let happened = false;
+		let isApplied = false;
 		try {
 			const outcome = run();
-			happened = succeeded(outcome);
+			isApplied = succeeded(outcome);
 			return outcome;
 		} finally {
-			if (happened) journal.commit();
+			if (isApplied) journal.commit();
 			else {
 				journal.rollback();
-				this.#ended = [];
+				this.#endedSessions = [];
 			}
 
 			history.compact();
-			this.watches.release(happened);
-			if (timeline.end(happened)) this.watches.changed("table", "timeline");
-			this.#tellEnded();
+			this.watches.release(isApplied);
+			if (timeline.end(isApplied)) this.watches.changed("table", "timeline");
+			this.#notifyEndedSessions();
 		}
 	}
 
 	/** Runs a write, and adds its changes to the timeline if it succeeds. */
-	#recorded<Result>(index: number, origin: WriteOrigin | undefined, write: () => Result): Result {
+	#runWrite<Result>(index: number, origin: WriteOrigin | undefined, write: () => Result): Result {
 		const { timeline, kv } = this.tables;
-		kv.noteDeleted();
+		kv.addPendingTombstones();
 		timeline.begin(index, origin);
 
-		let happened = false;
+		let isApplied = false;
 		try {
 			const result = write();
-			happened = true;
+			isApplied = true;
 			return result;
 		} finally {
-			if (timeline.end(happened)) this.watches.changed("table", "timeline");
+			if (timeline.end(isApplied)) this.watches.changed("table", "timeline");
 		}
 	}
 
 	#newTables(): Tables {
-		return newTables(this.watches, this.#hashSecret, (end) => this.#ended.push(end));
+		return newTables(this.watches, this.#hashSecret, (end) => this.#endedSessions.push(end));
 	}
 
-	#tellEnded(): void {
-		if (this.#ended.length === 0) return;
-		const ended = this.#ended;
-		this.#ended = [];
+	#notifyEndedSessions(): void {
+		if (this.#endedSessions.length === 0) return;
+		const ended = this.#endedSessions;
+		this.#endedSessions = [];
 		for (const end of ended) for (const observer of this.#observers) observer.sessionEnded?.(end);
 	}
 }
@@ -435,7 +435,7 @@ export interface StateObserver {
  * Fails if the session's node or one of its checks is missing, or if a check is critical. The error texts were recorded
  * from Consul (test/conformance/http/scenarios/session.json).
  */
-function requireLivingChecks({ catalog }: Tables, session: SessionContent): void {
+function requireHealthyChecks({ catalog }: Tables, session: SessionContent): void {
 	const { node } = session;
 	if (catalog.node(node) === undefined) throw new DiscoError("NODE_UNKNOWN", "Missing node registration");
 
@@ -443,7 +443,7 @@ function requireLivingChecks({ catalog }: Tables, session: SessionContent): void
 		const check = catalog.check(node, checkId);
 		if (check === undefined) throw new DiscoError("SESSION_INVALID", `Missing check '${checkId}' registration`);
 		// A check that tracks a session passes as soon as the session exists.
-		if (check.status === "critical" && !followsSession(check))
+		if (check.status === "critical" && !isSessionCheck(check))
 			throw new DiscoError("SESSION_INVALID", `Check '${checkId}' is in critical state`);
 	}
 }

@@ -46,7 +46,7 @@ export function sizeOfTables({ kv, catalog, sessions, queries, acl }: Tables): n
 }
 
 /** Returns the estimated memory used by key revisions and tombstones. */
-export function pastOfTables({ kv, history }: Tables): number {
+export function sizeOfHistory({ kv, history }: Tables): number {
 	return history.memoryBytes + kv.tombstones.sizeBytes;
 }
 

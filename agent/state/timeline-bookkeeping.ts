@@ -1,5 +1,5 @@
 import { routeKeys } from "../../lib/routes/keys.ts";
-import type { ChangeRecord, TimelineQuestion } from "./timeline-records.ts";
+import type { ChangeRecord, TimelineQuery } from "./timeline-records.ts";
 
 const ownSessionName = /^disco deploy | of disco's balancers$/;
 
@@ -14,6 +14,6 @@ export function isBookkeeping({ kind, key, note, before, after }: ChangeRecord):
 }
 
 /** Returns whether a query explicitly selects a session or disco's own keys. */
-export function asksForBookkeeping({ key, session }: TimelineQuestion): boolean {
+export function asksForBookkeeping({ key, session }: TimelineQuery): boolean {
 	return session !== undefined || key?.startsWith(routeKeys.state) === true;
 }

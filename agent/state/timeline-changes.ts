@@ -28,14 +28,14 @@ export function checkChange(before: CheckRecord | undefined, after: CheckRecord 
 /** Returns the timeline entry for an instance, or undefined if its address and tags are unchanged. */
 export function serviceChange(before: ServiceRecord | undefined, after: ServiceRecord | undefined): Change | undefined {
 	const service = after ?? before;
-	const was = before && describeService(before);
-	const is = after && describeService(after);
-	if (service === undefined || was === is) return undefined;
+	const oldText = before && describeService(before);
+	const newText = after && describeService(after);
+	if (service === undefined || oldText === newText) return undefined;
 
 	const { node, service: serviceName, id: serviceId } = service;
-	if (was === undefined) return { kind: "service", node, serviceName, serviceId, after: is };
-	if (is === undefined) return { kind: "service", node, serviceName, serviceId, before: was };
-	return { kind: "service", node, serviceName, serviceId, before: was, after: is };
+	if (oldText === undefined) return { kind: "service", node, serviceName, serviceId, after: newText };
+	if (newText === undefined) return { kind: "service", node, serviceName, serviceId, before: oldText };
+	return { kind: "service", node, serviceName, serviceId, before: oldText, after: newText };
 }
 
 /** Returns the timeline entry for a node, or undefined if its address is unchanged. */
@@ -71,8 +71,8 @@ export function lockChange(key: string, before: string | undefined, after: strin
 
 function describeService({ address, port, socketPath, tags }: ServiceRecord): string {
 	const host = address.includes(":") ? `[${address}]` : address;
-	const place = socketPath ?? (port === 0 ? address : `${host}:${port}`);
-	return [place, ...(tags ?? [])].join(" ").trim();
+	const location = socketPath ?? (port === 0 ? address : `${host}:${port}`);
+	return [location, ...(tags ?? [])].join(" ").trim();
 }
 
 function firstLine(text: string): string {

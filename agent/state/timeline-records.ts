@@ -29,7 +29,7 @@ export interface ChangeRecord {
 export type NewChange = { -readonly [Field in keyof ChangeRecord]: ChangeRecord[Field] };
 
 /** Filters the timeline. An absent field matches everything. Names are case-insensitive. */
-export interface TimelineQuestion {
+export interface TimelineQuery {
 	readonly sinceMs?: number;
 	/** Includes the checks of the nodes on which the service has instances. */
 	readonly service?: string;

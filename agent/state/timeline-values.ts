@@ -11,7 +11,7 @@ const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
  * Adds the old and new values to a key's change, if they are in the history and are short texts. Other changes are
  * returned as they are.
  */
-export function withValues(change: ChangeRecord, history: KvHistory): ChangeRecord {
+export function withKeyValues(change: ChangeRecord, history: KvHistory): ChangeRecord {
 	const { kind, key, index, before, after } = change;
 	if (kind !== "key" || key === undefined) return change;
 
@@ -21,12 +21,12 @@ export function withValues(change: ChangeRecord, history: KvHistory): ChangeReco
 
 	return {
 		...change,
-		...(before === null && change.firstMs === undefined ? { before: textOf(revisions[at - 1]) } : {}),
-		...(after === null ? { after: textOf(revisions[at]) } : {}),
+		...(before === null && change.firstMs === undefined ? { before: decodeShortText(revisions[at - 1]) } : {}),
+		...(after === null ? { after: decodeShortText(revisions[at]) } : {}),
 	};
 }
 
-function textOf(revision: KvRevision | undefined): string | null {
+function decodeShortText(revision: KvRevision | undefined): string | null {
 	const value = revision?.value;
 	if (value === undefined || value.length > valueBytesMax) return null;
 	try {

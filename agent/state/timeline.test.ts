@@ -138,7 +138,7 @@ describe("the timeline", () => {
 		for (const record of store.snapshot().records) restore.add(JSON.parse(JSON.stringify(record, withoutBigints)));
 		restore.finish();
 		expect(other.timeline({ limit: 1000 }).value).toEqual(store.timeline({ limit: 1000 }).value);
-		expect(other.notedLeader()).toBe("s1");
+		expect(other.recordedLeader()).toBe("s1");
 		expect(other.lastChangedMs("service", "web")).toBe(at(2.5).timeMs);
 		expect(read({ kinds: ["leader"] }).length).toBe(1);
 	});

@@ -4,7 +4,7 @@ import { asksForBookkeeping, isBookkeeping } from "./timeline-bookkeeping.ts";
 import type {
 	ChangeRecord,
 	NewChange,
-	TimelineQuestion,
+	TimelineQuery,
 	TimelineRecord,
 	TimelineSnapshot,
 } from "./timeline-records.ts";
@@ -60,7 +60,7 @@ interface ReadDependencies {
 export class Timeline {
 	/** The entries, oldest first, with gaps. The entry at position p is `#entries[p - #dropped]`. */
 	#entries: (Entry | undefined)[] = [];
-	readonly #results = new WeakMap<TimelineQuestion, { end: number; readonly result: TimelineRecord }>();
+	readonly #results = new WeakMap<TimelineQuery, { end: number; readonly result: TimelineRecord }>();
 	/** Number of positions that were removed from the beginning of the array. */
 	#dropped = 0;
 	/** Position of the oldest entry, or of a gap before it. */
@@ -138,43 +138,43 @@ export class Timeline {
 	}
 
 	/** Ends a write. Returns whether the timeline has changed. */
-	end(happened: boolean): boolean {
+	end(isCommitted: boolean): boolean {
 		const origin = this.#origin;
 		this.#origin = undefined;
 		if (origin === undefined || this.#pending.length + this.#touched.size === 0) return false;
 
 		const pending = this.#pending;
 		this.#pending = [];
-		if (happened) {
+		if (isCommitted) {
 			for (const [name, exists] of this.#touched) {
 				if (exists) this.#lastChanged.set(name, origin.timeMs);
 				else this.#lastChanged.delete(name);
 			}
 
 			let order = 0;
-			for (const change of withoutImplied(pending)) this.#put(completed(change, this.#index, order++, origin));
-			this.#forgetOldest(origin.timeMs);
+			for (const change of withoutImplied(pending)) this.#put(stampChange(change, this.#index, order++, origin));
+			this.#dropOldest(origin.timeMs);
 		}
 
 		this.#touched.clear();
-		return happened;
+		return isCommitted;
 	}
 
 	/**
 	 * Returns the changes that match a query. A blocking query passes the same query object after each write, and
 	 * receives the same result until a new change matches.
 	 */
-	read(question: TimelineQuestion, deps: ReadDependencies): TimelineRecord {
+	read(query: TimelineQuery, deps: ReadDependencies): TimelineRecord {
 		const end = this.#dropped + this.#entries.length;
-		const matches = matcher(question, deps);
-		const known = this.#results.get(question);
-		if (known !== undefined && !this.#hasMatch(known.end, matches)) {
-			known.end = end;
-			return known.result;
+		const matches = createMatcher(query, deps);
+		const cached = this.#results.get(query);
+		if (cached !== undefined && !this.#hasMatch(cached.end, matches)) {
+			cached.end = end;
+			return cached.result;
 		}
 
-		const result = this.#select(question, matches, deps.complete);
-		this.#results.set(question, { end, result });
+		const result = this.#select(query, matches, deps.complete);
+		this.#results.set(query, { end, result });
 		return result;
 	}
 
@@ -188,7 +188,7 @@ export class Timeline {
 	}
 
 	#select(
-		{ before, limit }: TimelineQuestion,
+		{ before, limit }: TimelineQuery,
 		matches: (record: ChangeRecord) => boolean,
 		complete: ReadDependencies["complete"],
 	): TimelineRecord {
@@ -231,13 +231,13 @@ export class Timeline {
 		if (leader !== undefined) this.#leader = leader;
 		if (sinceMs !== undefined) this.#sinceMs = sinceMs;
 		for (const [name, timeMs] of lastChanged) this.#lastChanged.set(name, timeMs);
-		for (const change of changes) this.#append(change, objectOf(change));
+		for (const change of changes) this.#append(change, objectKey(change));
 	}
 
 	/** Appends a change, or merges it with the object's recent changes if the object is flapping. */
 	#put(record: NewChange): void {
 		this.#sinceMs ??= record.timeMs;
-		const object = objectOf(record);
+		const object = objectKey(record);
 		const latest = this.#at(this.#latest.get(object) ?? -1);
 
 		// Most objects change rarely.
@@ -283,7 +283,7 @@ export class Timeline {
 		this.#latest.set(object, this.#dropped + this.#entries.length);
 		this.#entries.push({ record, object, previous });
 		this.#size++;
-		this.#sizeBytes += sizeOf(record);
+		this.#sizeBytes += estimateBytes(record);
 	}
 
 	#at(position: number): Entry | undefined {
@@ -295,11 +295,11 @@ export class Timeline {
 		if (entry === undefined) return;
 		this.#entries[position - this.#dropped] = undefined;
 		this.#size--;
-		this.#sizeBytes -= sizeOf(entry.record);
+		this.#sizeBytes -= estimateBytes(entry.record);
 		if (this.#latest.get(entry.object) === position) this.#latest.delete(entry.object);
 	}
 
-	#forgetOldest(nowMs: number): void {
+	#dropOldest(nowMs: number): void {
 		for (const end = this.#dropped + this.#entries.length; this.#first < end; this.#first++) {
 			const record = this.#at(this.#first)?.record;
 			if (record === undefined) continue;
@@ -310,9 +310,9 @@ export class Timeline {
 		}
 
 		// Shrink the array in batches, because removing entries one by one would copy it each time.
-		const gone = this.#first - this.#dropped;
-		if (gone < 1024 || gone < this.#entries.length / 2) return;
-		this.#entries = this.#entries.slice(gone);
+		const unusedCount = this.#first - this.#dropped;
+		if (unusedCount < 1024 || unusedCount < this.#entries.length / 2) return;
+		this.#entries = this.#entries.slice(unusedCount);
 		this.#dropped = this.#first;
 	}
 }
@@ -325,7 +325,7 @@ function objectName(kind: "service" | "node", name: string): string {
  * Adds the write's index, time and author to a change. It modifies the object in place, because copying would double
  * the cost of the timeline.
  */
-function completed(change: Change, index: number, order: number, { timeMs, author, note }: WriteOrigin): NewChange {
+function stampChange(change: Change, index: number, order: number, { timeMs, author, note }: WriteOrigin): NewChange {
 	const record = change as NewChange;
 	record.index = index;
 	record.order = order;
@@ -339,7 +339,7 @@ function completed(change: Change, index: number, order: number, { timeMs, autho
  * Returns a string that is the same for all changes to one object. For a KV key, this is the key itself, which needs no
  * extra memory.
  */
-function objectOf({ kind, node, serviceId, checkId, key, session }: Change): string {
+function objectKey({ kind, node, serviceId, checkId, key, session }: Change): string {
 	if (kind === "key") return key ?? "";
 	if (key !== undefined) return `\0${kind} ${key}`;
 	if (kind === "leader") return "\0leader";
@@ -347,17 +347,17 @@ function objectOf({ kind, node, serviceId, checkId, key, session }: Change): str
 	return `\0${kind} ${node ?? ""}\0${serviceId ?? session ?? ""}`;
 }
 
-function sizeOf(record: ChangeRecord): number {
+function estimateBytes(record: ChangeRecord): number {
 	const { node = "", serviceName = "", serviceId = "", checkId = "", checkName = "", key = "", session = "" } = record;
 	const { output = "", author = "", note = "" } = record;
 	const before = record.before ?? "";
 	const after = record.after ?? "";
-	const names =
+	const namesLength =
 		node.length + serviceName.length + serviceId.length + checkId.length + checkName.length + session.length;
 
 	// The key counts twice, because it is also part of the object's name.
 	return (
-		changeBytes + names + key.length * 2 + before.length + after.length + output.length + author.length + note.length
+		changeBytes + namesLength + key.length * 2 + before.length + after.length + output.length + author.length + note.length
 	);
 }
 
@@ -375,18 +375,18 @@ function withoutImplied(changes: readonly Change[]): readonly Change[] {
 	const owners = new Set<string>();
 	const keys: Change[] = [];
 	for (const change of changes) {
-		const isWhole = change.before === undefined || change.after === undefined;
-		if (isWhole && change.kind === "service") owners.add(`${change.node}\0${change.serviceId}`);
-		if (isWhole && change.kind === "node") owners.add(`${change.node}\0`);
+		const isAddedOrRemoved = change.before === undefined || change.after === undefined;
+		if (isAddedOrRemoved && change.kind === "service") owners.add(`${change.node}\0${change.serviceId}`);
+		if (isAddedOrRemoved && change.kind === "node") owners.add(`${change.node}\0`);
 		if (change.kind === "key") keys.push(change);
 	}
 
 	const isImplied = ({ kind, node, serviceId = "", before, after }: Change) =>
 		kind === "check" && (before === undefined || after === undefined) && owners.has(`${node}\0${serviceId}`);
-	const left = owners.size === 0 ? changes : changes.filter((change) => !isImplied(change));
+	const remaining = owners.size === 0 ? changes : changes.filter((change) => !isImplied(change));
 
-	if (keys.length <= keysPerWriteMax) return left;
-	return [...left.filter(({ kind }) => kind !== "key"), dirChange(keys)];
+	if (keys.length <= keysPerWriteMax) return remaining;
+	return [...remaining.filter(({ kind }) => kind !== "key"), dirChange(keys)];
 }
 
 /** Summarizes changes to many keys as one change, with their common directory and their count. */
@@ -395,23 +395,23 @@ function dirChange(changes: readonly Change[]): Change {
 	for (const { key = "" } of changes) while (!key.startsWith(prefix)) prefix = prefix.slice(0, -1);
 
 	const dir = prefix.slice(0, prefix.lastIndexOf("/") + 1);
-	const existed = changes.some(({ before }) => before !== undefined);
-	const exist = changes.some(({ after }) => after !== undefined);
+	const existedBefore = changes.some(({ before }) => before !== undefined);
+	const existsAfter = changes.some(({ after }) => after !== undefined);
 	return {
 		kind: "key",
 		key: `${dir}*`,
-		...(existed ? { before: null } : {}),
-		...(exist ? { after: null } : {}),
+		...(existedBefore ? { before: null } : {}),
+		...(existsAfter ? { after: null } : {}),
 		changes: changes.length,
 	};
 }
 
-function matcher(
-	question: TimelineQuestion,
+function createMatcher(
+	query: TimelineQuery,
 	{ hosts, mayRead }: Pick<ReadDependencies, "hosts" | "mayRead">,
 ): (record: ChangeRecord) => boolean {
-	const { sinceMs = 0, service, node, key, session, kinds, search = "" } = question;
-	const hidesBookkeeping = !asksForBookkeeping(question);
+	const { sinceMs = 0, service, node, key, session, kinds, search = "" } = query;
+	const hidesBookkeeping = !asksForBookkeeping(query);
 	const serviceName = service === undefined ? undefined : foldCase(service);
 	const nodeName = node === undefined ? undefined : foldCase(node);
 	const words = search.toLowerCase().split(/\s+/);
@@ -421,7 +421,7 @@ function matcher(
 		if (kinds !== undefined && !kinds.includes(record.kind)) return false;
 		if (nodeName !== undefined && (record.node === undefined || !isNamed(record.node, nodeName))) return false;
 		if (session !== undefined && record.session !== session) return false;
-		if (key !== undefined && !isBelow(record, key)) return false;
+		if (key !== undefined && !matchesPrefix(record, key)) return false;
 		if (serviceName !== undefined && !concernsService(record, serviceName, hosts)) return false;
 		if (hidesBookkeeping && isBookkeeping(record)) return false;
 		// Search last, so that no result depends on text that the token is not allowed to read.
@@ -449,7 +449,7 @@ function isNamed(name: string, lowerCase: string): boolean {
  * Returns whether a change's key begins with a prefix. A change to a whole directory (`app/*`) also matches the keys in
  * it.
  */
-function isBelow({ key, changes }: ChangeRecord, prefix: string): boolean {
+function matchesPrefix({ key, changes }: ChangeRecord, prefix: string): boolean {
 	if (key === undefined) return false;
 	return key.startsWith(prefix) || (changes !== undefined && key.endsWith("*") && prefix.startsWith(key.slice(0, -1)));
 }

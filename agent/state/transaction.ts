@@ -99,12 +99,12 @@ function writeKv(
 	if ((verb === "lock" || verb === "unlock") && session === "") fail("missing session");
 	if (verb === "lock" && !tables.sessions.has(session)) fail(`invalid session ${quoted(session)}`);
 
-	if (!tables.kv.write(index, kvWrite(operation, verb), origin)) fail(kvRefusal(verb, key));
+	if (!tables.kv.write(index, toKvWrite(operation, verb), origin)) fail(kvFailureMessage(verb, key));
 	const record = tables.kv.get(key, undefined).value;
 	return record === undefined || verb.startsWith("delete") ? [] : [kvResult(record, false)];
 }
 
-function kvWrite(operation: Operation<"kv">, verb: KvWrite["operation"]): KvWrite {
+function toKvWrite(operation: Operation<"kv">, verb: KvWrite["operation"]): KvWrite {
 	const { key, value, flags, index, session } = operation;
 	switch (verb) {
 		case "set":
@@ -123,7 +123,7 @@ function kvWrite(operation: Operation<"kv">, verb: KvWrite["operation"]): KvWrit
 	}
 }
 
-function kvRefusal(verb: KvWrite["operation"], key: string): string {
+function kvFailureMessage(verb: KvWrite["operation"], key: string): string {
 	if (verb === "lock") return `failed to lock key ${quoted(key)}, lock is already held`;
 	if (verb === "unlock") return `failed to unlock key ${quoted(key)}, lock isn't held, or is held by another session`;
 	return `failed to ${verb === "cas" ? "set" : "delete"} key ${quoted(key)}, index is stale`;
@@ -145,20 +145,20 @@ function requireSession({ key, session }: Operation<"kv">, record: KvRecord | un
 function executeNode({ tables, index }: TxnRun, operation: Operation<"node">): readonly TxnResult[] {
 	const { verb, node } = operation;
 	const find = () => (node.id === "" ? tables.catalog.node(node.node) : tables.catalog.nodeById(node.id));
-	const found = () => find() ?? fail(`node ${quoted(node.node)} doesn't exist`);
-	const stale = () => (find()?.modifyIndex ?? 0) !== operation.index;
+	const findOrFail = () => find() ?? fail(`node ${quoted(node.node)} doesn't exist`);
+	const isStale = () => (find()?.modifyIndex ?? 0) !== operation.index;
 
 	switch (verb) {
 		case "get":
-			return [{ kind: "node", record: found() }];
+			return [{ kind: "node", record: findOrFail() }];
 		case "set":
 		case "cas":
-			if (verb === "cas" && stale()) fail(`failed to set node ${quoted(node.node)}, index is stale`);
+			if (verb === "cas" && isStale()) fail(`failed to set node ${quoted(node.node)}, index is stale`);
 			register(tables.catalog, index, { ...node, skipNodeUpdate: false, checks: [] });
-			return [{ kind: "node", record: found() }];
+			return [{ kind: "node", record: findOrFail() }];
 		case "delete":
 		case "delete-cas":
-			if (verb === "delete-cas" && (find() === undefined || stale()))
+			if (verb === "delete-cas" && (find() === undefined || isStale()))
 				fail(`failed to delete node ${quoted(node.node)}, index is stale`);
 			deregister(tables.catalog, index, { node: node.node });
 			return [];
@@ -171,21 +171,21 @@ function executeService({ tables, index }: TxnRun, operation: Operation<"service
 	const { verb, node, service } = operation;
 	const name = `service ${quoted(service.id)} on node ${quoted(node)}`;
 	const find = () => tables.catalog.service(node, service.id);
-	const found = () => find() ?? fail(`${name} doesn't exist`);
-	const stale = () => (find()?.modifyIndex ?? 0) !== operation.index;
+	const findOrFail = () => find() ?? fail(`${name} doesn't exist`);
+	const isStale = () => (find()?.modifyIndex ?? 0) !== operation.index;
 
 	switch (verb) {
 		case "get":
-			return [{ kind: "service", record: found() }];
+			return [{ kind: "service", record: findOrFail() }];
 		case "set":
 		case "cas":
-			if (verb === "cas" && stale()) fail(`failed to set ${name}, index is stale`);
-			requireMeta(node, service);
+			if (verb === "cas" && isStale()) fail(`failed to set ${name}, index is stale`);
+			requireValidMeta(node, service);
 			ensureService(tables.catalog, index, requireNode(tables, node), service);
-			return [{ kind: "service", record: found() }];
+			return [{ kind: "service", record: findOrFail() }];
 		case "delete":
 		case "delete-cas":
-			if (verb === "delete-cas" && (find() === undefined || stale())) fail(`failed to delete ${name}, index is stale`);
+			if (verb === "delete-cas" && (find() === undefined || isStale())) fail(`failed to delete ${name}, index is stale`);
 			deregister(tables.catalog, index, { node, serviceId: service.id });
 			return [];
 		default:
@@ -197,26 +197,26 @@ function executeCheck({ tables, index }: TxnRun, operation: Operation<"check">):
 	const { verb, node, check } = operation;
 	const name = `check ${quoted(check.checkId)} on node ${quoted(node)}`;
 	const find = () => tables.catalog.check(node, check.checkId);
-	const found = () => find() ?? fail(`${name} doesn't exist`);
-	const stale = () => (find()?.modifyIndex ?? 0) !== operation.index;
+	const findOrFail = () => find() ?? fail(`${name} doesn't exist`);
+	const isStale = () => (find()?.modifyIndex ?? 0) !== operation.index;
 
 	switch (verb) {
 		case "get":
-			return [{ kind: "check", record: found() }];
+			return [{ kind: "check", record: findOrFail() }];
 		case "set":
 		case "cas": {
-			if (check.checkId === "") fail(`failed health check lookup: ${missingId}`);
-			if (verb === "cas" && stale()) fail(`failed to set ${name}, index is stale`);
-			const spelt = requireNode(tables, node);
+			if (check.checkId === "") fail(`failed health check lookup: ${missingIdMessage}`);
+			if (verb === "cas" && isStale()) fail(`failed to set ${name}, index is stale`);
+			const storedNodeName = requireNode(tables, node);
 			if (check.serviceId !== "" && tables.catalog.service(node, check.serviceId) === undefined)
 				fail("Missing service registration");
-			ensureCheck(tables.catalog, index, spelt, check);
-			return [{ kind: "check", record: found() }];
+			ensureCheck(tables.catalog, index, storedNodeName, check);
+			return [{ kind: "check", record: findOrFail() }];
 		}
 		case "delete":
 		case "delete-cas":
-			if (verb === "delete-cas" && (find() === undefined || stale())) fail(`failed to delete ${name}, index is stale`);
-			if (check.checkId === "") fail(`check lookup failed: ${missingId}`);
+			if (verb === "delete-cas" && (find() === undefined || isStale())) fail(`failed to delete ${name}, index is stale`);
+			if (check.checkId === "") fail(`check lookup failed: ${missingIdMessage}`);
 			deregister(tables.catalog, index, { node, checkId: check.checkId });
 			return [];
 		default:
@@ -230,7 +230,7 @@ function executeSession({ tables, index }: TxnRun, { verb, id }: Operation<"sess
 	return [];
 }
 
-function requireMeta(node: string, { id, meta }: ServiceContent): void {
+function requireValidMeta(node: string, { id, meta }: ServiceContent): void {
 	const problem = metaProblem(meta ?? {});
 	if (problem !== undefined) fail(`Invalid Service Meta for node ${node} and serviceID ${id}: ${problem}`);
 }
@@ -249,11 +249,11 @@ function kvResult(record: KvRecord, withValue: boolean): TxnResult {
  * Consul does.
  */
 function emptyKey({ key, flags, index, session }: Operation<"kv">): KvRecord {
-	const held = session === "" ? {} : { session };
-	return { key, flags, value: new Uint8Array(), lockIndex: 0, ...held, createIndex: 0, modifyIndex: index };
+	const sessionField = session === "" ? {} : { session };
+	return { key, flags, value: new Uint8Array(), lockIndex: 0, ...sessionField, createIndex: 0, modifyIndex: index };
 }
 
-const missingId = "index error: object is missing a value for this index";
+const missingIdMessage = "index error: object is missing a value for this index";
 
 /** Quotes a string. For nearly all names, the result matches Go's `%q`. */
 function quoted(text: string): string {

@@ -112,13 +112,13 @@ export class Cursor<Value> {
 		for (let depth = 0; node?.children !== undefined; depth++) {
 			isShared ||= node.isShared === true;
 			this.#parents[depth] = node as InnerNode;
-			node = node.children[positionOf(node.keys, key)];
+			node = node.children[lowerBound(node.keys, key)];
 		}
 
 		this.#key = key;
 		this.#leaf = node;
 		this.#isShared = isShared || node?.isShared === true;
-		this.#at = node === undefined ? 0 : positionOf(node.keys, key);
+		this.#at = node === undefined ? 0 : lowerBound(node.keys, key);
 		this.#isFound = node?.keys[this.#at] === key;
 	}
 
@@ -151,13 +151,13 @@ export function visitFrom<Value>(
 /** Returns whether the traversal should continue. */
 function visitNode<Value>(node: Node, first: string, visit: (key: string, value: Value) => boolean): boolean {
 	const { keys, values, children } = node;
-	const start = first === "" ? 0 : positionOf(keys, first);
+	const start = first === "" ? 0 : lowerBound(keys, first);
 	for (let at = start; at < keys.length; at++) {
-		const continues =
+		const shouldContinue =
 			children === undefined
 				? visit(keys[at] as string, values[at] as Value)
 				: visitNode(children[at] as Node, at === start ? first : "", visit);
-		if (!continues) return false;
+		if (!shouldContinue) return false;
 	}
 	return true;
 }
@@ -167,7 +167,7 @@ function rootOf<Value>(tree: Tree<Value>): Node {
 }
 
 /** Returns the position of the first key that is not less than `key`. */
-function positionOf(keys: readonly string[], key: string): number {
+function lowerBound(keys: readonly string[], key: string): number {
 	let low = 0;
 	let high = keys.length;
 	while (low < high) {
@@ -184,8 +184,8 @@ function positionOf(keys: readonly string[], key: string): number {
  */
 export function cutPrefixed<Value>(tree: Tree<Value>, taken: Tree<Value>, prefix: string): void {
 	const root = rootOf(tree);
-	setRoot(tree, selected(root, prefix, false));
-	setRoot(taken, selected(root, prefix, true));
+	setRoot(tree, selectByPrefix(root, prefix, false));
+	setRoot(taken, selectByPrefix(root, prefix, true));
 }
 
 function setRoot<Value>(tree: Tree<Value>, selection: Node): void {
@@ -200,14 +200,14 @@ function setRoot<Value>(tree: Tree<Value>, selection: Node): void {
  * Returns a copy of a node that has only the entries whose key begins with `prefix`, or only the others if `isInside`
  * is false.
  */
-function selected(node: Node, prefix: string, isInside: boolean): Node {
+function selectByPrefix(node: Node, prefix: string, isInside: boolean): Node {
 	const copy = node.clone();
-	const from = firstAt(node.keys, (key) => key >= prefix);
-	const to = firstAt(node.keys, (key) => key > prefix && !key.startsWith(prefix));
+	const from = findFirstPosition(node.keys, (key) => key >= prefix);
+	const to = findFirstPosition(node.keys, (key) => key > prefix && !key.startsWith(prefix));
 
 	if (node.isLeaf) {
-		copy.keys = cut(node.keys, from, to, isInside);
-		copy.values = cut(node.values.slice(0, node.keys.length), from, to, isInside);
+		copy.keys = selectRange(node.keys, from, to, isInside);
+		copy.values = selectRange(node.values.slice(0, node.keys.length), from, to, isInside);
 		return copy;
 	}
 
@@ -216,7 +216,7 @@ function selected(node: Node, prefix: string, isInside: boolean): Node {
 	// entirely inside it.
 	const edges = new Set([from, to]);
 	const kept = inner.children.flatMap((child, at) => {
-		if (edges.has(at)) return [selected(child, prefix, isInside)];
+		if (edges.has(at)) return [selectByPrefix(child, prefix, isInside)];
 		return (at > from && at < to) === isInside ? [child] : [];
 	});
 
@@ -226,14 +226,14 @@ function selected(node: Node, prefix: string, isInside: boolean): Node {
 	return inner;
 }
 
-function cut<Item>(items: readonly Item[], from: number, to: number, isInside: boolean): Item[] {
+function selectRange<Item>(items: readonly Item[], from: number, to: number, isInside: boolean): Item[] {
 	return isInside ? items.slice(from, to) : [...items.slice(0, from), ...items.slice(to)];
 }
 
 /**
  * Returns the position of the first key that satisfies a condition. All keys after it must satisfy the condition, too.
  */
-function firstAt(keys: readonly string[], condition: (key: string) => boolean): number {
+function findFirstPosition(keys: readonly string[], condition: (key: string) => boolean): number {
 	const at = keys.findIndex(condition);
 	return at < 0 ? keys.length : at;
 }

@@ -15,7 +15,7 @@ export class WatchSet {
 	 * Whether the result's index can also advance without a change that wakes its waiters, for example because it is the
 	 * index of a whole table. Always true if the result depends on a key prefix.
 	 */
-	movesWithAll = false;
+	hasSharedIndex = false;
 
 	/** The topics that the reads depend on, for example `service:web`. */
 	get topics(): readonly string[] {
@@ -33,7 +33,7 @@ export class WatchSet {
 		this.#prefixes = other.#prefixes;
 		this.#watches = other.#watches;
 		this.#changes = other.#changes;
-		this.movesWithAll ||= other.movesWithAll;
+		this.hasSharedIndex ||= other.hasSharedIndex;
 	}
 
 	/** Whether something was read, and nothing in the store has changed since then. */
@@ -59,34 +59,34 @@ export class WatchSet {
 
 	/** Records that the read depends on this record or key. Called by the state store. */
 	add(watches: Watches, kind: Exclude<TopicKind, "table">, name: string): void {
-		this.#from(watches);
-		note(this.#topics, `${kind}:${name}`);
+		this.#attachTo(watches);
+		addUnique(this.#topics, `${kind}:${name}`);
 	}
 
 	/** Records that the read depends on the whole table. Called by the state store. */
 	addTable(watches: Watches, table: TableName): void {
-		this.#from(watches);
-		note(this.#topics, `table:${table}`);
+		this.#attachTo(watches);
+		addUnique(this.#topics, `table:${table}`);
 	}
 
 	/** Records that the read depends on every key that begins with `prefix`. Called by the state store. */
 	addPrefix(watches: Watches, prefix: string): void {
-		this.#from(watches);
-		note(this.#prefixes, prefix);
+		this.#attachTo(watches);
+		addUnique(this.#prefixes, prefix);
 	}
 
-	#from(watches: Watches): void {
+	#attachTo(watches: Watches): void {
 		if (this.#watches !== undefined) return;
 		this.#watches = watches;
 		this.#changes = watches.changes;
 	}
 }
 
-function note(names: string[], name: string): void {
+function addUnique(names: string[], name: string): void {
 	if (!names.includes(name)) names.push(name);
 }
 
 /** Records that a result's index can also advance without a change that wakes its waiters. */
-export function followAll(watchSet: WatchSet | undefined): void {
-	if (watchSet !== undefined) watchSet.movesWithAll = true;
+export function markIndexAsShared(watchSet: WatchSet | undefined): void {
+	if (watchSet !== undefined) watchSet.hasSharedIndex = true;
 }

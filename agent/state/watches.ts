@@ -32,7 +32,7 @@ export type SliceScheduler = (slice: () => void) => void;
 export type ChangeListener = (kind: TopicKind | "all", name: string) => void;
 
 /** The prefix of the topics that stand for keys. */
-const keyTopic = "key:";
+const keyTopicPrefix = "key:";
 
 /** Maximum number of waiters that are woken in one slice. Each takes a few microseconds before it reads again. */
 const wokenPerSliceMax = 256;
@@ -98,17 +98,17 @@ export class Watches {
 	}
 
 	/** Applies the changes that were held back, or drops them if the transaction was rolled back. */
-	release(happened: boolean): void {
+	release(isCommitted: boolean): void {
 		const held = this.#held ?? [];
 		this.#held = undefined;
-		if (happened) for (const change of held) change();
+		if (isCommitted) for (const change of held) change();
 	}
 
 	/**
 	 * Runs an action once the running transaction has succeeded, or immediately outside of a transaction. Tables use this
 	 * to drop cached results.
 	 */
-	whenHappened(action: () => void): void {
+	afterCommit(action: () => void): void {
 		if (this.#held === undefined) action();
 		else this.#held.push(action);
 	}
@@ -153,7 +153,7 @@ export class Watches {
 		this.onChange?.("all", "");
 
 		for (const topic of this.#topics.values()) {
-			if (!topic.name.startsWith(keyTopic) || !tree.has(topic.name.slice(keyTopic.length))) continue;
+			if (!topic.name.startsWith(keyTopicPrefix) || !tree.has(topic.name.slice(keyTopicPrefix.length))) continue;
 			this.#topics.delete(topic.name);
 			this.#enqueue(topic.waiters);
 		}
@@ -191,13 +191,13 @@ export class Watches {
 		for (const name of topics) {
 			const topic = this.#topics.get(name) ?? new Topic(name, false);
 			if (topic.waiters.size === 0) this.#topics.set(name, topic);
-			place(waiter, topic);
+			subscribe(waiter, topic);
 		}
 
 		for (const prefix of prefixes) {
 			const topic = this.#prefixes.get(prefix) ?? new Topic(prefix, true);
 			if (topic.waiters.size === 0) this.#prefixes.set(prefix, topic);
-			place(waiter, topic);
+			subscribe(waiter, topic);
 		}
 
 		return () => this.#finish(waiter);
@@ -215,12 +215,12 @@ export class Watches {
 		waiter.done = true;
 		for (const topic of waiter.topics) {
 			topic.waiters.delete(waiter);
-			if (topic.waiters.size === 0) this.#forget(topic);
+			if (topic.waiters.size === 0) this.#removeTopic(topic);
 		}
 	}
 
 	/** Removes a topic without waiters, unless it was already replaced by a newer one after a change. */
-	#forget(topic: Topic): void {
+	#removeTopic(topic: Topic): void {
 		const { name, isPrefix } = topic;
 		if (isPrefix && this.#prefixes.get(name) === topic) this.#prefixes.delete(name);
 		if (!isPrefix && this.#topics.get(name) === topic) this.#topics.delete(name);
@@ -234,8 +234,8 @@ export class Watches {
 	}
 
 	#wakeSlice(): void {
-		let left = wokenPerSliceMax;
-		while (left > 0) {
+		let remaining = wokenPerSliceMax;
+		while (remaining > 0) {
 			const waiters = this.#queue[0];
 			if (waiters === undefined) break;
 			const next = waiters.next();
@@ -248,7 +248,7 @@ export class Watches {
 			if (waiter.done) continue;
 			this.#finish(waiter);
 			waiter.wake();
-			left--;
+			remaining--;
 		}
 
 		this.#scheduled = this.#queue.length > 0;
@@ -256,7 +256,7 @@ export class Watches {
 	}
 }
 
-function place(waiter: Waiter, topic: Topic): void {
+function subscribe(waiter: Waiter, topic: Topic): void {
 	topic.waiters.add(waiter);
 	waiter.topics.push(topic);
 }

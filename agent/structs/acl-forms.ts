@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import * as decoders from "../../lib/json/index.ts";
 import { type Encodable, isObject, objectOf, plainData, schemaOf, withSchema } from "../../lib/json/index.ts";
-import { bytes, type Codec, converting, nullable, string, struct, type Value } from "../../lib/msgpack/index.ts";
+import { bytes, type Codec, readConverted, nullable, string, struct, type Value } from "../../lib/msgpack/index.ts";
 import { type Form, shapedForm } from "./fields.ts";
 import { sortedFreeForm } from "./free-form.ts";
 
@@ -20,7 +20,7 @@ export function emptyAsNull<Item>(form: Form<readonly Item[] | null>): Form<read
 			...msgpack,
 			zero: Object.freeze([]),
 			write: (writer, items) => msgpack.write(writer, orNull(items)),
-			read: converting(msgpack, (items) => items ?? []),
+			read: readConverted(msgpack, (items) => items ?? []),
 		},
 	});
 }
@@ -42,7 +42,7 @@ export const templateVariable: Form<string> = shapedForm((Name) => ({ Name }), {
 	msgpack: {
 		zero: "",
 		write: (writer, Name) => variablesCodec.write(writer, Name === "" ? null : { Name }),
-		read: converting(variablesCodec, (variables) => variables?.Name ?? ""),
+		read: readConverted(variablesCodec, (variables) => variables?.Name ?? ""),
 	},
 });
 
@@ -52,7 +52,7 @@ type Settings = Readonly<Record<string, unknown>>;
 const settingsCodec: Codec<Settings> = {
 	zero: Object.freeze({}),
 	write: (writer, value) => sortedFreeForm.write(writer, value as Value),
-	read: converting(sortedFreeForm, (value) => (value ?? {}) as Settings),
+	read: readConverted(sortedFreeForm, (value) => (value ?? {}) as Settings),
 };
 
 /** The settings of an auth method. Their names depend on its type, so they are kept as they are. */

@@ -13,12 +13,12 @@ import type {
 } from "../state/index.ts";
 import { emptyAsNull, hash, omittedWhenEmpty, settings, templateVariable } from "./acl-forms.ts";
 import { durationText, nanoseconds } from "./durations.ts";
-import { type Form, field, fieldsOf, optional, unused } from "./fields.ts";
+import { type Form, field, defineFields, optional, unused } from "./fields.ts";
 import { boolean, indexFields, recordsForm, text, textsOrNull } from "./forms.ts";
-import { completed, inputOf } from "./input.ts";
+import { withZeroDefaults, recordDecoder } from "./input.ts";
 import { recordJson } from "./json.ts";
-import { msgpackOf } from "./msgpack.ts";
-import { contentOf } from "./new-record.ts";
+import { recordMsgpack } from "./msgpack.ts";
+import { recordContent } from "./new-record.ts";
 import { serverTime, timeOrNull } from "./times.ts";
 
 interface Link {
@@ -62,22 +62,22 @@ const datacenterList = emptyAsNull(textsOrNull);
 const datacenters = unlessEmpty("Datacenters", datacenterList);
 const lastFields = { hash: field("Hash", hash), ...indexFields };
 
-const linkFields = fieldsOf<Link>()({ id: field("ID", text), name: field("Name", text) });
+const linkFields = defineFields<Link>()({ id: field("ID", text), name: field("Name", text) });
 const links = recordsForm<Link>(linkFields, { ignoreUnknown: true });
 
 type ServiceIdentity = AclGrants["serviceIdentities"][number];
 const serviceIdentities = recordsForm<ServiceIdentity>(
-	fieldsOf<ServiceIdentity>()({ service: field("ServiceName", text), datacenters }),
+	defineFields<ServiceIdentity>()({ service: field("ServiceName", text), datacenters }),
 );
 
 type NodeIdentity = AclGrants["nodeIdentities"][number];
 const nodeIdentities = recordsForm<NodeIdentity>(
-	fieldsOf<NodeIdentity>()({ node: field("NodeName", text), datacenter: field("Datacenter", text) }),
+	defineFields<NodeIdentity>()({ node: field("NodeName", text), datacenter: field("Datacenter", text) }),
 );
 
 type TemplatedPolicy = AclGrants["templatedPolicies"][number];
 const templatedPolicies = recordsForm<TemplatedPolicy>(
-	fieldsOf<TemplatedPolicy>()({
+	defineFields<TemplatedPolicy>()({
 		templateId: unused("TemplateID", text),
 		template: field("TemplateName", text),
 		name: unlessEmpty("TemplateVariables", templateVariable),
@@ -92,7 +92,7 @@ const identityFields = {
 	templatedPolicies: unlessEmpty("TemplatedPolicies", omittedWhenEmpty(emptyAsNull(templatedPolicies))),
 };
 
-const policyFields = fieldsOf<PolicyMessage>()({
+const policyFields = defineFields<PolicyMessage>()({
 	id: field("ID", text),
 	name: field("Name", text),
 	description: field("Description", text),
@@ -101,7 +101,7 @@ const policyFields = fieldsOf<PolicyMessage>()({
 	...lastFields,
 });
 
-const roleFields = fieldsOf<RoleMessage>()({
+const roleFields = defineFields<RoleMessage>()({
 	id: field("ID", text),
 	name: field("Name", text),
 	description: field("Description", text),
@@ -110,7 +110,7 @@ const roleFields = fieldsOf<RoleMessage>()({
 	...lastFields,
 });
 
-const tokenFields = fieldsOf<TokenMessage>()({
+const tokenFields = defineFields<TokenMessage>()({
 	accessorId: field("AccessorID", text),
 	secretId: field("SecretID", text),
 	name: unlessEmpty("Name", omittedWhenEmpty(text)),
@@ -126,7 +126,7 @@ const tokenFields = fieldsOf<TokenMessage>()({
 	...lastFields,
 });
 
-const authMethodFields = fieldsOf<AclAuthMethodRecord>()({
+const authMethodFields = defineFields<AclAuthMethodRecord>()({
 	name: field("Name", text),
 	type: field("Type", text),
 	displayName: unlessEmpty("DisplayName", text),
@@ -137,7 +137,7 @@ const authMethodFields = fieldsOf<AclAuthMethodRecord>()({
 	...indexFields,
 });
 
-const bindingRuleFields = fieldsOf<AclBindingRuleRecord>()({
+const bindingRuleFields = defineFields<AclBindingRuleRecord>()({
 	id: field("ID", text),
 	description: field("Description", text),
 	authMethod: field("AuthMethod", text),
@@ -148,11 +148,11 @@ const bindingRuleFields = fieldsOf<AclBindingRuleRecord>()({
 	...indexFields,
 });
 
-export const policyMsgpack = msgpackOf<PolicyMessage>(policyFields);
-export const roleMsgpack = msgpackOf<RoleMessage>(roleFields);
-export const tokenMsgpack = msgpackOf<TokenMessage>(tokenFields);
-export const authMethodMsgpack = msgpackOf<AclAuthMethodRecord>(authMethodFields);
-export const bindingRuleMsgpack = msgpackOf<AclBindingRuleRecord>(bindingRuleFields);
+export const policyMsgpack = recordMsgpack<PolicyMessage>(policyFields);
+export const roleMsgpack = recordMsgpack<RoleMessage>(roleFields);
+export const tokenMsgpack = recordMsgpack<TokenMessage>(tokenFields);
+export const authMethodMsgpack = recordMsgpack<AclAuthMethodRecord>(authMethodFields);
+export const bindingRuleMsgpack = recordMsgpack<AclBindingRuleRecord>(bindingRuleFields);
 
 export const policyJson = recordJson<PolicyMessage>(policyFields);
 /** Lists omit a policy's rules, and show its datacenters as `null` if it is valid in all of them. */
@@ -164,36 +164,36 @@ export const roleJson = recordJson<RoleMessage>(roleFields);
 export const tokenJson = recordJson<TokenMessage>(tokenFields);
 
 /** Consul's responses begin with `MaxTokenTTL`. */
-const shownMethodFields = {
+const authMethodResponseFields = {
 	maxTokenTtlMs: authMethodFields.maxTokenTtlMs,
 	...withoutField(authMethodFields, "maxTokenTtlMs"),
 };
-export const authMethodJson = recordJson<AclAuthMethodRecord>(shownMethodFields);
+export const authMethodJson = recordJson<AclAuthMethodRecord>(authMethodResponseFields);
 /** Lists show auth methods without their settings. */
-export const listedAuthMethodJson = recordJson<AclAuthMethodRecord>(withoutField(shownMethodFields, "config"));
+export const listedAuthMethodJson = recordJson<AclAuthMethodRecord>(withoutField(authMethodResponseFields, "config"));
 export const bindingRuleJson = recordJson<AclBindingRuleRecord>(bindingRuleFields);
 
-export const policyInput: Decoder<AclPolicyContent> = completed(
-	inputOf(policyFields, { accepts }),
-	contentOf(withoutHash(policyMsgpack.zero)),
+export const policyInput: Decoder<AclPolicyContent> = withZeroDefaults(
+	recordDecoder(policyFields, { accepts }),
+	recordContent(withoutHash(policyMsgpack.zero)),
 );
 
-export const roleInput: Decoder<RoleMessage> = completed(inputOf(roleFields, { accepts }), roleMsgpack.zero);
+export const roleInput: Decoder<RoleMessage> = withZeroDefaults(recordDecoder(roleFields, { accepts }), roleMsgpack.zero);
 
 /** Decodes only the fields that were given. Tokens had `rules` before Consul 1.4. */
-export const tokenInput: Decoder<Partial<TokenMessage & { readonly rules: string }>> = inputOf(
+export const tokenInput: Decoder<Partial<TokenMessage & { readonly rules: string }>> = recordDecoder(
 	{ ...tokenFields, rules: field("Rules", text) },
 	{ accepts: ["AuthMethodNamespace", "Legacy", ...accepts] },
 );
 
-export const authMethodInput: Decoder<AclAuthMethodContent> = completed(
-	inputOf(authMethodFields, { accepts: ["NamespaceRules", "Hash", ...accepts] }),
-	contentOf(authMethodMsgpack.zero),
+export const authMethodInput: Decoder<AclAuthMethodContent> = withZeroDefaults(
+	recordDecoder(authMethodFields, { accepts: ["NamespaceRules", "Hash", ...accepts] }),
+	recordContent(authMethodMsgpack.zero),
 );
 
-export const bindingRuleInput: Decoder<AclBindingRuleContent> = completed(
-	inputOf(bindingRuleFields, { accepts: ["Hash", ...accepts] }),
-	contentOf(bindingRuleMsgpack.zero),
+export const bindingRuleInput: Decoder<AclBindingRuleContent> = withZeroDefaults(
+	recordDecoder(bindingRuleFields, { accepts: ["Hash", ...accepts] }),
+	recordContent(bindingRuleMsgpack.zero),
 );
 
 export function withoutHash<Message extends Hashed & Indexed>(message: Message): Omit<Message, "hash"> {

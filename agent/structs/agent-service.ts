@@ -2,7 +2,7 @@ import type { ServiceContent } from "../state/index.ts";
 import { field, optional } from "./fields.ts";
 import { integer, text } from "./forms.ts";
 import { joinedJson } from "./json.ts";
-import { selectorsOf } from "./selectors.ts";
+import { recordSelectors } from "./selectors.ts";
 import { metaOrEmpty, serviceFields } from "./service.ts";
 
 /** A service with the fields that its agent adds. */
@@ -25,7 +25,7 @@ const {
 	...others
 } = rest;
 
-const first = {
+const leadingFields = {
 	kind,
 	id,
 	service,
@@ -39,14 +39,14 @@ const first = {
 	...others,
 };
 
-export const agentServiceSelectors = selectorsOf(first);
+export const agentServiceSelectors = recordSelectors(leadingFields);
 
 /**
  * A service as the agent API returns it: with its fields in a different order, with empty values instead of null, and
  * always with its datacenter.
  */
 export const agentServiceJson = joinedJson<AgentService>(
-	[first, ({ content }) => content],
+	[leadingFields, ({ content }) => content],
 	[{ contentHash: optional("ContentHash", text) }, (all) => all],
 	[{ proxy, connect }, ({ content }) => content],
 	[{ datacenter: field("Datacenter", text) }, (all) => all],

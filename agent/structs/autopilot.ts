@@ -2,16 +2,16 @@ import type { Decoder } from "../../lib/json/index.ts";
 import { u64 } from "../../lib/msgpack/index.ts";
 import type { AutopilotContent, AutopilotRecord } from "../state/index.ts";
 import { durationText } from "./durations.ts";
-import { field, fieldsOf } from "./fields.ts";
+import { field, defineFields } from "./fields.ts";
 import { boolean, indexFields, integer, text } from "./forms.ts";
-import { completed, inputOf } from "./input.ts";
+import { withZeroDefaults, recordDecoder } from "./input.ts";
 import { recordJson } from "./json.ts";
-import { msgpackOf } from "./msgpack.ts";
-import { contentOf } from "./new-record.ts";
+import { recordMsgpack } from "./msgpack.ts";
+import { recordContent } from "./new-record.ts";
 
 const count = { ...integer, msgpack: u64 };
 
-const autopilotFields = fieldsOf<AutopilotRecord>()({
+const autopilotFields = defineFields<AutopilotRecord>()({
 	cleanupDeadServers: field("CleanupDeadServers", boolean),
 	lastContactThresholdMs: field("LastContactThreshold", durationText),
 	maxTrailingLogs: field("MaxTrailingLogs", count),
@@ -24,10 +24,10 @@ const autopilotFields = fieldsOf<AutopilotRecord>()({
 });
 
 export const autopilotJson = recordJson<AutopilotRecord>(autopilotFields);
-export const autopilotMsgpack = msgpackOf<AutopilotRecord>(autopilotFields);
+export const autopilotMsgpack = recordMsgpack<AutopilotRecord>(autopilotFields);
 
 /** Decodes the autopilot settings. Fields that were not given are zero. */
-export const autopilotInput: Decoder<AutopilotContent> = completed(
-	inputOf(autopilotFields),
-	contentOf(autopilotMsgpack.zero),
+export const autopilotInput: Decoder<AutopilotContent> = withZeroDefaults(
+	recordDecoder(autopilotFields),
+	recordContent(autopilotMsgpack.zero),
 );

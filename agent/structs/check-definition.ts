@@ -10,13 +10,13 @@ import {
 	text as textDecoder,
 	withSchema,
 } from "../../lib/json/index.ts";
-import { type Codec, converting, encode, i64, list, recognizing, recordOf, string } from "../../lib/msgpack/index.ts";
+import { type Codec, readConverted, encode, i64, list, readWithFastPath, recordOf, string } from "../../lib/msgpack/index.ts";
 import { type Form, optional } from "./fields.ts";
 import { boolean, integer, text, texts } from "./forms.ts";
-import { inputOf } from "./input.ts";
+import { recordDecoder } from "./input.ts";
 import type { Struct } from "./json.ts";
-import { msgpackOf } from "./msgpack.ts";
-import { protobufOf } from "./protobuf.ts";
+import { recordMsgpack } from "./msgpack.ts";
+import { recordProtobuf } from "./protobuf.ts";
 
 type Definition = Readonly<Record<string, unknown>>;
 
@@ -30,13 +30,13 @@ const duration: Form<string> = {
 	decode: durationDecoder((ms) => (ms === 0 ? "" : formatDuration(ms))),
 	msgpack: {
 		zero: "",
-		write: (writer, value) => writer.integer(nanosecondsOf(value)),
+		write: (writer, value) => writer.integer(parseNanoseconds(value)),
 		read: (reader) => {
 			const nanoseconds = i64.read(reader);
 			return nanoseconds === 0 ? "" : formatDuration(nanoseconds / nanosecondsPerMs);
 		},
 	},
-	protobuf: { type: "Duration", convert: (value) => durationMessage(nanosecondsOf(value)) },
+	protobuf: { type: "Duration", convert: (value) => durationMessage(parseNanoseconds(value)) },
 };
 
 /** A duration that is nanoseconds everywhere. */
@@ -91,9 +91,9 @@ const definitionFields = {
 	TTL: optional("TTL", nanoseconds, { protobuf: 17 }),
 };
 
-const whole = msgpackOf<Definition>(definitionFields);
-const none: Definition = Object.freeze({});
-const noneEncoded = encode(whole, none);
+const allFieldsCodec = recordMsgpack<Definition>(definitionFields);
+const emptyDefinition: Definition = Object.freeze({});
+const emptyEncoded = encode(allFieldsCodec, emptyDefinition);
 const names = Object.keys(definitionFields);
 
 /**
@@ -101,26 +101,26 @@ const names = Object.keys(definitionFields);
  * of an empty definition is precomputed.
  */
 const definitionCodec: Codec<Definition> = {
-	zero: none,
+	zero: emptyDefinition,
 	write: (writer, value) => {
 		// The loop only tests whether the definition has any field.
 		for (const _ in value) {
-			whole.write(writer, value);
+			allFieldsCodec.write(writer, value);
 			return;
 		}
-		writer.append(noneEncoded);
+		writer.append(emptyEncoded);
 	},
-	read: recognizing(
-		{ encoded: noneEncoded, value: none },
-		converting(whole, (value) =>
+	read: readWithFastPath(
+		{ encoded: emptyEncoded, value: emptyDefinition },
+		readConverted(allFieldsCodec, (value) =>
 			Object.fromEntries(names.flatMap((name) => (name in value ? [[name, value[name]]] : []))),
 		),
 	),
 };
 
-export const definitionProtobuf = protobufOf<Definition>(definitionFields);
+export const definitionProtobuf = recordProtobuf<Definition>(definitionFields);
 
-const input = inputOf<Definition>(definitionFields, { ignoreUnknown: true });
+const input = recordDecoder<Definition>(definitionFields, { ignoreUnknown: true });
 
 /** Decodes the fields that are not empty. */
 const definitionDecoder: Decoder<Definition> = withSchema(schemaOf(input), (value, name) =>
@@ -140,7 +140,7 @@ function durationDecoder<Value>(convert: (ms: number) => Value): Decoder<Value> 
 	return withSchema(schemaOf(durationMs), (value, name) => convert(durationMs(value, name)));
 }
 
-function nanosecondsOf(duration: string): number {
+function parseNanoseconds(duration: string): number {
 	return Math.round((tryParseDurationMs(String(duration)) ?? 0) * nanosecondsPerMs);
 }
 

@@ -2,20 +2,20 @@ import type { HealthCheck } from "../../lib/api/index.ts";
 import type { Decoder } from "../../lib/json/index.ts";
 import type { CheckContent, CheckRecord, Indexed } from "../state/index.ts";
 import { definition } from "./check-definition.ts";
-import { type Form, field, fieldsOf, shownAs, unused } from "./fields.ts";
+import { type Form, field, defineFields, matchApiType, unused } from "./fields.ts";
 import { indexFields, integer, text, texts } from "./forms.ts";
-import { completed, inputOf } from "./input.ts";
+import { withZeroDefaults, recordDecoder } from "./input.ts";
 import { recordJson } from "./json.ts";
-import { msgpackOf } from "./msgpack.ts";
-import { contentOf } from "./new-record.ts";
-import { protobufOf } from "./protobuf.ts";
-import { selectorsOf } from "./selectors.ts";
+import { recordMsgpack } from "./msgpack.ts";
+import { recordContent } from "./new-record.ts";
+import { recordProtobuf } from "./protobuf.ts";
+import { recordSelectors } from "./selectors.ts";
 
 /** The catalog accepts any text as a status (see `CheckContent`). */
 const status = text as Form<CheckContent["status"]>;
 
-const checkFields = shownAs<HealthCheck>()(
-	fieldsOf<CheckRecord>()({
+const checkFields = matchApiType<HealthCheck>()(
+	defineFields<CheckRecord>()({
 		node: field("Node", text, { protobuf: 1 }),
 		checkId: field("CheckID", text, { protobuf: 2 }),
 		name: field("Name", text, { protobuf: 3 }),
@@ -36,15 +36,15 @@ const checkFields = shownAs<HealthCheck>()(
 );
 
 export const checkJson = recordJson<CheckRecord>(checkFields);
-export const checkMsgpack = msgpackOf<CheckRecord>(checkFields);
-const { node: _node, ...empty } = contentOf(checkMsgpack.zero);
+export const checkMsgpack = recordMsgpack<CheckRecord>(checkFields);
+const { node: _node, ...empty } = recordContent(checkMsgpack.zero);
 /** A check whose fields are all empty, as a base for checks that set only some of them. */
 export const emptyCheck: CheckContent = Object.freeze(empty);
 
 /** Decodes a check as clients register it in the catalog. Fields that were not given are empty. */
-export const checkInput: Decoder<Omit<CheckRecord, keyof Indexed>> = completed(
-	inputOf(checkFields, { accepts: ["Namespace", "Partition"] }),
-	contentOf(checkMsgpack.zero),
+export const checkInput: Decoder<Omit<CheckRecord, keyof Indexed>> = withZeroDefaults(
+	recordDecoder(checkFields, { accepts: ["Namespace", "Partition"] }),
+	recordContent(checkMsgpack.zero),
 );
-export const checkSelectors = selectorsOf(checkFields);
-export const checkProtobuf = protobufOf<CheckRecord>(checkFields, 11);
+export const checkSelectors = recordSelectors(checkFields);
+export const checkProtobuf = recordProtobuf<CheckRecord>(checkFields, 11);

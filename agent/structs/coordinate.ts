@@ -1,10 +1,10 @@
 import { encodeJson, listOf, number } from "../../lib/json/index.ts";
-import { type Codec, converting, float64, list, nullable } from "../../lib/msgpack/index.ts";
+import { type Codec, readConverted, float64, list, nullable } from "../../lib/msgpack/index.ts";
 import type { Coordinate, CoordinateRecord } from "../state/index.ts";
-import { type Form, field, fieldsOf, plainForm, unused } from "./fields.ts";
+import { type Form, field, defineFields, plainForm, unused } from "./fields.ts";
 import { recordForm, text } from "./forms.ts";
 import { recordJson } from "./json.ts";
-import { msgpackOf } from "./msgpack.ts";
+import { recordMsgpack } from "./msgpack.ts";
 
 /** A node's coordinate as it is sent between agents. */
 export interface CoordinateMessage extends Omit<CoordinateRecord, "coordinate"> {
@@ -17,11 +17,11 @@ const vector: Form<readonly number[]> = {
 	json: (value) => value,
 	text: encodeJson,
 	decode: listOf(number),
-	msgpack: { zero: [], write: floats.write, read: converting(floats, (all) => all ?? []) },
+	msgpack: { zero: [], write: floats.write, read: readConverted(floats, (all) => all ?? []) },
 };
 
 const coordinate = recordForm<Coordinate>(
-	fieldsOf<Coordinate>()({
+	defineFields<Coordinate>()({
 		vec: field("Vec", vector),
 		error: field("Error", float),
 		adjustment: field("Adjustment", float),
@@ -34,7 +34,7 @@ export const coordinateMsgpack = nullable(coordinate.msgpack);
 /** Decodes a coordinate. Numbers that were not given are 0. */
 export const coordinateInput = coordinate.decode;
 
-const coordinateFields = fieldsOf<CoordinateMessage>()({
+const coordinateFields = defineFields<CoordinateMessage>()({
 	node: field("Node", text),
 	segment: field("Segment", text),
 	partition: unused("Partition", text),
@@ -46,10 +46,10 @@ const coordinateFields = fieldsOf<CoordinateMessage>()({
 });
 
 export const coordinateJson = recordJson<CoordinateRecord>(coordinateFields);
-export const coordinatesMsgpack: Codec<readonly CoordinateMessage[] | null> = list(msgpackOf(coordinateFields));
+export const coordinatesMsgpack: Codec<readonly CoordinateMessage[] | null> = list(recordMsgpack(coordinateFields));
 
 /** Converts the coordinate messages from another agent to records, skipping those without a coordinate. */
-export function coordinateRecordsOf(messages: readonly CoordinateMessage[] | null): readonly CoordinateRecord[] {
+export function toCoordinateRecords(messages: readonly CoordinateMessage[] | null): readonly CoordinateRecord[] {
 	return (messages ?? []).flatMap(({ node, segment, coordinate: sent }) =>
 		sent === null ? [] : [{ node, segment, coordinate: sent }],
 	);

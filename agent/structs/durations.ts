@@ -7,12 +7,12 @@ const nanosecondsPerMs = 1e6;
 
 /** A duration that is stored in milliseconds in records, but sent in nanoseconds in responses and messages. */
 export const nanoseconds: Form<number> = {
-	json: nanosecondsOf,
-	text: (ms) => encodeJson(nanosecondsOf(ms)),
+	json: toNanoseconds,
+	text: (ms) => encodeJson(toNanoseconds(ms)),
 	decode: durationMs,
 	msgpack: {
 		zero: 0,
-		write: (writer, ms) => writer.integer(nanosecondsOf(ms)),
+		write: (writer, ms) => writer.integer(toNanoseconds(ms)),
 		read: (reader) => i64.read(reader) / nanosecondsPerMs,
 	},
 };
@@ -24,6 +24,6 @@ export const durationText: Form<number> = {
 	text: (ms) => encodeJson(formatDuration(ms)),
 };
 
-function nanosecondsOf(ms: number): number {
+function toNanoseconds(ms: number): number {
 	return Math.round(ms * nanosecondsPerMs);
 }

@@ -103,14 +103,14 @@ export type FieldsOf<Item> = {
 export type Fields = Readonly<Record<string, Field<unknown>>>;
 
 /** Type-checks the field table of a record and returns it. The table may also contain unused fields. */
-export function fieldsOf<Item>() {
+export function defineFields<Item>() {
 	return <Table extends Fields>(
 		fields: Table & FieldsOf<Item> & { readonly [Name in Exclude<keyof Table, keyof Item>]: UnusedField },
 	): Table => fields;
 }
 
 /** The names of the fields that appear in responses. */
-type ShownNames<Table extends Fields> = {
+type ResponseFieldNames<Table extends Fields> = {
 	[Key in keyof Table]: Table[Key]["kind"] extends "unused" ? never : Table[Key]["name"];
 }[keyof Table];
 
@@ -118,14 +118,14 @@ type ShownNames<Table extends Fields> = {
  * Returns the table unchanged. Fails to compile if the client's type for this response (`lib/api`) has different
  * fields.
  */
-export function shownAs<Response>() {
+export function matchApiType<Response>() {
 	return <Table extends Fields>(
 		table: Table & {
-			readonly [Name in Exclude<ShownNames<Table>, keyof Response> as `${Name} is not in the clients' type`]: never;
+			readonly [Name in Exclude<ResponseFieldNames<Table>, keyof Response> as `${Name} is not in the clients' type`]: never;
 		} & {
 			readonly [Name in Exclude<
 				keyof Response & string,
-				ShownNames<Table>
+				ResponseFieldNames<Table>
 			> as `${Name} is only in the clients' type`]: never;
 		},
 	): Table => table;
@@ -134,15 +134,15 @@ export function shownAs<Response>() {
 /** Returns a form whose values are the same in records, JSON and protobuf. */
 export function plainForm<Value extends Encodable>(
 	msgpack: Codec<Value>,
-	more: Pick<Form<Value>, "decode" | "protobuf" | "selector"> = {},
+	extras: Pick<Form<Value>, "decode" | "protobuf" | "selector"> = {},
 ): Form<Value> {
-	return { json: (value) => value, text: encodeJson, msgpack, ...more };
+	return { json: (value) => value, text: encodeJson, msgpack, ...extras };
 }
 
 /** Returns a form that produces its text by encoding the result of `json`. */
 export function shapedForm<Value>(
 	json: (value: Value) => Encodable,
-	more: Pick<Form<Value>, "decode" | "msgpack">,
+	extras: Pick<Form<Value>, "decode" | "msgpack">,
 ): Form<Value> {
-	return { json, text: (value) => encodeJson(json(value)), ...more };
+	return { json, text: (value) => encodeJson(json(value)), ...extras };
 }

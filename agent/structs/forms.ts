@@ -3,11 +3,11 @@ import { compareUtf8, type Decoder, type Encodable, encodeJson } from "../../lib
 import { bool, i64, list, recordOf, string, u64 } from "../../lib/msgpack/index.ts";
 import type { StringMap } from "../state/index.ts";
 import { type Fields, type Form, field, plainForm } from "./fields.ts";
-import { completed, inputOf } from "./input.ts";
+import { withZeroDefaults, recordDecoder } from "./input.ts";
 import { recordJson } from "./json.ts";
-import { msgpackOf } from "./msgpack.ts";
-import { protobufOf } from "./protobuf.ts";
-import { selectorsOf } from "./selectors.ts";
+import { recordMsgpack } from "./msgpack.ts";
+import { recordProtobuf } from "./protobuf.ts";
+import { recordSelectors } from "./selectors.ts";
 
 export const text = plainForm(string, { decode: decoders.text, protobuf: { type: "string" }, selector: "string" });
 export const integer = plainForm(i64, { decode: decoders.integer, protobuf: { type: "int32" }, selector: "int" });
@@ -84,16 +84,16 @@ interface RecordForm<Item> extends Form<Item> {
 
 /** Returns the form of a record that is nested in another record. */
 export function recordForm<Item>(fields: Fields, { message = "", ...input }: RecordFormOptions = {}): RecordForm<Item> {
-	const { shape, text: textOf } = recordJson<Item>(fields);
-	const msgpack = msgpackOf<Item>(fields);
+	const { shape, text: encodeText } = recordJson<Item>(fields);
+	const msgpack = recordMsgpack<Item>(fields);
 
 	return {
 		json: shape,
-		text: textOf,
-		decode: completed(inputOf<Item>(fields, input), msgpack.zero),
+		text: encodeText,
+		decode: withZeroDefaults(recordDecoder<Item>(fields, input), msgpack.zero),
 		msgpack,
-		protobuf: { type: message, convert: protobufOf<Item>(fields).convert },
-		selector: { fields: selectorsOf(fields) },
+		protobuf: { type: message, convert: recordProtobuf<Item>(fields).convert },
+		selector: { fields: recordSelectors(fields) },
 	};
 }
 

@@ -36,7 +36,7 @@ export {
 	coordinateInput,
 	coordinateJson,
 	coordinateMsgpack,
-	coordinateRecordsOf,
+	toCoordinateRecords,
 	coordinatesMsgpack,
 } from "./coordinate.ts";
 export type { Selectors, SelectorType } from "./fields.ts";
@@ -50,8 +50,8 @@ export {
 	listedServiceShape,
 } from "./instance.ts";
 export type { RecordJson, Struct } from "./json.ts";
-export { type KvEntry, keyJson, keyMsgpack, keyRecordOf } from "./key.ts";
-export { contentOf, newRecord } from "./new-record.ts";
+export { type KvEntry, keyJson, keyMsgpack, toKvRecord } from "./key.ts";
+export { recordContent, newRecord } from "./new-record.ts";
 export { localityMsgpack, nodeJson, nodeMsgpack, nodeProtobuf, nodeSelectors } from "./node.ts";
 export { nodeInfoSelectors, nodeInfoShape } from "./node-info.ts";
 export { queryInput, queryJson, queryMsgpack } from "./query.ts";
@@ -64,5 +64,5 @@ export {
 	serviceSelectors,
 	weightsProtobuf,
 } from "./service.ts";
-export { type SessionMessage, sessionJson, sessionMsgpack, sessionRecordOf } from "./session.ts";
-export { timeBytes, timeMsOf, timeText, zeroTimeMs } from "./times.ts";
+export { type SessionMessage, sessionJson, sessionMsgpack, toSessionRecord } from "./session.ts";
+export { timeBytes, decodeTimeMs, timeText, zeroTimeMs } from "./times.ts";

@@ -12,18 +12,18 @@ interface InputOptions {
  * Clients may send back anything that they received in a response, so fields without a decoder are accepted and
  * ignored.
  */
-export function inputOf<Item>(
+export function recordDecoder<Item>(
 	fields: Fields,
 	{ accepts = [], ignoreUnknown = false }: InputOptions = {},
 ): Decoder<Partial<Item>> {
-	const all = Object.entries(fields).map(([property, { name, form, kind }]) => ({
+	const columns = Object.entries(fields).map(([property, { name, form, kind }]) => ({
 		property,
 		name,
 		decode: kind === "unused" ? undefined : form.decode,
 	}));
 
 	const decoders = [
-		...all.map(({ name, decode = anything }) => [name, decode]),
+		...columns.map(({ name, decode = anything }) => [name, decode]),
 		...accepts.map((name) => [name, anything]),
 	];
 	const object = objectOf(Object.fromEntries(decoders) as Readonly<Record<string, Decoder<unknown>>>, {
@@ -33,7 +33,7 @@ export function inputOf<Item>(
 	return withSchema(schemaOf(object), (value, field) => {
 		const given = object(value, field);
 		const decoded: Record<string, unknown> = {};
-		for (const { property, name, decode } of all) {
+		for (const { property, name, decode } of columns) {
 			if (decode !== undefined && given[name] !== undefined) decoded[property] = given[name];
 		}
 		return decoded as Partial<Item>;
@@ -41,6 +41,6 @@ export function inputOf<Item>(
 }
 
 /** Returns a decoder that fills in missing fields from `zero`. */
-export function completed<Item>(decode: Decoder<Partial<Item>>, zero: Item): Decoder<Item> {
+export function withZeroDefaults<Item>(decode: Decoder<Partial<Item>>, zero: Item): Decoder<Item> {
 	return withSchema(schemaOf(decode), (value, field) => ({ ...zero, ...decode(value, field) }));
 }

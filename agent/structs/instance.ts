@@ -1,19 +1,19 @@
-import { type Codec, converting } from "../../lib/msgpack/index.ts";
+import { type Codec, readConverted } from "../../lib/msgpack/index.ts";
 import type { InstanceRecord, StringMap } from "../state/index.ts";
 import { checkJson } from "./check.ts";
 import { type Fields, field, optional } from "./fields.ts";
 import { integer, text } from "./forms.ts";
 import { joinedJson, type RecordJson, type Struct } from "./json.ts";
-import { msgpackOf } from "./msgpack.ts";
+import { recordMsgpack } from "./msgpack.ts";
 import { nodeFields, nodeJson } from "./node.ts";
-import { selectorsOf } from "./selectors.ts";
+import { recordSelectors } from "./selectors.ts";
 import {
 	metaOrEmpty,
 	type ServiceMessage,
 	serviceFields,
 	serviceJson,
 	serviceMessage,
-	serviceOfMessage,
+	serviceFromMessage,
 	sidecarField,
 } from "./service.ts";
 
@@ -56,7 +56,7 @@ const { id, node, address, datacenter, taggedAddresses, meta } = nodeFields;
 const listedNodeFields = { id, node, address, datacenter, taggedAddresses, meta: { ...meta, name: "NodeMeta" } };
 
 const listedServiceFields: Fields = {
-	...prefixed(serviceFields),
+	...prefixServiceFields(serviceFields),
 	kind: field("ServiceKind", text),
 	service: field("ServiceName", text),
 	meta: field("ServiceMeta", metaOrEmpty),
@@ -68,7 +68,7 @@ const listedServiceFields: Fields = {
  * Returns the service's fields in the order of the catalog response, prefixed with `Service`. `PeerName` and the
  * indexes keep their names.
  */
-function prefixed(fields: typeof serviceFields): Fields {
+function prefixServiceFields(fields: typeof serviceFields): Fields {
 	const { kind, id, service, tags, address, taggedAddresses, weights, ...rest } = fields;
 	const { locallyRegisteredAsSidecar: _, peerName, createIndex, modifyIndex, ...others } = rest;
 	const own: Fields = { kind, id, service, tags, address, taggedAddresses, weights, ...others };
@@ -86,7 +86,7 @@ export const catalogServiceJson = joinedJson<InstanceRecord>(
 	[listedServiceFields, ({ service }) => service],
 );
 
-export const catalogServiceSelectors = { ...selectorsOf(listedNodeFields), ...selectorsOf(listedServiceFields) };
+export const catalogServiceSelectors = { ...recordSelectors(listedNodeFields), ...recordSelectors(listedServiceFields) };
 
 /** The fields of the service, plus those of the node under different names. */
 interface ListedMessage extends ServiceMessage {
@@ -99,7 +99,7 @@ interface ListedMessage extends ServiceMessage {
 	readonly nodeMeta: StringMap | null;
 }
 
-const message = msgpackOf<ListedMessage>({
+const message = recordMsgpack<ListedMessage>({
 	nodeId: listedNodeFields.id,
 	node: listedNodeFields.node,
 	nodeAddress: listedNodeFields.address,
@@ -112,7 +112,7 @@ const message = msgpackOf<ListedMessage>({
 
 /** The message has neither the checks nor the indexes of the node. */
 export const catalogServiceMsgpack: Codec<InstanceRecord> = {
-	zero: instanceOf(message.zero),
+	zero: toInstanceRecord(message.zero),
 	write: (writer, { node, service }) =>
 		message.write(writer, {
 			...serviceMessage(service),
@@ -123,15 +123,15 @@ export const catalogServiceMsgpack: Codec<InstanceRecord> = {
 			nodeAddresses: node.taggedAddresses,
 			nodeMeta: node.meta,
 		}),
-	read: converting(message, instanceOf),
+	read: readConverted(message, toInstanceRecord),
 };
 
-function instanceOf(given: ListedMessage): InstanceRecord {
+function toInstanceRecord(given: ListedMessage): InstanceRecord {
 	const { nodeId: id, nodeAddress: address, datacenter, nodeAddresses, nodeMeta: meta, ...service } = given;
 	const { node } = service;
 	return {
 		node: { id, node, address, datacenter, taggedAddresses: nodeAddresses, meta, createIndex: 0, modifyIndex: 0 },
-		service: serviceOfMessage(service),
+		service: serviceFromMessage(service),
 		checks: [],
 	};
 }
@@ -141,7 +141,7 @@ function instanceOf(given: ListedMessage): InstanceRecord {
  * (observed in Consul).
  */
 export function listedServiceShape(instance: InstanceRecord): Struct {
-	return { ...catalogServiceJson.shape(instance), ...nodeUnseen };
+	return { ...catalogServiceJson.shape(instance), ...emptyNodeFields };
 }
 
-const nodeUnseen = { ID: "", Address: "", Datacenter: "", TaggedAddresses: null, NodeMeta: null } as const;
+const emptyNodeFields = { ID: "", Address: "", Datacenter: "", TaggedAddresses: null, NodeMeta: null } as const;

@@ -53,10 +53,10 @@ export function recordJson<Item>(fields: Fields): RecordJson<Item> {
  * that selects its record.
  */
 export function joinedJson<Item>(
-	...given: readonly (readonly [fields: Fields, recordOf: (item: Item) => unknown])[]
+	...sources: readonly (readonly [fields: Fields, recordOf: (item: Item) => unknown])[]
 ): RecordJson<Item> {
-	const parts: readonly Part<Item>[] = given.map(([fields, recordOf]) => ({ columns: columnsOf(fields), recordOf }));
-	const View = viewOf(parts);
+	const parts: readonly Part<Item>[] = sources.map(([fields, recordOf]) => ({ columns: buildColumns(fields), recordOf }));
+	const View = createViewClass(parts);
 
 	return {
 		view: (item) => new View(item) as unknown as Struct,
@@ -65,7 +65,7 @@ export function joinedJson<Item>(
 			for (const { columns, recordOf } of parts) {
 				const record = recordOf(item) as Readonly<Record<string, unknown>>;
 				for (const column of columns) {
-					const value = shownValue(record, column);
+					const value = responseValue(record, column);
 					if (value !== undefined) shape[column.name] = column.form.json(value);
 				}
 			}
@@ -76,7 +76,7 @@ export function joinedJson<Item>(
 			for (const { columns, recordOf } of parts) {
 				const record = recordOf(item) as Readonly<Record<string, unknown>>;
 				for (const column of columns) {
-					const value = shownValue(record, column);
+					const value = responseValue(record, column);
 					if (value === undefined) continue;
 					text += text === "" ? column.prefix + column.form.text(value) : nextText(column, value);
 				}
@@ -94,7 +94,7 @@ function nextText(column: Column, value: unknown): string {
 }
 
 /** Returns a class that exposes the fields of a response as getters. */
-function viewOf<Item>(parts: readonly Part<Item>[]): new (item: Item) => object {
+function createViewClass<Item>(parts: readonly Part<Item>[]): new (item: Item) => object {
 	class View {
 		readonly item: Item;
 
@@ -107,7 +107,7 @@ function viewOf<Item>(parts: readonly Part<Item>[]): new (item: Item) => object 
 		for (const column of columns) {
 			Object.defineProperty(View.prototype, column.name, {
 				get(this: View) {
-					const value = shownValue(recordOf(this.item) as Readonly<Record<string, unknown>>, column);
+					const value = responseValue(recordOf(this.item) as Readonly<Record<string, unknown>>, column);
 					return value === undefined ? undefined : column.form.json(value);
 				},
 			});
@@ -118,13 +118,13 @@ function viewOf<Item>(parts: readonly Part<Item>[]): new (item: Item) => object 
 }
 
 /** Returns the value of a field, or undefined if the response omits it. */
-function shownValue(record: Readonly<Record<string, unknown>>, { property, omits, absentAs }: Column): unknown {
+function responseValue(record: Readonly<Record<string, unknown>>, { property, omits, absentAs }: Column): unknown {
 	const value = record[property];
 	if (value === undefined) return absentAs;
 	return omits?.(value) === true ? undefined : value;
 }
 
-function columnsOf(fields: Fields): readonly Column[] {
+function buildColumns(fields: Fields): readonly Column[] {
 	return Object.entries(fields).flatMap(([property, { name, form, omits, absentAs, kind }]) =>
 		kind === "unused" && absentAs === undefined
 			? []

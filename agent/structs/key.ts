@@ -1,10 +1,10 @@
 import { encodeJson } from "../../lib/json/index.ts";
 import { bytes, u64, u64Exact } from "../../lib/msgpack/index.ts";
 import type { KvRecord } from "../state/index.ts";
-import { type Form, field, fieldsOf, optional, plainForm } from "./fields.ts";
+import { type Form, field, defineFields, optional, plainForm } from "./fields.ts";
 import { indexFields, text } from "./forms.ts";
 import { type RecordJson, recordJson } from "./json.ts";
-import { msgpackOf } from "./msgpack.ts";
+import { recordMsgpack } from "./msgpack.ts";
 
 /** A key as it is sent between agents. Null stands for a value that is not part of the message. */
 export interface KvEntry extends Omit<KvRecord, "value"> {
@@ -20,7 +20,7 @@ const value: Form<Uint8Array | null> = {
 	msgpack: bytes,
 };
 
-const keyFields = fieldsOf<KvEntry>()({
+const keyFields = defineFields<KvEntry>()({
 	lockIndex: field("LockIndex", plainForm(u64)),
 	key: field("Key", text),
 	flags: field("Flags", plainForm(u64Exact)),
@@ -29,7 +29,7 @@ const keyFields = fieldsOf<KvEntry>()({
 	...indexFields,
 });
 
-export const keyMsgpack = msgpackOf<KvEntry>(keyFields);
+export const keyMsgpack = recordMsgpack<KvEntry>(keyFields);
 
 /**
  * `text` is a hand-written equivalent of the table, because keys are encoded more often than anything else. It measured
@@ -47,7 +47,7 @@ export const keyJson: RecordJson<KvEntry> = {
 };
 
 /** Converts a key that another agent has sent into a record. */
-export function keyRecordOf(entry: KvEntry): KvRecord {
+export function toKvRecord(entry: KvEntry): KvRecord {
 	return { ...entry, value: entry.value ?? noBytes };
 }
 

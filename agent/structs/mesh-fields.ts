@@ -2,11 +2,11 @@ import { withoutZeros } from "../../lib/json/index.ts";
 import {
 	bool,
 	type Codec,
-	converting,
+	readConverted,
 	encode,
 	i64,
 	list,
-	recognizing,
+	readWithFastPath,
 	string,
 	struct,
 	type Value,
@@ -64,7 +64,7 @@ const connectFields = meshFields(connectStruct);
 export const connect: Codec<MeshFields> = {
 	...connectFields,
 	write: (writer, { SidecarService: _, ...fields }) => connectFields.write(writer, fields),
-	read: converting(connectFields, ({ Native: isNative }) =>
+	read: readConverted(connectFields, ({ Native: isNative }) =>
 		isNative === true ? { Native: true } : connectFields.zero,
 	),
 };
@@ -96,9 +96,9 @@ function meshFields(whole: Codec<MeshFields>): Codec<MeshFields> {
 			}
 			writer.append(noneEncoded);
 		},
-		read: recognizing(
+		read: readWithFastPath(
 			{ encoded: noneEncoded, value: none },
-			converting(whole, (fields) => withoutZeros(fields, "unchanged")),
+			readConverted(whole, (fields) => withoutZeros(fields, "unchanged")),
 		),
 	};
 }
@@ -108,7 +108,7 @@ function meshFields(whole: Codec<MeshFields>): Codec<MeshFields> {
  * pass.
  */
 function listWithoutZeros(element: Codec<MeshFields>): Codec<readonly MeshFields[] | null> {
-	return list({ ...element, read: converting(element, (fields) => withoutZeros(fields, "unchanged")) });
+	return list({ ...element, read: readConverted(element, (fields) => withoutZeros(fields, "unchanged")) });
 }
 
 /** Returns a codec for a struct whose fields may be missing when it is written. Missing fields are written as zero. */

@@ -1,16 +1,16 @@
 import { isZero } from "../../lib/json/index.ts";
-import { type Codec, converting, type StructField, structOf } from "../../lib/msgpack/index.ts";
+import { type Codec, readConverted, type StructField, mappedStruct } from "../../lib/msgpack/index.ts";
 import type { Field, Fields } from "./fields.ts";
 
 /** Returns the codec for records with these fields. The names and order of the fields match Consul's structs. */
-export function msgpackOf<Item>(fields: Fields): Codec<Item> {
+export function recordMsgpack<Item>(fields: Fields): Codec<Item> {
 	const all = Object.entries(fields);
 	const declared = [...all.filter(([, { isNewer }]) => isNewer !== true), ...all.filter(([, { isNewer }]) => isNewer)];
-	return structOf(declared.map(([property, each]) => structField(property, each)));
+	return mappedStruct(declared.map(([property, each]) => structField(property, each)));
 }
 
 /** Returns the codec for one field, for messages that carry it outside its record. */
-export function codecOf<Value>(field: Field<Value>): Codec<Value> {
+export function fieldCodec<Value>(field: Field<Value>): Codec<Value> {
 	return structField("", field).codec as Codec<Value>;
 }
 
@@ -32,6 +32,6 @@ function absentWhenZero(codec: Codec<unknown>): Codec<unknown> {
 	return {
 		zero: undefined,
 		write: (writer, value) => codec.write(writer, value === undefined ? codec.zero : value),
-		read: converting(codec, (value) => (isZero(value) ? undefined : value)),
+		read: readConverted(codec, (value) => (isZero(value) ? undefined : value)),
 	};
 }

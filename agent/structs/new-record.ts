@@ -9,7 +9,7 @@ export function newRecord<Content>(content: Content, modifyIndex = 0): Content &
 }
 
 /** Returns a record without its indexes. */
-export function contentOf<Item extends Indexed>(item: Item): Omit<Item, keyof Indexed> {
+export function recordContent<Item extends Indexed>(item: Item): Omit<Item, keyof Indexed> {
 	const { createIndex: _created, modifyIndex: _modified, ...content } = item;
 	return content;
 }

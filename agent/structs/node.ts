@@ -1,15 +1,15 @@
 import type { NodeRecord as ApiNode } from "../../lib/api/index.ts";
-import { converting } from "../../lib/msgpack/index.ts";
+import { readConverted } from "../../lib/msgpack/index.ts";
 import type { Locality, NodeRecord } from "../state/index.ts";
-import { field, fieldsOf, optional, shownAs, unused } from "./fields.ts";
+import { field, defineFields, optional, matchApiType, unused } from "./fields.ts";
 import { indexFields, recordForm, text, textMap } from "./forms.ts";
 import { recordJson } from "./json.ts";
-import { codecOf, msgpackOf } from "./msgpack.ts";
-import { protobufOf } from "./protobuf.ts";
-import { selectorsOf } from "./selectors.ts";
+import { fieldCodec, recordMsgpack } from "./msgpack.ts";
+import { recordProtobuf } from "./protobuf.ts";
+import { recordSelectors } from "./selectors.ts";
 
 const region = recordForm<Locality>(
-	fieldsOf<Locality>()({ region: field("Region", text), zone: field("Zone", text, { omits: (zone) => zone === "" }) }),
+	defineFields<Locality>()({ region: field("Region", text), zone: field("Zone", text, { omits: (zone) => zone === "" }) }),
 );
 
 /** The `Locality` field of nodes and services. A locality without a region counts as absent. */
@@ -20,15 +20,15 @@ export const localityField = optional(
 		msgpack: {
 			zero: undefined,
 			write: (writer, value) => (value === undefined ? writer.nil() : region.msgpack.write(writer, value)),
-			read: converting(region.msgpack, (value) => (value.region === "" ? undefined : value)),
+			read: readConverted(region.msgpack, (value) => (value.region === "" ? undefined : value)),
 		},
 	},
 	{ isNewer: true },
 );
-export const localityMsgpack = codecOf(localityField);
+export const localityMsgpack = fieldCodec(localityField);
 
-export const nodeFields = shownAs<ApiNode>()(
-	fieldsOf<NodeRecord>()({
+export const nodeFields = matchApiType<ApiNode>()(
+	defineFields<NodeRecord>()({
 		id: field("ID", text, { protobuf: 1 }),
 		node: field("Node", text, { protobuf: 2 }),
 		address: field("Address", text, { protobuf: 3 }),
@@ -43,6 +43,6 @@ export const nodeFields = shownAs<ApiNode>()(
 );
 
 export const nodeJson = recordJson<NodeRecord>(nodeFields);
-export const nodeMsgpack = msgpackOf<NodeRecord>(nodeFields);
-export const nodeSelectors = selectorsOf(nodeFields);
-export const nodeProtobuf = protobufOf<NodeRecord>(nodeFields, 7);
+export const nodeMsgpack = recordMsgpack<NodeRecord>(nodeFields);
+export const nodeSelectors = recordSelectors(nodeFields);
+export const nodeProtobuf = recordProtobuf<NodeRecord>(nodeFields, 7);

@@ -15,7 +15,7 @@ export interface RecordProtobuf<Item> {
  * Returns the protobuf form of records with these fields. `raftIndex` is the field number of the indexes, if the
  * message includes them.
  */
-export function protobufOf<Item>(fields: Fields, raftIndex?: number): RecordProtobuf<Item> {
+export function recordProtobuf<Item>(fields: Fields, raftIndex?: number): RecordProtobuf<Item> {
 	const columns = Object.entries(fields).flatMap(([property, { name, form, protobuf: number }]) =>
 		number === undefined || form.protobuf === undefined ? [] : [{ property, name, number, ...form.protobuf }],
 	);
@@ -24,17 +24,17 @@ export function protobufOf<Item>(fields: Fields, raftIndex?: number): RecordProt
 	return {
 		message: raftIndex === undefined ? message : { ...message, [raftIndexMessage]: `${raftIndexMessage} ${raftIndex}` },
 		convert(item) {
-			const given = item as Readonly<Record<string, unknown>>;
+			const record = item as Readonly<Record<string, unknown>>;
 			const converted: Record<string, unknown> = {};
 
 			for (const { property, name, convert } of columns) {
-				const value = given[property];
+				const value = record[property];
 				if (value === undefined || value === null) continue;
 				converted[name] = convert === undefined ? value : convert(value);
 			}
 
 			if (raftIndex !== undefined) {
-				converted[raftIndexMessage] = { CreateIndex: given["createIndex"], ModifyIndex: given["modifyIndex"] };
+				converted[raftIndexMessage] = { CreateIndex: record["createIndex"], ModifyIndex: record["modifyIndex"] };
 			}
 			return converted;
 		},

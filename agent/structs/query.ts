@@ -1,5 +1,5 @@
 import { type Decoder, objectOf, schemaOf, text as textDecoder, withSchema } from "../../lib/json/index.ts";
-import { type Codec, converting, string, struct } from "../../lib/msgpack/index.ts";
+import { type Codec, readConverted, string, struct } from "../../lib/msgpack/index.ts";
 import type {
 	PreparedQueryContent,
 	PreparedQueryRecord,
@@ -7,36 +7,36 @@ import type {
 	QueryService,
 	QueryTemplate,
 } from "../state/index.ts";
-import { type Form, field, fieldsOf, unused } from "./fields.ts";
+import { type Form, field, defineFields, unused } from "./fields.ts";
 import { boolean, indexFields, integer, recordForm, recordsForm, text, textMap, textsOrNull } from "./forms.ts";
-import { completed, inputOf } from "./input.ts";
+import { withZeroDefaults, recordDecoder } from "./input.ts";
 import { recordJson } from "./json.ts";
-import { msgpackOf } from "./msgpack.ts";
-import { contentOf } from "./new-record.ts";
+import { recordMsgpack } from "./msgpack.ts";
+import { recordContent } from "./new-record.ts";
 
 type Target = NonNullable<QueryFailover["targets"]>[number];
 
 /** Consul Enterprise clients send these fields. */
 const accepts = ["Namespace", "Partition"];
 
-const templateFields = fieldsOf<QueryTemplate>()({
+const templateFields = defineFields<QueryTemplate>()({
 	type: field("Type", text),
 	regexp: field("Regexp", text),
 	removeEmptyTags: field("RemoveEmptyTags", boolean),
 });
 
-const targetFields = fieldsOf<Target>()({
+const targetFields = defineFields<Target>()({
 	peer: field("Peer", text),
 	datacenter: field("Datacenter", text),
 });
 
-const failoverFields = fieldsOf<QueryFailover>()({
+const failoverFields = defineFields<QueryFailover>()({
 	nearestN: field("NearestN", integer),
 	datacenters: field("Datacenters", textsOrNull),
 	targets: field("Targets", recordsForm<Target>(targetFields, { accepts })),
 });
 
-const serviceFields = fieldsOf<QueryService>()({
+const serviceFields = defineFields<QueryService>()({
 	service: field("Service", text),
 	failover: field("Failover", recordForm<QueryFailover>(failoverFields)),
 	onlyPassing: field("OnlyPassing", boolean),
@@ -60,11 +60,11 @@ const dns: Form<string> = {
 	msgpack: {
 		zero: "",
 		write: (writer, TTL) => dnsCodec.write(writer, { TTL }),
-		read: converting(dnsCodec, ({ TTL }) => TTL),
+		read: readConverted(dnsCodec, ({ TTL }) => TTL),
 	},
 };
 
-const queryFields = fieldsOf<PreparedQueryRecord>()({
+const queryFields = defineFields<PreparedQueryRecord>()({
 	id: field("ID", text),
 	name: field("Name", text),
 	session: field("Session", text),
@@ -76,6 +76,6 @@ const queryFields = fieldsOf<PreparedQueryRecord>()({
 });
 
 export const queryJson = recordJson<PreparedQueryRecord>(queryFields);
-export const queryMsgpack: Codec<PreparedQueryRecord> = msgpackOf(queryFields);
+export const queryMsgpack: Codec<PreparedQueryRecord> = recordMsgpack(queryFields);
 /** Decodes a prepared query as clients send it. This checks only the structure; the servers report missing fields. */
-export const queryInput: Decoder<PreparedQueryContent> = completed(inputOf(queryFields), contentOf(queryMsgpack.zero));
+export const queryInput: Decoder<PreparedQueryContent> = withZeroDefaults(recordDecoder(queryFields), recordContent(queryMsgpack.zero));

@@ -1,32 +1,32 @@
 import type { ServiceRecord as ApiService } from "../../lib/api/index.ts";
 import { encodeJson, isZero } from "../../lib/json/index.ts";
-import { bool, type Codec, converting, type Value } from "../../lib/msgpack/index.ts";
+import { bool, type Codec, readConverted, type Value } from "../../lib/msgpack/index.ts";
 import type { Indexed, MeshFields, ServiceAddress, ServiceContent, ServicePort, StringMap } from "../state/index.ts";
-import { type Form, field, fieldsOf, optional, plainForm, shownAs, unused } from "./fields.ts";
+import { type Form, field, defineFields, optional, plainForm, matchApiType, unused } from "./fields.ts";
 import { boolean, indexFields, integer, mapForm, recordForm, recordsForm, text, textMap, texts } from "./forms.ts";
 import { recordJson, type Struct } from "./json.ts";
 import { connect, proxy, sidecarService } from "./mesh-fields.ts";
-import { msgpackOf } from "./msgpack.ts";
+import { recordMsgpack } from "./msgpack.ts";
 import { localityField } from "./node.ts";
-import { protobufOf } from "./protobuf.ts";
-import { selectorsOf } from "./selectors.ts";
+import { recordProtobuf } from "./protobuf.ts";
+import { recordSelectors } from "./selectors.ts";
 
 /** A service without its node name, which every message carries separately. */
 export type ServiceStruct = ServiceContent & Indexed;
 type Weights = ServiceContent["weights"];
 
-const addressFields = fieldsOf<ServiceAddress>()({
+const addressFields = defineFields<ServiceAddress>()({
 	address: field("Address", text, { protobuf: 1 }),
 	port: field("Port", integer, { protobuf: 2 }),
 });
 
-const portFields = fieldsOf<ServicePort>()({
+const portFields = defineFields<ServicePort>()({
 	name: field("Name", text),
 	port: field("Port", integer),
 	isDefault: field("Default", boolean),
 });
 
-const weightFields = fieldsOf<Weights>()({
+const weightFields = defineFields<Weights>()({
 	passing: field("Passing", integer, { protobuf: 1 }),
 	warning: field("Warning", integer, { protobuf: 2 }),
 });
@@ -41,7 +41,7 @@ const weights: Form<Weights> = {
 	msgpack: {
 		zero: weightsDefault,
 		write: weight.msgpack.write,
-		read: converting(weight.msgpack, (given) => {
+		read: readConverted(weight.msgpack, (given) => {
 			const { passing, warning } = given;
 			const isValid = passing >= 1 && passing <= weightMax && warning >= 0 && warning <= weightMax;
 			return isValid ? given : weightsDefault;
@@ -62,8 +62,8 @@ export const metaOrEmpty: Form<StringMap | null> = {
 	text: (value) => textMap.text(value ?? {}),
 };
 
-export const serviceFields = shownAs<ApiService>()(
-	fieldsOf<ServiceStruct>()({
+export const serviceFields = matchApiType<ApiService>()(
+	defineFields<ServiceStruct>()({
 		kind: field("Kind", text, { protobuf: 1, omits: (kind) => kind === "" }),
 		id: field("ID", text, { protobuf: 2 }),
 		service: field("Service", text, { protobuf: 3 }),
@@ -93,12 +93,12 @@ export const serviceFields = shownAs<ApiService>()(
 );
 
 export const serviceJson = recordJson<ServiceStruct>(serviceFields);
-export const serviceSelectors = selectorsOf(serviceFields);
-export const serviceProtobuf = protobufOf<ServiceStruct>(serviceFields, 14);
+export const serviceSelectors = recordSelectors(serviceFields);
+export const serviceProtobuf = recordProtobuf<ServiceStruct>(serviceFields, 14);
 
 /** The protobuf messages that are nested in a service. */
-export const addressProtobuf = protobufOf<ServiceAddress>(addressFields);
-export const weightsProtobuf = protobufOf<Weights>(weightFields);
+export const addressProtobuf = recordProtobuf<ServiceAddress>(addressFields);
+export const weightsProtobuf = recordProtobuf<Weights>(weightFields);
 
 /** A service in msgpack, where the sidecar registration is next to `Connect` instead of inside it. */
 export interface ServiceMessage extends ServiceStruct {
@@ -107,12 +107,12 @@ export interface ServiceMessage extends ServiceStruct {
 
 /** This field is specific to disco. */
 export const sidecarField = optional("SidecarService", meshForm(sidecarService), { isNewer: true });
-const message = msgpackOf<ServiceMessage>({ ...serviceFields, sidecar: sidecarField });
+const message = recordMsgpack<ServiceMessage>({ ...serviceFields, sidecar: sidecarField });
 
 export const serviceMsgpack: Codec<ServiceStruct> = {
 	zero: message.zero,
 	write: (writer, service) => message.write(writer, serviceMessage(service)),
-	read: converting(message, serviceOfMessage),
+	read: readConverted(message, serviceFromMessage),
 };
 
 export function serviceMessage(service: ServiceStruct): ServiceMessage {
@@ -124,7 +124,7 @@ export function serviceMessage(service: ServiceStruct): ServiceMessage {
  * Converts a message back into a service. Consul members that support multiple ports leave `Port` empty when they send
  * `Ports`.
  */
-export function serviceOfMessage<Message extends ServiceMessage>(message: Message): Omit<Message, "sidecar"> {
+export function serviceFromMessage<Message extends ServiceMessage>(message: Message): Omit<Message, "sidecar"> {
 	if (message.ports === undefined && message.sidecar === undefined) return message;
 
 	const { sidecar, ...service } = message;

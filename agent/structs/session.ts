@@ -1,11 +1,11 @@
 import { encodeJson } from "../../lib/json/index.ts";
-import { type Codec, converting, list, string, struct } from "../../lib/msgpack/index.ts";
+import { type Codec, readConverted, list, string, struct } from "../../lib/msgpack/index.ts";
 import type { SessionRecord } from "../state/index.ts";
 import { nanoseconds } from "./durations.ts";
-import { type Form, field, fieldsOf, optional } from "./fields.ts";
+import { type Form, field, defineFields, optional } from "./fields.ts";
 import { indexFields, text, textsOrNull } from "./forms.ts";
 import { recordJson } from "./json.ts";
-import { msgpackOf } from "./msgpack.ts";
+import { recordMsgpack } from "./msgpack.ts";
 
 /** A session or a request for one, as it is sent between agents. */
 export interface SessionMessage extends Omit<SessionRecord, "behavior" | "nodeChecks" | "createdMs"> {
@@ -28,11 +28,11 @@ const serviceChecks: Form<readonly string[]> = {
 	msgpack: {
 		zero: [],
 		write: (writer, ids) => checkCodec.write(writer, checksJson(ids)),
-		read: converting(checkCodec, (checks) => (checks ?? []).map(({ ID }) => ID)),
+		read: readConverted(checkCodec, (checks) => (checks ?? []).map(({ ID }) => ID)),
 	},
 };
 
-const sessionFields = fieldsOf<SessionMessage>()({
+const sessionFields = defineFields<SessionMessage>()({
 	id: field("ID", text),
 	name: field("Name", text),
 	node: field("Node", text),
@@ -46,10 +46,10 @@ const sessionFields = fieldsOf<SessionMessage>()({
 });
 
 export const sessionJson = recordJson<SessionRecord>(sessionFields);
-export const sessionMsgpack: Codec<SessionMessage> = msgpackOf(sessionFields);
+export const sessionMsgpack: Codec<SessionMessage> = recordMsgpack(sessionFields);
 
 /** Converts a session that another agent has sent into a record. */
-export function sessionRecordOf(message: SessionMessage): SessionRecord {
+export function toSessionRecord(message: SessionMessage): SessionRecord {
 	return {
 		...message,
 		behavior: message.behavior === "delete" ? "delete" : "release",

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { type Decoder, text, withSchema } from "../../lib/json/index.ts";
-import { bytes, converting, decodeTime, encodeTime } from "../../lib/msgpack/index.ts";
+import { bytes, readConverted, decodeTime, encodeTime } from "../../lib/msgpack/index.ts";
 import { type Form, shapedForm } from "./fields.ts";
 
 /** Go's zero time, which stands for "never", in milliseconds since the Unix epoch. */
@@ -12,7 +12,7 @@ export function timeBytes(ms: number | undefined): Uint8Array {
 }
 
 /** Reads a time from a message. Returns undefined for Go's zero time. */
-export function timeMsOf(encoded: Uint8Array | null): number | undefined {
+export function decodeTimeMs(encoded: Uint8Array | null): number | undefined {
 	const nanoseconds = encoded === null || encoded.length === 0 ? undefined : decodeTime(encoded);
 	return nanoseconds === undefined ? undefined : Number(nanoseconds / 1_000_000n);
 }
@@ -32,7 +32,7 @@ const decode: Decoder<number> = withSchema({ type: "string", description: "a tim
 	throw new DiscoError("JSON_FIELD_INVALID", message);
 });
 
-const read = converting(bytes, timeMsOf);
+const read = readConverted(bytes, decodeTimeMs);
 
 /** A time that the servers set, so it is ignored in requests. */
 export const serverTime: Form<number | undefined> = shapedForm(timeText, {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { causeOf } from "./cause.ts";
+import { parseCause } from "./cause.ts";
 
 const request = "HTTP GET http://10.0.0.12:31006/health: ";
 
@@ -15,5 +15,5 @@ it.each([
 	["Agent not live or unreachable", "", "The agent is unreachable", ""],
 	["", "", "", ""],
 ])("finds the cause in %j", (reason, code, lead, rest) => {
-	expect(causeOf(reason)).toEqual({ code, lead, rest });
+	expect(parseCause(reason)).toEqual({ code, lead, rest });
 });

@@ -10,7 +10,7 @@ export interface Cause {
  * Extracts the cause from a check's output. Strips the leading request, and takes the message from a JSON body if there
  * is one.
  */
-export function causeOf(reason: string): Cause {
+export function parseCause(reason: string): Cause {
 	if (reason === "Agent not live or unreachable") return { code: "", lead: "The agent is unreachable", rest: "" };
 
 	const text = reason.replace(/^(?:(?:HTTP )?[A-Z]{3,7} (?:\/|http)\S*|\w+ "[^"]*"): /, "").trim();
@@ -18,7 +18,7 @@ export function causeOf(reason: string): Cause {
 	if (failure !== undefined) return { code: "", lead: failure, rest: `at ${address}` };
 
 	const [, code = "", status = text, body = ""] = /^([1-5]\d\d)(?: |$)(.*?)(?: Output: ?(.*))?$/.exec(text) ?? [];
-	const [, lead = "", rest = ""] = /^(.*?(?:[:,](?= )|$)) ?(.*)/s.exec(messageIn(body) || status) ?? [];
+	const [, lead = "", rest = ""] = /^(.*?(?:[:,](?= )|$)) ?(.*)/s.exec(extractMessage(body) || status) ?? [];
 	return { code, lead, rest };
 }
 
@@ -26,7 +26,7 @@ export function causeOf(reason: string): Cause {
  * Returns the message in a response body, which may be truncated. Returns an empty string for HTML, and for JSON
  * without a message.
  */
-function messageIn(body: string): string {
+function extractMessage(body: string): string {
 	if (!/^[<{[]/.test(body)) return body;
 	return /"(?:error|message|reason|detail)"\s*:\s*"((?:[^"\\]|\\.)+)/i.exec(body)?.[1] ?? "";
 }

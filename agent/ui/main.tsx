@@ -1,17 +1,17 @@
 import { computed } from "@preact/signals";
 import { render } from "preact";
-import { followLogin, loginWish } from "./api/login.ts";
+import { followLogin, loginRequest } from "./api/login.ts";
 import { followVersion } from "./api/newer.ts";
-import { liveServices, Situation } from "./api/situation.ts";
-import { isAnonymous, session } from "./api/token.ts";
-import { OpenDialog } from "./components/dialog.tsx";
+import { liveServices, StatusLoader } from "./api/situation.ts";
+import { isAnonymous, loginGeneration } from "./api/token.ts";
+import { DialogHost } from "./components/dialog.tsx";
 import { Notices, notify } from "./components/notices.tsx";
 import { Title } from "./components/page.tsx";
 import { Frame } from "./frame/frame.tsx";
 import { listenToKeys } from "./frame/keyboard.tsx";
 import { LazyPage, loadSectionsWhenIdle } from "./frame/lazy-page.tsx";
 import { LoginPage } from "./frame/login-page.tsx";
-import { completeAddress, followLinks, linkTo, place } from "./router.ts";
+import { addDatacenterToUrl, interceptLinks, linkTo, currentPage } from "./router.ts";
 import { sections } from "./sections.ts";
 
 /**
@@ -19,8 +19,8 @@ import { sections } from "./sections.ts";
  * servers' own service.
  */
 const screen = computed(() => {
-	if (loginWish.value === "asked") return "login";
-	if (!isAnonymous() || loginWish.value === "declined") return "pages";
+	if (loginRequest.value === "asked") return "login";
+	if (!isAnonymous() || loginRequest.value === "declined") return "pages";
 
 	const { value, failure } = liveServices.value;
 	if (value === undefined && failure === undefined) return "nothing";
@@ -28,30 +28,30 @@ const screen = computed(() => {
 });
 
 function App() {
-	const { datacenter, section: wanted, path } = place.value;
-	const section = wanted === "" ? sections[0] : sections.find((each) => each.path === wanted);
-	const view = `${session.value}/${datacenter}`;
+	const { datacenter, section: sectionPath, path } = currentPage.value;
+	const section = sectionPath === "" ? sections[0] : sections.find((each) => each.path === sectionPath);
+	const viewKey = `${loginGeneration.value}/${datacenter}`;
 
 	return (
 		<>
-			<Situation key={view} />
+			<StatusLoader key={viewKey} />
 			{screen.value === "login" && <LoginPage />}
 			{screen.value === "pages" && (
 				<Frame>
 					{section === undefined ? (
-						<NoPage />
+						<NotFoundPage />
 					) : (
-						<LazyPage key={[view, section.path, ...(section.isOnePage ? [] : path)].join("/")} section={section} />
+						<LazyPage key={[viewKey, section.path, ...(section.isOnePage ? [] : path)].join("/")} section={section} />
 					)}
 				</Frame>
 			)}
 			<Notices />
-			<OpenDialog />
+			<DialogHost />
 		</>
 	);
 }
 
-function NoPage() {
+function NotFoundPage() {
 	return (
 		<>
 			<Title text="Page not found" />
@@ -62,8 +62,8 @@ function NoPage() {
 	);
 }
 
-completeAddress(sections.map(({ path }) => path));
-followLinks();
+addDatacenterToUrl(sections.map(({ path }) => path));
+interceptLinks();
 followVersion();
 followLogin(() => notify("The token is no longer valid. Log in again."));
 listenToKeys();

@@ -3,7 +3,7 @@ import { root, settings } from "./settings.ts";
 import { withDatacenter } from "./short-paths.ts";
 
 /** The page that the URL refers to. Paths match those of Consul's UI: `/ui/DATACENTER/services/NAME`. */
-export interface Place {
+export interface PageLocation {
 	readonly datacenter: string;
 	/** Empty for the start page. */
 	readonly section: string;
@@ -13,15 +13,15 @@ export interface Place {
 	readonly path: readonly string[];
 }
 
-const pages = new URL(settings.contentPath.slice(1), root);
+const baseUrl = new URL(settings.contentPath.slice(1), root);
 
-const address = signal(location.href);
+const currentUrl = signal(location.href);
 
 /** The number of navigations since the page was loaded. */
-export const visits = signal(0);
+export const navigationCount = signal(0);
 
-export const place = computed((): Place => {
-	const parts = new URL(address.value).pathname.slice(pages.pathname.length).split("/").map(decoded);
+export const currentPage = computed((): PageLocation => {
+	const parts = new URL(currentUrl.value).pathname.slice(baseUrl.pathname.length).split("/").map(decodePart);
 	const [datacenter = "", section = "", ...path] = parts;
 	return { datacenter: datacenter || settings.datacenter, section, name: path[0] ?? "", path };
 });
@@ -30,22 +30,22 @@ export const place = computed((): Place => {
 export function linkTo(
 	section: string,
 	path: string | readonly string[] = [],
-	datacenter = place.value.datacenter,
+	datacenter = currentPage.value.datacenter,
 ): string {
 	const names = typeof path === "string" ? [path] : path;
-	return new URL([datacenter, section, ...names].map(encodeURIComponent).join("/"), pages).href;
+	return new URL([datacenter, section, ...names].map(encodeURIComponent).join("/"), baseUrl).href;
 }
 
-export function open(url: string): void {
+export function navigate(url: string): void {
 	history.pushState(null, "", url);
-	address.value = location.href;
-	visits.value += 1;
+	currentUrl.value = location.href;
+	navigationCount.value += 1;
 	scrollTo(0, 0);
 }
 
 /** Returns a query parameter, such as the filter of a list. */
-export function parameter(name: string): string {
-	return new URL(address.value).searchParams.get(name) ?? "";
+export function getParameter(name: string): string {
+	return new URL(currentUrl.value).searchParams.get(name) ?? "";
 }
 
 /** Sets a query parameter. An empty value removes it. */
@@ -55,39 +55,39 @@ export function setParameter(name: string, value: string): void {
 	else url.searchParams.set(name, value);
 
 	history.replaceState(null, "", url);
-	address.value = url.href;
+	currentUrl.value = url.href;
 }
 
 /** Adds the agent's datacenter to a URL that was typed without one, such as `/ui/routes`. */
-export function completeAddress(sections: readonly string[]): void {
+export function addDatacenterToUrl(sections: readonly string[]): void {
 	const url = new URL(location.href);
-	const path = url.pathname.slice(pages.pathname.length);
-	const whole = withDatacenter(path, settings.datacenter, sections);
-	if (whole === path) return;
+	const path = url.pathname.slice(baseUrl.pathname.length);
+	const fullPath = withDatacenter(path, settings.datacenter, sections);
+	if (fullPath === path) return;
 
-	url.pathname = pages.pathname + whole;
+	url.pathname = baseUrl.pathname + fullPath;
 	history.replaceState(null, "", url);
-	address.value = url.href;
+	currentUrl.value = url.href;
 }
 
 /** Handles links between pages and the browser's back button without reloading. */
-export function followLinks(): void {
+export function interceptLinks(): void {
 	addEventListener("popstate", () => {
-		address.value = location.href;
-		visits.value += 1;
+		currentUrl.value = location.href;
+		navigationCount.value += 1;
 	});
 
 	document.addEventListener("click", (event) => {
 		const isPlain = event.button === 0 && !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey);
 		const link = event.target instanceof Element ? event.target.closest("a") : null;
-		if (!isPlain || event.defaultPrevented || link === null || !link.href.startsWith(pages.href)) return;
+		if (!isPlain || event.defaultPrevented || link === null || !link.href.startsWith(baseUrl.href)) return;
 
 		event.preventDefault();
-		open(link.href);
+		navigate(link.href);
 	});
 }
 
-function decoded(part: string): string {
+function decodePart(part: string): string {
 	try {
 		return decodeURIComponent(part);
 	} catch {

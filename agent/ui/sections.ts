@@ -16,22 +16,22 @@ export interface Section {
 	readonly isOnePage?: boolean;
 }
 
-const page = (name: keyof typeof import("./pages/all.ts")) => async () => (await import("./pages/all.ts"))[name];
+const pageLoader = (name: keyof typeof import("./pages/all.ts")) => async () => (await import("./pages/all.ts"))[name];
 
-const all: readonly Section[] = [
-	{ path: "overview", label: "Overview", key: "o", group: "", load: page("OverviewPage") },
-	{ path: "changes", label: "Changes", key: "c", group: "", load: page("ChangesSection") },
-	{ path: "routes", label: "Routes", key: "r", group: "Traffic", load: page("RoutesPage") },
-	{ path: "services", label: "Services", key: "s", group: "Traffic", load: page("ServicesSection") },
-	{ path: "kv", label: "Keys", key: "k", group: "Data", load: page("KeysSection"), isOnePage: true },
-	{ path: "locks", label: "Locks", key: "l", group: "Data", load: page("LocksPage") },
-	{ path: "nodes", label: "Nodes", key: "n", group: "System", load: page("NodesSection") },
-	{ path: "cluster", label: "Cluster", key: "u", group: "System", load: page("ClusterSection") },
-	{ path: "acls", label: "Access", key: "a", group: "System", load: page("AccessSection") },
-	{ path: "tools", label: "Tools", key: "t", group: "More", load: page("ToolsPage") },
-	{ path: "events", label: "Events", key: "e", group: "More", load: page("EventsPage") },
-	{ path: "queries", label: "Queries", key: "q", group: "More", load: page("QueriesSection"), isOnePage: true },
+const allSections: readonly Section[] = [
+	{ path: "overview", label: "Overview", key: "o", group: "", load: pageLoader("OverviewPage") },
+	{ path: "changes", label: "Changes", key: "c", group: "", load: pageLoader("ChangesSection") },
+	{ path: "routes", label: "Routes", key: "r", group: "Traffic", load: pageLoader("RoutesPage") },
+	{ path: "services", label: "Services", key: "s", group: "Traffic", load: pageLoader("ServicesSection") },
+	{ path: "kv", label: "Keys", key: "k", group: "Data", load: pageLoader("KeysSection"), isOnePage: true },
+	{ path: "locks", label: "Locks", key: "l", group: "Data", load: pageLoader("LocksPage") },
+	{ path: "nodes", label: "Nodes", key: "n", group: "System", load: pageLoader("NodesSection") },
+	{ path: "cluster", label: "Cluster", key: "u", group: "System", load: pageLoader("ClusterSection") },
+	{ path: "acls", label: "Access", key: "a", group: "System", load: pageLoader("AccessSection") },
+	{ path: "tools", label: "Tools", key: "t", group: "More", load: pageLoader("ToolsPage") },
+	{ path: "events", label: "Events", key: "e", group: "More", load: pageLoader("EventsPage") },
+	{ path: "queries", label: "Queries", key: "q", group: "More", load: pageLoader("QueriesSection"), isOnePage: true },
 ];
 
 /** The sections in the order of the navigation. `/` shows the first one. */
-export const sections = all.filter(({ path }) => path !== "acls" || settings.acls);
+export const sections = allSections.filter(({ path }) => path !== "acls" || settings.acls);

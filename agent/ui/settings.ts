@@ -18,9 +18,9 @@ interface Settings {
 	readonly dev: boolean;
 }
 
-const written = document.querySelector<HTMLMetaElement>('meta[name="disco-settings"]')?.content ?? "{}";
+const settingsJson = document.querySelector<HTMLMetaElement>('meta[name="disco-settings"]')?.content ?? "{}";
 
-export const settings = JSON.parse(written) as Settings;
+export const settings = JSON.parse(settingsJson) as Settings;
 
 /**
  * The URL of the agent as the browser sees it, which may include a reverse proxy's prefix: `https://host/tools/disco/`.

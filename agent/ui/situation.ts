@@ -19,7 +19,7 @@ import { describeCounts, type State, stateOfCounts } from "./health.ts";
 export const serversService = "consul";
 
 /** A server that stopped responding, whether or not autopilot has removed it yet. */
-export interface Lost {
+export interface LostServerInfo {
 	readonly name: string;
 	readonly address: string;
 	readonly sinceMs: number;
@@ -31,7 +31,7 @@ export interface Lost {
 	readonly instances: number;
 }
 
-export function lostOf(state: AutopilotState | undefined): readonly Lost[] {
+export function findLostServers(state: AutopilotState | undefined): readonly LostServerInfo[] {
 	const removed = (state?.LostServers ?? []).map(({ Name, Address, Removed, Services, Instances }) => ({
 		name: Name,
 		address: Address,
@@ -57,11 +57,11 @@ export function lostOf(state: AutopilotState | undefined): readonly Lost[] {
  * Removing a node and recording its loss are separate writes, and the leader may change in between. They can be this
  * far apart.
  */
-const removalMs = 5 * 60_000;
+const removalWindowMs = 5 * 60_000;
 
 /** Returns whether a change removed the lost server, or something on it. */
-export function isRemovalOf({ name, sinceMs }: Lost, { Node, After, Time }: TimelineEntry): boolean {
-	return Node === name && After === undefined && Math.abs(Date.parse(Time) - sinceMs) < removalMs;
+export function isCausedByLoss({ name, sinceMs }: LostServerInfo, { Node, After, Time }: TimelineEntry): boolean {
+	return Node === name && After === undefined && Math.abs(Date.parse(Time) - sinceMs) < removalWindowMs;
 }
 
 export interface ServiceState {
@@ -76,12 +76,12 @@ export interface ServiceState {
 }
 
 /** Returns all services, including those that were lost with a server. */
-export function servicesOf(summaries: readonly BriefServiceSummary[], lost: readonly Lost[]): readonly ServiceState[] {
+export function buildServiceStates(summaries: readonly BriefServiceSummary[], lost: readonly LostServerInfo[]): readonly ServiceState[] {
 	const losses = new Map(lost.flatMap((server) => server.services.map((name) => [name, server] as const)));
 
 	const present = summaries.map((summary): ServiceState => {
 		const { Name: name, Reason: reason, ChangedAt: changed } = summary;
-		const counts = countsOf(summary);
+		const counts = toHealthCounts(summary);
 		const server = losses.get(name);
 		losses.delete(name);
 
@@ -109,7 +109,7 @@ export function servicesOf(summaries: readonly BriefServiceSummary[], lost: read
 	return [...present, ...gone].filter(({ name }) => name !== serversService);
 }
 
-function countsOf(service: BriefServiceSummary): HealthCounts {
+function toHealthCounts(service: BriefServiceSummary): HealthCounts {
 	return {
 		critical: service.InstancesCritical,
 		warning: service.InstancesWarning,
@@ -139,20 +139,20 @@ export const routeStates: Readonly<Record<MergedRoute["State"], State>> = {
  * Returns the state of each route. A balancer knows only the name of a failing check, so the reason is taken from the
  * service.
  */
-export function routesOf(routes: readonly MergedRoute[], services: readonly ServiceState[]): readonly RouteState[] {
+export function buildRouteStates(routes: readonly MergedRoute[], services: readonly ServiceState[]): readonly RouteState[] {
 	const reasons = new Map(services.filter(({ reason }) => reason !== "").map(({ name, reason }) => [name, reason]));
 
 	return routes.map((route) => {
 		const [problem = ""] = route.Problems;
-		const ofService =
+		const serviceReason =
 			route.Cause === "check-failing" || route.Cause === "no-instance" ? reasons.get(route.Service) : undefined;
 
 		return {
 			route,
 			name: route.Address || "No address",
 			state: routeStates[route.State],
-			reason: ofService ?? problem,
-			followsService: ofService !== undefined,
+			reason: serviceReason ?? problem,
+			followsService: serviceReason !== undefined,
 		};
 	});
 }
@@ -163,6 +163,6 @@ export function stateOfProblem({ Code, Severity }: Problem): State {
 	return unknownCodes.some((code) => code === Code) ? "none" : "warning";
 }
 
-export function countOf(rows: readonly { readonly state: State }[], wanted: State): number {
+export function countInState(rows: readonly { readonly state: State }[], wanted: State): number {
 	return rows.reduce((sum, { state }) => sum + Number(state === wanted), 0);
 }

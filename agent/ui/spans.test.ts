@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { TimelineEntry } from "../../lib/api/index.ts";
-import { cellsOf, spansOf } from "./spans.ts";
+import { buildCells, buildSpans } from "./spans.ts";
 
 const minute = 60_000;
 const time = (at: number) => new Date(at * minute).toISOString();
@@ -18,8 +18,8 @@ const http = { CheckID: "http", Status: "critical", Output: "HTTP 503\nmore" };
 const range = { fromMs: 0, toMs: 60 * minute };
 
 /** Returns the spans as `state from-to reason`, in minutes. */
-const brief = (...asked: Parameters<typeof spansOf>) =>
-	spansOf(...asked).map(({ state, fromMs, toMs, reason }) =>
+const brief = (...asked: Parameters<typeof buildSpans>) =>
+	buildSpans(...asked).map(({ state, fromMs, toMs, reason }) =>
 		`${state} ${fromMs / minute}-${toMs / minute} ${reason}`.trim(),
 	);
 
@@ -58,5 +58,5 @@ test("a cell shows its worst state, however short it was", () => {
 	const states = [undefined, "passing", "critical", "passing"] as const;
 	const limits = [0, 10, 25, 26, 40];
 	const spans = states.map((state, at) => ({ state, reason: "", fromMs: limits[at] ?? 0, toMs: limits[at + 1] ?? 0 }));
-	expect(cellsOf(spans, { fromMs: 0, toMs: 40 }, 4).map((span) => span?.state)).toEqual(states);
+	expect(buildCells(spans, { fromMs: 0, toMs: 40 }, 4).map((span) => span?.state)).toEqual(states);
 });

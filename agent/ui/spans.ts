@@ -27,27 +27,27 @@ interface Check {
  * Returns the states of an instance or node over time, oldest first. The state at each moment is maintenance, or else
  * the worst state of its checks. `entries` are the changes to its checks and its registration, newest first.
  */
-export function spansOf(checks: readonly Check[], entries: readonly TimelineEntry[], range: Range): readonly Span[] {
+export function buildSpans(checks: readonly Check[], entries: readonly TimelineEntry[], range: Range): readonly Span[] {
 	const ids = new Set([...checks.map(({ CheckID: id }) => id), ...entries.flatMap(({ CheckID: id }) => id ?? [])]);
-	const start = Math.max(range.fromMs, startOf(entries));
+	const start = Math.max(range.fromMs, findRegistrationMs(entries));
 
-	const each = [...ids].map((id) => {
+	const spansPerCheck = [...ids].map((id) => {
 		const current = checks.find(({ CheckID }) => CheckID === id);
-		return spansOfCheck(
+		return buildCheckSpans(
 			current,
 			entries.filter(({ CheckID }) => CheckID === id),
 			{ fromMs: start, toMs: range.toMs },
 		);
 	});
 
-	const times = [...new Set([range.fromMs, range.toMs, ...each.flat().flatMap(({ fromMs, toMs }) => [fromMs, toMs])])];
-	const limits = times.sort((a, b) => a - b);
+	const times = [...new Set([range.fromMs, range.toMs, ...spansPerCheck.flat().flatMap(({ fromMs, toMs }) => [fromMs, toMs])])];
+	const boundaries = times.sort((a, b) => a - b);
 
 	const spans: Span[] = [];
-	for (const [number, fromMs] of limits.slice(0, -1).entries()) {
-		const toMs = limits[number + 1] ?? fromMs;
-		const present = each.flatMap((of) => of.find((span) => span.fromMs <= fromMs && toMs <= span.toMs) ?? []);
-		const { state, reason } = worstOf(present);
+	for (const [index, fromMs] of boundaries.slice(0, -1).entries()) {
+		const toMs = boundaries[index + 1] ?? fromMs;
+		const present = spansPerCheck.flatMap((checkSpans) => checkSpans.find((span) => span.fromMs <= fromMs && toMs <= span.toMs) ?? []);
+		const { state, reason } = findWorstState(present);
 
 		const last = spans.at(-1);
 		if (last?.state === state && last?.reason === reason) spans[spans.length - 1] = { ...last, toMs };
@@ -58,14 +58,14 @@ export function spansOf(checks: readonly Check[], entries: readonly TimelineEntr
 }
 
 /** Returns when the instance or node was registered, or 0 if that was before the oldest entry. */
-function startOf(entries: readonly TimelineEntry[]): number {
+function findRegistrationMs(entries: readonly TimelineEntry[]): number {
 	const created = entries.find(
 		({ Kind: kind, Before: before }) => (kind === "service" || kind === "node") && before === undefined,
 	);
 	return created === undefined ? 0 : Date.parse(created.Time);
 }
 
-function spansOfCheck(
+function buildCheckSpans(
 	current: Check | undefined,
 	entries: readonly TimelineEntry[],
 	{ fromMs, toMs }: Range,
@@ -75,7 +75,7 @@ function spansOfCheck(
 	let state = current === undefined ? undefined : stateOfCheck(current.CheckID, current.Status);
 	let reason = (current?.Output || current?.Notes || "").trim().split("\n", 1)[0] ?? "";
 
-	const end = (time: number) => {
+	const closeSpan = (time: number) => {
 		const from = Math.max(time, fromMs);
 		if (from < until && state !== undefined) spans.push({ fromMs: from, toMs: until, state, reason });
 		until = Math.min(until, from);
@@ -84,23 +84,23 @@ function spansOfCheck(
 	for (const entry of entries) {
 		const { CheckID: id = "", Time: time, FirstTime: first, Changes: changes, Before: before, Output: output } = entry;
 		reason ||= output ?? "";
-		end(Date.parse(time));
+		closeSpan(Date.parse(time));
 
 		if (first !== undefined) {
 			state = "warning";
 			reason = `changed ${changes} times`;
-			end(Date.parse(first));
+			closeSpan(Date.parse(first));
 		}
 
 		state = before == null ? undefined : stateOfCheck(id, before);
 		reason = "";
 	}
 
-	end(fromMs);
+	closeSpan(fromMs);
 	return spans;
 }
 
-function worstOf(spans: readonly Span[]): Pick<Span, "state" | "reason"> {
+function findWorstState(spans: readonly Span[]): Pick<Span, "state" | "reason"> {
 	const maintenance = spans.find(({ state }) => state === "maintenance");
 	const [worst] = spans.toSorted((a, b) => severity[a.state ?? "none"] - severity[b.state ?? "none"]);
 	const { state, reason } = maintenance ?? worst ?? { state: undefined, reason: "" };
@@ -111,7 +111,7 @@ function worstOf(spans: readonly Span[]): Pick<Span, "state" | "reason"> {
  * Divides a range into cells, and returns the span with the worst state in each. A cell without a known state is
  * undefined.
  */
-export function cellsOf(spans: readonly Span[], { fromMs, toMs }: Range, count: number): readonly (Span | undefined)[] {
+export function buildCells(spans: readonly Span[], { fromMs, toMs }: Range, count: number): readonly (Span | undefined)[] {
 	const cellMs = (toMs - fromMs) / count;
 	const known = spans
 		.filter(({ state }) => state !== undefined)

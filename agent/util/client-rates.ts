@@ -19,7 +19,7 @@ export class ClientRates {
 
 	/** Counts an attempt by the client at this IP address. Returns false if the client has exceeded `perSecond`. */
 	allows(address: string, perSecond: number): boolean {
-		const key = networkOf(address);
+		const key = rateKey(address);
 		const nowMs = this.#clock.monotonicMs();
 
 		let allowance = this.#allowances.peek(key);
@@ -41,7 +41,7 @@ export class ClientRates {
  * Returns the key under which a client's rate is tracked. For IPv6, this is the /64 network, because one client can use
  * all its addresses.
  */
-function networkOf(client: string): string {
+function rateKey(client: string): string {
 	const address = client.includes(":") ? parseIpAddress(client) : undefined;
 	return address?.version === 6 ? Buffer.from(address.bytes.subarray(0, 8)).toString("hex") : client;
 }

@@ -32,14 +32,14 @@ class Step implements Timer {
 export function createDeadlines(clock: Clock): Deadlines {
 	const steps = new Map<number, Step>();
 
-	function stepAt(number: number): Step {
-		const known = steps.get(number);
+	function getOrCreateStep(stepIndex: number): Step {
+		const known = steps.get(stepIndex);
 		if (known !== undefined) return known;
 
 		const step = new Step();
-		steps.set(number, step);
-		step.timer = clock.after(number * stepMs - clock.monotonicMs(), () => {
-			steps.delete(number);
+		steps.set(stepIndex, step);
+		step.timer = clock.after(stepIndex * stepMs - clock.monotonicMs(), () => {
+			steps.delete(stepIndex);
 			for (const waiting of step.waiting) waiting.onDue();
 		});
 		return step;
@@ -49,15 +49,15 @@ export function createDeadlines(clock: Clock): Deadlines {
 		add(waiting, delayMs) {
 			if (delayMs < exactMs) return clock.after(delayMs, () => waiting.onDue());
 
-			const number = Math.ceil((clock.monotonicMs() + delayMs) / stepMs);
-			const step = stepAt(number);
+			const stepIndex = Math.ceil((clock.monotonicMs() + delayMs) / stepMs);
+			const step = getOrCreateStep(stepIndex);
 			step.waiting.add(waiting);
 
 			return {
 				cancel() {
 					step.waiting.delete(waiting);
-					if (step.waiting.size > 0 || steps.get(number) !== step) return;
-					steps.delete(number);
+					if (step.waiting.size > 0 || steps.get(stepIndex) !== step) return;
+					steps.delete(stepIndex);
 					step.timer?.cancel();
 				},
 			};

@@ -95,10 +95,10 @@ function parseHttpHandler(config: NonNullable<WatchConfig["http_handler_config"]
 		throw invalid(`http_handler_config.timeout: "${timeout}" is not a positive duration, such as 10s`);
 	}
 
-	return { url: path, method, timeoutMs, headers: headerLists(header), verify: config.tls_skip_verify !== true };
+	return { url: path, method, timeoutMs, headers: parseHeaders(header), verify: config.tls_skip_verify !== true };
 }
 
-function headerLists(header: unknown): Readonly<Record<string, readonly string[]>> {
+function parseHeaders(header: unknown): Readonly<Record<string, readonly string[]>> {
 	if (header === undefined || header === null) return {};
 	if (typeof header !== "object" || Array.isArray(header)) {
 		throw invalid('http_handler_config.header is not a map such as { "x-key" = ["value"] }');
@@ -124,7 +124,7 @@ export interface RunningWatches {
  * Runs the configured watches against this agent. If a handler fails, the failure is logged and the watch continues
  * with the next change, as in Consul.
  */
-export function createWatches(parts: {
+export function createWatches(deps: {
 	readonly address: string;
 	/** TLS settings for an `https://` address. */
 	readonly tls?: ClientTls;
@@ -133,8 +133,8 @@ export function createWatches(parts: {
 	readonly random: Pick<Random, "next">;
 	readonly logger: Logger;
 }): RunningWatches {
-	const { logger } = parts;
-	const own = { address: parts.address, ...(parts.tls === undefined ? {} : { tls: parts.tls }) };
+	const { logger } = deps;
+	const connection = { address: deps.address, ...(deps.tls === undefined ? {} : { tls: deps.tls }) };
 	const running = new Map<string, { readonly stop: AbortController; readonly ended: Promise<void> }>();
 
 	const stop = (key: string): Promise<void> => {
@@ -146,19 +146,19 @@ export function createWatches(parts: {
 
 	return {
 		replace(watches) {
-			const wanted = new Map(watches.map((each, position) => [`${position} ${JSON.stringify(each)}`, each]));
+			const wanted = new Map(watches.map((watch, position) => [`${position} ${JSON.stringify(watch)}`, watch]));
 			for (const key of running.keys()) if (!wanted.has(key)) void stop(key);
 
-			for (const [key, each] of wanted) {
+			for (const [key, watch] of wanted) {
 				if (running.has(key)) continue;
 				const controller = new AbortController();
 
 				// Without a token, the agent uses its default token.
-				const client = createClient({ ...own, ...(each.token === "" ? {} : { token: each.token }) });
-				const ended = run(each, client, controller.signal, parts)
+				const client = createClient({ ...connection, ...(watch.token === "" ? {} : { token: watch.token }) });
+				const ended = runWatch(watch, client, controller.signal, deps)
 					.catch((error: unknown) =>
 						logger.error("a watch stopped unexpectedly", {
-							watch: nameOf(each.definition),
+							watch: describeWatch(watch.definition),
 							error: errorMessage(error),
 						}),
 					)
@@ -173,31 +173,31 @@ export function createWatches(parts: {
 	};
 }
 
-function run(
-	each: ConfiguredWatch,
+function runWatch(
+	watch: ConfiguredWatch,
 	client: Client,
 	signal: AbortSignal,
-	parts: Omit<Parameters<typeof createWatches>[0], "address">,
+	deps: Omit<Parameters<typeof createWatches>[0], "address">,
 ): Promise<void> {
-	const { logger } = parts;
+	const { logger } = deps;
 	return followWatch({
 		client,
-		definition: each.definition,
-		read: each.read,
-		clock: parts.clock,
-		random: parts.random,
+		definition: watch.definition,
+		read: watch.read,
+		clock: deps.clock,
+		random: deps.random,
 		signal,
 		handle: async (change) => {
 			try {
-				await handle(each, change, signal, parts);
+				await invokeHandler(watch, change, signal, deps);
 			} catch (error) {
 				// A failed handler must not stop the watch; the next change runs the handler again.
-				logger.error("watch handler failed", { watch: nameOf(each.definition), error: errorMessage(error) });
+				logger.error("watch handler failed", { watch: describeWatch(watch.definition), error: errorMessage(error) });
 			}
 		},
 		onError: ({ error, retryInMs }) => {
 			logger.warn("a watch failed to read from this agent; retrying", {
-				watch: nameOf(each.definition),
+				watch: describeWatch(watch.definition),
 				error: error.message,
 				"retry-ms": Math.round(retryInMs),
 			});
@@ -207,7 +207,7 @@ function run(
 }
 
 /** Describes a watch for the log by its type and what it watches, such as `service web`. */
-function nameOf(definition: WatchDefinition): string {
+function describeWatch(definition: WatchDefinition): string {
 	const { type } = definition;
 	switch (type) {
 		case "key":
@@ -226,7 +226,7 @@ function nameOf(definition: WatchDefinition): string {
 	}
 }
 
-async function handle(
+async function invokeHandler(
 	{ definition, handler }: ConfiguredWatch,
 	change: WatchChange,
 	signal: AbortSignal,
@@ -237,7 +237,7 @@ async function handle(
 		return;
 	}
 
-	const name = nameOf(definition);
+	const name = describeWatch(definition);
 	let output = Buffer.alloc(0);
 	try {
 		await runHandlerCommand({

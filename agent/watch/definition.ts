@@ -30,44 +30,44 @@ export interface WatchParameters {
 	readonly filter?: string | undefined;
 }
 
-const types = "key, keyprefix, services, nodes, service, checks or event";
+const typeList = "key, keyprefix, services, nodes, service, checks or event";
 const states = ["any", "passing", "warning", "critical", "maintenance"];
 
 /** Validates the parameters. Fails with `WATCH_INVALID` if one is missing or cannot be combined with the others. */
-export function parseWatch(given: WatchParameters): WatchDefinition {
-	const filter = given.filter === undefined || given.filter === "" ? {} : { filter: given.filter };
-	if ("filter" in filter && ["key", "keyprefix", "event"].includes(given.type ?? ""))
-		throw invalid(`a watch of type ${given.type} cannot have a filter; remove it`);
+export function parseWatch(parameters: WatchParameters): WatchDefinition {
+	const filter = parameters.filter === undefined || parameters.filter === "" ? {} : { filter: parameters.filter };
+	if ("filter" in filter && ["key", "keyprefix", "event"].includes(parameters.type ?? ""))
+		throw invalid(`a watch of type ${parameters.type} cannot have a filter; remove it`);
 
-	switch (given.type) {
+	switch (parameters.type) {
 		case "key":
-			return { type: "key", key: required(given.key, "key", "key") };
+			return { type: "key", key: required(parameters.key, "key", "key") };
 		case "keyprefix":
-			return { type: "keyprefix", prefix: required(given.prefix, "prefix", "keyprefix") };
+			return { type: "keyprefix", prefix: required(parameters.prefix, "prefix", "keyprefix") };
 		case "services":
 		case "nodes":
-			return { type: given.type, ...filter };
+			return { type: parameters.type, ...filter };
 		case "service":
 			return {
 				type: "service",
-				service: required(given.service, "service", "service"),
-				tags: given.tags ?? [],
-				passingOnly: given.passingOnly ?? false,
+				service: required(parameters.service, "service", "service"),
+				tags: parameters.tags ?? [],
+				passingOnly: parameters.passingOnly ?? false,
 				...filter,
 			};
 		case "checks":
-			return checks(given, filter);
+			return parseChecksWatch(parameters, filter);
 		case "event":
-			return { type: "event", name: given.name ?? "" };
+			return { type: "event", name: parameters.name ?? "" };
 		case undefined:
 		case "":
-			throw invalid(`a watch needs a type: ${types}`);
+			throw invalid(`a watch needs a type: ${typeList}`);
 		default:
-			throw invalid(`unknown watch type "${given.type}"; use ${types}`);
+			throw invalid(`unknown watch type "${parameters.type}"; use ${typeList}`);
 	}
 }
 
-function checks({ service, state }: WatchParameters, filter: { readonly filter?: string }): WatchDefinition {
+function parseChecksWatch({ service, state }: WatchParameters, filter: { readonly filter?: string }): WatchDefinition {
 	if (service !== undefined && service !== "") {
 		if (state !== undefined && state !== "")
 			throw invalid("a watch of type checks takes a service or a state, not both; remove one of them");

@@ -30,7 +30,7 @@ export interface FollowOptions {
 	 * Called after each failed query. `hasSucceeded` is true if an earlier query succeeded. Returning `stop` fails the
 	 * watch with the query's error.
 	 */
-	readonly onError: (failure: WatchFailure, answered: boolean) => "retry" | "stop";
+	readonly onError: (failure: WatchFailure, hasSucceeded: boolean) => "retry" | "stop";
 }
 
 /**
@@ -39,26 +39,26 @@ export interface FollowOptions {
  */
 export async function followWatch(options: FollowOptions): Promise<void> {
 	const { client, definition, clock, random, signal } = options;
-	let last: string | undefined;
+	let lastJson: string | undefined;
 	const responses = watch((query) => readWatched(client, definition, { ...options.read, ...query }), {
 		clock,
 		random,
 		signal,
-		onError: (failure) => options.onError(failure, last !== undefined),
+		onError: (failure) => options.onError(failure, lastJson !== undefined),
 	});
 
 	for await (const { value, index } of responses) {
-		const json = watchJson(value);
+		const json = encodeWatchResult(value);
 		// The index also advances when other data changes, so a new index can come with the same result.
-		if (json === last) continue;
+		if (json === lastJson) continue;
 
-		last = json;
+		lastJson = json;
 		await options.handle({ json, index, value }, signal);
 		if (signal.aborted) return;
 	}
 }
 
 /** Encodes a value as JSON on one line. KV flags above 2^53 keep every digit. */
-function watchJson(value: unknown): string {
+function encodeWatchResult(value: unknown): string {
 	return encodeJson(value as Encodable);
 }

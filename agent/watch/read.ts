@@ -9,19 +9,19 @@ import type { WatchDefinition } from "./definition.ts";
 export async function readWatched(
 	client: Client,
 	definition: WatchDefinition,
-	given: ReadOptions,
+	readOptions: ReadOptions,
 ): Promise<ReadResult<unknown>> {
 	const filter = "filter" in definition ? definition.filter : undefined;
-	const options = filter === undefined ? given : { ...given, filter };
+	const options = filter === undefined ? readOptions : { ...readOptions, filter };
 
 	switch (definition.type) {
 		case "key": {
 			const response = await client.kv.get(definition.key, options);
-			return { ...response, value: response.value === undefined ? null : entryFields(response.value) };
+			return { ...response, value: response.value === undefined ? null : toHandlerEntry(response.value) };
 		}
 		case "keyprefix": {
 			const response = await client.kv.list(definition.prefix, options);
-			return { ...response, value: response.value.length === 0 ? null : response.value.map(entryFields) };
+			return { ...response, value: response.value.length === 0 ? null : response.value.map(toHandlerEntry) };
 		}
 		case "services":
 			return client.catalog.services(options);
@@ -46,7 +46,7 @@ export async function readWatched(
  * Returns the fields in the order of Consul's JSON, with an empty `Session` if the key is not locked, because handlers
  * may rely on both.
  */
-function entryFields(pair: {
+function toHandlerEntry(pair: {
 	readonly Key: string;
 	readonly CreateIndex: number;
 	readonly ModifyIndex: number;

@@ -29,8 +29,8 @@ export interface ExecJob {
 }
 
 /** Output is written in chunks of this size, at most `outputChunksMax` of them per job. The rest is dropped. */
-const pieceBytes = 4 * 1024;
-const piecesMax = 4096;
+const outputChunkBytes = 4 * 1024;
+const outputChunksMax = 4096;
 const jobsMax = 8;
 const exitCodeNotStarted = 127;
 
@@ -39,7 +39,7 @@ const exitCodeNotStarted = 127;
  * its acknowledgement, the output and the exit code next to the job. These keys are locked by the sender's session, so
  * that they are deleted with it. Runs only if `disable_remote_exec` is false.
  */
-export function createRemoteExec(parts: {
+export function createRemoteExec(deps: {
 	readonly address: string;
 	/** TLS settings for an `https://` address. */
 	readonly tls?: ClientTls;
@@ -51,12 +51,12 @@ export function createRemoteExec(parts: {
 	readonly env: Readonly<Record<string, string | undefined>>;
 	readonly logger: Logger;
 }): { close(): Promise<void> } {
-	const { address, tls, logger, node, env } = parts;
+	const { address, tls, logger, node, env } = deps;
 	const stop = new AbortController();
 	const running = new Set<Promise<void>>();
 
 	async function run(announcement: ExecAnnouncement): Promise<void> {
-		const token = parts.token();
+		const token = deps.token();
 		const client = createClient({
 			address,
 			...(tls === undefined ? {} : { tls }),
@@ -72,7 +72,7 @@ export function createRemoteExec(parts: {
 		}
 	}
 
-	const endListening = parts.onEvent(({ name, payload }) => {
+	const unsubscribe = deps.onEvent(({ name, payload }) => {
 		const announcement = name === execEvent ? parseAnnouncement(payload) : undefined;
 		if (announcement === undefined) return;
 		if (running.size >= jobsMax) {
@@ -86,7 +86,7 @@ export function createRemoteExec(parts: {
 
 	return {
 		async close() {
-			endListening();
+			unsubscribe();
 			stop.abort();
 			await Promise.all(running);
 		},
@@ -117,11 +117,11 @@ async function runJob(
 		client.kv.put(`${Prefix}/${Session}/${node}/${name}`, value, { acquire: Session });
 	if (!(await put("ack", ""))) return;
 
-	let pieces = 0;
+	let chunkCount = 0;
 	// Each chunk is written before the next one is read from the same stream, because the sender prints the chunks in the
 	// order of their names.
-	const exitCode = await runCommand(job, env, signal, async (piece) => {
-		if (pieces < piecesMax) await put(`out/${(pieces++).toString(16).padStart(5, "0")}`, piece);
+	const exitCode = await runCommand(job, env, signal, async (outputChunk) => {
+		if (chunkCount < outputChunksMax) await put(`out/${(chunkCount++).toString(16).padStart(5, "0")}`, outputChunk);
 	});
 	await put("exit", String(exitCode));
 }
@@ -130,7 +130,7 @@ async function runCommand(
 	job: ExecJob,
 	env: Readonly<Record<string, string | undefined>>,
 	signal: AbortSignal,
-	onOutput: (piece: Buffer) => Promise<void>,
+	onOutput: (outputChunk: Buffer) => Promise<void>,
 ): Promise<number> {
 	const script = job.Script ?? "";
 	const dir = script === "" ? undefined : await mkdtemp(join(tmpdir(), "disco-exec-"));
@@ -149,23 +149,23 @@ async function runCommand(
 		if (started === undefined) return exitCodeNotStarted;
 
 		const { child, outputs, ended } = started;
-		const end = () => {
+		const kill = () => {
 			if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
 		};
-		signal.addEventListener("abort", end, { once: true });
-		if (signal.aborted) end();
+		signal.addEventListener("abort", kill, { once: true });
+		if (signal.aborted) kill();
 
 		// Read the output no faster than it can be written to the KV store.
 		await Promise.all(
 			outputs.map(async (stream) => {
 				for await (const chunk of stream as AsyncIterable<Buffer>) {
-					for (let at = 0; at < chunk.length; at += pieceBytes) await onOutput(chunk.subarray(at, at + pieceBytes));
+					for (let at = 0; at < chunk.length; at += outputChunkBytes) await onOutput(chunk.subarray(at, at + outputChunkBytes));
 				}
 			}),
 		);
 
 		const { code } = await ended;
-		signal.removeEventListener("abort", end);
+		signal.removeEventListener("abort", kill);
 		return code ?? exitCodeNotStarted;
 	} finally {
 		if (dir !== undefined) await rm(dir, { recursive: true, force: true });

@@ -3,7 +3,7 @@ import { nodeClock } from "../../lib/node/clock.ts";
 import { startScript } from "../../lib/process/start-script.ts";
 import { SupervisedProgram } from "../../lib/process/supervisor.ts";
 import { processTurns } from "../../lib/process/turns.ts";
-import { jobStop, runUntil } from "./end-child.ts";
+import { jobStopSpec, waitOrStop } from "./end-child.ts";
 
 /**
  * A command as a list of words. With `shell`, the words are joined with spaces and passed to `$SHELL -c` (default:
@@ -42,7 +42,7 @@ export async function runHandlerCommand(options: {
 }): Promise<void> {
 	const { signal } = options;
 	const [program, args] = shellCommand(options.command, options.env);
-	if (program === "") throw failed("the handler has no command: the program name is empty");
+	if (program === "") throw handlerError("the handler has no command: the program name is empty");
 
 	const release = await processTurns.next();
 	if (signal.aborted) return release();
@@ -54,23 +54,23 @@ export async function runHandlerCommand(options: {
 			input: `${options.json}\n`,
 			sharesOutput: options.onOutput === undefined,
 		});
-		const handler = SupervisedProgram.adopt(script.child, jobStop, nodeClock);
+		const handler = SupervisedProgram.adopt(script.child, jobStopSpec, nodeClock);
 		for (const stream of script.outputs) stream.on("data", (chunk: Buffer) => options.onOutput?.(chunk));
 
-		const { code, signal: name } = await runUntil(handler, signal);
+		const { code, signal: name } = await waitOrStop(handler, signal);
 		if (signal.aborted || code === 0) return;
-		throw failed(`handler ${program} exited with ${code === null ? `signal ${name}` : `code ${code}`}`);
+		throw handlerError(`handler ${program} exited with ${code === null ? `signal ${name}` : `code ${code}`}`);
 	} catch (error) {
 		if (error instanceof DiscoError) throw error;
 		// Node's own message would show the argument, which may be a secret.
 		const hasNul = errorCode(error) === "ERR_INVALID_ARG_VALUE";
 		const reason = hasNul ? "an argument contains a NUL byte" : errorMessage(error);
-		throw failed(`handler ${program} cannot be started: ${reason}`);
+		throw handlerError(`handler ${program} cannot be started: ${reason}`);
 	} finally {
 		release();
 	}
 }
 
-function failed(text: string): DiscoError {
+function handlerError(text: string): DiscoError {
 	return new DiscoError("HANDLER_FAILED", text);
 }

@@ -1,4 +1,4 @@
-import { createLimit } from "../../lib/async/timeout-signal.ts";
+import { createTimeoutSignal } from "../../lib/async/timeout-signal.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { sendRequest } from "../../lib/fetch/send-request.ts";
 
@@ -26,7 +26,7 @@ export async function sendToHandler(
 ): Promise<void> {
 	const url = new URL(handler.url);
 	const { method, timeoutMs, verify: verifies } = handler;
-	const failed = (reason: string) =>
+	const handlerError = (reason: string) =>
 		new DiscoError("HANDLER_FAILED", `handler ${method} ${url.origin}${url.pathname}: ${reason}`);
 
 	const body = Buffer.from(`${change.json}\n`);
@@ -37,7 +37,7 @@ export async function sendToHandler(
 		"x-consul-index": String(change.index),
 	};
 
-	const limit = createLimit(signal, timeoutMs);
+	const limit = createTimeoutSignal(signal, timeoutMs);
 	let status: number;
 	try {
 		const response = await sendRequest(url, { method, headers, body, verifies, timeoutMs, signal: limit.signal });
@@ -45,10 +45,10 @@ export async function sendToHandler(
 		response.on("error", () => response.destroy()).resume();
 	} catch (error) {
 		if (signal.aborted) return;
-		throw failed(limit.signal.aborted ? `no response within ${timeoutMs} ms` : errorMessage(error));
+		throw handlerError(limit.signal.aborted ? `no response within ${timeoutMs} ms` : errorMessage(error));
 	} finally {
 		limit.end();
 	}
 
-	if (status < 200 || status >= 300) throw failed(`returned status ${status}; expected 2xx`);
+	if (status < 200 || status >= 300) throw handlerError(`returned status ${status}; expected 2xx`);
 }

@@ -34,7 +34,7 @@ async function serve(response: (request: IncomingMessage, response: ServerRespon
  * Creates a fake agent that responds to each query immediately with the next value. After the last value, it never
  * responds again.
  */
-function scripted(values: readonly string[]) {
+function scriptedAgent(values: readonly string[]) {
 	let asked = 0;
 	return (_: IncomingMessage, response: ServerResponse) => {
 		const value = values[asked++];
@@ -87,7 +87,7 @@ describe("parseConfiguredWatch", () => {
 });
 
 it("gives the first result and each that differs, whatever the index does", async () => {
-	const address = await serve(scripted(["[]", "[]", '["a"]']));
+	const address = await serve(scriptedAgent(["[]", "[]", '["a"]']));
 	const client = createClient({ address });
 	closers.push(() => client.close());
 	const controller = new AbortController();
@@ -149,7 +149,7 @@ it("a handler command that fails is an error; one that must end is ended with wh
 });
 
 it("the configuration's HTTP handler gets each result as JSON with its index", async () => {
-	const agent = await serve(scripted(["[]", '["a"]']));
+	const agent = await serve(scriptedAgent(["[]", '["a"]']));
 	const got: string[] = [];
 	let both: () => void = () => {};
 	const done = new Promise<void>((resolve) => {
@@ -190,7 +190,7 @@ it.each([
 	[{ http_handler_config: { path: "http://127.0.0.1:1/", header: { "no name": ["a"] } } }],
 	[{ http_handler_config: { path: "http://127.0.0.1:1/" } }],
 ])("the handler %j fails, is logged, and is tried again at the next change", async (handler) => {
-	const address = await serve(scripted(["[]", '["a"]']));
+	const address = await serve(scriptedAgent(["[]", '["a"]']));
 	const lines: string[] = [];
 	let watches: ReturnType<typeof createWatches> | undefined;
 	await new Promise<void>((resolve) => {

@@ -21,7 +21,7 @@ import { type Contender, contenderCpuMs, proportionalMb } from "./balancers.ts";
 
 const additions = 5;
 /** Pause before each route is added, so that the work for the previous one can finish. */
-const calmMs = 1_500;
+const settleMs = 1_500;
 const patienceMs = 120_000;
 /**
  * Each TLS handshake costs this program more than it costs the balancer, so only every 25th host is requested over
@@ -152,7 +152,7 @@ function prepareTraefik(count: number, isSecure: boolean): Prepared {
 }
 
 /** Polls until the route returns 200. */
-async function answered(contender: Contender, number: number, isSecure: boolean): Promise<void> {
+async function waitForRoute(contender: Contender, number: number, isSecure: boolean): Promise<void> {
 	const secure = async () =>
 		(await send({ host, ...contender }, `https://${nameOf(number)}/`, { ca: ca.certificate })).status;
 	const plain = () =>
@@ -176,21 +176,21 @@ async function measure({ name, agent, start, adding }: Prepared, count: number, 
 	const contender = { name, httpPort, httpsPort, programs: [start(httpPort, httpsPort)] };
 	const usedMs = () => contenderCpuMs(contender) + agentMs() - beforeMs;
 	const seconds = (ms: number) => (ms / 1_000).toFixed(1);
-	await answered(contender, count - 1, isSecure);
+	await waitForRoute(contender, count - 1, isSecure);
 	const firstMs = performance.now() - beganMs;
 	const asked = upTo(count).filter((number) => !isSecure || number % secureStep === 0);
-	await forAll(asked, (number) => answered(contender, number, isSecure));
+	await forAll(asked, (number) => waitForRoute(contender, number, isSecure));
 	const allMs = performance.now() - beganMs;
-	await sleep(2 * calmMs);
+	await sleep(2 * settleMs);
 	const startCpuMs = usedMs();
 	const times: number[] = [];
 	for (let number = count; number < count + additions; number++) {
 		const add = adding(number);
 		const addedAtMs = performance.now();
 		await add();
-		await answered(contender, number, isSecure);
+		await waitForRoute(contender, number, isSecure);
 		times.push(performance.now() - addedAtMs);
-		await sleep(calmMs);
+		await sleep(settleMs);
 	}
 	const agentMb = agent && ` and ${proportionalMb({ ...contender, programs: [agent] }).toFixed(0)} MB of the agent`;
 	console.log(`${name}, ${count} routes${isSecure ? " with certificates" : ""}

@@ -2,7 +2,7 @@ import { createSocket } from "node:dgram";
 import { Agent as KeptConnections, request } from "node:http";
 
 /** The responses that a light client received while other clients overloaded the agent. */
-export interface Testimony {
+export interface WitnessReport {
 	/** Latencies of its HTTP requests in milliseconds, sorted. */
 	readonly times: readonly number[];
 	/** Number of its HTTP requests that did not return 200, by reason. */
@@ -13,7 +13,7 @@ export interface Testimony {
 
 interface Witness {
 	/** Returns what was seen since the last call. */
-	report(): Testimony;
+	report(): WitnessReport;
 	stop(): void;
 }
 

@@ -11,11 +11,11 @@ export interface Cores {
 /** Returns the cores that this process may use. */
 export function allowedCores(): readonly number[] {
 	const list = /^Cpus_allowed_list:\s+(\S+)$/m.exec(readFileSync("/proc/self/status", "utf8"))?.[1] ?? "0";
-	return coresOfList(list);
+	return parseCoreList(list);
 }
 
 /** Parses a list like `0-2,5`. */
-export function coresOfList(list: string): readonly number[] {
+export function parseCoreList(list: string): readonly number[] {
 	return list.split(",").flatMap((part) => {
 		const [first = 0, last = first] = part.split("-").map(Number);
 		return Array.from({ length: last - first + 1 }, (_, at) => first + at);
@@ -35,6 +35,6 @@ export function coreSettings(allowed: readonly number[]): readonly Cores[] {
 }
 
 /** Pins this process, and the programs that it starts later, to these cores. */
-export function moveTo(list: string): void {
+export function pinToCores(list: string): void {
 	execFileSync("taskset", ["-a", "-p", "-c", list, String(process.pid)], { stdio: ["ignore", "ignore", "inherit"] });
 }

@@ -1,7 +1,7 @@
 import { type Agent, startAgent } from "../agents.ts";
 import { instancePut, keyPut, putAll } from "../fill.ts";
-import { slowestBeside } from "../slowest-beside.ts";
-import { inTurns, type Row, type Stage, shortTimeFactor } from "./rows.ts";
+import { worstLatencyDuringRead } from "../slowest-beside.ts";
+import { measureAlternately, type Row, type Stage, shortTimeFactor } from "./rows.ts";
 
 interface ListRow extends Row {
 	readonly path: string;
@@ -45,9 +45,9 @@ export const lists: Stage = {
 					// Without a change, disco would serve the cached response.
 					await putAll(host, 1, () => instance(0, ++changes));
 					await putAll(host, 1, () => ({ path: "/v1/kv/app/change", body: String(changes) }));
-					return { value: (await slowestBeside(host, row.path)).slowestMs };
+					return { value: (await worstLatencyDuringRead(host, row.path)).slowestMs };
 				};
-				await run.measure(row, () => inTurns(shortTimeFactor * run.rounds, sides, measure));
+				await run.measure(row, () => measureAlternately(shortTimeFactor * run.rounds, sides, measure));
 			}
 		} finally {
 			await Promise.all(open.map((agent) => agent.close()));

@@ -1,7 +1,7 @@
 import { type Agent, startAgent } from "../agents.ts";
 import { instancePut, keysPut, putAll } from "../fill.ts";
 import { cpuMs, residentMb } from "../process-figures.ts";
-import { inTurns, type Row, type Sample, type Stage } from "./rows.ts";
+import { measureAlternately, type Row, type Sample, type Stage } from "./rows.ts";
 
 /** Time between loading and measuring the memory. Both programs return memory to the system later: V8 after 8 s without work, Go within minutes. */
 const restMs = 5_000;
@@ -37,7 +37,7 @@ export const memory: Stage = {
 		const sides = { disco: "disco", peer: "consul" } as const;
 		for (const row of rows) {
 			if (!wanted.includes(row) || !run.hasTime(row)) continue;
-			await run.measure(row, () => inTurns<Agent["name"]>(run.rounds, sides, (name) => sample(name, row)));
+			await run.measure(row, () => measureAlternately<Agent["name"]>(run.rounds, sides, (name) => sample(name, row)));
 		}
 	},
 };

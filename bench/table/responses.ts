@@ -3,7 +3,7 @@ import { instancePut, putAll } from "../fill.ts";
 import { getsPerSecond, putsPerSecond, questionsPerSecond } from "../load.ts";
 import { cpuMs } from "../process-figures.ts";
 import { wake } from "../wake.ts";
-import { inTurns, type Row, type Sample, type Stage, shortTimeFactor } from "./rows.ts";
+import { measureAlternately, type Row, type Sample, type Stage, shortTimeFactor } from "./rows.ts";
 
 /** Measures one agent under load for this many seconds. */
 type Measure = (agent: Agent, seconds: number) => Promise<Sample>;
@@ -86,7 +86,7 @@ export const responses: Stage = {
 			for (const row of rows) {
 				if (!wanted.includes(row) || !run.hasTime(row)) continue;
 				const rounds = row.unit === "ms" ? shortTimeFactor * run.rounds : run.rounds;
-				await run.measure(row, () => inTurns(rounds, sides, (agent) => row.measure(agent, run.seconds)));
+				await run.measure(row, () => measureAlternately(rounds, sides, (agent) => row.measure(agent, run.seconds)));
 			}
 		} finally {
 			for (const agent of open) await agent.close();

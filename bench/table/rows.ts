@@ -49,7 +49,7 @@ export interface Run {
 }
 
 /** Measures a row by alternating between the programs, so that changes in the machine's speed affect both equally. */
-export async function inTurns<Side, Result = Sample>(
+export async function measureAlternately<Side, Result = Sample>(
 	rounds: number,
 	sides: { readonly disco: Side; readonly peer: Side },
 	measure: (side: Side) => Promise<Result>,

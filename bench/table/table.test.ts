@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { coreSettings, coresOfList } from "./cores.ts";
+import { coreSettings, parseCoreList } from "./cores.ts";
 import { latencyTable, markdownTable } from "./markdown.ts";
 import type { Figures, Row } from "./rows.ts";
 
 it("measures on 1 core, 2 cores and all cores, with the load on the others", () => {
-	expect(coresOfList("0-2,5")).toEqual([0, 1, 2, 5]);
+	expect(parseCoreList("0-2,5")).toEqual([0, 1, 2, 5]);
 	expect(coreSettings([0, 1, 2, 5])).toEqual([
 		{ count: 1, measured: "0", others: "1,2,5" },
 		{ count: 2, measured: "0,1", others: "2,5" },

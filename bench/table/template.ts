@@ -6,8 +6,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Agent, exchange, onCores, startAgent } from "../agents.ts";
 import { putAll } from "../fill.ts";
 import { spread } from "../statistics.ts";
-import { cpuMs, dist, end, quiet, residentMb, tool, until } from "../template-agents.ts";
-import { type Figures, inTurns, type Row, type Run, type Sample, type Stage } from "./rows.ts";
+import { cpuMs, dist, stopProgram, waitUntilIdle, residentMb, tool, until } from "../template-agents.ts";
+import { type Figures, measureAlternately, type Row, type Run, type Sample, type Stage } from "./rows.ts";
 
 const watches = 1_000;
 const instances = 10;
@@ -115,7 +115,7 @@ async function measureTrial(trial: Trial, wanted: readonly Row[], agent: Agent, 
 		let measured: Promise<Figures<Samples>> | undefined;
 		for (const row of trial.rows.filter((each) => wanted.includes(each))) {
 			await run.measure(row, async () => {
-				measured ??= inTurns(run.rounds, programs, (command) => {
+				measured ??= measureAlternately(run.rounds, programs, (command) => {
 					rmSync(files.destination, { force: true });
 					return trial.measure(command, agent, files, run);
 				});
@@ -180,7 +180,7 @@ async function changes(command: Program, agent: Agent, files: Files, run: Run): 
 	});
 	try {
 		await until(`${program}: the first file`, () => isComplete(files));
-		await quiet(child);
+		await waitUntilIdle(child);
 		const count = Math.ceil(run.seconds * changesPerSecond);
 		const timesMs: number[] = [];
 		const processorBeforeMs = cpuMs(child);
@@ -205,7 +205,7 @@ async function changes(command: Program, agent: Agent, files: Files, run: Run): 
 		};
 	} finally {
 		watcher.close();
-		await end(child);
+		await stopProgram(child);
 	}
 }
 

@@ -1,9 +1,9 @@
 import type { Agent } from "../agents.ts";
 import { fill, largeSize, type Size, usualSize } from "../workload/data.ts";
-import { measurer } from "../workload/measure.ts";
+import { createMeasurer } from "../workload/measure.ts";
 import { largeRequests, type Requests, usualRequests } from "../workload/requests.ts";
 import { type SetUp, startSecureCluster, startServer } from "../workload/set-ups.ts";
-import { inTurns, type Stage } from "./rows.ts";
+import { measureAlternately, type Stage } from "./rows.ts";
 
 /**
  * A snapshot or a full garbage collection in either program slows down one or two rounds, which would skew a median of
@@ -50,11 +50,11 @@ function stage(
 				const [disco, peer] = await Promise.all([filled(ours), filled(theirs)]);
 				for (const row of rows) {
 					if (!wanted.includes(row) || !run.hasTime(row)) continue;
-					const sides = { disco: measurer(row.requests, ...disco), peer: measurer(row.requests, ...peer) };
+					const sides = { disco: createMeasurer(row.requests, ...disco), peer: createMeasurer(row.requests, ...peer) };
 					await run.measure(row, async () => {
 						// The first round is not counted, because Node compiles the code while it runs.
-						await inTurns(1, sides, (measure) => measure(run.seconds));
-						return inTurns(run.rounds * roundsFactor, sides, (measure) => measure(run.seconds));
+						await measureAlternately(1, sides, (measure) => measure(run.seconds));
+						return measureAlternately(run.rounds * roundsFactor, sides, (measure) => measure(run.seconds));
 					});
 				}
 			} finally {

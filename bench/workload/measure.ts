@@ -16,7 +16,7 @@ const checkedCount = 20;
  * request number. It fails if a request fails, if the responses are too short to contain the data, or if a sampled
  * request has the wrong result.
  */
-export function measurer(
+export function createMeasurer(
 	requests: Requests,
 	{ processes }: SetUp,
 	target: Target,

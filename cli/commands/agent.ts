@@ -3,14 +3,14 @@ import {
 	agentFlags,
 	configPaths,
 	loadAgentConfig,
-	loadAgentConfigAside,
+	loadAgentConfigInWorker,
 	type RuntimeConfig,
 } from "../../agent/config/index.ts";
-import { banner, catchSignals, type RunningAgent, startAgent, untilEnded } from "../../agent/runtime/index.ts";
+import { banner, catchSignals, type RunningAgent, startAgent, runUntilStopped } from "../../agent/runtime/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { createLogger, type Logger } from "../../lib/log/index.ts";
 import { openSyslog } from "../../lib/log/syslog.ts";
-import { nodeClock, tellSystemdReady } from "../../lib/node/index.ts";
+import { nodeClock, notifySystemdReady } from "../../lib/node/index.ts";
 import { edgeQuietVariable } from "../../lib/process/edge-start.ts";
 import { type Command, type CommandIo, helpText } from "../command.ts";
 import { outputWidth } from "../output/wrap.ts";
@@ -25,7 +25,7 @@ const examples = [
 ];
 
 /** How long the process stays alive after a failed start, so that the error can be printed. */
-const failedStartMs = 100;
+const exitDelayMs = 100;
 
 /** Runs an agent until it receives a signal or leaves the cluster. */
 export const agent: Command = {
@@ -41,7 +41,7 @@ export async function runAgent(
 	onReady: (running: RunningAgent) => Promise<void> = async () => {},
 ): Promise<number> {
 	const host = { hostName: hostname(), env: io.env };
-	const watched = watchConfig(configPaths(args, io.env));
+	const configWatcher = watchConfig(configPaths(args, io.env));
 	const config = loadAgentConfig(args, host);
 	if (config === undefined) {
 		io.stdout(helpText(`${path} [options]`, { about, examples, flags: agentFlags }, outputWidth(io)));
@@ -60,28 +60,28 @@ export async function runAgent(
 		config.log.syslogFacility === undefined
 			? undefined
 			: openSyslog(config.log.syslogFacility, (text) => io.stderr(`${text}\n`));
-	const logger = agentLogger(config, (line) => {
+	const logger = createAgentLogger(config, (line) => {
 		io.stdout(line);
 		logFile?.write(line);
 		syslog?.write(line);
 	});
 
 	// With JSON logs, standard output must contain nothing else.
-	const say = (text: string) => {
+	const printPlain = (text: string) => {
 		if (config.log.format === "text" && !io.env[edgeQuietVariable]) io.stdout(text);
 	};
 
 	const signals = catchSignals();
 	const running = await startAgent(config, {
 		logger,
-		reloadConfig: async () => (await loadAgentConfigAside(args, host, watched.bytes())) ?? config,
+		reloadConfig: async () => (await loadAgentConfigInWorker(args, host, configWatcher.bytes())) ?? config,
 		stopping: signals.first.then(() => undefined),
 		writeMetrics: (text) => io.stderr(text),
-		onIdentity: (nodeId) => say(banner(config, nodeId)),
+		onIdentity: (nodeId) => printPlain(banner(config, nodeId)),
 	}).catch((error: unknown) => {
 		if (errorCode(error) === "LOG_CLOSED") return undefined;
 		// The process does not always exit by itself, and its supervisor would then not notice the failure.
-		setTimeout(() => process.exit(), failedStartMs);
+		setTimeout(() => process.exit(), exitDelayMs);
 		throw error;
 	});
 
@@ -94,27 +94,27 @@ export async function runAgent(
 		await running.close();
 		throw error;
 	}
-	tellSystemdReady(io.env, ({ message }) => {
+	notifySystemdReady(io.env, ({ message }) => {
 		logger.warn("failed to notify systemd that the agent is ready", { error: message });
 	});
 
 	if (config.autoReload) {
-		watched.start(() => {
+		configWatcher.start(() => {
 			running.reload().catch((error: unknown) => {
 				logger.error("the new configuration is invalid; the agent keeps the old one", { error: errorMessage(error) });
 			});
 		});
 	}
 
-	const exitCode = await untilEnded(running, config, logger, signals);
-	watched.stop();
+	const exitCode = await runUntilStopped(running, config, logger, signals);
+	configWatcher.stop();
 	logFile?.close();
 	syslog?.close();
 	// Shutdown has a time limit; anything that still hangs must not keep the process alive.
 	process.exit(exitCode);
 }
 
-function agentLogger(config: RuntimeConfig, write: (line: string) => void): Logger {
+function createAgentLogger(config: RuntimeConfig, write: (line: string) => void): Logger {
 	return createLogger({
 		level: config.log.level,
 		ofModules: config.log.ofModules,

@@ -6,14 +6,14 @@ import { createRefusals } from "../../lib/tools/refusals.ts";
 import { type CommandIo, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { untilSignals } from "../signals.ts";
-import { type Balancer, createBalancer, targetsOf } from "./connect/balancer.ts";
+import { type Balancer, createBalancer, selectTargets } from "./connect/balancer.ts";
 import { type PortProxy, startProxy } from "./connect/proxy.ts";
 
 const connectionsMaxDefault = 1_024;
 const connectTimeoutMsDefault = 5_000;
 const graceMsDefault = 5_000;
 /** Minimum interval between two messages about refused connections. */
-const tellAgainMs = 10_000;
+const reportIntervalMs = 10_000;
 
 export const connect = simpleCommand({
 	usage: "-listen ADDRESS:PORT -service [TAG.]NAME[@DATACENTER] ...",
@@ -53,46 +53,46 @@ export const connect = simpleCommand({
 			throw new DiscoError("FLAG_VALUE_INVALID", `option -max-connections must be at least 1 (got ${connectionsMax})`);
 		}
 
-		const hidden = { onAllHidden: hiddenEntriesLog({ warn: (line) => io.stderr(`${line}\n`) }) };
+		const clientOptions = { onAllHidden: hiddenEntriesLog({ warn: (line) => io.stderr(`${line}\n`) }) };
 		const forward = async (client: Client, read: { readonly consistency?: "stale" }) => {
 			const signals = untilSignals();
-			const ending = new AbortController();
-			signals.signal.addEventListener("abort", () => ending.abort(), { once: true });
+			const shutdown = new AbortController();
+			signals.signal.addEventListener("abort", () => shutdown.abort(), { once: true });
 			const proxies: PortProxy[] = [];
 
 			try {
 				const started = routes.map(async (route) => {
 					const balancer = createBalancer(() => nodeClock.monotonicMs(), Math.random);
-					const tell = seldom(io);
+					const report = createThrottledPrinter(io);
 					const open = async () => {
 						const proxy = await startProxy({
 							listen: route.listen,
 							balancer,
 							connectionsMax,
 							connectTimeoutMs: values["connect-timeout"] ?? connectTimeoutMsDefault,
-							onRefused: (reason) => tell(`${route.service.text}: a connection was refused: ${reason}`),
+							onRefused: (reason) => report(`${route.service.text}: a connection was refused: ${reason}`),
 						});
 						proxies.push(proxy);
 						io.stdout(`${route.listen.host}:${proxy.port} -> ${route.service.text}\n`);
 					};
 
-					await follow({ client, route, balancer, read, io, signal: ending.signal, onFirst: open });
+					await followService({ client, route, balancer, read, io, signal: shutdown.signal, onFirst: open });
 				});
 				// The first failure closes all ports.
 				await Promise.all(started);
 			} finally {
-				ending.abort();
+				shutdown.abort();
 				const graceMs = values.grace ?? graceMsDefault;
 				// A second signal cuts the grace period short.
-				const again = untilSignals();
+				const secondSignal = untilSignals();
 				signals.release();
-				await Promise.all(proxies.map((proxy) => proxy.close(signals.signal.aborted ? graceMs : 0, again.signal)));
-				again.release();
+				await Promise.all(proxies.map((proxy) => proxy.close(signals.signal.aborted ? graceMs : 0, secondSignal.signal)));
+				secondSignal.release();
 			}
 			return 0;
 		};
 
-		return withClient(values, io, forward, hidden);
+		return withClient(values, io, forward, clientOptions);
 	},
 });
 
@@ -159,7 +159,7 @@ function parseService(text: string): Route["service"] {
  * Keeps the balancer up to date until the signal is aborted. While the agent is unavailable, the last known instances
  * stay in use.
  */
-async function follow(options: {
+async function followService(options: {
 	readonly client: Client;
 	readonly route: Route;
 	readonly balancer: Balancer;
@@ -198,7 +198,7 @@ async function follow(options: {
 	let listening = false;
 	for await (const { value } of responses) {
 		refusals.answered(text);
-		balancer.update(targetsOf(value));
+		balancer.update(selectTargets(value));
 		if (!listening) await options.onFirst();
 		listening = true;
 	}
@@ -208,18 +208,18 @@ async function follow(options: {
  * Returns a function that prints a line on stderr. It skips lines that follow too soon, and appends their count to the
  * next printed line.
  */
-function seldom(io: CommandIo): (line: string) => void {
-	let toldAtMs = Number.NEGATIVE_INFINITY;
-	let unsaid = 0;
+function createThrottledPrinter(io: CommandIo): (line: string) => void {
+	let printedAtMs = Number.NEGATIVE_INFINITY;
+	let skippedCount = 0;
 	return (line) => {
 		const nowMs = nodeClock.monotonicMs();
-		if (nowMs - toldAtMs < tellAgainMs) {
-			unsaid++;
+		if (nowMs - printedAtMs < reportIntervalMs) {
+			skippedCount++;
 			return;
 		}
 
-		io.stderr(`${line}${unsaid === 0 ? "" : ` (and ${unsaid} more)`}\n`);
-		toldAtMs = nowMs;
-		unsaid = 0;
+		io.stderr(`${line}${skippedCount === 0 ? "" : ` (and ${skippedCount} more)`}\n`);
+		printedAtMs = nowMs;
+		skippedCount = 0;
 	};
 }

@@ -8,14 +8,14 @@ import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { encodeTar } from "../../lib/formats/tar.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
-import { fileReason } from "../output/file-reason.ts";
+import { describeFileError } from "../output/file-reason.ts";
 import { jsonText } from "../output/format.ts";
-import { findingsOf } from "./doctor/finding.ts";
+import { listFindings } from "./doctor/finding.ts";
 import { gatherVerdict } from "./doctor/gather.ts";
 import { findingsJson } from "./doctor/report.ts";
 
 /** The API path for each file in the archive. */
-const snapshots = {
+const apiPathsByFile = {
 	"agent.json": "/v1/agent/self",
 	"host.json": "/v1/agent/host",
 	"members.json": "/v1/agent/members",
@@ -62,7 +62,7 @@ and the log at debug level. KV values are not included; passwords and tokens are
 				followLog(client, durationMs),
 				readMetrics(client, durationMs, intervalMs),
 			]);
-			return { ...(await readAll(client)), "doctor.json": await readFindings(client), "agent.log": log, ...metrics };
+			return { ...(await readAllEndpoints(client)), "doctor.json": await readFindings(client), "agent.log": log, ...metrics };
 		});
 
 		await writeArchive(output, files);
@@ -77,7 +77,7 @@ type Files = Readonly<Record<string, Uint8Array>>;
  * Reads a response and hides its secrets. An error becomes the file's content, because a partial archive is better than
  * none.
  */
-async function readOne(client: Client, path: string): Promise<Uint8Array> {
+async function readEndpoint(client: Client, path: string): Promise<Uint8Array> {
 	try {
 		const { body } = await client.request({ path, timeoutMs: 10_000 });
 		return Buffer.from(withoutSecrets(body.toString("utf8")));
@@ -102,12 +102,12 @@ async function readFindings(client: Client): Promise<Uint8Array> {
 		certificates: [],
 		isThorough: true,
 	});
-	return Buffer.from(jsonText(findingsJson(findingsOf(verdict))));
+	return Buffer.from(jsonText(findingsJson(listFindings(verdict))));
 }
 
-async function readAll(client: Client): Promise<Files> {
+async function readAllEndpoints(client: Client): Promise<Files> {
 	const read = await Promise.all(
-		Object.entries(snapshots).map(async ([name, path]) => [name, await readOne(client, path)] as const),
+		Object.entries(apiPathsByFile).map(async ([name, path]) => [name, await readEndpoint(client, path)] as const),
 	);
 	return Object.fromEntries(read);
 }
@@ -115,7 +115,7 @@ async function readAll(client: Client): Promise<Files> {
 async function readMetrics(client: Client, durationMs: number, intervalMs: number): Promise<Files> {
 	const files: Record<string, Uint8Array> = {};
 	for (let atMs = 0; atMs < durationMs; atMs += intervalMs) {
-		files[`metrics/${String(atMs / 1_000).padStart(4, "0")}s.json`] = await readOne(client, "/v1/agent/metrics");
+		files[`metrics/${String(atMs / 1_000).padStart(4, "0")}s.json`] = await readEndpoint(client, "/v1/agent/metrics");
 		await pause(intervalMs);
 	}
 	return files;
@@ -151,18 +151,18 @@ async function writeArchive(output: string, files: Files): Promise<void> {
 	const entries = Object.entries(files).map(([name, content]) => ({ name, pieces: [content] }));
 	const archive = await promisify(gzip)(Buffer.concat([...encodeTar(entries, Date.now())]));
 
-	const unfinished = `${output}.unfinished.${process.pid}`;
+	const tempPath = `${output}.unfinished.${process.pid}`;
 	try {
-		const handle = await open(unfinished, "w", 0o600);
+		const handle = await open(tempPath, "w", 0o600);
 		try {
 			await handle.writeFile(archive);
 			await handle.sync();
 		} finally {
 			await handle.close();
 		}
-		await rename(unfinished, output);
+		await rename(tempPath, output);
 	} catch (error) {
-		await unlink(unfinished).catch(() => undefined);
-		throw new DiscoError("FILE_UNWRITABLE", `${output} cannot be written: ${fileReason(error)}`);
+		await unlink(tempPath).catch(() => undefined);
+		throw new DiscoError("FILE_UNWRITABLE", `${output} cannot be written: ${describeFileError(error)}`);
 	}
 }

@@ -3,14 +3,14 @@ import { isIP } from "node:net";
 import { type Answer, type DecodedPacket, decode, encode, type RecordType } from "dns-packet";
 import type { Client } from "../../client/index.ts";
 import type { ServiceEntry } from "../../lib/api/index.ts";
-import { causeFirst } from "../../lib/api/verdict/service-rows.ts";
+import { extractCause } from "../../lib/api/verdict/service-rows.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { columns, oneLine } from "../output/columns.ts";
-import { missingService } from "../output/unknown-service.ts";
-import { outputWidth, wrapped } from "../output/wrap.ts";
-import { ifUnanswered } from "./unanswered.ts";
+import { describeMissingService } from "../output/unknown-service.ts";
+import { outputWidth, wrapText } from "../output/wrap.ts";
+import { fallbackOnFailure } from "./unanswered.ts";
 
 /**
  * Queries the agent's DNS server as a client would, and explains for each instance why it is or is not in the answer.
@@ -29,17 +29,17 @@ export const dns = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 2, "a NAME and an optional TYPE");
 		const [given = "", givenType = "A"] = rest;
-		const type = questionType(givenType);
+		const type = parseQueryType(givenType);
 
 		return withClient(values, io, async (client) => {
-			const config = await dnsConfigOf(client);
+			const config = await readDnsConfig(client);
 			const name = given.includes(".") ? given : `${given}.service.${config.domain}`;
 			const server = values.server === undefined ? config.server : parseServer(values.server);
-			const reply = await exchange(server, name, type, values.edns);
+			const reply = await sendQuery(server, name, type, values.edns);
 
-			io.stdout(replyText(name, type, server, reply));
-			io.stdout(await explanation(client, name, reply, { config, width: outputWidth(io) }));
-			return codeOf(reply) === "NOERROR" ? 0 : 1;
+			io.stdout(formatReply(name, type, server, reply));
+			io.stdout(await explainAnswer(client, name, reply, { config, width: outputWidth(io) }));
+			return responseCode(reply) === "NOERROR" ? 0 : 1;
 		});
 	},
 });
@@ -47,7 +47,7 @@ export const dns = simpleCommand({
 const types: readonly RecordType[] = ["A", "AAAA", "CNAME", "MX", "NS", "PTR", "SOA", "SRV", "TXT"];
 
 /** Parses the query type. `ANY` is accepted too, although dns-packet's `RecordType` does not include it. */
-function questionType(text: string): RecordType {
+function parseQueryType(text: string): RecordType {
 	const type = text.toUpperCase();
 	if (type === "ANY" || types.some((known) => known === type)) return type as RecordType;
 	throw new DiscoError("ARGUMENT_INVALID", `TYPE "${text}" is not one of ${[...types, "ANY"].join(", ")}`);
@@ -65,15 +65,15 @@ interface DnsConfig {
 	readonly udpAnswerLimit: number;
 }
 
-const anyAddress: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1", "[::]": "::1" };
+const loopbackForWildcard: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1", "[::]": "::1" };
 
-async function dnsConfigOf(client: Client): Promise<DnsConfig> {
+async function readDnsConfig(client: Client): Promise<DnsConfig> {
 	const debug = (await client.agent.self())["DebugConfig"] as Readonly<Record<string, unknown>> | undefined;
 	const addresses = Array.isArray(debug?.["DNSAddrs"]) ? debug["DNSAddrs"] : [];
 	const [address] = addresses.flatMap((each) => (typeof each === "string" ? [each.replace(/^\w+:\/\//, "")] : []));
 	const { host, port } = parseServer(address ?? "127.0.0.1:8600");
 	return {
-		server: { host: anyAddress[host] ?? host, port },
+		server: { host: loopbackForWildcard[host] ?? host, port },
 		domain: String(debug?.["DNSDomain"] ?? "consul").replace(/\.$/, ""),
 		onlyPassing: debug?.["DNSOnlyPassing"] === true,
 		udpAnswerLimit: typeof debug?.["DNSUDPAnswerLimit"] === "number" ? debug["DNSUDPAnswerLimit"] : 3,
@@ -84,16 +84,16 @@ function parseServer(text: string): Server {
 	const parts = /^(.+?)(?::(\d{1,5}))?$/.exec(
 		text.replace(/^\[(.+)\]/, "$1").replace(/^localhost(?=:|$)/, "127.0.0.1"),
 	);
-	const bare = isIP(text) === 0 ? parts?.[1] : text;
+	const ip = isIP(text) === 0 ? parts?.[1] : text;
 	const port = isIP(text) === 0 && parts?.[2] !== undefined ? Number(parts[2]) : 53;
 
-	if (bare === undefined || isIP(bare) === 0 || port < 1 || port > 65_535) {
+	if (ip === undefined || isIP(ip) === 0 || port < 1 || port > 65_535) {
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
 			`-server: "${text}" is not an IP address with a port, such as 127.0.0.1:8600`,
 		);
 	}
-	return { host: bare, port };
+	return { host: ip, port };
 }
 
 /** A decoded DNS reply. dns-packet returns `rcode` without declaring it. */
@@ -101,7 +101,7 @@ type Reply = DecodedPacket & { readonly rcode?: string; readonly sizeBytes: numb
 
 const timeoutMs = 5_000;
 
-function exchange({ host, port }: Server, name: string, type: string, ednsBytes: number | undefined): Promise<Reply> {
+function sendQuery({ host, port }: Server, name: string, type: string, ednsBytes: number | undefined): Promise<Reply> {
 	const id = 1 + Math.floor(Math.random() * 65_535);
 	const additionals: Answer[] =
 		ednsBytes === undefined
@@ -155,11 +155,11 @@ function exchange({ host, port }: Server, name: string, type: string, ednsBytes:
 	});
 }
 
-function codeOf(reply: Reply): string {
+function responseCode(reply: Reply): string {
 	return reply.rcode ?? "NOERROR";
 }
 
-function replyText(name: string, type: string, { host, port }: Server, reply: Reply): string {
+function formatReply(name: string, type: string, { host, port }: Server, reply: Reply): string {
 	const { answers = [], authorities = [], additionals = [] } = reply;
 	const sections = [
 		["answer", answers],
@@ -167,7 +167,7 @@ function replyText(name: string, type: string, { host, port }: Server, reply: Re
 		["additional", additionals.filter((record) => record.type !== "OPT")],
 	] as const;
 
-	const head = `${name} ${type} @${host}:${port}: ${codeOf(reply)}, ${reply.sizeBytes} bytes, ${reply.elapsedMs.toFixed(1)} ms\n`;
+	const head = `${name} ${type} @${host}:${port}: ${responseCode(reply)}, ${reply.sizeBytes} bytes, ${reply.elapsedMs.toFixed(1)} ms\n`;
 	return (
 		head +
 		sections
@@ -179,10 +179,10 @@ function replyText(name: string, type: string, { host, port }: Server, reply: Re
 
 function recordColumns(record: Answer): readonly string[] {
 	const ttl = "ttl" in record ? String(record.ttl ?? 0) : "";
-	return [record.name, ttl, record.type, "data" in record ? dataText(record.data) : ""];
+	return [record.name, ttl, record.type, "data" in record ? formatRecordData(record.data) : ""];
 }
 
-function dataText(data: unknown): string {
+function formatRecordData(data: unknown): string {
 	if (typeof data === "string") return data;
 	if (Array.isArray(data)) return data.map((part) => JSON.stringify(String(part))).join(" ");
 	if (Buffer.isBuffer(data)) return data.toString("hex");
@@ -193,66 +193,66 @@ function dataText(data: unknown): string {
  * Explains for each instance why it is or is not in the answer. Names that are not service names get no explanation,
  * except for a hint if the query was refused.
  */
-async function explanation(
+async function explainAnswer(
 	client: Client,
 	name: string,
 	reply: Reply,
 	{ config, width }: { readonly config: DnsConfig; readonly width: number },
 ): Promise<string> {
-	const paragraph = (text: string) => `\n${wrapped(text, { indent: "", width })}`;
+	const paragraph = (text: string) => `\n${wrapText(text, { indent: "", width })}`;
 
-	const asked = serviceOf(name, config.domain);
-	if (asked === undefined) {
-		return codeOf(reply) === "REFUSED"
+	const queried = parseServiceName(name, config.domain);
+	if (queried === undefined) {
+		return responseCode(reply) === "REFUSED"
 			? paragraph(
 					`the agent resolves only names under ${config.domain}; configure recursors to forward all other names`,
 				)
 			: "";
 	}
 
-	const read = asked.datacenter === "" ? {} : { datacenter: asked.datacenter };
-	const entries = (await client.health.service(asked.service, read)).value;
+	const read = queried.datacenter === "" ? {} : { datacenter: queried.datacenter };
+	const entries = (await client.health.service(queried.service, read)).value;
 	if (entries.length === 0) {
-		const missing = await missingService(client, asked.service, { read }).catch(ifUnanswered(undefined));
-		return paragraph(missing ?? `no instance of "${asked.service}" is visible`);
+		const missing = await describeMissingService(client, queried.service, { read }).catch(fallbackOnFailure(undefined));
+		return paragraph(missing ?? `no instance of "${queried.service}" is visible`);
 	}
 
-	const total = entries.filter((entry) => hindrance(entry, asked.tag, config) === undefined).length;
-	const shown = (reply.answers ?? []).filter(({ type }) => type !== "TXT").length;
-	const places = entries.map(({ Service, Node }) => [
+	const eligibleCount = entries.filter((entry) => exclusionReason(entry, queried.tag, config) === undefined).length;
+	const answerCount = (reply.answers ?? []).filter(({ type }) => type !== "TXT").length;
+	const instanceRows = entries.map(({ Service, Node }) => [
 		"",
 		Service.ID,
 		Node.Node,
 		`${Service.Address || Node.Address}:${Service.Port}`,
 	]);
-	const reasons = entries.map((entry) => oneLine(hindrance(entry, asked.tag, config) ?? "can be in the answer"));
+	const reasons = entries.map((entry) => oneLine(exclusionReason(entry, queried.tag, config) ?? "can be in the answer"));
 
-	const cut =
-		shown > 0 && shown < total
+	const truncationNote =
+		answerCount > 0 && answerCount < eligibleCount
 			? paragraph(
-					`${shown} of ${total}: without EDNS an answer has at most ${config.udpAnswerLimit} records (dns_config.udp_answer_limit), chosen at random; ` +
+					`${answerCount} of ${eligibleCount}: without EDNS an answer has at most ${config.udpAnswerLimit} records (dns_config.udp_answer_limit), chosen at random; ` +
 						"duplicate addresses appear once",
 				)
 			: "";
 
-	return `\ninstances of "${asked.service}"\n${withReasons(places, reasons, width)}${cut}`;
+	return `\ninstances of "${queried.service}"\n${formatRowsWithReasons(instanceRows, reasons, width)}${truncationNote}`;
 }
 
 /** Returns a table with a reason at the end of each row, or below the row if the line would be too long. */
-function withReasons(rows: readonly (readonly string[])[], reasons: readonly string[], width: number): string {
+function formatRowsWithReasons(rows: readonly (readonly string[])[], reasons: readonly string[], width: number): string {
 	const lines = columns(rows).split("\n");
-	const used = lines.reduce((most, line) => Math.max(most, line.length), 0) + 2;
+	const tableWidth = lines.reduce((most, line) => Math.max(most, line.length), 0) + 2;
 	return reasons
 		.map((reason, at) =>
-			used + reason.length <= width
-				? `${lines[at]?.padEnd(used)}${reason}\n`
-				: `${lines[at]}\n${wrapped(reason, { indent: "    ", width })}`,
+			tableWidth + reason.length <= width
+				? `${lines[at]?.padEnd(tableWidth)}${reason}\n`
+				: `${lines[at]}\n${wrapText(reason, { indent: "    ", width })}`,
 		)
 		.join("");
 }
 
 /** Parses `[tag.]service.service[.datacenter].domain` and `_service._tag...`. */
-function serviceOf(name: string, domain: string): { service: string; tag: string; datacenter: string } | undefined {
+function parseServiceName(name: string, domain: string): { service: string; tag: string; datacenter: string } | undefined {
 	const lower = name.toLowerCase().replace(/\.$/, "");
 	if (!lower.endsWith(`.${domain.toLowerCase()}`)) return undefined;
 
@@ -270,12 +270,12 @@ function serviceOf(name: string, domain: string): { service: string; tag: string
 }
 
 /** Returns why an instance is left out of answers, or undefined if it is included. */
-function hindrance({ Service, Checks }: ServiceEntry, tag: string, { onlyPassing }: DnsConfig): string | undefined {
-	const bad = Checks.find(({ Status }) => Status === "critical" || (onlyPassing && Status !== "passing"));
-	if (bad !== undefined) {
-		const check = bad.ServiceID === "" ? `check "${bad.CheckID}" of its node` : `its check "${bad.CheckID}"`;
-		const output = causeFirst(bad.Output.trim().split("\n")[0] ?? "");
-		return `left out: ${check} is ${bad.Status}${output === "" ? "" : ` (${output.slice(0, 100)})`}`;
+function exclusionReason({ Service, Checks }: ServiceEntry, tag: string, { onlyPassing }: DnsConfig): string | undefined {
+	const failing = Checks.find(({ Status }) => Status === "critical" || (onlyPassing && Status !== "passing"));
+	if (failing !== undefined) {
+		const check = failing.ServiceID === "" ? `check "${failing.CheckID}" of its node` : `its check "${failing.CheckID}"`;
+		const output = extractCause(failing.Output.trim().split("\n")[0] ?? "");
+		return `left out: ${check} is ${failing.Status}${output === "" ? "" : ` (${output.slice(0, 100)})`}`;
 	}
 
 	const tags = Service.Tags ?? [];

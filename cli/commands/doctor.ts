@@ -2,11 +2,11 @@ import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { outputWidth } from "../output/wrap.ts";
-import { findingsOf } from "./doctor/finding.ts";
+import { listFindings } from "./doctor/finding.ts";
 import { gatherVerdict } from "./doctor/gather.ts";
-import { findingsJson, findingsText, uncheckedText } from "./doctor/report.ts";
+import { findingsJson, formatFindings, formatUnchecked } from "./doctor/report.ts";
 
-const exitCodeFaults = 1;
+const exitCodeProblemsFound = 1;
 
 export const doctor = simpleCommand({
 	usage: "[options]",
@@ -44,15 +44,15 @@ same between versions, and a safe next step. The exit code is 0 when nothing is 
 			}),
 		);
 
-		const found = findingsOf(verdict);
+		const findings = listFindings(verdict);
 		const width = outputWidth(io);
-		const unchecked = uncheckedText(verdict.Unchecked, width);
+		const unchecked = formatUnchecked(verdict.Unchecked, width);
 		if (json) {
-			io.stdout(jsonText(findingsJson(found)));
+			io.stdout(jsonText(findingsJson(findings)));
 			if (unchecked !== "") io.stderr(unchecked);
-		} else if (unchecked === "") io.stdout(found.length === 0 ? "Nothing is wrong.\n" : findingsText(found, width));
-		else io.stdout(`${found.length === 0 ? "No problem was found.\n" : findingsText(found, width)}\n${unchecked}`);
+		} else if (unchecked === "") io.stdout(findings.length === 0 ? "Nothing is wrong.\n" : formatFindings(findings, width));
+		else io.stdout(`${findings.length === 0 ? "No problem was found.\n" : formatFindings(findings, width)}\n${unchecked}`);
 
-		return found.length === 0 ? 0 : exitCodeFaults;
+		return findings.length === 0 ? 0 : exitCodeProblemsFound;
 	},
 });

@@ -9,9 +9,9 @@ import { requireFilters } from "./event.ts";
 
 const exitCodeFailedSomewhere = 2;
 const sessionTtl = "15s";
-const renewMs = 7_000;
+const renewIntervalMs = 7_000;
 /** Interval between polls for new output. */
-const lookMs = 100;
+const pollIntervalMs = 100;
 
 export const exec = simpleCommand({
 	usage: "[options] COMMAND ... or -",
@@ -56,7 +56,7 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 			const prefix = values.prefix ?? "_rexec";
 			const session = await client.session.create({ Name: "disco exec", TTL: sessionTtl, Behavior: "delete" });
 			const dir = `${prefix}/${session}/`;
-			const renewing = setInterval(() => void client.session.renew(session).catch(() => undefined), renewMs);
+			const renewTimer = setInterval(() => void client.session.renew(session).catch(() => undefined), renewIntervalMs);
 			const signals = untilSignals();
 
 			try {
@@ -73,10 +73,10 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 				});
 				progress("Notified the agents");
 
-				return await gather(client, dir, { waitMs, signal: signals.signal, io, progress });
+				return await collectOutput(client, dir, { waitMs, signal: signals.signal, io, progress });
 			} finally {
 				signals.release();
-				clearInterval(renewing);
+				clearInterval(renewTimer);
 				await client.kv.delete(dir, { recurse: true }).catch((error: unknown) => io.stderr(`${errorMessage(error)}\n`));
 				await client.session.destroy(session).catch(() => undefined);
 			}
@@ -85,24 +85,24 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 });
 
 /** Prints the agents' output until none has arrived for a while. */
-async function gather(
+async function collectOutput(
 	client: Client,
 	dir: string,
-	parts: {
+	options: {
 		readonly waitMs: number;
 		readonly signal: AbortSignal;
 		readonly io: CommandIo;
 		readonly progress: (text: string) => void;
 	},
 ): Promise<number> {
-	const { io, waitMs, signal } = parts;
+	const { io, waitMs, signal } = options;
 	const seen = new Set<string>();
 	const acknowledged = new Set<string>();
 	const exitCodes = new Map<string, string>();
 	let quietSince = performance.now();
 
 	while (!signal.aborted) {
-		const askedAt = performance.now();
+		const polledAt = performance.now();
 		for (const pair of (await client.kv.list(dir)).value) {
 			if (seen.has(pair.Key)) continue;
 			seen.add(pair.Key);
@@ -111,7 +111,7 @@ async function gather(
 			quietSince = performance.now();
 			if (kind === "ack") {
 				acknowledged.add(node);
-				parts.progress(`${node} has started the command`);
+				options.progress(`${node} has started the command`);
 			} else if (kind === "exit") exitCodes.set(node, kvText(pair));
 			else for (const line of kvText(pair).split("\n")) io.stdout(`    ${node}: ${line}\n`);
 		}
@@ -123,10 +123,10 @@ async function gather(
 		}
 
 		// Wait twice as long while a command is still running, because it may print nothing for some time.
-		const patienceMs = acknowledged.size > exitCodes.size ? waitMs * 2 : waitMs;
+		const quietMsMax = acknowledged.size > exitCodes.size ? waitMs * 2 : waitMs;
 		// Give up only after a read that started past the deadline, so that no output is lost if this process was paused.
-		if (askedAt - quietSince >= patienceMs) break;
-		await sleep(lookMs);
+		if (polledAt - quietSince >= quietMsMax) break;
+		await sleep(pollIntervalMs);
 	}
 
 	io.stdout(`${exitCodes.size} / ${acknowledged.size} node(s) completed / acknowledged\n`);

@@ -17,14 +17,14 @@ export const info = simpleCommand({
 			return 0;
 		}
 
-		for (const [section, figures] of sorted(self.Stats ?? {})) {
+		for (const [section, stats] of sortedEntries(self.Stats ?? {})) {
 			io.stdout(`${section}:\n`);
-			for (const [name, value] of sorted(figures)) io.stdout(`\t${name} = ${value}\n`);
+			for (const [name, value] of sortedEntries(stats)) io.stdout(`\t${name} = ${value}\n`);
 		}
 		return 0;
 	},
 });
 
-function sorted<Value>(map: Readonly<Record<string, Value>>): [string, Value][] {
+function sortedEntries<Value>(map: Readonly<Record<string, Value>>): [string, Value][] {
 	return Object.entries(map).sort(([a], [b]) => (a < b ? -1 : 1));
 }

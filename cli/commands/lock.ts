@@ -1,15 +1,15 @@
-import { jobStop, runUntil, shellCommand } from "../../agent/watch/index.ts";
+import { jobStopSpec, waitOrStop, shellCommand } from "../../agent/watch/index.ts";
 import { acquireLock, type Client } from "../../client/index.ts";
-import { createLimit } from "../../lib/async/timeout-signal.ts";
+import { createTimeoutSignal } from "../../lib/async/timeout-signal.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/clock.ts";
-import { invocationOf } from "../../lib/process/command.ts";
+import { toInvocation } from "../../lib/process/command.ts";
 import { SupervisedProgram } from "../../lib/process/supervisor.ts";
 import { startWatchdog } from "../../lib/process/watchdog.ts";
 import { type CommandIo, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
-import { fileReason } from "../output/file-reason.ts";
+import { describeFileError } from "../output/file-reason.ts";
 import { untilFatalSignals } from "../signals.ts";
 
 const exitCodeChildFailed = 2;
@@ -53,8 +53,8 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 
 		const run = async (client: Client) => {
 			const signals = untilFatalSignals();
-			const patience = values.timeout || undefined;
-			const limit = patience === undefined ? undefined : createLimit(signals.signal, patience);
+			const timeoutMs = values.timeout || undefined;
+			const limit = timeoutMs === undefined ? undefined : createTimeoutSignal(signals.signal, timeoutMs);
 
 			try {
 				tell(`Waiting for the lock at ${prefix} ...`);
@@ -62,7 +62,7 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 					client,
 					prefix: prefix.replace(/^\/+|\/+$/g, ""),
 					holders,
-					name: values.name ?? `disco lock for "${invocationOf({ text: words.join(" ") }).shown}" at ${prefix}`,
+					name: values.name ?? `disco lock for "${toInvocation({ text: words.join(" ") }).shown}" at ${prefix}`,
 					monitorRetries,
 					signal: limit?.signal ?? signals.signal,
 					tell,
@@ -72,7 +72,7 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 					if (signals.signal.aborted) return 0;
 					throw new DiscoError(
 						"LOCK_TIMEOUT",
-						`another command holds the lock at ${prefix}; it was not released within ${formatDuration(patience ?? 0)}`,
+						`another command holds the lock at ${prefix}; it was not released within ${formatDuration(timeoutMs ?? 0)}`,
 					);
 				}
 
@@ -80,7 +80,7 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 				let exitCode: number | undefined;
 				try {
 					const command = { words, shell: values.shell !== false, passStdin: values["pass-stdin"] === true };
-					exitCode = await runWhile(command, io, AbortSignal.any([held.lost, signals.signal]));
+					exitCode = await runUntilAborted(command, io, AbortSignal.any([held.lost, signals.signal]));
 				} finally {
 					tell("Releasing the lock");
 					await held.release();
@@ -104,7 +104,7 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
  * Runs the command and returns its exit code, or undefined if a signal killed it. When `signal` aborts, all of the
  * command's processes are stopped.
  */
-async function runWhile(
+async function runUntilAborted(
 	command: { readonly words: readonly string[]; readonly shell: boolean; readonly passStdin: boolean },
 	io: CommandIo,
 	signal: AbortSignal,
@@ -114,12 +114,12 @@ async function runWhile(
 
 	// A separate process group can be killed as a whole, but only our own group may read from the terminal.
 	const hasOwnGroup = !command.passStdin;
-	const spec = { ...jobStop, file, args, env, shell: hasOwnGroup, stdin: hasOwnGroup ? "ignore" : "inherit" } as const;
+	const spec = { ...jobStopSpec, file, args, env, shell: hasOwnGroup, stdin: hasOwnGroup ? "ignore" : "inherit" } as const;
 	const job = await SupervisedProgram.start(spec, nodeClock).catch((error: unknown) => {
-		throw new DiscoError("CHILD_FAILED", `${file} cannot be started: ${fileReason(error)}`);
+		throw new DiscoError("CHILD_FAILED", `${file} cannot be started: ${describeFileError(error)}`);
 	});
 
-	const releaseWatchdog = startWatchdog(hasOwnGroup ? -job.pid : job.pid, jobStop.killTimeoutMs, ({ message }) =>
+	const releaseWatchdog = startWatchdog(hasOwnGroup ? -job.pid : job.pid, jobStopSpec.killTimeoutMs, ({ message }) =>
 		io.stderr(`Warning: the command will keep running if disco lock is killed: ${message}\n`),
 	);
 
@@ -127,7 +127,7 @@ async function runWhile(
 	const refuseSuspension = () => io.stderr("Warning: disco lock cannot be suspended while it holds the lock\n");
 	if (hasOwnGroup) process.on("SIGTSTP", refuseSuspension);
 
-	const { code } = await runUntil(job, signal);
+	const { code } = await waitOrStop(job, signal);
 	process.off("SIGTSTP", refuseSuspension);
 	releaseWatchdog();
 	return code ?? undefined;

@@ -15,7 +15,7 @@ agent.raft, and includes the modules below it. MODULE= removes the module's own 
 	],
 	flags: clientFlags,
 	async run({ values, rest }, io) {
-		const { general, modules } = parsed(rest);
+		const { general, modules } = parseLevels(rest);
 		const { Level, Modules } = await withClient(values, io, ({ agent }) =>
 			rest.length === 0 ? agent.logLevels() : agent.setLogLevels({ Level: general, Modules: modules }),
 		);
@@ -24,7 +24,7 @@ agent.raft, and includes the modules below it. MODULE= removes the module's own 
 	},
 });
 
-function parsed(words: readonly string[]): {
+function parseLevels(words: readonly string[]): {
 	readonly general: string;
 	readonly modules: Readonly<Record<string, string>>;
 } {

@@ -3,8 +3,8 @@ import { writeFileAtomic } from "../../lib/node/index.ts";
 import type { FlagSpecs } from "../../lib/options/flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { serverFlags, withClient } from "../input/client-flags.ts";
-import { secretArgument } from "../input/secret-argument.ts";
-import { fileReason } from "../output/file-reason.ts";
+import { readSecretArgument } from "../input/secret-argument.ts";
+import { describeFileError } from "../output/file-reason.ts";
 import { requireOption } from "./acl/find.ts";
 
 /** Consul's options for AWS. They are declared so that the error can explain why they do not work. */
@@ -71,12 +71,12 @@ commands use it with -token-file. "disco logout" deletes the token.`,
 		const authMethod = requireOption(values.method, "-docker, -server or -method");
 		const sink = requireOption(values["token-sink-file"], "-token-sink-file");
 		const file = requireOption(values["bearer-token-file"], "-bearer-token-file");
-		const bearerToken = await secretArgument(file === "-" ? file : `@${file}`, io);
-		const meta = metaOf(values.meta ?? []);
+		const bearerToken = await readSecretArgument(file === "-" ? file : `@${file}`, io);
+		const meta = parseMeta(values.meta ?? []);
 
 		const token = await withClient(values, io, ({ acl }) => acl.login({ authMethod, bearerToken, meta }));
 		await writeFileAtomic(sink, token.SecretID, { mode: 0o600 }).catch((error: unknown) => {
-			throw new DiscoError("FILE_UNWRITABLE", `cannot write ${sink}: ${fileReason(error)}`);
+			throw new DiscoError("FILE_UNWRITABLE", `cannot write ${sink}: ${describeFileError(error)}`);
 		});
 		return 0;
 	},
@@ -87,7 +87,7 @@ function allowOnly(values: object, mode: string, ...options: readonly string[]):
 	if (other !== undefined) throw new DiscoError("ARGUMENT_INVALID", `-${other} has no effect with -${mode}; remove it`);
 }
 
-function metaOf(given: readonly string[]): Readonly<Record<string, string>> {
+function parseMeta(given: readonly string[]): Readonly<Record<string, string>> {
 	const pairs = given.map((each) => {
 		const at = each.indexOf("=");
 		if (at < 1) throw new DiscoError("FLAG_VALUE_INVALID", `option -meta: "${each}" must have the form name=value`);

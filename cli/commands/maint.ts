@@ -4,7 +4,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
-import { unknownService } from "../output/unknown-service.ts";
+import { unknownServiceError } from "../output/unknown-service.ts";
 
 export const maint = simpleCommand({
 	usage: "[options]",
@@ -35,29 +35,29 @@ export const maint = simpleCommand({
 
 		return withClient(values, io, async (client) => {
 			if (!enable && !disable) {
-				const found = await inMaintenance(client.agent);
+				const found = await listMaintenance(client.agent);
 				if (found.length === 0) io.stderr("Neither the node nor a service is in maintenance\n");
-				io.stdout(wantsJson(values.format) ? jsonText(found) : found.map(block).join("\n"));
+				io.stdout(wantsJson(values.format) ? jsonText(found) : found.map(formatEntry).join("\n"));
 				return 0;
 			}
 
 			const options = reason === undefined ? {} : { reason };
-			if (node !== undefined) await maintainOther(client.agents, { node, service, enable }, options);
+			if (node !== undefined) await setRemoteMaintenance(client.agents, { node, service, enable }, options);
 			else if (service === undefined) await client.agent.maintenance(enable, options);
 			else {
 				await client.agent.serviceMaintenance(service, enable, options).catch(async (error: unknown) => {
-					throw isHttpStatus(error, 404) ? await unknownService(client, service) : error;
+					throw isHttpStatus(error, 404) ? await unknownServiceError(client, service) : error;
 				});
 			}
 
-			const what = service === undefined ? `Node${node === undefined ? "" : ` ${node}`}` : `Service ${service}`;
-			io.stdout(`${what} is ${enable ? "in maintenance" : "no longer in maintenance"}\n`);
+			const subject = service === undefined ? `Node${node === undefined ? "" : ` ${node}`}` : `Service ${service}`;
+			io.stdout(`${subject} is ${enable ? "in maintenance" : "no longer in maintenance"}\n`);
 			return 0;
 		});
 	},
 });
 
-function maintainOther(
+function setRemoteMaintenance(
 	agents: Client["agents"],
 	{ node, service, enable }: { readonly node: string; readonly service: string | undefined; readonly enable: boolean },
 	options: { readonly reason?: string },
@@ -67,13 +67,13 @@ function maintainOther(
 }
 
 /** A node or service in maintenance. Only services have a `ServiceID`. */
-interface Maintained {
+interface MaintenanceEntry {
 	readonly Node?: string;
 	readonly ServiceID?: string;
 	readonly Reason: string;
 }
 
-async function inMaintenance(agent: Client["agent"]): Promise<readonly Maintained[]> {
+async function listMaintenance(agent: Client["agent"]): Promise<readonly MaintenanceEntry[]> {
 	// This call fails without `agent:read`. The list of checks would just be empty, as if nothing were in maintenance.
 	const { NodeName } = (await agent.self()).Config;
 	const checks = Object.values(await agent.checks());
@@ -86,7 +86,7 @@ async function inMaintenance(agent: Client["agent"]): Promise<readonly Maintaine
 	return [{ Node: NodeName, Reason: node.Notes }, ...services];
 }
 
-function block({ Node: node, ServiceID: id, Reason: reason }: Maintained): string {
+function formatEntry({ Node: node, ServiceID: id, Reason: reason }: MaintenanceEntry): string {
 	return node === undefined
 		? `Service:\n  ID:     ${id}\n  Reason: ${reason}\n`
 		: `Node:\n  Name:   ${node}\n  Reason: ${reason}\n`;

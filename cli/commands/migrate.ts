@@ -6,17 +6,17 @@ import { DiscoError } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
-import { fileReason } from "../output/file-reason.ts";
+import { describeFileError } from "../output/file-reason.ts";
 import { outputWidth } from "../output/wrap.ts";
 import { warning } from "./doctor/finding.ts";
-import { findingsText } from "./doctor/report.ts";
+import { formatFindings } from "./doctor/report.ts";
 import { certificateObstacles } from "./migrate/certificates.ts";
-import { reachedServers } from "./migrate/freeze.ts";
-import { type LeftOut, obstacles, unreached } from "./migrate/obstacles.ts";
-import { completeMembers, programOf, readSide, type Side } from "./migrate/side.ts";
-import { move } from "./migrate/steps.ts";
+import { findReachableServers } from "./migrate/freeze.ts";
+import { type OmittedRecords, findObstacles, unreachableServerWarnings } from "./migrate/obstacles.ts";
+import { syncMembers, productName, readSide, type Side } from "./migrate/side.ts";
+import { runMigration } from "./migrate/steps.ts";
 import { portState } from "./port-state.ts";
-import { leftOutOf, type Unusable, unusableOf } from "./snapshot/left-out.ts";
+import { countLeftOutRecords, type UnusableRecord, findUnusableRecords } from "./snapshot/left-out.ts";
 import { readSnapshot } from "./snapshot/read-snapshot.ts";
 
 export const migrate = simpleCommand({
@@ -63,11 +63,11 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 		if (address === undefined)
 			throw new DiscoError("ARGUMENT_INVALID", "-from is missing; specify the HTTP address of the old servers' leader");
 
-		const moved = withFromToken(values);
-		return withClient({ ...moved, "http-addr": address }, io, (fromClient) =>
-			withClient(moved, io, (movedClient) =>
+		const fromValues = withFromToken(values);
+		return withClient({ ...fromValues, "http-addr": address }, io, (fromClient) =>
+			withClient(fromValues, io, (movedClient) =>
 				withClient(values, io, async (toClient) => {
-					await completeMembers(fromClient);
+					await syncMembers(fromClient);
 					const [from, to] = await Promise.all([
 						readSide(fromClient, address),
 						readSide(toClient, values["http-addr"] ?? "the agent"),
@@ -75,26 +75,26 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 					await assertMayRestore(toClient);
 
 					const others = from.servers.filter(({ Node }) => Node !== from.node);
-					const { leftOut, unusable } = await losses(fromClient, { from, to });
-					const found = [
-						...obstacles(from, to, leftOut),
+					const { leftOut, unusable } = await findLosses(fromClient, { from, to });
+					const findings = [
+						...findObstacles(from, to, leftOut),
 						...unusable.map(({ code, text, advice }) => warning(code, text, advice)),
-						...unreached(others, await reachedServers({ portState }, others)),
+						...unreachableServerWarnings(others, await findReachableServers({ portState }, others)),
 					];
 					const trust = { nowMs: nodeClock.nowMs(), trustsBoth: values["trusts-both"] === true };
-					for await (const finding of certificateObstacles(from, to, trust)) found.push(finding);
+					for await (const finding of certificateObstacles(from, to, trust)) findings.push(finding);
 
-					io.stdout(findingsText(found, outputWidth(io)));
-					if (found.some(({ severity }) => severity === "critical")) return 1;
+					io.stdout(formatFindings(findings, outputWidth(io)));
+					if (findings.some(({ severity }) => severity === "critical")) return 1;
 
 					if (values.run !== true) {
-						io.stdout(planOf(from, to));
+						io.stdout(formatPlan(from, to));
 						return 0;
 					}
 
 					const time = new Date(nodeClock.nowMs()).toISOString().replaceAll(/[-:]|\..*/g, "");
 					await withNewFile(resolve(file ?? `migrated-${from.datacenter}-${time}.snap`), io, (keep) =>
-						move({
+						runMigration({
 							from,
 							to,
 							fromClient,
@@ -105,7 +105,7 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 							clock: nodeClock,
 							portState,
 							print: io.stdout,
-							environment: environmentOf(io),
+							environment: definedVariables(io),
 						}),
 					);
 					io.stdout(doneText(to));
@@ -152,67 +152,67 @@ async function withNewFile(
 	const handle = await open(path, "wx", 0o600).catch((error: unknown) => {
 		throw new DiscoError(
 			"FILE_UNWRITABLE",
-			`${path} cannot be written: ${fileReason(error)}; choose another path with -file`,
+			`${path} cannot be written: ${describeFileError(error)}; choose another path with -file`,
 		);
 	});
 
-	let isKept = false;
+	let isWritten = false;
 	try {
 		await use(async (content) => {
 			await handle.writeFile(content);
-			isKept = true;
+			isWritten = true;
 			io.stdout(`The state of the old servers is in ${path}.\n`);
 		});
 	} finally {
 		await handle.close();
-		if (!isKept) await unlink(path);
+		if (!isWritten) await unlink(path);
 	}
 }
 
 /** Saves a snapshot of the old servers to find the data that the new servers would drop or could not use. */
-async function losses(
+async function findLosses(
 	client: Client,
 	{ from, to }: { readonly from: Side; readonly to: Side },
-): Promise<{ readonly leftOut: LeftOut; readonly unusable: readonly Unusable[] }> {
+): Promise<{ readonly leftOut: OmittedRecords; readonly unusable: readonly UnusableRecord[] }> {
 	const isForConsul = !from.isConsul && to.isConsul;
 	const response = await client.snapshot.save({ stale: true, ...(isForConsul ? { format: "consul" } : {}) });
-	const pieces: Buffer[] = [];
-	for await (const piece of response.body) pieces.push(piece);
+	const chunks: Buffer[] = [];
+	for await (const chunk of response.body) chunks.push(chunk);
 
-	const named = response.headers["x-disco-left-out"];
-	if (typeof named === "string" || to.isConsul) {
-		const counts = typeof named === "string" ? named.split(",").map((each) => each.split("=")) : [];
+	const leftOutHeader = response.headers["x-disco-left-out"];
+	if (typeof leftOutHeader === "string" || to.isConsul) {
+		const counts = typeof leftOutHeader === "string" ? leftOutHeader.split(",").map((each) => each.split("=")) : [];
 		return { leftOut: new Map(counts.map(([kind = "", count]) => [kind, Number(count)])), unusable: [] };
 	}
 
 	const dir = await mkdtemp(join(tmpdir(), "disco-migrate-"));
 	try {
 		const file = join(dir, "state.snap");
-		await writeFile(file, Buffer.concat(pieces), { mode: 0o600 });
+		await writeFile(file, Buffer.concat(chunks), { mode: 0o600 });
 		const { state } = await readSnapshot(file);
-		return { leftOut: leftOutOf(state), unusable: unusableOf(state) };
+		return { leftOut: countLeftOutRecords(state), unusable: findUnusableRecords(state) };
 	} finally {
 		await rm(dir, { recursive: true, force: true });
 	}
 }
 
-function environmentOf({ env }: CommandIo): Readonly<Record<string, string>> {
+function definedVariables({ env }: CommandIo): Readonly<Record<string, string>> {
 	return Object.fromEntries(
 		Object.entries(env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
 	);
 }
 
-function planOf(from: Side, to: Side): string {
+function formatPlan(from: Side, to: Side): string {
 	const others = from.servers.filter(({ Node }) => Node !== from.node).map(({ Node }) => Node);
 	const agents = from.clients.length === 1 ? "the other agent" : `the ${from.clients.length} other agents`;
 	const steps = [
 		`Copy the state of ${from.node} to the new servers (${to.servers.map(({ Node }) => Node).join(", ")}) while everything keeps running.`,
 		...(others.length === 0
 			? []
-			: [`Stop ${programOf(from)} on ${others.join(" and ")}. From here on, writes fail; reads and DNS continue.`]),
+			: [`Stop ${productName(from)} on ${others.join(" and ")}. From here on, writes fail; reads and DNS continue.`]),
 		`Copy the state of ${from.node} again.`,
 		...(from.clients.length === 0 ? [] : [`Connect ${agents} to the new servers, which accept writes from then on.`]),
-		`Stop ${programOf(from)} on ${from.node}. Until then, writes that other agents send there wait or fail.`,
+		`Stop ${productName(from)} on ${from.node}. Until then, writes that other agents send there wait or fail.`,
 	];
 
 	const lines = steps.map((step, at) => `  ${at + 1}. ${step}\n`);

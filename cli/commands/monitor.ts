@@ -37,8 +37,8 @@ export const monitor = simpleCommand({
 				for await (const chunk of response.body) {
 					if (response.status !== 200) {
 						response.cancel();
-						const what = `the agent at ${client.address} returned ${response.status} for GET ${path}`;
-						throw new HttpStatusError(response.status, chunk.toString("utf8"), what);
+						const summary = `the agent at ${client.address} returned ${response.status} for GET ${path}`;
+						throw new HttpStatusError(response.status, chunk.toString("utf8"), summary);
 					}
 					io.stdout(chunk);
 				}

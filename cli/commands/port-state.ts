@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 
-const connectMsMax = 3_000;
+const connectTimeoutMs = 3_000;
 
 export type PortState = "open" | "closed" | "filtered" | "unknown host";
 
@@ -11,17 +11,17 @@ export type PortState = "open" | "closed" | "filtered" | "unknown host";
 export function portState(host: string, port: number): Promise<PortState> {
 	return new Promise((resolve) => {
 		const socket = connect({ host, port });
-		const end = (state: PortState) => {
+		const finish = (state: PortState) => {
 			socket.destroy();
 			resolve(state);
 		};
 
-		socket.setTimeout(connectMsMax, () => end("filtered"));
-		socket.on("connect", () => end("open"));
+		socket.setTimeout(connectTimeoutMs, () => finish("filtered"));
+		socket.on("connect", () => finish("open"));
 		socket.on("error", ({ code }: NodeJS.ErrnoException) => {
-			if (code === "ECONNREFUSED") end("closed");
-			else if (code === "ENOTFOUND" || code === "EAI_AGAIN") end("unknown host");
-			else end("filtered");
+			if (code === "ECONNREFUSED") finish("closed");
+			else if (code === "ENOTFOUND" || code === "EAI_AGAIN") finish("unknown host");
+			else finish("filtered");
 		});
 	});
 }

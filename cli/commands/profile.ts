@@ -12,7 +12,7 @@ export async function writeProfile(env: Environment, profile: Profile, advice = 
 	const path = profilePath(env);
 	try {
 		makeDirs(dirname(path), 0o700);
-		if (profile.login === undefined) await keepOtherProfile(path, profile.token);
+		if (profile.login === undefined) await backUpOtherProfile(path, profile.token);
 		await writeFileAtomic(path, `${JSON.stringify(profile, undefined, "\t")}\n`, { mode: 0o600 });
 	} catch (error) {
 		throw new DiscoError("PROFILE_UNWRITABLE", `cannot save the token in ${path}: ${errorMessage(error)}; ${advice}`);
@@ -24,7 +24,7 @@ export async function writeProfile(env: Environment, profile: Profile, advice = 
  * Backs up a profile that holds a different token, because a new cluster must not destroy the only copy of another
  * cluster's token.
  */
-async function keepOtherProfile(path: string, token: string): Promise<void> {
+async function backUpOtherProfile(path: string, token: string): Promise<void> {
 	if (!existsSync(path)) return;
 	const existing = await readFile(path);
 	if (!existing.includes(token)) await writeFileAtomic(`${path}.before-${Date.now()}`, existing, { mode: 0o600 });
@@ -36,9 +36,9 @@ async function keepOtherProfile(path: string, token: string): Promise<void> {
  * has at the time of this call.
  */
 export async function followCaCerts({ authority }: Client, env: Environment): Promise<() => Promise<void>> {
-	const present = async () => (await authority.roots()).value.Roots.map(({ RootCert: certificate }) => certificate);
+	const readCaCerts = async () => (await authority.roots()).value.Roots.map(({ RootCert: certificate }) => certificate);
 	const profile = readProfile(env);
-	const before = new Set(await present());
+	const before = new Set(await readCaCerts());
 	if (profile?.authorities?.some((each) => before.has(each)) !== true) return async () => {};
-	return async () => void (await writeProfile(env, { ...profile, authorities: await present() }));
+	return async () => void (await writeProfile(env, { ...profile, authorities: await readCaCerts() }));
 }

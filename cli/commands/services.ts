@@ -11,7 +11,7 @@ import {
 } from "../command.ts";
 import { clientFlags, serverFlags } from "../input/client-flags.ts";
 import { formatFlags, wantsJson } from "../output/format.ts";
-import { meantCommand } from "../output/meant-command.ts";
+import { suggestCommand } from "../output/meant-command.ts";
 
 const commands: Readonly<Record<string, CommandEntry>> = {
 	deregister: {
@@ -30,7 +30,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 const group = commandGroup("List, register and deregister services.", commands);
 
 /** Creates the command that runs when no subcommand is given. It needs `args` to tell whether a name follows `--`. */
-const show = (args: readonly string[]) =>
+const createShowCommand = (args: readonly string[]) =>
 	simpleCommand({
 		usage: "[options] [NAME]",
 		about: `List the services of the datacenter, worst first, or the instances of one service. Put -- before a NAME that is also one of these
@@ -58,26 +58,26 @@ ${commandList(commands)}`,
 function subcommandHint(word: string | undefined): string | undefined {
 	return word === undefined || word.startsWith("-")
 		? undefined
-		: meantCommand("disco services", word, Object.keys(commands));
+		: suggestCommand("disco services", word, Object.keys(commands));
 }
 
 export const services: Command = {
-	...show([]),
+	...createShowCommand([]),
 	commands,
 	async run(args, io, path) {
 		const [first, ...rest] = args;
-		if (first === "help" && rest.length === 0) return show([]).run(["-h"], io, path);
+		if (first === "help" && rest.length === 0) return createShowCommand([]).run(["-h"], io, path);
 
 		// Consul prints its subcommands and fails if none is given.
 		const isForGroup = first === undefined ? isCompatible(io) : reservedWords.includes(first);
 		if (isForGroup) return group.run(args, io, path);
 
-		return show(args)
+		return createShowCommand(args)
 			.run(args, io, path)
 			.catch((error: unknown) => {
-				const isUsage = error instanceof DiscoError && ["FLAG_UNKNOWN", "ARGUMENT_INVALID"].includes(error.code);
+				const isUsageError = error instanceof DiscoError && ["FLAG_UNKNOWN", "ARGUMENT_INVALID"].includes(error.code);
 				// A mistyped subcommand is first parsed as a service name, and then fails on its options or arguments.
-				if (isUsage && subcommandHint(first) !== undefined) return group.run(args, io, path);
+				if (isUsageError && subcommandHint(first) !== undefined) return group.run(args, io, path);
 				throw error;
 			});
 	},

@@ -8,13 +8,13 @@ import { clientFlags, withClient } from "../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { outputWidth } from "../output/wrap.ts";
 import { untilSignals } from "../signals.ts";
-import { findingsOf } from "./doctor/finding.ts";
+import { listFindings } from "./doctor/finding.ts";
 import { findingsJson } from "./doctor/report.ts";
 import { readVerdict } from "./status/read-verdict.ts";
-import { statusText } from "./status/text.ts";
+import { formatClusterStatus } from "./status/text.ts";
 
 const exitCodes = { ok: 0, unknown: 1, warning: 1, failure: 2 } as const;
-const words = { ok: "healthy", unknown: "warning", warning: "warning", failure: "critical" } as const;
+const statusNames = { ok: "healthy", unknown: "warning", warning: "warning", failure: "critical" } as const;
 const intervalMsDefault = 2_000;
 
 export const status = simpleCommand({
@@ -39,21 +39,21 @@ critical or the agent cannot be queried.`,
 
 		return withClient(values, io, async (client) => {
 			if (values.watch !== true) {
-				const seen = await look(client);
-				io.stdout(shownText(seen, { json, io }));
-				return exitCodes[seen.Status];
+				const current = await fetchStatus(client);
+				io.stdout(formatStatus(current, { json, io }));
+				return exitCodes[current.Status];
 			}
 
 			const signals = untilSignals();
 			try {
 				while (!signals.signal.aborted) {
-					const seen = await look(client);
+					const current = await fetchStatus(client);
 
 					// Clear the screen only now, so that the old report stays until the new one is ready. In a pipe, a timestamp
 					// separates the reports.
 					if (!json) io.stdout(io.columns === undefined ? `--- ${new Date().toISOString()}\n` : "\u001b[H\u001b[J");
-					const text = shownText(seen, { json, io });
-					io.stdout(json || io.rows === undefined ? text : fitted(text, io.rows));
+					const text = formatStatus(current, { json, io });
+					io.stdout(json || io.rows === undefined ? text : fitToScreen(text, io.rows));
 					await pause(intervalMs, undefined, { signal: signals.signal }).catch(() => undefined);
 				}
 			} finally {
@@ -68,7 +68,7 @@ critical or the agent cannot be queried.`,
  * Fetches the status from the agent. If the agent does not provide one (Consul, or disco up to 0.3.0), computes it from
  * other API responses with the same rules.
  */
-async function look(client: Client): Promise<Verdict> {
+async function fetchStatus(client: Client): Promise<Verdict> {
 	try {
 		const verdict = await readVerdict(client, { compareClock: true });
 		if (verdict.Overview !== undefined) return verdict;
@@ -83,25 +83,25 @@ async function look(client: Client): Promise<Verdict> {
 	return gatherVerdict(client, { nowMs: Date.now, resolver: undefined, certificates: [], isThorough: false });
 }
 
-function shownText(verdict: Verdict, { json, io }: { readonly json: boolean; readonly io: CommandIo }): string {
-	if (!json) return statusText(verdict, { width: outputWidth(io), nowMs: Date.now() });
+function formatStatus(verdict: Verdict, { json, io }: { readonly json: boolean; readonly io: CommandIo }): string {
+	if (!json) return formatClusterStatus(verdict, { width: outputWidth(io), nowMs: Date.now() });
 
 	const { Status, Headline, Overview, Unchecked, Problems } = verdict;
-	const figures = Overview && { ...Overview, Unchecked };
+	const overviewFields = Overview && { ...Overview, Unchecked };
 	return jsonText({
-		Status: words[Status],
+		Status: statusNames[Status],
 		Headline,
-		...figures,
-		Findings: findingsJson(findingsOf(verdict)),
+		...overviewFields,
+		Findings: findingsJson(listFindings(verdict)),
 		Problems,
 	});
 }
 
 /** Truncates the text to the height of the screen, because its beginning would otherwise scroll away. */
-function fitted(text: string, rows: number): string {
+function fitToScreen(text: string, rows: number): string {
 	const lines = text.trimEnd().split("\n");
 	// The cursor needs the last line.
 	if (lines.length < rows) return text;
-	const shown = lines.slice(0, Math.max(1, rows - 2));
-	return `${shown.join("\n")}\n... ${lines.length - shown.length} more lines; run disco status to see them\n`;
+	const visible = lines.slice(0, Math.max(1, rows - 2));
+	return `${visible.join("\n")}\n... ${lines.length - visible.length} more lines; run disco status to see them\n`;
 }

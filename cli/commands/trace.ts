@@ -3,8 +3,8 @@ import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { columns } from "../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
-import { missingService } from "../output/unknown-service.ts";
-import { ifUnanswered } from "./unanswered.ts";
+import { describeMissingService } from "../output/unknown-service.ts";
+import { fallbackOnFailure } from "./unanswered.ts";
 
 const stepTexts: Readonly<Record<TraceStepName, string>> = {
 	event: "inspected the container",
@@ -35,18 +35,18 @@ export const trace = simpleCommand({
 			const traces = await client.consumers.traces(service, { limit: values.limit ?? 5 });
 			if (json) io.stdout(jsonText(traces));
 			else if (traces.length === 0) io.stdout(`No changes to ${service} in the last 24 hours\n`);
-			else io.stdout(traces.map(textOf).join("\n"));
+			else io.stdout(traces.map(formatTrace).join("\n"));
 
 			// A removed service may still have changes, so check for a mistyped name only if there are none.
 			const missing =
-				traces.length === 0 ? await missingService(client, service).catch(ifUnanswered(undefined)) : undefined;
+				traces.length === 0 ? await describeMissingService(client, service).catch(fallbackOnFailure(undefined)) : undefined;
 			if (missing !== undefined) io.stderr(`Warning: ${missing}\n`);
 			return 0;
 		});
 	},
 });
 
-function textOf(change: Trace): string {
+function formatTrace(change: Trace): string {
 	const { Time, Instance, Node, Index, TotalMs, Steps } = change;
 	const rows = Steps.map(({ Name, Program, Host, Target, StartMs, DurationMs }) => [
 		`  +${StartMs.toFixed(1)} ms`,
@@ -54,11 +54,11 @@ function textOf(change: Trace): string {
 		`${Program} on ${Host}`,
 		`${stepTexts[Name]}${Target === "" ? "" : ` (${Target})`}`,
 	]);
-	const place = Instance === "" ? Node : `${Instance} on ${Node}`;
-	return `${Time}  ${place} ${whatChanged(change)} (index ${Index}, ${TotalMs.toFixed(1)} ms)\n${columns(rows)}`;
+	const location = Instance === "" ? Node : `${Instance} on ${Node}`;
+	return `${Time}  ${location} ${describeChange(change)} (index ${Index}, ${TotalMs.toFixed(1)} ms)\n${columns(rows)}`;
 }
 
-function whatChanged({ Kind, Check, Before, After }: Trace): string {
+function describeChange({ Kind, Check, Before, After }: Trace): string {
 	if (Kind === "check") return `has check "${Check}" ${Before ?? "new"} -> ${After ?? "removed"}`;
 	if (Before === undefined) return "was registered";
 	return After === undefined ? "was deregistered" : "was changed";

@@ -5,7 +5,7 @@ import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { portState } from "./port-state.ts";
 
 /** The default TCP ports of an agent. */
-const usual: readonly (readonly [port: number, use: string])[] = [
+const defaultPorts: readonly (readonly [port: number, use: string])[] = [
 	[8300, "servers: RPC and Raft"],
 	[8301, "gossip of the datacenter"],
 	[8302, "gossip between datacenters"],
@@ -37,8 +37,8 @@ usually because of a firewall. "disco reachability" tests UDP between the agents
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
-		const host = hostOf(values.host ?? io.env["DISCO_HTTP_ADDR"] ?? io.env["CONSUL_HTTP_ADDR"] ?? "127.0.0.1");
-		const ports = values.ports === undefined ? usual : givenPorts(values.ports);
+		const host = extractHost(values.host ?? io.env["DISCO_HTTP_ADDR"] ?? io.env["CONSUL_HTTP_ADDR"] ?? "127.0.0.1");
+		const ports = values.ports === undefined ? defaultPorts : parsePorts(values.ports);
 
 		const found = await Promise.all(
 			ports.map(async ([port, use]) => ({ Port: port, Use: use, State: await portState(host, port) })),
@@ -54,16 +54,16 @@ usually because of a firewall. "disco reachability" tests UDP between the agents
 });
 
 /** Returns the host of an address such as `10.0.0.7`, `10.0.0.7:8500`, `http://[::1]:8500` or `::1`. */
-function hostOf(address: string): string {
+function extractHost(address: string): string {
 	const rest = address.replace(/^[a-z]+:\/\//, "").replace(/\/.*$/, "");
 	return /^\[(.*)\]/.exec(rest)?.[1] ?? (rest.split(":").length === 2 ? rest.replace(/:\d+$/, "") : rest);
 }
 
-function givenPorts(text: string): readonly (readonly [number, string])[] {
+function parsePorts(text: string): readonly (readonly [number, string])[] {
 	return text.split(",").map((each) => {
 		const port = /^\s*\d{1,5}\s*$/.test(each) ? Number(each) : 0;
 		if (port < 1 || port > 65_535)
 			throw new DiscoError("FLAG_VALUE_INVALID", `option -ports: "${each}" is not a port; separate ports with commas`);
-		return [port, usual.find(([known]) => known === port)?.[1] ?? ""];
+		return [port, defaultPorts.find(([known]) => known === port)?.[1] ?? ""];
 	});
 }

@@ -9,10 +9,10 @@ import { delimiter, join } from "node:path";
 import { DiscoError } from "../../lib/errors.ts";
 import { parseUiAddress } from "../../lib/routes/web-ui.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
-import { clientFlags, tokenOf, withClient } from "../input/client-flags.ts";
+import { clientFlags, resolveClientToken, withClient } from "../input/client-flags.ts";
 
 /** How long the browser has to open the page that hands over the token. */
-const browserMaxMs = 30_000;
+const browserTimeoutMs = 30_000;
 
 export const ui = simpleCommand({
 	usage: "[options]",
@@ -40,11 +40,11 @@ browser. On a machine without a desktop, such as a server, print an ssh tunnel c
 			throw new DiscoError("UI_OFF", `the agent at ${address} has no web UI; start it with -ui`);
 		}
 
-		const token = tokenOf(values, io);
+		const token = resolveClientToken(values, io);
 		const login = token === "" ? "" : `#token=${encodeURIComponent(token)}`;
 		const url = `${address}/`;
 		if (values.print ?? !hasBrowser(io.env)) {
-			io.stdout(directions(new URL(`${location}${login}`, url), io.env));
+			io.stdout(remoteAccessInstructions(new URL(`${location}${login}`, url), io.env));
 			return 0;
 		}
 
@@ -58,7 +58,7 @@ browser. On a machine without a desktop, such as a server, print an ssh tunnel c
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Returns instructions for opening the web UI from another machine. */
-function directions(url: URL, env: Environment): string {
+function remoteAccessInstructions(url: URL, env: Environment): string {
 	const { protocol, hostname: host, pathname, hash } = url;
 	const blocks: string[] = [];
 
@@ -105,16 +105,16 @@ async function openWithToken(url: string, env: Environment): Promise<void> {
 
 	try {
 		const opened = new Promise<void>((resolve, reject) => {
-			const late = setTimeout(() => {
+			const timer = setTimeout(() => {
 				reject(
 					new DiscoError("BROWSER_SILENT", "the browser did not open the page; disco ui -print shows its address"),
 				);
-			}, browserMaxMs);
+			}, browserTimeoutMs);
 			server.on("request", (request, response) => {
 				if (request.url !== path) response.writeHead(404).end();
 				else response.writeHead(302, { Location: url, "Cache-Control": "no-store", Connection: "close" }).end(resolve);
 			});
-			server.on("close", () => clearTimeout(late));
+			server.on("close", () => clearTimeout(timer));
 		});
 
 		const { port } = server.address() as AddressInfo;

@@ -64,8 +64,8 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 							signal,
 						}),
 					// An error before the first response is a user error. Later errors are treated as temporary.
-					onError: ({ error, retryInMs }, answered) => {
-						if (!answered) return "stop";
+					onError: ({ error, retryInMs }, hasSucceeded) => {
+						if (!hasSucceeded) return "stop";
 						io.stderr(`${error.message}; retrying in ${Math.ceil(retryInMs / 1000)} s\n`);
 						return "retry";
 					},

@@ -32,9 +32,9 @@ export async function withClient<Result>(
 	values: ClientFlagValues,
 	io: CommandIo,
 	use: (client: Client, read: { readonly consistency?: "stale" }) => Promise<Result>,
-	more: Pick<ClientOptions, "onAllHidden" | "userAgent"> = {},
+	overrides: Pick<ClientOptions, "onAllHidden" | "userAgent"> = {},
 ): Promise<Result> {
-	const connection = connectionOf(values, io);
+	const connection = resolveConnection(values, io);
 	const tls = Object.fromEntries(
 		Object.entries({
 			caFile: values["ca-file"],
@@ -47,7 +47,7 @@ export async function withClient<Result>(
 
 	const options: ClientOptions = {
 		...connection,
-		...more,
+		...overrides,
 		...(values.datacenter === undefined ? {} : { datacenter: values.datacenter }),
 		tls: { ...connection.tls, ...tls },
 		quickReads: true,
@@ -62,13 +62,13 @@ export async function withClient<Result>(
 }
 
 /** Returns the token that `withClient` sends, or an empty string. */
-export function tokenOf(values: ClientFlagValues, io: CommandIo): string {
-	const { token = "", tokenFile } = connectionOf(values, io);
+export function resolveClientToken(values: ClientFlagValues, io: CommandIo): string {
+	const { token = "", tokenFile } = resolveConnection(values, io);
 	return tokenFile === undefined ? token : readTokenFile(tokenFile);
 }
 
 /** Returns the agent's address and the token, from the options, the environment or the user's profile. */
-function connectionOf(values: ClientFlagValues, io: CommandIo): ClientOptions {
+function resolveConnection(values: ClientFlagValues, io: CommandIo): ClientOptions {
 	const options = withToken(clientOptionsFromEnvironment(io.env, { followsTokenFile: true }), values);
 	const address = values["http-addr"];
 	return withProfile(address === undefined ? options : { ...options, address }, io.env);

@@ -1,13 +1,13 @@
 import { DiscoError, errorCode } from "../../lib/errors.ts";
 import { type ReadLimit, readBytes } from "../../lib/node/index.ts";
 import type { CommandIo } from "../command.ts";
-import { fileReason } from "../output/file-reason.ts";
+import { describeFileError } from "../output/file-reason.ts";
 
 /**
  * Resolves a command-line value: `@FILE` reads the file, `-` reads standard input, and anything else is used literally.
  * Errors: `FILE_UNREADABLE`, `FILE_TOO_LARGE`.
  */
-export async function dataArgument(text: string, io: CommandIo, limit: ReadLimit = {}): Promise<Buffer> {
+export async function readDataArgument(text: string, io: CommandIo, limit: ReadLimit = {}): Promise<Buffer> {
 	if (text === "-") return io.stdin(limit.maxBytes);
 	if (!text.startsWith("@")) return Buffer.from(text);
 
@@ -16,6 +16,6 @@ export async function dataArgument(text: string, io: CommandIo, limit: ReadLimit
 		return await readBytes(path, limit);
 	} catch (error) {
 		if (errorCode(error) === "FILE_TOO_LARGE") throw error;
-		throw new DiscoError("FILE_UNREADABLE", `file ${path} cannot be read: ${fileReason(error)}`);
+		throw new DiscoError("FILE_UNREADABLE", `file ${path} cannot be read: ${describeFileError(error)}`);
 	}
 }

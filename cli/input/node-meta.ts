@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 
 /** Parses `key=value` arguments. Fails with `FLAG_VALUE_INVALID`. */
-export function keyValues(words: readonly string[] | undefined, flag: string): Readonly<Record<string, string>> {
+export function parseKeyValues(words: readonly string[] | undefined, flag: string): Readonly<Record<string, string>> {
 	return Object.fromEntries(
 		(words ?? []).map((word) => {
 			const equals = word.indexOf("=");

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { secretArgument } from "./secret-argument.ts";
+import { readSecretArgument } from "./secret-argument.ts";
 
 const io = (stdin: string) => ({
 	stdout: () => {},
@@ -13,13 +13,13 @@ it.each([
 	['{\n    "AccessorID": "a",\n    "SecretID": "abc",\n    "Description": ""\n}\n', "abc"],
 	["AccessorID:       a\nSecretID:         abc\nDescription:      x y\n", "abc"],
 ])("finds the secret in %j", async (text, expected) => {
-	expect(await secretArgument("-", io(text))).toBe(expected);
-	expect(await secretArgument("abc", io(""))).toBe("abc");
+	expect(await readSecretArgument("-", io(text))).toBe(expected);
+	expect(await readSecretArgument("abc", io(""))).toBe("abc");
 });
 
 it.each([
 	["", "standard input is empty"],
 	["a b", "standard input contains more than just a secret"],
 ])("refuses %j", async (text, message) => {
-	await expect(secretArgument("-", io(text))).rejects.toThrow(message);
+	await expect(readSecretArgument("-", io(text))).rejects.toThrow(message);
 });

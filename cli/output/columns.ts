@@ -1,5 +1,5 @@
 import { oneLine } from "../../lib/api/verdict/one-line.ts";
-import { wrapped } from "./wrap.ts";
+import { wrapText } from "./wrap.ts";
 
 /** Formats rows as a text table. Columns are separated by two spaces, and lines have no trailing spaces. */
 export function columns(given: readonly (readonly string[])[]): string {
@@ -22,18 +22,18 @@ export function fittedColumns(
 	rows: readonly (readonly string[])[],
 	{ width, expendable }: { readonly width: number | undefined; readonly expendable: readonly string[] },
 ): string {
-	let shown = rows;
+	let visibleRows = rows;
 	for (const title of expendable) {
-		const text = columns(shown);
+		const text = columns(visibleRows);
 		if (width === undefined || fits(text, width)) return text;
-		const at = shown[0]?.indexOf(title) ?? -1;
-		if (at >= 0) shown = shown.map((row) => row.filter((_, index) => index !== at));
+		const at = visibleRows[0]?.indexOf(title) ?? -1;
+		if (at >= 0) visibleRows = visibleRows.map((row) => row.filter((_, index) => index !== at));
 	}
 
-	const text = columns(shown);
+	const text = columns(visibleRows);
 	return width === undefined || fits(text, width)
 		? text
-		: blocks(
+		: formatBlocks(
 				rows.map((row) => row.map(oneLine)),
 				width,
 			);
@@ -79,13 +79,13 @@ function fits(text: string, width: number): boolean {
 }
 
 /** Formats each row as a block: its first cell, followed by the other cells with their titles, one per line. */
-function blocks([titles = [], ...rows]: readonly (readonly string[])[], width: number): string {
+function formatBlocks([titles = [], ...rows]: readonly (readonly string[])[], width: number): string {
 	const indent = " ".repeat(Math.max(...titles.slice(1).map((title) => title.length)) + 4);
 	return rows
 		.map(([name = "", ...cells]) => {
 			const lines = cells.map((cell, at) => {
 				const title = `  ${titles[at + 1] ?? ""}`.padEnd(indent.length);
-				return `${title}${wrapped(cell, { indent, width }).trimStart()}`;
+				return `${title}${wrapText(cell, { indent, width }).trimStart()}`;
 			});
 			return `${name}\n${lines.map((line) => (line.endsWith("\n") ? line : `${line.trimEnd()}\n`)).join("")}`;
 		})
@@ -93,7 +93,7 @@ function blocks([titles = [], ...rows]: readonly (readonly string[])[], width: n
 }
 
 /** Returns the pairs as `k=v, k=v`, sorted by key. */
-export function pairs(map: Readonly<Record<string, string>> | null, separator = ", "): string {
+export function formatPairs(map: Readonly<Record<string, string>> | null, separator = ", "): string {
 	return Object.entries(map ?? {})
 		.sort(([a], [b]) => (a < b ? -1 : 1))
 		.map(([key, value]) => `${key}=${value}`)

@@ -19,7 +19,7 @@ const advice: readonly (readonly [pattern: RegExp, text: string])[] = [
 ];
 
 /** Returns an error's message, followed by advice unless the message already includes it. */
-export function adviceFor(error: unknown): string {
+export function messageWithAdvice(error: unknown): string {
 	// Go programs format even a single error as a list.
 	const text = errorMessage(error).replace(/1 error occurred:\s+\* /, "");
 	const [, next] = advice.find(([pattern]) => pattern.test(text)) ?? [];

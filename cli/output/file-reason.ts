@@ -8,6 +8,6 @@ const reasons: Readonly<Record<string, string>> = {
 };
 
 /** Explains in plain words, without Node's error codes, why a file cannot be read or written. */
-export function fileReason(error: unknown): string {
+export function describeFileError(error: unknown): string {
 	return reasons[errorCode(error) ?? ""] ?? errorMessage(error);
 }

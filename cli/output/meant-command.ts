@@ -52,17 +52,17 @@ const synonyms: Readonly<Record<string, string>> = {
 	"disco snapshot load": "disco snapshot restore",
 };
 
-const mesh = "disco has no service mesh";
+const noMeshReason = "disco has no service mesh";
 /** Consul commands that disco does not have, with the reason. */
-const absent: Readonly<Record<string, string>> = {
-	"disco intention": mesh,
-	"disco peering": `${mesh}; datacenters are connected with disco join -wan`,
+const unsupportedCommands: Readonly<Record<string, string>> = {
+	"disco intention": noMeshReason,
+	"disco peering": `${noMeshReason}; datacenters are connected with disco join -wan`,
 };
 
 /** Returns the suggestion for an unknown command, or undefined if no command has a similar name. */
-export function meantCommand(path: string, name: string, known: readonly string[]): string | undefined {
+export function suggestCommand(path: string, name: string, known: readonly string[]): string | undefined {
 	const typed = `${path} ${name.toLowerCase()}`;
-	const reason = Object.hasOwn(absent, typed) ? absent[typed] : undefined;
+	const reason = Object.hasOwn(unsupportedCommands, typed) ? unsupportedCommands[typed] : undefined;
 	if (reason !== undefined) return reason;
 
 	const synonym = Object.hasOwn(synonyms, typed) ? synonyms[typed] : undefined;

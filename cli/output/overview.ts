@@ -28,7 +28,7 @@ const groups: readonly {
 const nameWidth = 15;
 
 /** Returns the text of `disco help`: the main commands in groups, or all of them. */
-export function overviewText(commands: Readonly<Record<string, { readonly summary: string }>>, all: boolean): string {
+export function formatHelpOverview(commands: Readonly<Record<string, { readonly summary: string }>>, all: boolean): string {
 	const known: typeof commands = { ...commands, "cluster init": { summary: "Create a secure cluster" } };
 	const blocks = groups.flatMap(({ title, main, more }) => {
 		const lines = (all ? [...main, ...more] : main).map(
@@ -37,8 +37,8 @@ export function overviewText(commands: Readonly<Record<string, { readonly summar
 		return lines.length === 0 ? [] : [`${title}\n${lines.join("")}`];
 	});
 
-	const last = all
+	const footer = all
 		? 'Run "disco COMMAND -h" for options and examples.\n'
 		: 'Run "disco help -all" for every command, or "disco COMMAND -h" for options.\n';
-	return ["Usage: disco COMMAND [OPTIONS]\n", ...blocks, last].join("\n");
+	return ["Usage: disco COMMAND [OPTIONS]\n", ...blocks, footer].join("\n");
 }

@@ -5,22 +5,22 @@ export interface Progress {
 	end(): void;
 }
 
-const pauseMs = 200;
+const redrawIntervalMs = 200;
 
 /** Shows a running count of `what` on stderr, out of `total` if that is known. */
 export function createProgress(what: string, total?: number, terminal: ProgressTerminal = process.stderr): Progress {
 	const startedMs = performance.now();
 	let done = 0;
-	let shownMs = startedMs;
+	let drawnAtMs = startedMs;
 	let isShown = false;
 
 	return {
 		add(count) {
 			done += count;
 			const nowMs = performance.now();
-			if (terminal.isTTY !== true || nowMs - shownMs < pauseMs) return;
+			if (terminal.isTTY !== true || nowMs - drawnAtMs < redrawIntervalMs) return;
 
-			shownMs = nowMs;
+			drawnAtMs = nowMs;
 			isShown = true;
 			const share = total === undefined ? "" : ` of ${total} (${Math.floor((done / Math.max(1, total)) * 100)} %)`;
 			terminal.write(`\r${done}${share} ${what}\u001b[K`);
@@ -34,7 +34,7 @@ export function createProgress(what: string, total?: number, terminal: ProgressT
 }
 
 /** Shows the elapsed time of a single long call, starting after one second. */
-export function createWaiting(what: string, terminal: ProgressTerminal = process.stderr): { end(): void } {
+export function showElapsedTime(what: string, terminal: ProgressTerminal = process.stderr): { end(): void } {
 	if (terminal.isTTY !== true) return { end: () => {} };
 
 	const startedMs = performance.now();

@@ -9,25 +9,25 @@ const idsMax = 5;
  * Returns the error for an unknown service ID. It lists the registered IDs, because users often know only the name of a
  * service.
  */
-export async function unknownService(client: Client, id: string): Promise<DiscoError> {
+export async function unknownServiceError(client: Client, id: string): Promise<DiscoError> {
 	const registered = Object.values(await client.agent.services());
 	const named = registered.filter(({ Service }) => Service === id);
 	const ids = (named.length > 0 ? named : registered).map(({ ID }) => ID);
 
-	const shown = `${ids.slice(0, idsMax).join(", ")}${ids.length > idsMax ? " ..." : ""}`;
-	const next =
+	const idList = `${ids.slice(0, idsMax).join(", ")}${ids.length > idsMax ? " ..." : ""}`;
+	const hint =
 		named.length > 0
-			? `service ${id} is registered here as ${shown}`
-			: `services belong to the agent where they were registered${ids.length === 0 ? "" : `; this agent has ${shown}`}`;
+			? `service ${id} is registered here as ${idList}`
+			: `services belong to the agent where they were registered${ids.length === 0 ? "" : `; this agent has ${idList}`}`;
 
 	return new DiscoError(
 		"SERVICE_UNKNOWN",
-		`this agent has no service with the ID ${JSON.stringify(id)} (404); ${next}`,
+		`this agent has no service with the ID ${JSON.stringify(id)} (404); ${hint}`,
 	);
 }
 
 /** Returns a "did you mean" suggestion, or undefined if no name is similar. */
-function meantService(typed: string, names: readonly string[]): string | undefined {
+function suggestService(typed: string, names: readonly string[]): string | undefined {
 	const byLower = new Map(names.map((name) => [name.toLowerCase(), name]));
 	const lower = typed.toLowerCase();
 	const similar =
@@ -39,7 +39,7 @@ function meantService(typed: string, names: readonly string[]): string | undefin
  * Returns the message for a name that is not in the catalog, with a similar name if there is one. Returns undefined if
  * the service exists. `otherwise` is the advice if no name is similar.
  */
-export async function missingService(
+export async function describeMissingService(
 	client: Client,
 	name: string,
 	{ read = {}, otherwise }: { readonly read?: ReadOptions; readonly otherwise?: string | undefined } = {},
@@ -48,6 +48,6 @@ export async function missingService(
 	const names = Object.keys(value);
 	if (names.some((each) => each.toLowerCase() === name.toLowerCase())) return undefined;
 
-	const advice = meantService(name, names) ?? otherwise ?? "disco services lists them all";
+	const advice = suggestService(name, names) ?? otherwise ?? "disco services lists them all";
 	return `no service "${oneLine(name)}" is ${filteredByAcls ? "visible to this token" : "registered"}; ${advice}`;
 }

@@ -9,7 +9,7 @@ export function outputWidth(io: { readonly columns?: number | undefined }): numb
  * Wraps text into lines of at most `width` characters, each starting with `indent`. Lines that start with three spaces
  * are meant to be pasted, and are not wrapped.
  */
-export function wrapped(text: string, { indent, width }: { readonly indent: string; readonly width: number }): string {
+export function wrapText(text: string, { indent, width }: { readonly indent: string; readonly width: number }): string {
 	const lines: string[] = [];
 	for (const paragraph of text.split("\n")) {
 		if (paragraph.startsWith("   ")) {
@@ -31,6 +31,6 @@ export function wrapped(text: string, { indent, width }: { readonly indent: stri
 }
 
 /** Prefixes text with a label, and indents continuation lines to align with the text. */
-export function labelled(label: string, text: string, width: number): string {
-	return `${label}${wrapped(text, { indent: " ".repeat(label.length), width }).trimStart()}`;
+export function wrapWithLabel(label: string, text: string, width: number): string {
+	return `${label}${wrapText(text, { indent: " ".repeat(label.length), width }).trimStart()}`;
 }

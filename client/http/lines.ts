@@ -9,7 +9,7 @@ const lineLengthMax = 1024 * 1024;
  * Yields the lines of a streamed response, without their newlines. Calls `open` only when the first line is requested.
  * Error: `ANSWER_TOO_LARGE`.
  */
-export async function* linesOf(open: () => Promise<StreamedAnswer>): AsyncGenerator<string, void, undefined> {
+export async function* streamLines(open: () => Promise<StreamedAnswer>): AsyncGenerator<string, void, undefined> {
 	const response = await open();
 	const decoder = new StringDecoder("utf8");
 	let rest = "";

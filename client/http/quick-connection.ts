@@ -4,7 +4,7 @@ import type { AgentAddress } from "../address.ts";
 import { transportError } from "../errors.ts";
 import type { Exchange } from "./exchange.ts";
 import { QuickResponse } from "./quick-response.ts";
-import { aborted, noConnection, timedOut, tooLarge } from "./transport-limits.ts";
+import { abortedError, connectTimeoutError, requestTimeoutError, tooLargeError } from "./transport-limits.ts";
 
 /** The owner of the connections. */
 export interface ConnectionPool {
@@ -21,19 +21,19 @@ export interface ConnectionPool {
 }
 
 /** All connections share this read buffer, which is safe because response data is copied out as soon as it arrives. */
-const received = Buffer.allocUnsafeSlow(65_536);
+const readBuffer = Buffer.allocUnsafeSlow(65_536);
 
 /** A connection to an agent that carries one request at a time. */
 export class QuickConnection {
 	readonly #pool: ConnectionPool;
 	readonly #socket: Socket;
 	/** The connection timeout, which is cleared once the socket has connected. */
-	#connecting: NodeJS.Timeout | undefined;
+	#connectTimer: NodeJS.Timeout | undefined;
 	/** The request in progress, with its response and its timeout. */
 	#exchange: Exchange | undefined;
-	#answer: QuickResponse | undefined;
-	#limit: NodeJS.Timeout | undefined;
-	#isKept = false;
+	#response: QuickResponse | undefined;
+	#requestTimer: NodeJS.Timeout | undefined;
+	#isReused = false;
 
 	constructor(pool: ConnectionPool) {
 		const { address, connectTimeoutMs, idleMs } = pool;
@@ -45,15 +45,15 @@ export class QuickConnection {
 			keepAlive: true,
 			keepAliveInitialDelay: 30_000,
 			onread: {
-				buffer: received,
+				buffer: readBuffer,
 				callback: (length) => {
-					this.#read(received.subarray(0, length));
+					this.#read(readBuffer.subarray(0, length));
 					return true;
 				},
 			},
 		});
 
-		this.#connecting = setTimeout(() => this.#fail(noConnection(address, connectTimeoutMs)), connectTimeoutMs);
+		this.#connectTimer = setTimeout(() => this.#fail(connectTimeoutError(address, connectTimeoutMs)), connectTimeoutMs);
 
 		// Passing the listener to `setTimeout` would register it only for the first timeout, which may occur during a
 		// blocking query.
@@ -62,7 +62,7 @@ export class QuickConnection {
 			if (this.#exchange === undefined) this.#socket.destroy();
 		});
 
-		this.#socket.once("connect", () => clearTimeout(this.#connecting));
+		this.#socket.once("connect", () => clearTimeout(this.#connectTimer));
 		this.#socket.on("error", (error) => this.#fail(error));
 		this.#socket.once("close", () => this.close());
 	}
@@ -74,9 +74,9 @@ export class QuickConnection {
 
 		signal?.addEventListener("abort", this.#onAbort);
 		if (timeoutMs > 0)
-			this.#limit = setTimeout(() => this.#fail(timedOut(this.#pool.address, request, timeoutMs)), timeoutMs);
+			this.#requestTimer = setTimeout(() => this.#fail(requestTimeoutError(this.#pool.address, request, timeoutMs)), timeoutMs);
 
-		if (this.#isKept) this.#socket.ref();
+		if (this.#isReused) this.#socket.ref();
 		this.#socket.write(text, "latin1");
 	}
 
@@ -92,18 +92,18 @@ export class QuickConnection {
 			return;
 		}
 
-		this.#answer ??= new QuickResponse(exchange.bytesMax);
-		const response = this.#answer;
+		this.#response ??= new QuickResponse(exchange.bytesMax);
+		const response = this.#response;
 		const progress = response.push(data);
 		if (progress === "incomplete") return;
 		if (progress === "too large") {
-			this.#fail(tooLarge(exchange.request.target.split("?")[0] as string, exchange.bytesMax));
+			this.#fail(tooLargeError(exchange.request.target.split("?")[0] as string, exchange.bytesMax));
 			return;
 		}
 
 		this.#finish();
 		if (progress === "complete" && response.keepsAlive) {
-			this.#isKept = true;
+			this.#isReused = true;
 			this.#socket.unref();
 			this.#pool.keep(this);
 		} else this.close();
@@ -112,22 +112,22 @@ export class QuickConnection {
 		exchange.resolve(progress === "complete" ? { status, headers, body: response.body() } : undefined);
 	}
 
-	readonly #onAbort = () => this.#fail(aborted());
+	readonly #onAbort = () => this.#fail(abortedError());
 
 	/** Ends the exchange, but not the connection. */
 	#finish(): void {
 		this.#exchange?.request.signal?.removeEventListener("abort", this.#onAbort);
-		clearTimeout(this.#limit);
+		clearTimeout(this.#requestTimer);
 		this.#exchange = undefined;
-		this.#answer = undefined;
+		this.#response = undefined;
 	}
 
 	#fail(error: Error): void {
 		const exchange = this.#exchange;
-		const isStale = this.#isKept && this.#answer === undefined && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
+		const isStale = this.#isReused && this.#response === undefined && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
 
 		this.#finish();
-		clearTimeout(this.#connecting);
+		clearTimeout(this.#connectTimer);
 		this.#socket.destroy();
 		this.#pool.forget(this);
 

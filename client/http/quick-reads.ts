@@ -3,7 +3,7 @@ import type { ClientOptions } from "../options.ts";
 import type { Answer, Exchange } from "./exchange.ts";
 import { QuickConnection } from "./quick-connection.ts";
 import type { TransportRequest } from "./transport.ts";
-import { aborted, connectTimeoutMsDefault, idleConnectionMsDefault, staleMax } from "./transport-limits.ts";
+import { abortedError, connectTimeoutMsDefault, idleConnectionMsDefault, staleAttemptsMax } from "./transport-limits.ts";
 
 /** Maximum number of idle connections, as in `node:http`. */
 const idleMax = 256;
@@ -29,7 +29,7 @@ export function createQuickReads(address: AgentAddress, options: ClientOptions):
 	if (options.quickReads !== true || address.protocol !== "http" || idleMs <= 0) return undefined;
 
 	const connectTimeoutMs = options.connectTimeoutMs ?? connectTimeoutMsDefault;
-	const all = new Set<QuickConnection>();
+	const connections = new Set<QuickConnection>();
 	const idle: QuickConnection[] = [];
 	const pool = {
 		address,
@@ -41,7 +41,7 @@ export function createQuickReads(address: AgentAddress, options: ClientOptions):
 			else connection.close();
 		},
 		forget(connection: QuickConnection) {
-			all.delete(connection);
+			connections.delete(connection);
 			const at = idle.indexOf(connection);
 			if (at >= 0) idle.splice(at, 1);
 		},
@@ -49,31 +49,31 @@ export function createQuickReads(address: AgentAddress, options: ClientOptions):
 
 	/** Sends the request on an idle connection if there is one, or else on a new connection. */
 	function start(exchange: Exchange): void {
-		let connection = exchange.staleAttempts < staleMax ? idle.pop() : undefined;
+		let connection = exchange.staleAttempts < staleAttemptsMax ? idle.pop() : undefined;
 		if (connection === undefined) {
 			connection = new QuickConnection(pool);
-			all.add(connection);
+			connections.add(connection);
 		}
 		connection.start(exchange);
 	}
 
 	return {
 		read(request, bytesMax) {
-			const text = requestText(address, request);
+			const text = serializeRequest(address, request);
 			if (text === undefined) return undefined;
 			return new Promise((resolve, reject) => {
-				if (request.signal?.aborted === true) reject(aborted());
+				if (request.signal?.aborted === true) reject(abortedError());
 				else start({ request, text, bytesMax, resolve, reject, staleAttempts: 0 });
 			});
 		},
 		close() {
-			for (const connection of all) connection.close();
+			for (const connection of connections) connection.close();
 		},
 	};
 }
 
 /** Serializes a request. Returns undefined if it contains something that `node:http` would reject or modify. */
-function requestText(address: AgentAddress, request: TransportRequest): string | undefined {
+function serializeRequest(address: AgentAddress, request: TransportRequest): string | undefined {
 	const { method, target, headers, body } = request;
 	const path = address.pathPrefix + target;
 	if (!/^\/[!-~]*$/.test(path)) return undefined;
@@ -93,10 +93,10 @@ function requestText(address: AgentAddress, request: TransportRequest): string |
 	}
 
 	if (body !== undefined) text += `Content-Length: ${body.length}\r\n`;
-	return `${text}Host: ${hostOf(address)}\r\nConnection: keep-alive\r\n\r\n${body ?? ""}`;
+	return `${text}Host: ${hostHeader(address)}\r\nConnection: keep-alive\r\n\r\n${body ?? ""}`;
 }
 
-function hostOf({ host, port, socketPath }: AgentAddress): string {
+function hostHeader({ host, port, socketPath }: AgentAddress): string {
 	if (socketPath !== undefined) return "localhost";
 	const name = host.includes(":") ? `[${host}]` : host;
 	return port === 80 ? name : `${name}:${port}`;

@@ -22,7 +22,7 @@ export class QuickResponse {
 	#head: Buffer | undefined;
 	#state: "head" | "body" | "size" | "chunk" | "chunk end" | "last" = "head";
 	/** Bytes of the body or of the current chunk that have not arrived yet. */
-	#missing = 0;
+	#remainingBytes = 0;
 	/** The part of a chunk framing line that has arrived so far. */
 	#line = "";
 	readonly #parts: Buffer[] = [];
@@ -82,7 +82,7 @@ export class QuickResponse {
 		}
 
 		this.#state = "body";
-		this.#missing = Number(length);
+		this.#remainingBytes = Number(length);
 		return length !== undefined && /^\d{1,15}$/.test(length);
 	}
 
@@ -92,14 +92,14 @@ export class QuickResponse {
 			if (this.#state === "head") return this.#end(data, at);
 
 			if (this.#state === "body" || this.#state === "chunk") {
-				if (this.#sizeBytes + this.#missing > this.#bytesMax) return "too large";
-				const part = data.subarray(at, at + this.#missing);
+				if (this.#sizeBytes + this.#remainingBytes > this.#bytesMax) return "too large";
+				const part = data.subarray(at, at + this.#remainingBytes);
 				this.#parts.push(Buffer.from(part));
 				this.#sizeBytes += part.length;
-				this.#missing -= part.length;
+				this.#remainingBytes -= part.length;
 				at += part.length;
 
-				if (this.#missing > 0) return "incomplete";
+				if (this.#remainingBytes > 0) return "incomplete";
 				if (this.#state === "body") return this.#end(data, at);
 				this.#state = "chunk end";
 			}
@@ -116,8 +116,8 @@ export class QuickResponse {
 			if (this.#state === "size") {
 				const size = /^([\da-f]{1,10})\r\n$/i.exec(line)?.[1];
 				if (size === undefined) return "unusual";
-				this.#missing = Number.parseInt(size, 16);
-				this.#state = this.#missing === 0 ? "last" : "chunk";
+				this.#remainingBytes = Number.parseInt(size, 16);
+				this.#state = this.#remainingBytes === 0 ? "last" : "chunk";
 			} else {
 				if (line !== "\r\n") return "unusual";
 				if (this.#state === "last") return this.#end(data, at);

@@ -51,7 +51,7 @@ export async function read<T>(
 	query: Readonly<Record<string, QueryValue>> = {},
 ): Promise<ReadResult<T>> {
 	const response = await readResponse(requester, path, options, query);
-	return result(response, parseJson<T>(response.body.toString("utf8"), path));
+	return toReadResult(response, parseJson<T>(response.body.toString("utf8"), path));
 }
 
 /** Like `read`, but returns undefined if the status is 404. */
@@ -63,7 +63,7 @@ export async function readOptional<T>(
 	parse: (text: string) => T = (text) => parseJson<T>(text, path),
 ): Promise<ReadResult<T | undefined>> {
 	const response = await readResponse(requester, path, options, query, 404);
-	return result(response, response.status === 404 ? undefined : parse(response.body.toString("utf8")));
+	return toReadResult(response, response.status === 404 ? undefined : parse(response.body.toString("utf8")));
 }
 
 /** Sends a read and returns the raw response. Fails unless the status is 2xx or `allowedStatus`. */
@@ -72,14 +72,14 @@ export async function readResponse(
 	path: string,
 	options: ReadOptions,
 	query: Readonly<Record<string, QueryValue>> = {},
-	alsoStatus?: number,
+	allowedStatus?: number,
 ): Promise<Answer> {
 	const { token, datacenter, signal } = options;
-	const request = { path, query: queryOf(query, options), token, datacenter, signal, timeoutMs: timeoutOf(options) };
-	if (alsoStatus === undefined) return requester.call(request);
+	const request = { path, query: buildQuery(query, options), token, datacenter, signal, timeoutMs: readTimeoutMs(options) };
+	if (allowedStatus === undefined) return requester.call(request);
 
 	const response = await requester.request(request);
-	if (response.status === alsoStatus || (response.status >= 200 && response.status < 300)) return response;
+	if (response.status === allowedStatus || (response.status >= 200 && response.status < 300)) return response;
 	throw statusError(requester.address, "GET", path, response);
 }
 
@@ -105,13 +105,13 @@ export function callOptions(options: CallOptions): CallOptions {
 }
 
 /** Combines a value with the metadata in the response headers. */
-export function result<T>(response: Answer, value: T): ReadResult<T> {
+export function toReadResult<T>(response: Answer, value: T): ReadResult<T> {
 	const effective = header(response, "x-consul-effective-consistency");
 	return {
 		value,
-		index: number(header(response, "x-consul-index")),
+		index: parseUnsigned(header(response, "x-consul-index")),
 		knownLeader: header(response, "x-consul-knownleader") === "true",
-		lastContactMs: number(header(response, "x-consul-lastcontact")),
+		lastContactMs: parseUnsigned(header(response, "x-consul-lastcontact")),
 		...(effective === undefined ? {} : { effectiveConsistency: effective }),
 		...(header(response, "x-consul-results-filtered-by-acls") === "true" ? { filteredByAcls: true } : {}),
 		...(header(response, "x-consul-default-acl-policy") === "deny" ? { deniesByDefault: true } : {}),
@@ -123,15 +123,15 @@ function header(response: Answer, name: string): string | undefined {
 	return Array.isArray(value) ? value[0] : value;
 }
 
-function number(text: string | undefined): number {
+function parseUnsigned(text: string | undefined): number {
 	return text !== undefined && /^\d+$/.test(text) ? Number(text) : 0;
 }
 
-function queryOf(own: Readonly<Record<string, QueryValue>>, options: ReadOptions): Record<string, QueryValue> {
+function buildQuery(params: Readonly<Record<string, QueryValue>>, options: ReadOptions): Record<string, QueryValue> {
 	const blocking = options.index !== undefined && options.index > 0;
-	return Object.assign({}, own, {
+	return Object.assign({}, params, {
 		// For events, the caller passes the exact index, which a number cannot represent.
-		index: own["index"] ?? (blocking ? options.index : undefined),
+		index: params["index"] ?? (blocking ? options.index : undefined),
 		wait: options.waitMs === undefined ? undefined : `${Math.round(options.waitMs)}ms`,
 		consistent: options.consistency === "consistent",
 		stale: options.consistency === "stale",
@@ -144,7 +144,7 @@ function queryOf(own: Readonly<Record<string, QueryValue>>, options: ReadOptions
 	});
 }
 
-function timeoutOf(options: ReadOptions): number | undefined {
+function readTimeoutMs(options: ReadOptions): number | undefined {
 	if (options.timeoutMs !== undefined) return options.timeoutMs;
 	if (options.index === undefined || options.index <= 0) return undefined;
 

@@ -44,12 +44,12 @@ export function headersFor(
 	if (isTrusted) return headers;
 
 	const entries = Object.entries(headers);
-	const open = entries.filter(([name]) => !secretHeaders.has(name.toLowerCase()));
-	return open.length === entries.length ? headers : Object.fromEntries(open);
+	const publicEntries = entries.filter(([name]) => !secretHeaders.has(name.toLowerCase()));
+	return publicEntries.length === entries.length ? headers : Object.fromEntries(publicEntries);
 }
 
 /** Returns the error for a redirect target that requires the token, which was withheld from it. */
-export function withheldError(from: AgentAddress, to: AgentAddress): DiscoError {
+export function tokenWithheldError(from: AgentAddress, to: AgentAddress): DiscoError {
 	return new DiscoError(
 		"TOKEN_WITHHELD",
 		`the agent at ${from.text} redirects to ${to.text}, but the token is not sent to another host; use that address directly`,

@@ -1,11 +1,11 @@
 import { defaultAddress, parseAgentAddress } from "../address.ts";
 import { statusError } from "../errors.ts";
 import type { ClientOptions } from "../options.ts";
-import { checkedToken, followTokenFile } from "../token.ts";
+import { validateToken, followTokenFile } from "../token.ts";
 import type { Answer } from "./exchange.ts";
 import { createQuickReads } from "./quick-reads.ts";
 import { createTransport, type StreamedAnswer, type TransportRequest } from "./transport.ts";
-import { tooLarge } from "./transport-limits.ts";
+import { tooLargeError } from "./transport-limits.ts";
 
 /**
  * A query parameter: `true` has no value (`?recurse`), undefined and false are omitted, and a list repeats the
@@ -75,21 +75,21 @@ function hasToken({ headers }: TransportRequest): boolean {
 export function createRequester(options: ClientOptions): Requester {
 	const address = parseAgentAddress(options.address ?? defaultAddress, { tls: options.tlsEnabled ?? false });
 	const transport = createTransport(address, options);
-	const ownToken =
+	const clientToken =
 		options.token === undefined && options.tokenFile !== undefined
 			? followTokenFile(options.tokenFile)
 			: () => options.token ?? "";
 
-	const allQuick = createQuickReads(address, options);
-	let quickReads = allQuick;
+	const quickClient = createQuickReads(address, options);
+	let quickReads = quickClient;
 
-	const sent = (request: RequestOptions, timeoutMs: number): TransportRequest => ({
+	const toTransportRequest = (request: RequestOptions, timeoutMs: number): TransportRequest => ({
 		method: request.method ?? "GET",
-		target: request.path + queryText({ dc: request.datacenter ?? options.datacenter, ...request.query }),
-		headers: headersOf(request, options, ownToken),
+		target: request.path + formatQuery({ dc: request.datacenter ?? options.datacenter, ...request.query }),
+		headers: buildHeaders(request, options, clientToken),
 		timeoutMs: request.timeoutMs ?? timeoutMs,
 		isRead: request.isRead ?? (request.method === undefined || request.method === "GET"),
-		...bodyOf(request),
+		...encodeBody(request),
 		signal: request.signal,
 	});
 
@@ -106,21 +106,21 @@ export function createRequester(options: ClientOptions): Requester {
 		return undefined;
 	};
 
-	const request = async (wanted: RequestOptions): Promise<Answer> => {
-		const whole = sent(wanted, options.timeoutMs ?? timeoutMsDefault);
-		const bytesMax = wanted.answerBytesMax ?? options.answerBytesMax ?? responseBytesMaxDefault;
+	const request = async (requestOptions: RequestOptions): Promise<Answer> => {
+		const transportRequest = toTransportRequest(requestOptions, options.timeoutMs ?? timeoutMsDefault);
+		const bytesMax = requestOptions.answerBytesMax ?? options.answerBytesMax ?? responseBytesMaxDefault;
 
-		const quick = await readQuickly(whole, bytesMax);
-		const response = quick ?? (await wholeAnswer(await transport.send(whole), bytesMax, wanted.path));
+		const quickResponse = await readQuickly(transportRequest, bytesMax);
+		const response = quickResponse ?? (await bufferResponse(await transport.send(transportRequest), bytesMax, requestOptions.path));
 
 		const { status, body } = response;
 		// Agents do not reveal to callers without a token whether the results were filtered.
-		const lacksToken = whole.isRead && response.headers["x-consul-default-acl-policy"] === "deny" && !hasToken(whole);
+		const lacksToken = transportRequest.isRead && response.headers["x-consul-default-acl-policy"] === "deny" && !hasToken(transportRequest);
 		if (
 			(isFiltered(response) || lacksToken) &&
 			(status === 404 || emptyResponses.has(body.toString("latin1", 0, 10).trim()))
 		) {
-			options.onAllHidden?.(wanted.path, { lacksToken: !isFiltered(response) });
+			options.onAllHidden?.(requestOptions.path, { lacksToken: !isFiltered(response) });
 		}
 
 		return response;
@@ -129,14 +129,14 @@ export function createRequester(options: ClientOptions): Requester {
 	return {
 		address: address.text,
 		request,
-		stream: (wanted) => transport.send(sent(wanted, 0)),
-		async call(wanted) {
-			const response = await request(wanted);
+		stream: (requestOptions) => transport.send(toTransportRequest(requestOptions, 0)),
+		async call(requestOptions) {
+			const response = await request(requestOptions);
 			if (response.status >= 200 && response.status < 300) return response;
-			throw statusError(address.text, wanted.method ?? "GET", wanted.path, response);
+			throw statusError(address.text, requestOptions.method ?? "GET", requestOptions.path, response);
 		},
 		close() {
-			allQuick?.close();
+			quickClient?.close();
 			transport.close();
 		},
 	};
@@ -146,14 +146,14 @@ function isRedirect({ status }: Answer): boolean {
 	return status >= 300 && status < 400;
 }
 
-async function wholeAnswer(response: StreamedAnswer, bytesMax: number, path: string): Promise<Answer> {
+async function bufferResponse(response: StreamedAnswer, bytesMax: number, path: string): Promise<Answer> {
 	const chunks: Buffer[] = [];
 	let sizeBytes = 0;
 	for await (const chunk of response.body) {
 		sizeBytes += chunk.length;
 		if (sizeBytes > bytesMax) {
 			response.cancel();
-			throw tooLarge(path, bytesMax);
+			throw tooLargeError(path, bytesMax);
 		}
 		chunks.push(chunk);
 	}
@@ -162,13 +162,13 @@ async function wholeAnswer(response: StreamedAnswer, bytesMax: number, path: str
 	return { status: response.status, headers: response.headers, body };
 }
 
-function bodyOf(request: RequestOptions): { readonly body?: string | Uint8Array } {
+function encodeBody(request: RequestOptions): { readonly body?: string | Uint8Array } {
 	if (request.json !== undefined) return { body: JSON.stringify(request.json) };
 	return request.body === undefined ? {} : { body: request.body };
 }
 
-function headersOf(request: RequestOptions, options: ClientOptions, ownToken: () => string): Record<string, string> {
-	const token = checkedToken(request.token ?? ownToken(), "token");
+function buildHeaders(request: RequestOptions, options: ClientOptions, clientToken: () => string): Record<string, string> {
+	const token = validateToken(request.token ?? clientToken(), "token");
 	const auth = options.basicAuth;
 	return {
 		...(token === "" ? {} : { "x-consul-token": token }),
@@ -181,15 +181,15 @@ function headersOf(request: RequestOptions, options: ClientOptions, ownToken: ()
 	};
 }
 
-function queryText(query: Readonly<Record<string, QueryValue>>): string {
+function formatQuery(query: Readonly<Record<string, QueryValue>>): string {
 	const parts: string[] = [];
 	for (const name of Object.keys(query)) {
 		const value = query[name];
 		if (value === undefined || value === false) continue;
 		if (value === true) parts.push(encodeURIComponent(name));
 		else {
-			for (const one of Array.isArray(value) ? value : [value]) {
-				parts.push(`${encodeURIComponent(name)}=${encodeURIComponent(String(one))}`);
+			for (const item of Array.isArray(value) ? value : [value]) {
+				parts.push(`${encodeURIComponent(name)}=${encodeURIComponent(String(item))}`);
 			}
 		}
 	}

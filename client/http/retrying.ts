@@ -10,19 +10,19 @@ import { retry } from "./retry.ts";
  * streams.
  */
 export function withRetries(requester: Requester, retries: ReadRetries): Requester {
-	const repeat = (options: RequestOptions, once: () => Promise<Answer>) =>
+	const retryIfRead = (options: RequestOptions, send: () => Promise<Answer>) =>
 		(options.method ?? "GET") === "GET"
-			? retry(once, { ...retries, ...(options.signal && { signal: options.signal }) })
-			: once();
+			? retry(send, { ...retries, ...(options.signal && { signal: options.signal }) })
+			: send();
 
 	return {
 		...requester,
-		call: (options) => repeat(options, () => requester.call(options)),
+		call: (options) => retryIfRead(options, () => requester.call(options)),
 		/** Returns the last response if no attempt succeeds. */
 		async request(options) {
 			let last: { readonly answer: Answer; readonly error: HttpStatusError } | undefined;
 			try {
-				return await repeat(options, async () => {
+				return await retryIfRead(options, async () => {
 					const answer = await requester.request(options);
 					const error = statusError(requester.address, options.method ?? "GET", options.path, answer);
 					if (!error.retryable) return answer;

@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { eventsOf, type ServerSentEvent } from "./server-sent-events.ts";
+import { parseServerSentEvents, type ServerSentEvent } from "./server-sent-events.ts";
 
 async function read(chunks: readonly Buffer[]): Promise<ServerSentEvent[]> {
 	async function* body() {
 		yield* chunks;
 	}
 	const events: ServerSentEvent[] = [];
-	for await (const event of eventsOf(body())) events.push(event);
+	for await (const event of parseServerSentEvents(body())) events.push(event);
 	return events;
 }
 

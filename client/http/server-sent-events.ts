@@ -18,7 +18,7 @@ const eventBytesMax = 256 * 1024 * 1024;
  * Parses a stream of server-sent events (WHATWG HTML section 9.2.6), however it is split into chunks. An incomplete
  * event at the end is ignored. Error: `ANSWER_TOO_LARGE`.
  */
-export async function* eventsOf(body: AsyncIterable<Buffer>): AsyncGenerator<ServerSentEvent, void, undefined> {
+export async function* parseServerSentEvents(body: AsyncIterable<Buffer>): AsyncGenerator<ServerSentEvent, void, undefined> {
 	const decoder = new TextDecoder("utf-8");
 	let pieces: string[] = [];
 	let sizeBytes = 0;
@@ -37,8 +37,8 @@ export async function* eventsOf(body: AsyncIterable<Buffer>): AsyncGenerator<Ser
 
 		const lines = pieces.join("").split("\n");
 		pieces = [lines.pop() ?? ""];
-		for (const ended of lines) {
-			const line = ended.endsWith("\r") ? ended.slice(0, -1) : ended;
+		for (const rawLine of lines) {
+			const line = rawLine.endsWith("\r") ? rawLine.slice(0, -1) : rawLine;
 			if (line === "") {
 				if (data.length > 0) yield { event: event === "" ? "message" : event, id, data: data.join("\n") };
 				event = "";

@@ -7,7 +7,7 @@ import type { StreamedAnswer } from "./transport.ts";
 const errorBytesMax = 4_000;
 
 /** Sends a request and returns the response as a stream. Errors: those of `Requester.stream`, and `HTTP_STATUS`. */
-export async function streamOf(
+export async function openStream(
 	requester: Requester,
 	path: string,
 	options: CallOptions = {},

@@ -4,13 +4,13 @@ import type { AgentAddress } from "../address.ts";
 export const connectTimeoutMsDefault = 10_000;
 export const idleConnectionMsDefault = 30_000;
 /** Maximum number of closed keep-alive connections that a single request tries. */
-export const staleMax = 10;
+export const staleAttemptsMax = 10;
 
-export function aborted(): DiscoError {
+export function abortedError(): DiscoError {
 	return new DiscoError("REQUEST_ABORTED", "the request was cancelled");
 }
 
-export function timedOut(
+export function requestTimeoutError(
 	address: AgentAddress,
 	request: { readonly method: string; readonly target: string },
 	timeoutMs: number,
@@ -23,7 +23,7 @@ export function timedOut(
 	);
 }
 
-export function noConnection(address: AgentAddress, connectTimeoutMs: number): DiscoError {
+export function connectTimeoutError(address: AgentAddress, connectTimeoutMs: number): DiscoError {
 	return new DiscoError(
 		"AGENT_UNREACHABLE",
 		`cannot reach the agent at ${address.text}: connection timed out after ${connectTimeoutMs} ms`,
@@ -31,7 +31,7 @@ export function noConnection(address: AgentAddress, connectTimeoutMs: number): D
 	);
 }
 
-export function tooLarge(path: string, bytesMax: number): DiscoError {
+export function tooLargeError(path: string, bytesMax: number): DiscoError {
 	return new DiscoError(
 		"ANSWER_TOO_LARGE",
 		`the response to ${path} is larger than ${bytesMax} bytes; request less data`,

@@ -10,14 +10,14 @@ import { DiscoError, errorCode } from "../../lib/errors.ts";
 import type { AgentAddress } from "../address.ts";
 import { transportError } from "../errors.ts";
 import type { ClientOptions } from "../options.ts";
-import { headersFor, redirectedAddress, withheldError } from "./redirect.ts";
+import { headersFor, redirectedAddress, tokenWithheldError } from "./redirect.ts";
 import {
-	aborted,
+	abortedError,
 	connectTimeoutMsDefault,
 	idleConnectionMsDefault,
-	noConnection,
-	staleMax,
-	timedOut,
+	connectTimeoutError,
+	staleAttemptsMax,
+	requestTimeoutError,
 } from "./transport-limits.ts";
 
 /** A request in the form in which it is sent. */
@@ -81,23 +81,23 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 	};
 
 	/** Counts the calls to `close`, so that the requests it interrupts are not retried. */
-	let closings = 0;
+	let closeCount = 0;
 
 	const attempt = (to: AgentAddress, request: TransportRequest) =>
 		to.protocol === "http"
-			? exchange(httpRequest, plainAgent(), to, request, options.connectTimeoutMs)
-			: loadSecure().then((wire) => exchange(wire.request, wire.agent, to, request, options.connectTimeoutMs));
+			? sendOnce(httpRequest, plainAgent(), to, request, options.connectTimeoutMs)
+			: loadSecure().then((client) => sendOnce(client.request, client.agent, to, request, options.connectTimeoutMs));
 
 	const sendTo = async (to: AgentAddress, request: TransportRequest): Promise<StreamedAnswer> => {
-		const closingsBefore = closings;
+		const closeCountBefore = closeCount;
 		for (let attempts = 1; ; attempts++) {
 			try {
 				return await attempt(to, request);
 			} catch (error) {
-				if (!(error instanceof StaleConnection)) throw error;
+				if (!(error instanceof StaleConnectionError)) throw error;
 				// The agent may close a keep-alive connection just as it is being reused, and it closes all of them when it
 				// stops. Only requests that are safe to retry are sent again (RFC 9110 section 9.2.2).
-				if (!request.isRead || attempts === staleMax || closings > closingsBefore) {
+				if (!request.isRead || attempts === staleAttemptsMax || closeCount > closeCountBefore) {
 					throw transportError(error.cause, to.text);
 				}
 			}
@@ -108,10 +108,10 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 		async send(request) {
 			const response = await sendTo(address, request);
 			const next = redirectedAddress(address, request, response);
-			return next === undefined ? response : follow(address, next, request, response, sendTo);
+			return next === undefined ? response : followRedirects(address, next, request, response, sendTo);
 		},
 		close() {
-			closings++;
+			closeCount++;
 			plain?.destroy();
 			secure?.then(({ agent }) => agent.destroy()).catch(() => undefined);
 		},
@@ -121,7 +121,7 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 const redirectsMax = 5;
 
 /** Follows redirects by resending the request, with the same method and body, to each new address. */
-async function follow(
+async function followRedirects(
 	from: AgentAddress,
 	first: AgentAddress,
 	request: TransportRequest,
@@ -138,9 +138,9 @@ async function follow(
 
 		const next = redirectedAddress(to, request, response);
 		if (next === undefined) {
-			if (headers === request.headers || !isForToken(response)) return response;
+			if (headers === request.headers || !requiresToken(response)) return response;
 			response.cancel();
-			throw withheldError(from, to);
+			throw tokenWithheldError(from, to);
 		}
 		to = next;
 	}
@@ -150,14 +150,14 @@ async function follow(
 }
 
 /** Returns whether a request that was sent without a token was denied, or its response was filtered. */
-function isForToken({ status, headers }: StreamedAnswer): boolean {
+function requiresToken({ status, headers }: StreamedAnswer): boolean {
 	return status === 401 || status === 403 || headers["x-consul-results-filtered-by-acls"] === "true";
 }
 
 /** Signals that the agent closed a keep-alive connection just as it was being reused. */
-class StaleConnection extends Error {}
+class StaleConnectionError extends Error {}
 
-function exchange(
+function sendOnce(
 	start: typeof httpRequest,
 	agent: Agent,
 	address: AgentAddress,
@@ -166,7 +166,7 @@ function exchange(
 ): Promise<StreamedAnswer> {
 	return new Promise((resolve, reject) => {
 		if (request.signal?.aborted === true) {
-			reject(aborted());
+			reject(abortedError());
 			return;
 		}
 
@@ -174,16 +174,16 @@ function exchange(
 			agent,
 			method: request.method,
 			path: address.pathPrefix + request.target,
-			headers: withLength(request),
+			headers: headersWithLength(request),
 			...(address.socketPath === undefined
 				? { host: address.host, port: address.port }
-				: { socketPath: address.socketPath, headers: { host: "localhost", ...withLength(request) } }),
+				: { socketPath: address.socketPath, headers: { host: "localhost", ...headersWithLength(request) } }),
 		});
 		const limits = watchLimits(outgoing, address, request, connectTimeoutMs);
 
-		let answered = false;
+		let hasResponse = false;
 		outgoing.once("response", (incoming) => {
-			answered = true;
+			hasResponse = true;
 			resolve({
 				status: incoming.statusCode ?? 0,
 				headers: incoming.headers,
@@ -196,13 +196,13 @@ function exchange(
 		});
 
 		outgoing.on("error", (error) => {
-			if (answered) return;
+			if (hasResponse) return;
 			limits.stop();
-			const stale =
+			const isStale =
 				limits.failure() === undefined && outgoing.reusedSocket && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
 			reject(
-				stale
-					? new StaleConnection("kept connection closed", { cause: error })
+				isStale
+					? new StaleConnectionError("kept connection closed", { cause: error })
 					: (limits.failure() ?? transportError(error, address.text)),
 			);
 		});
@@ -225,32 +225,32 @@ function watchLimits(
 	connectTimeoutMs: number,
 ): Limits {
 	let reason: DiscoError | undefined;
-	const strike = (error: DiscoError) => {
+	const abortWith = (error: DiscoError) => {
 		reason ??= error;
 		stop();
 		outgoing.destroy(reason);
 	};
 
-	const onAbort = () => strike(aborted());
+	const onAbort = () => abortWith(abortedError());
 	request.signal?.addEventListener("abort", onAbort, { once: true });
 
-	const whole =
+	const requestTimer =
 		request.timeoutMs > 0
-			? setTimeout(() => strike(timedOut(address, request, request.timeoutMs)), request.timeoutMs)
+			? setTimeout(() => abortWith(requestTimeoutError(address, request, request.timeoutMs)), request.timeoutMs)
 			: undefined;
 
-	let connecting: NodeJS.Timeout | undefined;
+	let connectTimer: NodeJS.Timeout | undefined;
 	outgoing.once("socket", (socket) => {
 		if (!socket.connecting || reason !== undefined) return;
-		connecting = setTimeout(() => {
-			strike(noConnection(address, connectTimeoutMs));
+		connectTimer = setTimeout(() => {
+			abortWith(connectTimeoutError(address, connectTimeoutMs));
 		}, connectTimeoutMs);
-		socket.once("connect", () => clearTimeout(connecting));
+		socket.once("connect", () => clearTimeout(connectTimer));
 	});
 
 	const stop = () => {
-		clearTimeout(whole);
-		clearTimeout(connecting);
+		clearTimeout(requestTimer);
+		clearTimeout(connectTimer);
 		request.signal?.removeEventListener("abort", onAbort);
 	};
 	return { failure: () => reason, stop };
@@ -269,7 +269,7 @@ async function* readBody(incoming: IncomingMessage, address: AgentAddress, limit
 	if (failure !== undefined) throw failure;
 }
 
-function withLength(request: TransportRequest): Record<string, string> {
+function headersWithLength(request: TransportRequest): Record<string, string> {
 	const headers: Record<string, string> = { ...request.headers };
 	if (request.body !== undefined) headers["content-length"] = String(Buffer.byteLength(request.body));
 	else if (request.method !== "GET" && request.method !== "HEAD") headers["content-length"] = "0";

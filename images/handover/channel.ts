@@ -7,12 +7,12 @@ import { createInterface } from "node:readline";
  * The messages that the container holding the volume exchanges with the others (docs/internals/handover.md). The other
  * end may be a different release, so a message must never change its meaning, and unknown messages are ignored.
  */
-type Word = "holder" | "successor" | "release" | "listening" | "stopped";
+type MessageType = "holder" | "successor" | "release" | "listening" | "stopped";
 
 /** A connection to another container. Each line is a message type followed by its arguments. */
 export class Peer {
 	readonly #socket: Socket;
-	readonly #heard = new Map<string, readonly string[]>();
+	readonly #received = new Map<string, readonly string[]>();
 
 	constructor(socket: Socket, onChange: () => void) {
 		this.#socket = socket;
@@ -21,8 +21,8 @@ export class Peer {
 		createInterface({ input: socket })
 			.on("error", onChange)
 			.on("line", (line) => {
-				const [word = "", ...args] = line.split(" ");
-				this.#heard.set(word, args);
+				const [type = "", ...args] = line.split(" ");
+				this.#received.set(type, args);
 				onChange();
 			});
 	}
@@ -32,12 +32,12 @@ export class Peer {
 	}
 
 	/** Returns the arguments of a message, or undefined if the other container has not sent it. */
-	received(word: Word): readonly string[] | undefined {
-		return this.#heard.get(word);
+	received(type: MessageType): readonly string[] | undefined {
+		return this.#received.get(type);
 	}
 
-	send(word: Word, ...args: readonly string[]): void {
-		if (this.#socket.writable) this.#socket.write(`${[word, ...args].join(" ")}\n`);
+	send(type: MessageType, ...args: readonly string[]): void {
+		if (this.#socket.writable) this.#socket.write(`${[type, ...args].join(" ")}\n`);
 	}
 
 	close(): void {
@@ -46,12 +46,12 @@ export class Peer {
 }
 
 /** Connects to the holder. The connection closes by itself if no container is listening. */
-export function visit(path: string, onChange: () => void): Peer {
+export function connectToHolder(path: string, onChange: () => void): Peer {
 	return new Peer(connect(path), onChange);
 }
 
 /** Accepts connections from the other containers. Only the holder of the volume's lock may call this. */
-export async function receiveVisitors(path: string, greet: (visitor: Peer) => void, onChange: () => void) {
+export async function acceptVisitors(path: string, greet: (visitor: Peer) => void, onChange: () => void) {
 	const visitors = new Set<Peer>();
 
 	rmSync(path, { force: true });

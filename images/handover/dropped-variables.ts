@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { Environment } from "../child.ts";
 
 /** Variables whose defaults could let in clients that were blocked before, each with the consequence of dropping it. */
-const protecting: Readonly<Record<string, string>> = {
+const protectiveVariables: Readonly<Record<string, string>> = {
 	DISCO_TRUSTED_PROXIES: "all clients of a proxy would appear to have that proxy's address",
 	DISCO_BALANCER_BIND: "the routes would be served on all addresses",
 	DISCO_HTTP_PORT: "the routes would move to port 80",
@@ -20,13 +20,13 @@ export function checkDroppedVariables(previous: readonly string[], env: Environm
 	const names = previous.flatMap((entry) => /^(\w+)=./s.exec(entry)?.[1] ?? []);
 	const dropped = names.filter((name) => env[name] === undefined).sort();
 
-	const reasons = new Map(Object.entries(protecting));
+	const reasons = new Map(Object.entries(protectiveVariables));
 	if (env["DISCO_LABELS"]?.toLowerCase().includes("nginx-proxy"))
 		reasons.set("DISCO_CERTIFICATES", "hosts that nginx-proxy's files protect would be served");
 
-	const refusals = dropped
+	const problems = dropped
 		.filter((name) => reasons.has(name))
 		.map((name) => `${name} is missing, so ${reasons.get(name)} (to drop it on purpose, add -e ${name}=)`);
-	if (refusals.length > 0) throw new DiscoError("OPTION_INVALID", refusals.join("; "));
+	if (problems.length > 0) throw new DiscoError("OPTION_INVALID", problems.join("; "));
 	return dropped;
 }

@@ -35,18 +35,18 @@ export class History {
 	}
 
 	get lastHolder(): string {
-		return read(this.#lastFile);
+		return readOrEmpty(this.#lastFile);
 	}
 
 	/** Whether another container has held the volume after this one. */
 	get isReplaced(): boolean {
-		return this.#order().includes(this.#id) && read(this.#lastFile) !== this.#id;
+		return this.#order().includes(this.#id) && readOrEmpty(this.#lastFile) !== this.#id;
 	}
 
 	/** Only the holder of the volume's lock may call this. */
 	async recordHolder(): Promise<void> {
 		const order = this.#order();
-		if (read(this.#lastFile) !== this.#id) await writeFileAtomic(this.#lastFile, this.#id, { mode: 0o600 });
+		if (readOrEmpty(this.#lastFile) !== this.#id) await writeFileAtomic(this.#lastFile, this.#id, { mode: 0o600 });
 		if (!order.includes(this.#id))
 			await writeFileAtomic(this.#orderFile, [...order, this.#id].join("\n"), { mode: 0o600 });
 	}
@@ -60,7 +60,7 @@ export class History {
 	 * Why this container's programs failed after the other container had stopped its own, or empty if they did not fail.
 	 */
 	get failure(): string {
-		return read(this.#trialFile);
+		return readOrEmpty(this.#trialFile);
 	}
 
 	recordTrial(failure = ""): void {
@@ -72,10 +72,10 @@ export class History {
 	}
 
 	#order(): readonly string[] {
-		return read(this.#orderFile).match(/\S+/g) ?? [];
+		return readOrEmpty(this.#orderFile).match(/\S+/g) ?? [];
 	}
 }
 
-function read(path: string): string {
+function readOrEmpty(path: string): string {
 	return existsSync(path) ? readFileSync(path, "utf8") : "";
 }

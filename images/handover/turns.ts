@@ -6,7 +6,7 @@ import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { tryFlock } from "../../lib/process/flock.ts";
 import type { HaproxyProcesses } from "../haproxy/processes.ts";
 import { handoverReason } from "../supervisor.ts";
-import { type Peer, receiveVisitors, visit } from "./channel.ts";
+import { type Peer, acceptVisitors, connectToHolder } from "./channel.ts";
 import { History } from "./history.ts";
 
 const pollMs = 100;
@@ -16,8 +16,8 @@ const yieldMs = 3_000;
  * How long to wait for a successor, because `docker stop` may follow `docker run` before the new container has
  * connected.
  */
-const successorMs = 1_000;
-const responseMs = 5_000;
+const successorWaitMs = 1_000;
+const replyTimeoutMs = 5_000;
 
 /** The period during which a container holds the volume. */
 export interface Turn {
@@ -58,7 +58,7 @@ export class Turns {
 	readonly #history: History;
 	readonly #socket: string;
 	readonly #events = new EventEmitter();
-	readonly #changed = () => void this.#events.emit("change");
+	readonly #emitChange = () => void this.#events.emit("change");
 	#isChecked = false;
 	#yieldsUntilMs = 0;
 
@@ -66,7 +66,7 @@ export class Turns {
 		this.#container = container;
 		this.#history = new History(container.dir, container.id);
 		this.#socket = join(container.dir, "holder.sock");
-		container.stop.addEventListener("abort", this.#changed);
+		container.stop.addEventListener("abort", this.#emitChange);
 	}
 
 	/**
@@ -81,8 +81,8 @@ export class Turns {
 		else if (this.#history.isReplaced) this.#yield(yieldMs);
 
 		while (!this.#isDone()) {
-			const holder = visit(this.#socket, this.#changed);
-			await this.#meet(holder).finally(() => holder.close());
+			const holder = connectToHolder(this.#socket, this.#emitChange);
+			await this.#negotiate(holder).finally(() => holder.close());
 
 			if (clock.monotonicMs() >= this.#yieldsUntilMs) {
 				if (stop.aborted) return;
@@ -96,12 +96,12 @@ export class Turns {
 	 * Negotiates with the current holder, either replacing it or standing by. Resolves when no other container holds the
 	 * volume.
 	 */
-	async #meet(holder: Peer): Promise<void> {
+	async #negotiate(holder: Peer): Promise<void> {
 		const { log, stop } = this.#container;
-		const hasAnswered = () => holder.received("holder") !== undefined || !holder.isOpen || this.#isDone();
-		if (!(await this.#until(hasAnswered, responseMs))) {
+		const hasReplied = () => holder.received("holder") !== undefined || !holder.isOpen || this.#isDone();
+		if (!(await this.#waitUntil(hasReplied, replyTimeoutMs))) {
 			log("another container holds the volume and is not responding; waiting until it responds or is stopped");
-			await this.#until(hasAnswered);
+			await this.#waitUntil(hasReplied);
 		}
 
 		const [other, network] = holder.received("holder") ?? [];
@@ -110,14 +110,14 @@ export class Turns {
 		else await this.#standBy(holder, other);
 	}
 
-	async #replace(holder: Peer, other: string, itsNetwork: string | undefined): Promise<void> {
+	async #replace(holder: Peer, other: string, otherNetwork: string | undefined): Promise<void> {
 		const { network, log, stop } = this.#container;
 		// Do not try again after a failure. Docker restarts a failed container, and every new attempt would restart the
 		// other container's programs.
-		if (this.#history.failure !== "") throw failed(this.#history.failure);
+		if (this.#history.failure !== "") throw handoverError(this.#history.failure);
 		this.#history.recordTrial();
-		if (network !== itsNetwork)
-			throw failed(`container ${other} is in a different network; both containers need --network host`);
+		if (network !== otherNetwork)
+			throw handoverError(`container ${other} is in a different network; both containers need --network host`);
 
 		holder.send("successor");
 		await this.#check();
@@ -125,21 +125,21 @@ export class Turns {
 
 		log(`taking over from container ${other}`);
 		holder.send("release");
-		await this.#until(() => !holder.isOpen || stop.aborted);
+		await this.#waitUntil(() => !holder.isOpen || stop.aborted);
 		this.#yield(0);
 	}
 
 	async #standBy(holder: Peer, other: string): Promise<void> {
 		const { haproxies, log } = this.#container;
 		const isOver = () => !holder.isOpen || this.#isDone();
-		await this.#until(() => isOver() || holder.received("listening") !== undefined);
+		await this.#waitUntil(() => isOver() || holder.received("listening") !== undefined);
 
 		if (!isOver()) {
 			await haproxies.stopListening();
 			holder.send("stopped");
 			log(`container ${other} is now serving; this one is idle and can be removed`);
 			this.isIdle = true;
-			await this.#until(isOver);
+			await this.#waitUntil(isOver);
 			this.isIdle = false;
 		}
 
@@ -149,7 +149,7 @@ export class Turns {
 	async #check(): Promise<void> {
 		if (this.#isChecked) return;
 		await this.#container.check(this.#history.lastHolder).catch((error: unknown) => {
-			throw failed(errorMessage(error));
+			throw handoverError(errorMessage(error));
 		});
 		this.#isChecked = true;
 	}
@@ -168,7 +168,7 @@ export class Turns {
 		} catch (error) {
 			if (!history.isOnTrial) throw error;
 			history.recordTrial(errorMessage(error));
-			throw failed(errorMessage(error));
+			throw handoverError(errorMessage(error));
 		} finally {
 			if (lock !== undefined) closeSync(lock);
 		}
@@ -183,16 +183,16 @@ export class Turns {
 			visitor.send("holder", id, network);
 			if (isListening) visitor.send("listening");
 		};
-		const visitors = await receiveVisitors(this.#socket, greet, this.#changed);
+		const visitors = await acceptVisitors(this.#socket, greet, this.#emitChange);
 
 		const hasSuccessor = () => visitors.all().some((visitor) => visitor.received("successor"));
-		const isAsked = () => visitors.all().some((visitor) => visitor.received("release"));
+		const isReleaseRequested = () => visitors.all().some((visitor) => visitor.received("release"));
 
 		const end = new AbortController();
 		const endWhenDue = async () => {
-			await this.#until(() => isAsked() || stop.aborted);
-			await this.#until(hasSuccessor, successorMs);
-			await this.#until(() => isAsked() || !hasSuccessor(), responseMs);
+			await this.#waitUntil(() => isReleaseRequested() || stop.aborted);
+			await this.#waitUntil(hasSuccessor, successorWaitMs);
+			await this.#waitUntil(() => isReleaseRequested() || !hasSuccessor(), replyTimeoutMs);
 			if (hasSuccessor()) log("handing over to a new container");
 
 			const isHandover = hasSuccessor() || !stop.aborted || this.#history.isOnTrial;
@@ -204,9 +204,9 @@ export class Turns {
 			this.#history.endTrial();
 			for (const visitor of visitors.all()) visitor.send("listening");
 			await haproxies.stopListening();
-			await this.#until(
+			await this.#waitUntil(
 				() => visitors.all().every((each) => each.received("stopped") ?? each.received("successor")),
-				responseMs,
+				replyTimeoutMs,
 			);
 		};
 
@@ -229,11 +229,11 @@ export class Turns {
 	}
 
 	/** Waits for a condition. Returns false if it is not met within the limit. */
-	async #until(isMet: () => boolean, limitMs?: number): Promise<boolean> {
+	async #waitUntil(isMet: () => boolean, limitMs?: number): Promise<boolean> {
 		const limit = { isReached: false };
 		const expire = () => {
 			limit.isReached = true;
-			this.#changed();
+			this.#emitChange();
 		};
 		const timer = limitMs === undefined ? undefined : this.#container.clock.after(limitMs, expire);
 
@@ -243,7 +243,7 @@ export class Turns {
 	}
 }
 
-function failed(reason: string): DiscoError {
+function handoverError(reason: string): DiscoError {
 	return new DiscoError(
 		"HANDOVER_FAILED",
 		`failed to take over: ${reason}. The old container keeps serving; remove this one, and start a new one with the problem fixed`,

@@ -101,7 +101,7 @@ export class Fence {
 
 		const timer = clock.after(delayMs, () => {
 			this.#timers.delete(name);
-			action().catch(this.#failed);
+			action().catch(this.#logFailure);
 		});
 		this.#timers.set(name, timer);
 	}
@@ -123,5 +123,5 @@ export class Fence {
 		}
 	}
 
-	readonly #failed = (error: unknown) => this.#dependencies.log(`failed to guard HAProxy: ${errorMessage(error)}`);
+	readonly #logFailure = (error: unknown) => this.#dependencies.log(`failed to guard HAProxy: ${errorMessage(error)}`);
 }

@@ -1,6 +1,6 @@
 import { pause } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { type HaproxyClient, HaproxyMaster, ignoreSilence } from "../../lib/haproxy/index.ts";
+import { type HaproxyClient, HaproxyMaster, ignoreNoReply } from "../../lib/haproxy/index.ts";
 import type { HaproxyCommand } from "../../lib/process/edge-start.ts";
 import { edgeBalancerDir } from "../../lib/routes/local-routes.ts";
 import type { HaproxySystem } from "./system.ts";
@@ -9,8 +9,8 @@ export const haproxySocket = `${edgeBalancerDir}/run/haproxy.sock`;
 const masterSocket = `${edgeBalancerDir}/run/master.sock`;
 
 /** Generous, because thousands of certificates take a long time to load on a small machine. */
-const startMs = 300_000;
-const reloadMs = 60_000;
+const startTimeoutMs = 300_000;
+const reloadTimeoutMs = 60_000;
 const pollMs = 100;
 /** Time for HAProxy to close its listeners, which it does in the next iteration of its event loop after the signal. */
 const signalMs = 100;
@@ -68,7 +68,7 @@ export class HaproxyProcesses {
 		try {
 			// Match on the PID, because the previous master may still own this socket and would report that its own start
 			// succeeded.
-			await new HaproxyMaster(client, masterSocket).settled({ timeoutMs: startMs, signal: exited.signal, pid });
+			await new HaproxyMaster(client, masterSocket).settled({ timeoutMs: startTimeoutMs, signal: exited.signal, pid });
 		} catch (error) {
 			this.#current = undefined;
 			system.signal(pid, "SIGKILL");
@@ -92,7 +92,7 @@ export class HaproxyProcesses {
 
 		this.#retired.add(master);
 		await new HaproxyMaster(client, masterSocket)
-			.settled({ timeoutMs: reloadMs, signal: master.exited })
+			.settled({ timeoutMs: reloadTimeoutMs, signal: master.exited })
 			.catch((error: unknown) => log(`failed to wait for HAProxy's reload to finish: ${errorMessage(error)}`));
 		if (master.exited.aborted) return;
 
@@ -130,7 +130,7 @@ export class HaproxyProcesses {
 		const tunnelsEndMs = clock.monotonicMs() + tunnelMs;
 
 		const isBusy = async (socket: string) => {
-			const open = await new HaproxyMaster(client, socket).openStreams().catch(ignoreSilence);
+			const open = await new HaproxyMaster(client, socket).openStreams().catch(ignoreNoReply);
 			if (open === undefined) return true;
 
 			const waitsForTunnels = open.webSockets + open.tcp > 0 && clock.monotonicMs() < tunnelsEndMs;
@@ -138,8 +138,8 @@ export class HaproxyProcesses {
 		};
 
 		for (const { socket, exited } of this.#retired) {
-			for (let busyMs = clock.monotonicMs(); !exited.aborted && clock.monotonicMs() - busyMs < quietMs; ) {
-				if (await isBusy(socket)) busyMs = clock.monotonicMs();
+			for (let lastBusyMs = clock.monotonicMs(); !exited.aborted && clock.monotonicMs() - lastBusyMs < quietMs; ) {
+				if (await isBusy(socket)) lastBusyMs = clock.monotonicMs();
 				await pause(pollMs, clock);
 			}
 			system.remove(socket);

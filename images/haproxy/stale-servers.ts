@@ -19,7 +19,7 @@ const maintenanceBit = 1;
 /**
  * Matches the suffix that follows the service ID in the name of a route's server (template/balancer/proxy/backends.ts).
  */
-const nameEnd = /^(?:\.checked\d*)?\.[0-9a-f]{8}$/;
+const serverNameSuffix = /^(?:\.checked\d*)?\.[0-9a-f]{8}$/;
 
 export interface StaleServersDependencies {
 	readonly clock: Clock;
@@ -120,7 +120,7 @@ export class StaleServers {
 			throw new DiscoError("HAPROXY_REFUSED", `refused "${command}": ${reply.split("\n")[0]}`);
 		};
 
-		const due = [...this.#releases.values()];
+		const pending = [...this.#releases.values()];
 
 		const state = await ask("show servers state", /^1\n/);
 		for (const row of state.split("\n")) {
@@ -130,7 +130,7 @@ export class StaleServers {
 			await ask(`set server ${backend}/${server} state maint`, /^\n|^No such (?:server|backend)/);
 		}
 
-		for (const release of due) release.wasDisabled = true;
+		for (const release of pending) release.wasDisabled = true;
 		return state.length;
 	}
 
@@ -139,6 +139,6 @@ export class StaleServers {
 		if (release === undefined) return false;
 		if (!release.isHandedOver) return true;
 
-		return [...release.previousIds].some((id) => server.startsWith(id) && nameEnd.test(server.slice(id.length)));
+		return [...release.previousIds].some((id) => server.startsWith(id) && serverNameSuffix.test(server.slice(id.length)));
 	}
 }

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { expandAddresses } from "./expand.ts";
-import { addressOf, defaultOfMac, type InterfaceAddress, interfaceAddresses } from "./interface-address.ts";
+import { parseBareAddress, parseMacDefaultInterface, type InterfaceAddress, interfaceAddresses } from "./interface-address.ts";
 
 const on = (name: string, flags: string[], ...cidrs: string[]): InterfaceAddress[] =>
 	cidrs.map((cidr) => {
 		const [text = "", length] = cidr.split("/");
-		return { ...addressOf(text, Number(length)), name, flags, isDefault: name === "eth0" };
+		return { ...parseBareAddress(text, Number(length)), name, flags, isDefault: name === "eth0" };
 	});
 
 const usual = ["up", "broadcast", "multicast", "running"];
@@ -180,6 +180,6 @@ describe("templates in addresses", () => {
 it("finds the default interface of a Mac in the output of route", () => {
 	const output =
 		"   route to: default\ndestination: default\n    gateway: 192.168.1.1\n  interface: en0\n      flags: <UP,GATEWAY>\n";
-	expect(defaultOfMac(output)).toBe("en0");
-	expect(defaultOfMac("")).toBe("");
+	expect(parseMacDefaultInterface(output)).toBe("en0");
+	expect(parseMacDefaultInterface("")).toBe("");
 });

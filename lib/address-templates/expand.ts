@@ -15,18 +15,18 @@ export function expandAddresses(key: string, text: string, known?: readonly Inte
 
 	const addresses = known ?? interfaceAddresses();
 	const expanded = text
-		.replaceAll(/\{\{-?((?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?)-?\}\}/g, (_, inner: string) => {
+		.replaceAll(/\{\{-?((?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?)-?\}\}/g, (_, expression: string) => {
 			try {
-				const value = evaluate(inner, addresses);
+				const value = evaluate(expression, addresses);
 				if (typeof value === "string") return value;
 				throw new Error('the result is a list of addresses; add | attr "address" or | join "address" " "');
 			} catch (error) {
-				throw invalid(`${key}: {{${inner}}}: ${errorMessage(error)}`);
+				throw configError(`${key}: {{${expression}}}: ${errorMessage(error)}`);
 			}
 		})
 		.trim();
 
-	if (expanded.includes("{{")) throw invalid(`${key}: "${text}" has {{ without }}`);
+	if (expanded.includes("{{")) throw configError(`${key}: "${text}" has {{ without }}`);
 	if (expanded === "") {
 		const all = addresses.map((each) => `${each.name} ${attributes["string"]?.(each)}`).join(", ");
 		throw new DiscoError("ADDRESS_NONE", `${key}: "${text}" selects no address; this machine has ${all || "none"}`);
@@ -38,29 +38,29 @@ export function expandAddresses(key: string, text: string, known?: readonly Inte
  * Evaluates a pipeline. The first call receives the machine's addresses, and each later call receives the result of the
  * previous one.
  */
-function evaluate(inner: string, addresses: readonly InterfaceAddress[]): PipeValue {
+function evaluate(expression: string, addresses: readonly InterfaceAddress[]): PipeValue {
 	let value: PipeValue = addresses;
-	for (const [at, words] of callsOf(inner).entries()) {
+	for (const [at, words] of parsePipeline(expression).entries()) {
 		const [name = "", ...rest] = words;
 		if (name === "." && at === 0 && rest.length === 0) continue;
 
-		const called = Object.hasOwn(functions, name) ? functions[name] : undefined;
-		if (called === undefined) {
+		const templateFunction = Object.hasOwn(functions, name) ? functions[name] : undefined;
+		if (templateFunction === undefined) {
 			throw new Error(`unknown function "${name}"; use one of ${Object.keys(functions).join(", ")}`);
 		}
 
-		if (called.isSource === true && at > 0) throw new Error(`${name} must be the first function`);
-		if (called.isSource !== true && at === 0) {
+		if (templateFunction.isSource === true && at > 0) throw new Error(`${name} must be the first function`);
+		if (templateFunction.isSource !== true && at === 0) {
 			throw new Error(`${name} needs addresses; begin with GetAllInterfaces | ${name}`);
 		}
-		if (rest.length !== called.words) {
+		if (rest.length !== templateFunction.words) {
 			throw new Error(
-				`${name} takes ${called.words === 1 ? "one argument" : `${called.words} arguments`}, not ${rest.length}`,
+				`${name} takes ${templateFunction.words === 1 ? "one argument" : `${templateFunction.words} arguments`}, not ${rest.length}`,
 			);
 		}
 		if (typeof value === "string") throw new Error(`${name} needs a list of addresses, not a string`);
 
-		value = called.run(rest, value);
+		value = templateFunction.run(rest, value);
 	}
 
 	return value;
@@ -70,15 +70,15 @@ function evaluate(inner: string, addresses: readonly InterfaceAddress[]): PipeVa
  * Splits a pipeline into calls, and each call into words. Strings are unquoted, and all other words are kept as they
  * are.
  */
-function callsOf(inner: string): string[][] {
+function parsePipeline(expression: string): string[][] {
 	const calls: string[][] = [[]];
 	const token = /\s*(?:("(?:[^"\\]|\\.)*")|`([^`]*)`|(\|)|([^\s|"`()]+))\s*/y;
 
-	while (token.lastIndex < inner.length) {
-		const match = token.exec(inner);
+	while (token.lastIndex < expression.length) {
+		const match = token.exec(expression);
 		if (match === null) throw new Error("only function calls, quoted strings and | are supported");
 		const [, quoted, raw, bar, word] = match;
-		if (bar === undefined) calls.at(-1)?.push(quoted === undefined ? (raw ?? word ?? "") : unquoted(quoted));
+		if (bar === undefined) calls.at(-1)?.push(quoted === undefined ? (raw ?? word ?? "") : unquote(quoted));
 		else calls.push([]);
 	}
 
@@ -86,7 +86,7 @@ function callsOf(inner: string): string[][] {
 	return calls;
 }
 
-function unquoted(text: string): string {
+function unquote(text: string): string {
 	try {
 		return JSON.parse(text) as string;
 	} catch {
@@ -94,6 +94,6 @@ function unquoted(text: string): string {
 	}
 }
 
-function invalid(text: string): DiscoError {
+function configError(text: string): DiscoError {
 	return new DiscoError("CONFIG_INVALID", text);
 }

@@ -17,16 +17,16 @@ export interface TemplateFunction {
 	readonly run: (words: readonly string[], addresses: readonly InterfaceAddress[]) => PipeValue;
 }
 
-type Choose = (word: string) => (address: InterfaceAddress) => boolean;
+type Selector = (word: string) => (address: InterfaceAddress) => boolean;
 
-function oneOf<Value>(table: Readonly<Record<string, Value>>, word: string, what: string): Value {
+function lookUp<Value>(table: Readonly<Record<string, Value>>, word: string, what: string): Value {
 	const key = word.trim().toLowerCase();
 	const found = Object.hasOwn(table, key) ? table[key] : undefined;
 	if (found === undefined) throw new Error(`${what} "${word}" is not one of ${Object.keys(table).join(", ")}`);
 	return found;
 }
 
-function pattern(word: string): RegExp {
+function compilePattern(word: string): RegExp {
 	try {
 		return new RegExp(word);
 	} catch {
@@ -55,8 +55,8 @@ const interfaceFlags = new Set(["broadcast", "down", "loopback", "multicast", "p
  * Returns a filter for flags. An address matches if it has all of the given interface flags, or any one of the other
  * flags. This mirrors the effect of go-sockaddr's bit mask.
  */
-function chooseByFlags(word: string): (address: InterfaceAddress) => boolean {
-	const named = word.split("|").map((name) => ({ name: name.trim().toLowerCase(), has: oneOf(flags, name, "flag") }));
+function selectByFlags(word: string): (address: InterfaceAddress) => boolean {
+	const named = word.split("|").map((name) => ({ name: name.trim().toLowerCase(), has: lookUp(flags, name, "flag") }));
 	const forInterface = named.filter(({ name }) => interfaceFlags.has(name));
 	const forAddress = named.filter(({ name }) => !interfaceFlags.has(name));
 	return (address) =>
@@ -64,27 +64,27 @@ function chooseByFlags(word: string): (address: InterfaceAddress) => boolean {
 		forAddress.some(({ has }) => has(address));
 }
 
-const choices: Readonly<Record<string, Choose>> = {
+const selectors: Readonly<Record<string, Selector>> = {
 	address: (word) => {
-		const matches = pattern(word);
+		const matches = compilePattern(word);
 		return (address) => matches.test(attributes["string"]?.(address) ?? "");
 	},
-	flag: chooseByFlags,
-	flags: chooseByFlags,
+	flag: selectByFlags,
+	flags: selectByFlags,
 	name: (word) => {
-		const matches = pattern(word);
+		const matches = compilePattern(word);
 		return ({ name }) => matches.test(name);
 	},
 	network: (word) => (address) => isInAny(address, word.split("|")),
 	port: (word) => {
-		const matches = pattern(word);
+		const matches = compilePattern(word);
 		return (address) => matches.test(attributes["port"]?.(address) ?? "");
 	},
 	rfc: (word) => {
-		const networks = word.split("|").flatMap((number) => oneOf(rfcNetworks, number, "RFC"));
+		const networks = word.split("|").flatMap((number) => lookUp(rfcNetworks, number, "RFC"));
 		return (address) => isInAny(address, networks);
 	},
-	rfcs: (word) => choices["rfc"]?.(word) ?? (() => false),
+	rfcs: (word) => selectors["rfc"]?.(word) ?? (() => false),
 	size: (word) => {
 		if (!/^\d{1,3}$/.test(word)) throw new Error(`size "${word}" is not a prefix length such as 24`);
 		return ({ prefixLength }) => prefixLength === Number(word);
@@ -92,20 +92,20 @@ const choices: Readonly<Record<string, Choose>> = {
 	type: (word) => {
 		const versions = word
 			.split("|")
-			.flatMap((name) => oneOf({ ip: [4, 6], ipv4: [4], ipv6: [6], unix: [] }, name, "type"));
+			.flatMap((name) => lookUp({ ip: [4, 6], ipv4: [4], ipv6: [6], unix: [] }, name, "type"));
 		return ({ version }) => versions.includes(version);
 	},
 };
 
 type Compare = (one: InterfaceAddress, other: InterfaceAddress) => number;
 
-const order = (one: bigint | string | number, other: bigint | string | number) =>
+const compareValues = (one: bigint | string | number, other: bigint | string | number) =>
 	one < other ? -1 : one > other ? 1 : 0;
 const isPrivate = (address: InterfaceAddress) => isInAny(address, rfcNetworks["6890"] ?? []);
 const comparisons: Readonly<Record<string, Compare>> = {
-	address: (one, other) => (one.version === other.version ? order(one.value, other.value) : 0),
+	address: (one, other) => (one.version === other.version ? compareValues(one.value, other.value) : 0),
 	default: (one, other) => Number(other.isDefault) - Number(one.isDefault),
-	name: (one, other) => order(one.name, other.name),
+	name: (one, other) => compareValues(one.name, other.name),
 	port: () => 0,
 	private: (one, other) => Number(isPrivate(other)) - Number(isPrivate(one)),
 	size: compareNetworkSize,
@@ -116,10 +116,10 @@ const comparisons: Readonly<Record<string, Compare>> = {
  * Sorts by a list of criteria such as `default,-type,+size`. The first criterion on which two addresses differ decides
  * their order.
  */
-function sorted(word: string, addresses: readonly InterfaceAddress[]): InterfaceAddress[] {
+function sortAddresses(word: string, addresses: readonly InterfaceAddress[]): InterfaceAddress[] {
 	const clauses = word.split(",").map((clause): Compare => {
 		const [, sign, name = ""] = /^\s*([+-]?)(.*?)\s*$/.exec(clause) ?? [];
-		const compare = oneOf(comparisons, name, "order");
+		const compare = lookUp(comparisons, name, "order");
 		return sign === "-" ? (one, other) => -compare(one, other) : compare;
 	});
 
@@ -132,13 +132,13 @@ function sorted(word: string, addresses: readonly InterfaceAddress[]): Interface
 	});
 }
 
-function filtered(
+function filterAddresses(
 	words: readonly string[],
 	addresses: readonly InterfaceAddress[],
 	isWanted: boolean,
 ): InterfaceAddress[] {
 	const [by = "", word = ""] = words;
-	const matches = oneOf(choices, by, "selector")(word);
+	const matches = lookUp(selectors, by, "selector")(word);
 	return addresses.filter((address) => matches(address) === isWanted);
 }
 
@@ -146,19 +146,19 @@ function filtered(
  * Returns the forwardable addresses of interfaces that are up: either the private ones (RFC 6890) or the public ones.
  * The interface with the default route comes first.
  */
-function forwardable(addresses: readonly InterfaceAddress[], wantsPrivate: boolean): InterfaceAddress[] {
+function forwardableAddresses(addresses: readonly InterfaceAddress[], wantsPrivate: boolean): InterfaceAddress[] {
 	const usable = addresses.filter((address) => isForwardable(address) && address.flags.includes("up"));
-	return sorted("default,type,size", usable).filter((address) => isPrivate(address) === wantsPrivate);
+	return sortAddresses("default,type,size", usable).filter((address) => isPrivate(address) === wantsPrivate);
 }
 
-const first = (addresses: readonly InterfaceAddress[]) => (addresses[0] === undefined ? "" : addressText(addresses[0]));
-const joined = (addresses: readonly InterfaceAddress[]) => addresses.map(addressText).join(" ");
-const ofInterface = (name: string, addresses: readonly InterfaceAddress[]) =>
-	sorted("type,size", filtered(["name", name], addresses, true));
-const everywhere = (addresses: readonly InterfaceAddress[], wantsPrivate: boolean) =>
-	sorted("type,size", addresses).filter((address) => isPrivate(address) === wantsPrivate && isForwardable(address));
+const formatFirst = (addresses: readonly InterfaceAddress[]) => (addresses[0] === undefined ? "" : addressText(addresses[0]));
+const formatAll = (addresses: readonly InterfaceAddress[]) => addresses.map(addressText).join(" ");
+const addressesOfInterface = (name: string, addresses: readonly InterfaceAddress[]) =>
+	sortAddresses("type,size", filterAddresses(["name", name], addresses, true));
+const allForwardableAddresses = (addresses: readonly InterfaceAddress[], wantsPrivate: boolean) =>
+	sortAddresses("type,size", addresses).filter((address) => isPrivate(address) === wantsPrivate && isForwardable(address));
 
-function wholeNumber(word: string, min: number): number {
+function parseInteger(word: string, min: number): number {
 	const value = /^[+-]?\d{1,9}$/.test(word) ? Number(word) : Number.NaN;
 	if (!(value >= min)) throw new Error(`"${word}" is not a whole number${min === 0 ? " of 0 or more" : ""}`);
 	return value;
@@ -177,34 +177,34 @@ export const functions: Readonly<Record<string, TemplateFunction>> = {
 	GetInterfaceIP: {
 		words: 1,
 		isSource: true,
-		run: ([name = ""], addresses) => first(ofInterface(name, addresses).filter(isForwardable)),
+		run: ([name = ""], addresses) => formatFirst(addressesOfInterface(name, addresses).filter(isForwardable)),
 	},
-	GetInterfaceIPs: { words: 1, isSource: true, run: ([name = ""], addresses) => joined(ofInterface(name, addresses)) },
-	GetPrivateIP: source((addresses) => first(forwardable(addresses, true))),
-	GetPrivateIPs: source((addresses) => joined(everywhere(addresses, true))),
-	GetPrivateInterfaces: source((addresses) => forwardable(addresses, true)),
-	GetPublicIP: source((addresses) => first(forwardable(addresses, false))),
-	GetPublicIPs: source((addresses) => joined(everywhere(addresses, false))),
-	GetPublicInterfaces: source((addresses) => forwardable(addresses, false)),
+	GetInterfaceIPs: { words: 1, isSource: true, run: ([name = ""], addresses) => formatAll(addressesOfInterface(name, addresses)) },
+	GetPrivateIP: source((addresses) => formatFirst(forwardableAddresses(addresses, true))),
+	GetPrivateIPs: source((addresses) => formatAll(allForwardableAddresses(addresses, true))),
+	GetPrivateInterfaces: source((addresses) => forwardableAddresses(addresses, true)),
+	GetPublicIP: source((addresses) => formatFirst(forwardableAddresses(addresses, false))),
+	GetPublicIPs: source((addresses) => formatAll(allForwardableAddresses(addresses, false))),
+	GetPublicInterfaces: source((addresses) => forwardableAddresses(addresses, false)),
 	attr: {
 		words: 1,
 		run([name = ""], [address]) {
-			const attribute = oneOf(attributes, name, "attribute");
+			const attribute = lookUp(attributes, name, "attribute");
 			return address === undefined ? "" : attribute(address);
 		},
 	},
-	exclude: { words: 2, run: (words, addresses) => filtered(words, addresses, false) },
-	include: { words: 2, run: (words, addresses) => filtered(words, addresses, true) },
+	exclude: { words: 2, run: (words, addresses) => filterAddresses(words, addresses, false) },
+	include: { words: 2, run: (words, addresses) => filterAddresses(words, addresses, true) },
 	join: {
 		words: 2,
 		run: ([name = "", separator = ""], addresses) =>
-			addresses.map(oneOf(attributes, name, "attribute")).join(separator),
+			addresses.map(lookUp(attributes, name, "attribute")).join(separator),
 	},
-	limit: { words: 1, run: ([count = ""], addresses) => addresses.slice(0, wholeNumber(count, 0)) },
+	limit: { words: 1, run: ([count = ""], addresses) => addresses.slice(0, parseInteger(count, 0)) },
 	math: {
 		words: 2,
 		run([name = "", by = ""], addresses) {
-			const operation = oneOf(operations, name, "operation");
+			const operation = lookUp(operations, name, "operation");
 			const [, sign = "", digits] = /^([+-]?)(\d{1,39})$/.exec(by) ?? [];
 			const isMask = name.toLowerCase() === "mask";
 			if (digits === undefined || (sign === "") !== isMask) {
@@ -217,17 +217,17 @@ export const functions: Readonly<Record<string, TemplateFunction>> = {
 	offset: {
 		words: 1,
 		run([by = ""], addresses) {
-			const offset = wholeNumber(by, Number.NEGATIVE_INFINITY);
+			const offset = parseInteger(by, Number.NEGATIVE_INFINITY);
 			if (Math.abs(offset) > addresses.length)
 				throw new Error(`offset ${offset} is greater than the number of addresses, ${addresses.length}`);
 			return addresses.slice(offset);
 		},
 	},
-	sort: { words: 1, run: ([word = ""], addresses) => sorted(word, addresses) },
+	sort: { words: 1, run: ([word = ""], addresses) => sortAddresses(word, addresses) },
 	unique: {
 		words: 1,
 		run([name = ""], addresses) {
-			const key = oneOf({ address: attributes["string"], name: attributes["name"] }, name, "unique") ?? String;
+			const key = lookUp({ address: attributes["string"], name: attributes["name"] }, name, "unique") ?? String;
 			return addresses.filter((address, at) => {
 				const before = addresses[at - 1];
 				return before === undefined || key(before) !== key(address);

@@ -26,8 +26,8 @@ const flagBits: readonly (readonly [string, number])[] = [
 ];
 
 /** Default flags for systems that do not report them. Node lists only interfaces that are up and running. */
-const bitsOfLoopback = 0x9;
-const bitsOfUsual = 0x1003;
+const defaultLoopbackFlags = 0x9;
+const defaultInterfaceFlags = 0x1003;
 
 /**
  * The sort index for interfaces that are missing from /sys, as in some network namespaces. They keep Node's order,
@@ -39,11 +39,11 @@ const lastIndex = Number.MAX_SAFE_INTEGER;
 export function interfaceAddresses(): InterfaceAddress[] {
 	const defaultName = defaultInterface();
 	return Object.entries(networkInterfaces())
-		.map(([name, entries = []]) => ({ name, entries, index: Number(readSystem(name, "ifindex")) || lastIndex }))
+		.map(([name, entries = []]) => ({ name, entries, index: Number(readSysfs(name, "ifindex")) || lastIndex }))
 		.sort((one, other) => one.index - other.index)
 		.flatMap(({ name, entries }) => {
 			const isLoopback = entries.some(({ internal }) => internal);
-			const bits = Number(readSystem(name, "flags")) || (isLoopback ? bitsOfLoopback : bitsOfUsual);
+			const bits = Number(readSysfs(name, "flags")) || (isLoopback ? defaultLoopbackFlags : defaultInterfaceFlags);
 			const flags = flagBits
 				.filter(([, bit]) => (bits & bit) !== 0)
 				.map(([flag]) => flag)
@@ -51,13 +51,13 @@ export function interfaceAddresses(): InterfaceAddress[] {
 
 			return entries.map((entry) => {
 				const prefixLength = Number(entry.cidr?.split("/")[1] ?? (entry.family === "IPv4" ? 32 : 128));
-				return { ...addressOf(entry.address, prefixLength), name, flags, isDefault: name === defaultName };
+				return { ...parseBareAddress(entry.address, prefixLength), name, flags, isDefault: name === defaultName };
 			});
 		});
 }
 
 /** Parses an address that has no interface, for example from `10.0.0.0` and 8. */
-export function addressOf(
+export function parseBareAddress(
 	text: string,
 	prefixLength: number,
 ): Pick<InterfaceAddress, "version" | "value" | "prefixLength"> {
@@ -73,11 +73,11 @@ export function addressText({ version, value }: Pick<InterfaceAddress, "version"
 }
 
 function defaultInterface(): string {
-	return process.platform === "darwin" ? defaultOfMac(macRoute()) : defaultOfLinux(readOrEmpty("/proc/net/route"));
+	return process.platform === "darwin" ? parseMacDefaultInterface(macRoute()) : parseLinuxDefaultInterface(readOrEmpty("/proc/net/route"));
 }
 
 /** Returns the interface of the first default route (destination 0) in /proc/net/route; see proc(5). */
-function defaultOfLinux(routes: string): string {
+function parseLinuxDefaultInterface(routes: string): string {
 	for (const line of routes.split("\n").slice(1)) {
 		const [name = "", destination, , flags] = line.split("\t");
 		const isGateway = (Number.parseInt(flags ?? "0", 16) & 0x2) !== 0;
@@ -87,7 +87,7 @@ function defaultOfLinux(routes: string): string {
 }
 
 /** Returns the interface from the output of `route -n get default`, which has a line such as `interface: en0`. */
-export function defaultOfMac(output: string): string {
+export function parseMacDefaultInterface(output: string): string {
 	return /^\s*interface:\s*(\S+)/m.exec(output)?.[1] ?? "";
 }
 
@@ -95,7 +95,7 @@ function macRoute(): string {
 	return spawnSync("/sbin/route", ["-n", "get", "default"], { encoding: "utf8", timeout: 1_000 }).stdout ?? "";
 }
 
-function readSystem(name: string, file: string): string {
+function readSysfs(name: string, file: string): string {
 	return readOrEmpty(`/sys/class/net/${name.split(":")[0]}/${file}`).trim() || "0";
 }
 

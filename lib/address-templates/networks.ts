@@ -1,4 +1,4 @@
-import { addressOf, type InterfaceAddress } from "./interface-address.ts";
+import { parseBareAddress, type InterfaceAddress } from "./interface-address.ts";
 
 /** Reserved networks by the number of the RFC that reserves them; templates can select addresses by this number. */
 export const rfcNetworks: Readonly<Record<string, readonly string[]>> = {
@@ -60,8 +60,8 @@ export function isInAny(
 	return networks.some((network) => {
 		const [text = "", length] = network.split("/");
 		const bits = text.includes(":") ? 128 : 32;
-		const { version: family, value: base } = addressOf(text, bits);
-		const rest = BigInt(bits - Number(length ?? bits));
-		return family === version && value >> rest === base >> rest;
+		const { version: family, value: base } = parseBareAddress(text, bits);
+		const hostBits = BigInt(bits - Number(length ?? bits));
+		return family === version && value >> hostBits === base >> hostBits;
 	});
 }

@@ -17,8 +17,8 @@ export interface NodeCoordinate {
  * Both adjustments are added too, unless that would make the sum negative.
  */
 export function roundTripSeconds(a: Coordinate, b: Coordinate): number {
-	const squares = a.Vec.reduce((sum, x, index) => sum + (x - (b.Vec[index] ?? 0)) ** 2, 0);
-	const plain = Math.sqrt(squares) + a.Height + b.Height;
-	const adjusted = plain + a.Adjustment + b.Adjustment;
-	return adjusted > 0 ? adjusted : plain;
+	const sumOfSquares = a.Vec.reduce((sum, x, index) => sum + (x - (b.Vec[index] ?? 0)) ** 2, 0);
+	const unadjusted = Math.sqrt(sumOfSquares) + a.Height + b.Height;
+	const adjusted = unadjusted + a.Adjustment + b.Adjustment;
+	return adjusted > 0 ? adjusted : unadjusted;
 }

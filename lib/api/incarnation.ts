@@ -14,7 +14,7 @@ export interface TaggedMember {
 	readonly tags: Readonly<Record<string, string>>;
 }
 
-export function incarnationOf(tags: TaggedMember["tags"]): number {
+export function readIncarnation(tags: TaggedMember["tags"]): number {
 	const text = tags[incarnationTag];
 	return text !== undefined && /^\d{1,15}$/.test(text) ? Number(text) : 0;
 }
@@ -24,7 +24,7 @@ export function incarnationTags(incarnation = 0): TaggedMember["tags"] {
 }
 
 /** Returns a phrase that describes an incarnation in messages. */
-export function incarnationName(incarnation: number): string {
+export function describeIncarnation(incarnation: number): string {
 	if (incarnation === 0) return "the original cluster";
 	return `the cluster restored at ${new Date(incarnation).toISOString().slice(0, 19)}Z`;
 }
@@ -34,13 +34,13 @@ function isServer({ tags }: TaggedMember): boolean {
 }
 
 /** Returns the names of the servers that are alive, by incarnation. */
-export function aliveIncarnations(members: readonly TaggedMember[]): ReadonlyMap<number, readonly string[]> {
+export function aliveServersByIncarnation(members: readonly TaggedMember[]): ReadonlyMap<number, readonly string[]> {
 	const servers = members.filter((member) => member.status === "alive" && isServer(member));
 
-	const found = new Map<number, readonly string[]>();
+	const namesByIncarnation = new Map<number, readonly string[]>();
 	for (const { name, tags } of servers)
-		found.set(incarnationOf(tags), [...(found.get(incarnationOf(tags)) ?? []), name]);
-	return found;
+		namesByIncarnation.set(readIncarnation(tags), [...(namesByIncarnation.get(readIncarnation(tags)) ?? []), name]);
+	return namesByIncarnation;
 }
 
 /**
@@ -52,12 +52,12 @@ export function withoutOtherIncarnations<Member extends TaggedMember>(members: r
 	const [self] = members;
 	if (self === undefined || !members.some(({ tags }) => tags[incarnationTag] !== undefined)) return members;
 
-	const used = new Map<string | undefined, number>();
+	const incarnationByDatacenter = new Map<string | undefined, number>();
 	for (const { tags } of members.filter((member) => member.status !== "left" && isServer(member)))
-		used.set(tags["dc"], Math.max(used.get(tags["dc"]) ?? 0, incarnationOf(tags)));
-	used.set(self.tags["dc"], incarnationOf(self.tags));
+		incarnationByDatacenter.set(tags["dc"], Math.max(incarnationByDatacenter.get(tags["dc"]) ?? 0, readIncarnation(tags)));
+	incarnationByDatacenter.set(self.tags["dc"], readIncarnation(self.tags));
 
 	return members.filter(
-		(member) => !isServer(member) || incarnationOf(member.tags) === (used.get(member.tags["dc"]) ?? 0),
+		(member) => !isServer(member) || readIncarnation(member.tags) === (incarnationByDatacenter.get(member.tags["dc"]) ?? 0),
 	);
 }

@@ -80,12 +80,12 @@ export interface Problem {
 	/** The cause alone, for tables that show the subject in another column. */
 	readonly Reason?: string;
 	/** For services and routes: how many instances receive requests, and how many there are in total. */
-	readonly Instances?: Share;
+	readonly Instances?: ReadyCount;
 	/** Set if another problem in the list covers this one, so that a short list can omit it. */
 	readonly IsDetail?: true;
 }
 
-interface Share {
+interface ReadyCount {
 	readonly Ready: number;
 	readonly Total: number;
 }
@@ -152,7 +152,7 @@ export interface VerdictOverview {
 	readonly Backup: { readonly Node: string; readonly Time: string; readonly AgeSeconds: number } | null;
 	readonly Certificates: readonly { readonly Source: string; readonly ValidUntil: string }[];
 	/** How many of each kind are healthy. `Services` is null if they could not be read. */
-	readonly Healthy: Readonly<Record<"Servers" | "Nodes" | "Routes", Share>> & { readonly Services: Share | null };
+	readonly Healthy: Readonly<Record<"Servers" | "Nodes" | "Routes", ReadyCount>> & { readonly Services: ReadyCount | null };
 }
 
 /** The result of `/v1/disco/notify/test` for one receiver. */

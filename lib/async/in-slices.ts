@@ -2,13 +2,13 @@ import type { Clock } from "../env/clock.ts";
 import type { Steps } from "./steps.ts";
 
 /** A value, or a promise for it if it takes a long time to compute. */
-export type MaybeLater<Value> = Value | Promise<Value>;
+export type MaybePromise<Value> = Value | Promise<Value>;
 
 /** Passes a value to `next`: synchronously if it is already available, otherwise when its promise resolves. */
 export function andThen<Value, Next>(
-	value: MaybeLater<Value>,
-	next: (value: Value) => MaybeLater<Next>,
-): MaybeLater<Next> {
+	value: MaybePromise<Value>,
+	next: (value: Value) => MaybePromise<Next>,
+): MaybePromise<Next> {
 	return value instanceof Promise ? value.then(next) : next(value);
 }
 
@@ -31,29 +31,29 @@ interface Job {
 	usedMs: number;
 }
 
-interface Waiting {
+interface JobQueue {
 	readonly jobs: Set<Job>;
 	/** The time spent on first slices in this turn of the event loop. */
 	firstSlicesMs: number;
 }
 
 /** The jobs that are waiting for a slice. Each simulated machine has its own clock, and therefore its own queue. */
-const waitingOf = new WeakMap<Clock, Waiting>();
+const queueByClock = new WeakMap<Clock, JobQueue>();
 
 /**
  * Runs steps in short time slices, so that they do not block the event loop. Returns the result synchronously if one
  * slice is enough, and otherwise a promise. Each turn of the event loop runs one slice of the job that has used the
  * least time, so that short jobs are not held up by many jobs or by long ones.
  */
-export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybeLater<Result> {
+export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybePromise<Result> {
 	const first = steps.next();
 	if (first.done === true) return first.value;
 
-	const waiting = waitingOf.get(clock);
-	if (waiting === undefined || waiting.firstSlicesMs < firstSlicesMsMax) {
+	const queue = queueByClock.get(clock);
+	if (queue === undefined || queue.firstSlicesMs < firstSlicesMsMax) {
 		const startMs = clock.monotonicMs();
 		const step = runUntil(steps, startMs + firstSliceMs, clock);
-		if (waiting !== undefined) waiting.firstSlicesMs += clock.monotonicMs() - startMs;
+		if (queue !== undefined) queue.firstSlicesMs += clock.monotonicMs() - startMs;
 		if (step.done === true) return step.value;
 	}
 
@@ -76,7 +76,7 @@ export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybeLater
  * Returns a pause function for async loops, which cannot be written as steps. The loop awaits it on every iteration,
  * and it yields to the event loop whenever a slice is used up.
  */
-export function slicePauses(clock: Clock): () => MaybeLater<void> {
+export function slicePauses(clock: Clock): () => MaybePromise<void> {
 	let endMs = clock.monotonicMs() + sliceMs;
 	return () => {
 		if (clock.monotonicMs() < endMs) return undefined;
@@ -97,18 +97,18 @@ function runUntil<Result>(steps: Steps<Result>, endMs: number, clock: Clock): It
 }
 
 function schedule(job: Job, clock: Clock): void {
-	const waiting = waitingOf.get(clock) ?? { jobs: new Set(), firstSlicesMs: 0 };
-	if (!waitingOf.has(clock)) {
-		waitingOf.set(clock, waiting);
-		clock.after(0, () => runSlice(waiting, clock));
+	const queue = queueByClock.get(clock) ?? { jobs: new Set(), firstSlicesMs: 0 };
+	if (!queueByClock.has(clock)) {
+		queueByClock.set(clock, queue);
+		clock.after(0, () => runSlice(queue, clock));
 	}
-	waiting.jobs.add(job);
+	queue.jobs.add(job);
 }
 
 /** Runs one slice. If a job finishes early, the next job gets the remaining time. */
-function runSlice(waiting: Waiting, clock: Clock): void {
-	const { jobs } = waiting;
-	waiting.firstSlicesMs = 0;
+function runSlice(queue: JobQueue, clock: Clock): void {
+	const { jobs } = queue;
+	queue.firstSlicesMs = 0;
 
 	let nowMs = clock.monotonicMs();
 	const endMs = nowMs + sliceMs;
@@ -121,8 +121,8 @@ function runSlice(waiting: Waiting, clock: Clock): void {
 		job.usedMs += nowMs - startMs;
 	}
 
-	if (jobs.size > 0) clock.after(0, () => runSlice(waiting, clock));
-	else waitingOf.delete(clock);
+	if (jobs.size > 0) clock.after(0, () => runSlice(queue, clock));
+	else queueByClock.delete(clock);
 }
 
 function leastServed(jobs: ReadonlySet<Job>): Job | undefined {

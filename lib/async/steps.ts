@@ -21,7 +21,7 @@ export function sharedSteps<Result>(steps: Steps<Result>): () => Steps<Result> {
 	let state: Steps<Result> | (() => Result) = steps;
 	return function* () {
 		for (;;) {
-			if (typeof state !== "function") state = outcomeOfStep(state) ?? state;
+			if (typeof state !== "function") state = runStep(state) ?? state;
 			if (typeof state === "function") return state();
 			yield;
 		}
@@ -29,7 +29,7 @@ export function sharedSteps<Result>(steps: Steps<Result>): () => Steps<Result> {
 }
 
 /** Runs one step. If it was the last, returns a function that returns the result or throws the error. */
-function outcomeOfStep<Result>(steps: Steps<Result>): (() => Result) | undefined {
+function runStep<Result>(steps: Steps<Result>): (() => Result) | undefined {
 	try {
 		const step = steps.next();
 		return step.done === true ? () => step.value : undefined;
@@ -100,13 +100,13 @@ export function* collectInSteps<Item>(items: Iterable<Item>): Steps<Item[]> {
 }
 
 /** Works like `flatMap`. */
-export function* flatMapInSteps<Item, Made>(
+export function* flatMapInSteps<Item, Mapped>(
 	items: readonly Item[],
-	make: (item: Item) => readonly Made[],
-): Steps<Made[]> {
-	const all: Made[] = [];
+	transform: (item: Item) => readonly Mapped[],
+): Steps<Mapped[]> {
+	const all: Mapped[] = [];
 	for (const [at, item] of items.entries()) {
-		for (const made of make(item)) all.push(made);
+		for (const mapped of transform(item)) all.push(mapped);
 		if ((at + 1) % itemsPerStep === 0) yield;
 	}
 	return all;

@@ -12,17 +12,17 @@ const stepMsMax = 500;
  * they have listeners, so the timeout never fires. With a thousand hanging checks, probes would stop timing out within
  * minutes.
  */
-export function createLimit(signal: AbortSignal, timeoutMs: number): { readonly signal: AbortSignal; end(): void } {
+export function createTimeoutSignal(signal: AbortSignal, timeoutMs: number): { readonly signal: AbortSignal; end(): void } {
 	const controller = new AbortController();
 	const abort = () => controller.abort(new Error("aborted"));
 
-	let leftMs = timeoutMs;
+	let remainingMs = timeoutMs;
 	let timer: NodeJS.Timeout;
 	const step = () => {
-		const stepMs = Math.min(leftMs, timeoutMs / 4, stepMsMax);
+		const stepMs = Math.min(remainingMs, timeoutMs / 4, stepMsMax);
 		timer = setTimeout(() => {
-			leftMs -= stepMs;
-			if (leftMs <= 0) abort();
+			remainingMs -= stepMs;
+			if (remainingMs <= 0) abort();
 			else step();
 		}, stepMs);
 	};

@@ -37,7 +37,7 @@ type Meta = Readonly<Record<string, string>> | null | undefined;
  * Returns whether a service belongs to a container of the registrator with this owner name. Registrators up to 0.3.0 do
  * not set `containerKey`, so their services are recognized by their IDs.
  */
-export function isContainerOf(owner: string, id: string, meta: Meta): boolean {
+export function isOwnedContainer(owner: string, id: string, meta: Meta): boolean {
 	return (meta?.[containerKey] ?? id).startsWith(`${owner}:`);
 }
 

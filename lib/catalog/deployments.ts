@@ -74,7 +74,7 @@ export function releasesKey(project: string): string {
 }
 
 /** Returns the project of a deployment key of the given kind, or undefined for any other key. */
-export function projectOfKey(key: string, kind: KeyKind): string | undefined {
+export function parseDeploymentKey(key: string, kind: KeyKind): string | undefined {
 	const [project = ""] = key.slice(deploymentPrefix.length).split("/");
 	return key === deploymentKey(project, kind) ? project : undefined;
 }
@@ -95,28 +95,28 @@ export function parseProgress(text: string): DeploymentProgress | undefined {
 }
 
 function parseUsual(value: unknown): NonNullable<DeploymentProgress["Usual"]> {
-	const numbersOf = (counts: unknown) =>
+	const keepNumbers = (counts: unknown) =>
 		Object.fromEntries(
-			Object.entries(fieldsOf(counts)).filter((entry): entry is [string, number] => Number.isFinite(entry[1])),
+			Object.entries(toFields(counts)).filter((entry): entry is [string, number] => Number.isFinite(entry[1])),
 		);
-	return Object.fromEntries(Object.entries(fieldsOf(value)).map(([route, counts]) => [route, numbersOf(counts)]));
+	return Object.fromEntries(Object.entries(toFields(value)).map(([route, counts]) => [route, keepNumbers(counts)]));
 }
 
 function parseGates(value: unknown): Gates {
-	const { Switches, Held, Healthy } = fieldsOf(value);
-	const switches = Object.entries(fieldsOf(Switches)).map(([key, each]) => {
-		const { Names, Serving } = fieldsOf(each);
-		return [key, { Names: textsOf(Names), Serving: textsOf(Serving) }] as const;
+	const { Switches, Held, Healthy } = toFields(value);
+	const switches = Object.entries(toFields(Switches)).map(([key, each]) => {
+		const { Names, Serving } = toFields(each);
+		return [key, { Names: toStrings(Names), Serving: toStrings(Serving) }] as const;
 	});
 
-	return { Switches: Object.fromEntries(switches), Held: textsOf(Held), Healthy: textsOf(Healthy) };
+	return { Switches: Object.fromEntries(switches), Held: toStrings(Held), Healthy: toStrings(Healthy) };
 }
 
-export function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+export function toFields(value: unknown): Readonly<Record<string, unknown>> {
 	return typeof value === "object" ? { ...value } : {};
 }
 
-function textsOf(value: unknown): readonly string[] {
+function toStrings(value: unknown): readonly string[] {
 	return Array.isArray(value) ? value.filter((each) => typeof each === "string") : [];
 }
 

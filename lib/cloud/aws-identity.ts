@@ -2,7 +2,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../errors.ts";
 import { readTextFileSync } from "../node/index.ts";
-import { type CloudResponse, jsonOf, request, type Variables } from "./request.ts";
+import { type CloudResponse, parseJsonResponse, request, type Variables } from "./request.ts";
 import type { ProviderSettings } from "./settings.ts";
 
 export interface AwsCredentials {
@@ -12,8 +12,8 @@ export interface AwsCredentials {
 }
 
 /** The addresses at which AWS serves instance metadata and task credentials. */
-const instanceMetadata = "http://169.254.169.254";
-const taskCredentials = "http://169.254.170.2";
+const instanceMetadataUrl = "http://169.254.169.254";
+const taskCredentialsUrl = "http://169.254.170.2";
 /** These services run on the same machine, so a short timeout is enough. Outside of AWS, they never respond. */
 const timeoutMs = 2_000;
 const fileBytesMax = 1024 * 1024;
@@ -23,7 +23,7 @@ const fileBytesMax = 1024 * 1024;
  */
 export async function awsRegion(settings: ProviderSettings, variables: Variables): Promise<string> {
 	try {
-		const region = settings.get("region") || (await ownRegion(variables));
+		const region = settings.get("region") || (await detectRegion(variables));
 		if (region === undefined || !/^[a-z\d-]+$/.test(region)) throw new Error("expected a name such as eu-west-1");
 		return region;
 	} catch (error) {
@@ -34,12 +34,12 @@ export async function awsRegion(settings: ProviderSettings, variables: Variables
 	}
 }
 
-async function ownRegion(variables: Variables): Promise<string | undefined> {
+async function detectRegion(variables: Variables): Promise<string | undefined> {
 	const task = variables["ECS_CONTAINER_METADATA_URI_V4"];
-	if (task) return jsonOf<{ TaskARN: string }>(await get(`${task}/task`), "the task's metadata").TaskARN?.split(":")[3];
+	if (task) return parseJsonResponse<{ TaskARN: string }>(await get(`${task}/task`), "the task's metadata").TaskARN?.split(":")[3];
 
 	const read = await openInstanceMetadata(variables);
-	return jsonOf<{ region: string }>(await read("dynamic/instance-identity/document"), "the instance's metadata").region;
+	return parseJsonResponse<{ region: string }>(await read("dynamic/instance-identity/document"), "the instance's metadata").region;
 }
 
 /**
@@ -49,8 +49,8 @@ async function ownRegion(variables: Variables): Promise<string | undefined> {
 export async function awsCredentials(settings: ProviderSettings, variables: Variables): Promise<AwsCredentials> {
 	try {
 		const found =
-			credentialsOf(settings.get("access_key_id"), settings.get("secret_access_key"), settings.get("session_token")) ??
-			credentialsOf(
+			toCredentials(settings.get("access_key_id"), settings.get("secret_access_key"), settings.get("session_token")) ??
+			toCredentials(
 				variables["AWS_ACCESS_KEY_ID"] || variables["AWS_ACCESS_KEY"],
 				variables["AWS_SECRET_ACCESS_KEY"] || variables["AWS_SECRET_KEY"],
 				variables["AWS_SESSION_TOKEN"],
@@ -66,7 +66,7 @@ export async function awsCredentials(settings: ProviderSettings, variables: Vari
 	}
 }
 
-function credentialsOf(
+function toCredentials(
 	accessKeyId?: string,
 	secretAccessKey?: string,
 	sessionToken?: string,
@@ -77,17 +77,17 @@ function credentialsOf(
 
 function sharedCredentials(variables: Variables): AwsCredentials | undefined {
 	const path = variables["AWS_SHARED_CREDENTIALS_FILE"] || join(variables["HOME"] || homedir(), ".aws/credentials");
-	const wanted = variables["AWS_PROFILE"] || "default";
+	const wantedProfile = variables["AWS_PROFILE"] || "default";
 
 	const values = new Map<string, string>();
 	let profile: string | undefined;
-	for (const line of optionalText(path).split("\n")) {
+	for (const line of readOptionalFile(path).split("\n")) {
 		profile = /^\s*\[(.*)\]/.exec(line)?.[1]?.trim() ?? profile;
 		const [, key, value = ""] = /^\s*(\w+)\s*[=:]\s*"?([^\s"]+)/.exec(line) ?? [];
-		if (profile === wanted && key !== undefined) values.set(key.toLowerCase(), value);
+		if (profile === wantedProfile && key !== undefined) values.set(key.toLowerCase(), value);
 	}
 
-	return credentialsOf(
+	return toCredentials(
 		values.get("aws_access_key_id"),
 		values.get("aws_secret_access_key"),
 		values.get("aws_session_token"),
@@ -98,7 +98,7 @@ function sharedCredentials(variables: Variables): AwsCredentials | undefined {
  * Reads a file, or returns "" if it is missing or unreadable. A service often cannot read its home directory, and must
  * then use its role.
  */
-function optionalText(path: string): string {
+function readOptionalFile(path: string): string {
 	try {
 		return readTextFileSync(path, { maxBytes: fileBytesMax });
 	} catch (error) {
@@ -109,14 +109,14 @@ function optionalText(path: string): string {
 
 async function roleCredentials(variables: Variables): Promise<AwsCredentials | undefined> {
 	const relative = variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"];
-	const container = variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] || (relative && `${taskCredentials}${relative}`);
+	const container = variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] || (relative && `${taskCredentialsUrl}${relative}`);
 	const response = container ? await get(container, containerHeaders(variables)) : await instanceRole(variables);
 
-	const keys = jsonOf<{ AccessKeyId: string; SecretAccessKey: string; Token: string }>(
+	const keys = parseJsonResponse<{ AccessKeyId: string; SecretAccessKey: string; Token: string }>(
 		response,
 		"the role's credentials",
 	);
-	return credentialsOf(keys.AccessKeyId, keys.SecretAccessKey, keys.Token);
+	return toCredentials(keys.AccessKeyId, keys.SecretAccessKey, keys.Token);
 }
 
 function containerHeaders(variables: Variables): Readonly<Record<string, string>> {
@@ -138,7 +138,7 @@ async function openInstanceMetadata(variables: Variables): Promise<(path: string
 	if (variables["AWS_EC2_METADATA_DISABLED"]?.toLowerCase() === "true")
 		throw new Error("AWS_EC2_METADATA_DISABLED is set");
 
-	const base = `${(variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] || instanceMetadata).replace(/\/$/, "")}/latest`;
+	const base = `${(variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] || instanceMetadataUrl).replace(/\/$/, "")}/latest`;
 	const options = { method: "PUT", headers: { "x-aws-ec2-metadata-token-ttl-seconds": "60" }, timeoutMs };
 
 	// With AWS's default hop limit, this response never reaches a container. The next request then either works without a

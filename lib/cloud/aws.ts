@@ -3,7 +3,7 @@ import aws4 from "aws4";
 import { DiscoError } from "../errors.ts";
 import { quoteShort } from "../text/index.ts";
 import { awsCredentials, awsRegion } from "./aws-identity.ts";
-import { type CloudResponse, jsonOf, request, type Variables } from "./request.ts";
+import { type CloudResponse, parseJsonResponse, request, type Variables } from "./request.ts";
 import { endpointUrl, type ProviderSettings } from "./settings.ts";
 
 const timeoutMs = 10_000;
@@ -12,7 +12,7 @@ const pageSize = 100;
 const pagesMax = 100;
 
 /** Sends a signed request to one AWS service and returns the response. Throws unless it is successful. */
-type Call = (headers: Readonly<Record<string, string>>, body: string) => Promise<CloudResponse>;
+type SignedCall = (headers: Readonly<Record<string, string>>, body: string) => Promise<CloudResponse>;
 
 /**
  * Returns the addresses of the running EC2 instances or ECS tasks that have a tag. The settings are those of Consul's
@@ -25,7 +25,7 @@ export async function awsAddresses(settings: ProviderSettings, variables: Variab
 	const domain = region.startsWith("cn-") ? "amazonaws.com.cn" : "amazonaws.com";
 	const url = new URL(endpointUrl(settings.get("endpoint") || `${service}.${region}.${domain}`));
 
-	const call: Call = async (headers, body) => {
+	const call: SignedCall = async (headers, body) => {
 		const unsigned = {
 			method: "POST",
 			host: url.host,
@@ -38,7 +38,7 @@ export async function awsAddresses(settings: ProviderSettings, variables: Variab
 		const signed = aws4.sign(unsigned, credentials).headers as Readonly<Record<string, string>>;
 
 		const response = await request(url, { method: "POST", headers: signed, body, timeoutMs, variables });
-		if (response.status !== 200) throw refusal(url, response);
+		if (response.status !== 200) throw rejectionError(url, response);
 		return response;
 	};
 
@@ -58,7 +58,7 @@ export async function awsAddresses(settings: ProviderSettings, variables: Variab
  * Builds the error for a rejected request. It includes only AWS's error code, because the message about a wrong
  * signature echoes the request with its session token.
  */
-function refusal(url: URL, { status, text }: CloudResponse): DiscoError {
+function rejectionError(url: URL, { status, text }: CloudResponse): DiscoError {
 	const code = /(?:<Code>|"__type"\s*:\s*")([^<"]+)/.exec(text)?.[1];
 	return new DiscoError(
 		"CLOUD_REFUSED",
@@ -85,14 +85,14 @@ async function allPages(
 	return all;
 }
 
-const instance = "DescribeInstancesResponse/reservationSet/item/instancesSet/item";
+const instancePath = "DescribeInstancesResponse/reservationSet/item/instancesSet/item";
 const addressPaths: ReadonlyMap<string | undefined, string> = new Map([
-	["public_v4", `${instance}/ipAddress`],
-	["public_v6", `${instance}/networkInterfaceSet/item/ipv6AddressesSet/item/ipv6Address`],
+	["public_v4", `${instancePath}/ipAddress`],
+	["public_v6", `${instancePath}/networkInterfaceSet/item/ipv6AddressesSet/item/ipv6Address`],
 ]);
 
-function instanceAddresses(settings: ProviderSettings, call: Call): Promise<readonly string[]> {
-	const path = addressPaths.get(settings.get("addr_type")) ?? `${instance}/privateIpAddress`;
+function instanceAddresses(settings: ProviderSettings, call: SignedCall): Promise<readonly string[]> {
+	const path = addressPaths.get(settings.get("addr_type")) ?? `${instancePath}/privateIpAddress`;
 	return allPages(async (token) => {
 		const form = new URLSearchParams({
 			Action: "DescribeInstances",
@@ -109,7 +109,7 @@ function instanceAddresses(settings: ProviderSettings, call: Call): Promise<read
 			{ "Content-Type": "application/x-www-form-urlencoded; charset=utf-8" },
 			form.toString(),
 		);
-		return { items: textsAt(text, path), next: textsAt(text, "DescribeInstancesResponse/nextToken")[0] };
+		return { items: findElementTexts(text, path), next: findElementTexts(text, "DescribeInstancesResponse/nextToken")[0] };
 	});
 }
 
@@ -117,7 +117,7 @@ function instanceAddresses(settings: ProviderSettings, call: Call): Promise<read
  * Returns the text of each element at a path. A simple scan is enough, because EC2's XML has no comments or CDATA, and
  * addresses and tokens contain no entities.
  */
-function textsAt(xml: string, path: string): readonly string[] {
+function findElementTexts(xml: string, path: string): readonly string[] {
 	const texts: string[] = [];
 	const open: string[] = [];
 	const last = path.slice(path.lastIndexOf("/") + 1);
@@ -147,41 +147,41 @@ interface EcsResponse {
 	}[];
 }
 
-async function taskAddresses(settings: ProviderSettings, call: Call): Promise<readonly string[]> {
-	const ask = async (action: string, body: object) => {
+async function taskAddresses(settings: ProviderSettings, call: SignedCall): Promise<readonly string[]> {
+	const callEcs = async (action: string, body: object) => {
 		const headers = {
 			"Content-Type": "application/x-amz-json-1.1",
 			"X-Amz-Target": `AmazonEC2ContainerServiceV20141113.${action}`,
 		};
-		return jsonOf<EcsResponse>(await call(headers, JSON.stringify(body)), "the data from ECS");
+		return parseJsonResponse<EcsResponse>(await call(headers, JSON.stringify(body)), "the data from ECS");
 	};
 
 	const list = (action: string, field: "clusterArns" | "taskArns", body: object) =>
 		allPages(async (nextToken) => {
-			const response = await ask(action, { ...body, nextToken });
+			const response = await callEcs(action, { ...body, nextToken });
 			return { items: response[field] ?? [], next: response.nextToken };
 		});
 
-	const named = settings.get("ecs_cluster");
+	const configuredCluster = settings.get("ecs_cluster");
 	const family = settings.get("ecs_family") || undefined;
 	const addresses: string[] = [];
 
-	for (const cluster of named ? [named] : await list("ListClusters", "clusterArns", {})) {
+	for (const cluster of configuredCluster ? [configuredCluster] : await list("ListClusters", "clusterArns", {})) {
 		const names = await list("ListTasks", "taskArns", { cluster, family, desiredStatus: "RUNNING" });
 		for (let at = 0; at < names.length; at += pageSize) {
-			const { tasks = [] } = await ask("DescribeTasks", {
+			const { tasks = [] } = await callEcs("DescribeTasks", {
 				cluster,
 				include: ["TAGS"],
 				tasks: names.slice(at, at + pageSize),
 			});
-			addresses.push(...tasks.flatMap((task) => addressOfTask(task, settings) ?? []));
+			addresses.push(...tasks.flatMap((task) => findTaskAddress(task, settings) ?? []));
 		}
 	}
 
 	return addresses;
 }
 
-function addressOfTask(
+function findTaskAddress(
 	{ desiredStatus, tags = [], attachments = [] }: EcsResponse["tasks"][number],
 	settings: ProviderSettings,
 ) {

@@ -12,7 +12,7 @@ export async function discoverAddresses(
 	{ variables, logger }: { readonly variables: Variables; readonly logger: Logger },
 ): Promise<readonly string[]> {
 	const addresses = new Set(texts.filter((text) => !isProviderText(text)));
-	const faults: string[] = [];
+	const errors: string[] = [];
 
 	for (const text of texts.filter(isProviderText)) {
 		try {
@@ -21,12 +21,12 @@ export async function discoverAddresses(
 			logger.info("discovered agents", { provider: "aws", addresses: found.join(" ") });
 			for (const address of found) addresses.add(address);
 		} catch (error) {
-			faults.push(errorMessage(error));
+			errors.push(errorMessage(error));
 		}
 	}
 
-	if (faults.length === 0) return [...addresses];
-	const message = `failed to discover agents: ${faults.join("; ")}`;
+	if (errors.length === 0) return [...addresses];
+	const message = `failed to discover agents: ${errors.join("; ")}`;
 	if (addresses.size === 0) throw new DiscoError("DISCOVERY_FAILED", message, { retryable: true });
 	logger.warn(message);
 	return [...addresses];

@@ -39,7 +39,7 @@ export async function request(url: URL, options: CloudRequest): Promise<CloudRes
 }
 
 /** Parses a JSON response. The error does not quote the response, because it can contain credentials. */
-export function jsonOf<Fields>({ text }: CloudResponse, source: string): Partial<Fields> {
+export function parseJsonResponse<Fields>({ text }: CloudResponse, source: string): Partial<Fields> {
 	try {
 		return Object(JSON.parse(text)) as Partial<Fields>;
 	} catch {

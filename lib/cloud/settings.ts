@@ -28,12 +28,12 @@ export function parseProviderSettings(text: string): ProviderSettings {
 
 	const provider = settings.get("provider");
 	if (provider !== "aws") {
-		const around =
+		const alternative =
 			provider === "k8s"
 				? "the DNS name of a headless service for the servers"
 				: "the servers' addresses, or a DNS name that resolves to all of them";
 		throw invalid(
-			`"provider=${provider ?? ""}" cannot discover agents, because disco supports only provider=aws; use ${around}`,
+			`"provider=${provider ?? ""}" cannot discover agents, because disco supports only provider=aws; use ${alternative}`,
 		);
 	}
 

@@ -1,12 +1,12 @@
 /** Caches the result of `compute` for each argument. Use it only for objects that never change. */
-export function onceForEach<Source extends object, Made>(make: (source: Source) => Made): (source: Source) => Made {
-	const results = new WeakMap<Source, Made>();
+export function memoizeByObject<Source extends object, Result>(compute: (source: Source) => Result): (source: Source) => Result {
+	const results = new WeakMap<Source, Result>();
 	return (source) => {
-		const known = results.get(source);
-		if (known !== undefined) return known;
+		const cached = results.get(source);
+		if (cached !== undefined) return cached;
 
-		const made = make(source);
-		results.set(source, made);
-		return made;
+		const result = compute(source);
+		results.set(source, result);
+		return result;
 	};
 }

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 
-const mark = 0x72;
+const referenceMarker = 0x72;
 const referenceBytes = 33;
 
 /**
@@ -8,9 +8,9 @@ const referenceBytes = 33;
  * because no key has the same length.
  */
 export function keyReference(key: Uint8Array): Uint8Array {
-	return Uint8Array.of(mark, ...createHash("sha256").update("disco gossip key").update(key).digest());
+	return Uint8Array.of(referenceMarker, ...createHash("sha256").update("disco gossip key").update(key).digest());
 }
 
 export function isKeyReference(bytes: Uint8Array): boolean {
-	return bytes.length === referenceBytes && bytes[0] === mark;
+	return bytes.length === referenceBytes && bytes[0] === referenceMarker;
 }

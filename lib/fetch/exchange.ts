@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { createLimit } from "../async/timeout-signal.ts";
+import { createTimeoutSignal } from "../async/timeout-signal.ts";
 import { type SendOptions, sendRequest } from "./send-request.ts";
 
 export interface Reply {
@@ -15,7 +15,7 @@ export interface Reply {
 /** Sends one HTTP request without following redirects. `timeoutMs` limits the whole exchange. */
 export async function exchange(url: URL, options: SendOptions & { readonly bytesMax: number }): Promise<Reply> {
 	const { timeoutMs, bytesMax } = options;
-	const limit = createLimit(options.signal, timeoutMs);
+	const limit = createTimeoutSignal(options.signal, timeoutMs);
 
 	try {
 		const response = await sendRequest(url, { ...options, signal: limit.signal });
@@ -42,7 +42,7 @@ export async function exchange(url: URL, options: SendOptions & { readonly bytes
  * Returns the time that the `Retry-After` header specifies, in seconds or as a date. The result is at most `waitMsMax`
  * from now.
  */
-export function retryAtMsOf({ headers }: Pick<Reply, "headers">, nowMs: number, waitMsMax: number): number | undefined {
+export function parseRetryAfter({ headers }: Pick<Reply, "headers">, nowMs: number, waitMsMax: number): number | undefined {
 	const header = headers["retry-after"] ?? "";
 	const atMs = /^\d+$/.test(header) ? nowMs + 1_000 * Number(header) : Date.parse(header);
 	return Number.isNaN(atMs) ? undefined : Math.min(atMs, nowMs + waitMsMax);

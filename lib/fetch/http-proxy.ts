@@ -33,8 +33,8 @@ export function proxyFor(
 	const host = target.host.toLowerCase();
 	if (text === "" || host === "localhost" || ipNetworks(["127.0.0.0/8", "::1/128"]).has(host)) return undefined;
 
-	const exceptions = variable("NO_PROXY").toLowerCase().split(",");
-	if (exceptions.some((exception) => isExcepted(host, target.port, exception.trim()))) return undefined;
+	const noProxyEntries = variable("NO_PROXY").toLowerCase().split(",");
+	if (noProxyEntries.some((entry) => matchesNoProxy(host, target.port, entry.trim()))) return undefined;
 
 	return parseProxy(text.includes("://") ? text : `http://${text}`, name);
 }
@@ -47,7 +47,7 @@ function parseProxy(text: string, name: string): HttpProxy {
 	}
 
 	const protocol = url.protocol === "https:" ? "https" : "http";
-	const user = `${url.username}:${url.password}`.replace(/%([\da-f]{2})/gi, (_, hex: string) =>
+	const credentials = `${url.username}:${url.password}`.replace(/%([\da-f]{2})/gi, (_, hex: string) =>
 		String.fromCharCode(Number.parseInt(hex, 16)),
 	);
 
@@ -55,7 +55,7 @@ function parseProxy(text: string, name: string): HttpProxy {
 		protocol,
 		host: url.hostname.replace(/^\[|\]$/g, ""),
 		port: Number(url.port || (protocol === "https" ? 443 : 80)),
-		headers: user === ":" ? {} : { "proxy-authorization": `Basic ${Buffer.from(user, "latin1").toString("base64")}` },
+		headers: credentials === ":" ? {} : { "proxy-authorization": `Basic ${Buffer.from(credentials, "latin1").toString("base64")}` },
 	};
 }
 
@@ -63,7 +63,7 @@ function parseProxy(text: string, name: string): HttpProxy {
  * Matches a host against one entry of `NO_PROXY`: `*`, a network, an address, a domain, or `.domain` for subdomains
  * only. The entry may include a port.
  */
-function isExcepted(host: string, port: number, entry: string): boolean {
+function matchesNoProxy(host: string, port: number, entry: string): boolean {
 	if (entry === "*") return true;
 
 	const [, network = "", bits = ""] = /^(.+)\/(\d+)$/.exec(entry) ?? [];
@@ -84,12 +84,12 @@ export async function tunnel(
 	timeoutMs: number,
 	signal?: AbortSignal,
 ): Promise<Socket> {
-	const start = proxy.protocol === "https" ? (await import("node:https")).request : request;
+	const startRequest = proxy.protocol === "https" ? (await import("node:https")).request : request;
 	const tls = proxy.protocol === "https" ? (await import("../tls/client.ts")).clientTls() : {};
 
 	const path = hostPort(target.host, target.port);
 	const headers = { ...proxy.headers, host: path };
-	const outgoing = start({
+	const outgoing = startRequest({
 		...tls,
 		host: proxy.host,
 		port: proxy.port,
@@ -101,9 +101,9 @@ export async function tunnel(
 	});
 
 	return new Promise((resolve, reject) => {
-		const late = setTimeout(() => outgoing.destroy(new Error(`no response within ${timeoutMs} ms`)), timeoutMs);
+		const timer = setTimeout(() => outgoing.destroy(new Error(`no response within ${timeoutMs} ms`)), timeoutMs);
 		const fail = (reason: string) => {
-			clearTimeout(late);
+			clearTimeout(timer);
 			const message = `the proxy ${hostPort(proxy.host, proxy.port)} failed to connect to ${path}: ${reason}`;
 			reject(new DiscoError("PROXY_FAILED", message, { retryable: true }));
 		};
@@ -116,7 +116,7 @@ export async function tunnel(
 				return;
 			}
 
-			clearTimeout(late);
+			clearTimeout(timer);
 			if (head.length > 0) socket.unshift(head);
 			resolve(socket);
 		});

@@ -24,17 +24,17 @@ export interface SendOptions {
  */
 export async function sendRequest(url: URL, options: SendOptions): Promise<IncomingMessage> {
 	const { method = "GET", body, signal } = options;
-	const target = targetOf(url);
+	const target = toProxyTarget(url);
 	const proxy = proxyFor(target, options.variables ?? {});
 	const headers = { Host: url.host, "User-Agent": "disco", ...options.headers };
 
 	const isTunnel = proxy !== undefined && target.protocol === "https";
 	const isForwarded = proxy !== undefined && !isTunnel;
 	const { protocol, host, port } = isForwarded ? proxy : target;
-	const to = isForwarded
+	const requestOptions = isForwarded
 		? { path: url.origin + url.pathname + url.search, headers: { ...headers, ...proxy.headers } }
 		: { headers };
-	const common = { ...to, method, protocol: `${protocol}:`, hostname: host, port, signal };
+	const common = { ...requestOptions, method, protocol: `${protocol}:`, hostname: host, port, signal };
 
 	let request: ReturnType<typeof requestHttp>;
 	if (protocol === "http") request = requestHttp(url, { ...common, agent: false });
@@ -45,8 +45,8 @@ export async function sendRequest(url: URL, options: SendOptions): Promise<Incom
 			...(options.verifies === false && { rejectUnauthorized: false }),
 		};
 		const tls = { ...trust, servername: isIP(host) === 0 ? host : "" };
-		const under = isTunnel ? { socket: await tunnel(proxy, target, options.timeoutMs, signal) } : {};
-		request = https.request(url, { ...common, agent: new https.Agent({ ...tls, ...under }) });
+		const tunnelOptions = isTunnel ? { socket: await tunnel(proxy, target, options.timeoutMs, signal) } : {};
+		request = https.request(url, { ...common, agent: new https.Agent({ ...tls, ...tunnelOptions }) });
 	}
 
 	return new Promise((resolve, reject) => {
@@ -57,7 +57,7 @@ export async function sendRequest(url: URL, options: SendOptions): Promise<Incom
 	});
 }
 
-function targetOf({ protocol, hostname, port }: URL): ProxyTarget {
+function toProxyTarget({ protocol, hostname, port }: URL): ProxyTarget {
 	if (protocol !== "http:" && protocol !== "https:") throw new Error("the address must begin with http:// or https://");
 	const isSecure = protocol === "https:";
 	return {

@@ -45,7 +45,7 @@ export const consulRecordsRestored: ReadonlySet<string> = new Set([
  * Records that are safe to drop: every Consul cluster creates them, even without the service mesh, and a server that is
  * new to a datacenter creates its own. Consul 1.16 and later also store internal resources.
  */
-export const consulRecordsOfServers: ReadonlySet<string> = new Set([
+export const consulInternalRecords: ReadonlySet<string> = new Set([
 	...["ConnectCA", "ConnectCAProviderState", "ConnectCAConfig", "FederationState", "SystemMetadata", "ChunkingState"],
 	...["ServiceVirtualIP", "FreeVirtualIP", "KindServiceName", "ACLBootstrap", "Resource"],
 ]);

@@ -42,7 +42,7 @@ export function* readExport(data: string, name: string, limits?: JsonLimits): St
 
 	const entries: KvEntry[] = [];
 	let sincePause = 0;
-	for (const { key, flags = 0n, value = "" } of yield* decoded(data, name, limits)) {
+	for (const { key, flags = 0n, value = "" } of yield* readEntries(data, name, limits)) {
 		if (key === undefined || key === "") throw invalid(`entry ${entries.length + 1} has no key`);
 		const bytes = fromBase64(value);
 		if (bytes === undefined) {
@@ -67,7 +67,7 @@ export function* readExport(data: string, name: string, limits?: JsonLimits): St
 const stepLength = 128 * 1024;
 const entryLength = 256;
 
-function* decoded(data: string, name: string, limits?: JsonLimits): Steps<readonly Decoded<typeof entryFields>[]> {
+function* readEntries(data: string, name: string, limits?: JsonLimits): Steps<readonly Decoded<typeof entryFields>[]> {
 	try {
 		const reader = { text: data, at: 0 };
 		const first = yield* readJson(reader, limits);
@@ -121,6 +121,6 @@ export function fromBase64(text: string): Buffer | undefined {
 
 const pieceLength = 4 * 1024;
 
-function invalid(why: string): DiscoError {
-	return new DiscoError("KV_EXPORT_INVALID", `${why}; nothing was written`);
+function invalid(reason: string): DiscoError {
+	return new DiscoError("KV_EXPORT_INVALID", `${reason}; nothing was written`);
 }

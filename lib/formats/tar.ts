@@ -31,8 +31,8 @@ export function* encodeTar(files: readonly TarFile[], modifiedMs: number): Gener
  */
 export function tarFrame(name: string, sizeBytes: number, modifiedMs: number, mode = 0o600) {
 	return {
-		before: header(name, sizeBytes, Math.floor(modifiedMs / 1000), mode),
-		after: new Uint8Array(paddingOf(sizeBytes)),
+		before: encodeHeader(name, sizeBytes, Math.floor(modifiedMs / 1000), mode),
+		after: new Uint8Array(paddingSize(sizeBytes)),
 	};
 }
 
@@ -46,61 +46,61 @@ export function decodeTar(archive: Uint8Array): ReadonlyMap<string, Uint8Array> 
 		const block = archive.subarray(at, at + blockBytes);
 		if (block.length < blockBytes) throw invalid("the archive is truncated");
 		if (block.every((byte) => byte === 0)) return files;
-		if (octal(block, 148, 8) !== checksumOf(block)) throw invalid(`the header at byte ${at} is damaged`);
+		if (readOctal(block, 148, 8) !== computeChecksum(block)) throw invalid(`the header at byte ${at} is damaged`);
 
-		const sizeBytes = octal(block, 124, 12);
+		const sizeBytes = readOctal(block, 124, 12);
 		const from = at + blockBytes;
 		if (from + sizeBytes > archive.length) throw invalid("the archive is truncated");
 
 		const type = block[156];
-		if (type === 0 || type === 0x30) files.set(text(block, 0, 100), archive.subarray(from, from + sizeBytes));
-		at = from + sizeBytes + paddingOf(sizeBytes);
+		if (type === 0 || type === 0x30) files.set(readText(block, 0, 100), archive.subarray(from, from + sizeBytes));
+		at = from + sizeBytes + paddingSize(sizeBytes);
 	}
 }
 
-function header(name: string, sizeBytes: number, modifiedSeconds: number, mode: number): Uint8Array {
+function encodeHeader(name: string, sizeBytes: number, modifiedSeconds: number, mode: number): Uint8Array {
 	assert(encoder.encode(name).length <= 100, "the name fits into a tar header");
 	const block = new Uint8Array(blockBytes);
 	const put = (value: string, at: number) => block.set(encoder.encode(value), at);
 
 	put(name, 0);
-	put(`${digits(mode, 7)}\0`, 100);
+	put(`${formatOctal(mode, 7)}\0`, 100);
 	put("0000000\0", 108);
 	put("0000000\0", 116);
-	put(`${digits(sizeBytes, 11)}\0`, 124);
-	put(`${digits(modifiedSeconds, 11)}\0`, 136);
+	put(`${formatOctal(sizeBytes, 11)}\0`, 124);
+	put(`${formatOctal(modifiedSeconds, 11)}\0`, 136);
 	put(name.endsWith("/") ? "5" : "0", 156);
 	put("ustar\u000000", 257);
 
-	put(`${digits(checksumOf(block), 6)}\0 `, 148);
+	put(`${formatOctal(computeChecksum(block), 6)}\0 `, 148);
 	return block;
 }
 
 /** Returns the sum of the header's bytes, counting the checksum field itself as spaces. */
-function checksumOf(block: Uint8Array): number {
+function computeChecksum(block: Uint8Array): number {
 	return block.reduce((sum, byte, at) => sum + (at >= 148 && at < 156 ? 0x20 : byte), 0);
 }
 
-function digits(value: number, width: number): string {
+function formatOctal(value: number, width: number): string {
 	return value.toString(8).padStart(width, "0");
 }
 
-function octal(block: Uint8Array, from: number, length: number): number {
-	const digitsFound = text(block, from, length).trim();
+function readOctal(block: Uint8Array, from: number, length: number): number {
+	const digitsFound = readText(block, from, length).trim();
 	if (!/^[0-7]+$/.test(digitsFound)) throw invalid("a number in a header is damaged");
 	return Number.parseInt(digitsFound, 8);
 }
 
-function text(block: Uint8Array, from: number, length: number): string {
+function readText(block: Uint8Array, from: number, length: number): string {
 	const field = block.subarray(from, from + length);
 	const end = field.indexOf(0);
 	return decoder.decode(end < 0 ? field : field.subarray(0, end));
 }
 
-function paddingOf(sizeBytes: number): number {
+function paddingSize(sizeBytes: number): number {
 	return (blockBytes - (sizeBytes % blockBytes)) % blockBytes;
 }
 
-function invalid(why: string): DiscoError {
-	return new DiscoError("SNAPSHOT_INVALID", `the snapshot cannot be read: ${why}`);
+function invalid(reason: string): DiscoError {
+	return new DiscoError("SNAPSHOT_INVALID", `the snapshot cannot be read: ${reason}`);
 }

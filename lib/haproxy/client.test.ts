@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { FakeClock } from "../env/testing/index.ts";
-import { HaproxyClient, isNotListening, isSilence } from "./client.ts";
+import { HaproxyClient, isNotListening, isNoReplyError } from "./client.ts";
 import { nodeTransport } from "./transport.ts";
 
 async function serve(onRequest: (socket: Socket, request: string) => void) {
@@ -43,8 +43,8 @@ test.each([
 ])("throws if the reply to %j ends after %j", async (command, reply) => {
 	const { path, client } = await serve((socket) => socket.end(reply));
 
-	await expect(client.ask({ path }, command, 1_000)).rejects.toSatisfy(isSilence);
-	await expect(client.askMaster(path, command, 1_000)).rejects.toSatisfy(isSilence);
+	await expect(client.ask({ path }, command, 1_000)).rejects.toSatisfy(isNoReplyError);
+	await expect(client.askMaster(path, command, 1_000)).rejects.toSatisfy(isNoReplyError);
 });
 
 test("gives up at the deadline although bytes arrive, and does not quote the payload", async () => {

@@ -8,7 +8,7 @@ import { nodeTransport, type SocketAddress, type Transport } from "./transport.t
 const commandBytesMax = 15_000;
 
 /** Explanations and advice for socket errors, by error code. */
-const unreachable: Readonly<Record<string, string>> = {
+const unreachableReasons: Readonly<Record<string, string>> = {
 	ENOENT: "the socket does not exist; is HAProxy running?",
 	ECONNREFUSED: "connection refused; is HAProxy running?",
 	EACCES: "permission denied; run disco-template as a user who can write to the socket",
@@ -67,7 +67,7 @@ export class HaproxyClient {
 				},
 				onError(error) {
 					if (error instanceof DiscoError) fail(error.code, error.message);
-					else fail("HAPROXY_UNREACHABLE", unreachable[errorCode(error) ?? ""] ?? errorMessage(error), error);
+					else fail("HAPROXY_UNREACHABLE", unreachableReasons[errorCode(error) ?? ""] ?? errorMessage(error), error);
 				},
 			});
 			const timer = this.clock.after(timeoutMs, () =>
@@ -80,7 +80,7 @@ export class HaproxyClient {
 export const nodeHaproxyClient = new HaproxyClient(nodeClock, nodeTransport);
 
 /** Returns whether the client threw this error because no reply arrived, in which case a retry can succeed. */
-export function isSilence(error: unknown): boolean {
+export function isNoReplyError(error: unknown): boolean {
 	return error instanceof DiscoError && error.retryable && error.code.startsWith("HAPROXY_");
 }
 

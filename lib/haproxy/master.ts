@@ -1,7 +1,7 @@
 import { Backoff } from "../async/backoff.ts";
 import { pause } from "../env/index.ts";
 import { DiscoError, errorMessage } from "../errors.ts";
-import { type HaproxyClient, isSilence } from "./client.ts";
+import { type HaproxyClient, isNoReplyError } from "./client.ts";
 
 /** How long HAProxy may take to reload. */
 const reloadMs = 60_000;
@@ -44,14 +44,14 @@ export class HaproxyMaster {
 
 		const before = await this.settled({ timeoutMs: reloadMs, signal });
 		while (before !== undefined && !signal.aborted) {
-			const reply = await this.#client.askMaster(this.#path, "reload", replyMs).catch(ignoreSilence);
+			const reply = await this.#client.askMaster(this.#path, "reload", replyMs).catch(ignoreNoReply);
 			if (reply?.startsWith("Success=1")) return;
 
 			// HAProxy 2.6 never replies to that command, and a reply can be late or lost, so the master's counter decides.
 			const after = await this.settled({ timeoutMs: remainingMs(), signal });
 			if (after === undefined) return;
 			if (after.reloads > before.reloads) {
-				if (after.load === "failed") throw refusedFile();
+				if (after.load === "failed") throw configRejectedError();
 				return;
 			}
 
@@ -84,7 +84,7 @@ export class HaproxyMaster {
 					? `another master (pid ${status.pid}) is using its socket`
 					: "it is still loading its configuration";
 			} catch (error) {
-				if (!isSilence(error)) throw error;
+				if (!isNoReplyError(error)) throw error;
 				reason = errorMessage(error);
 			}
 
@@ -143,7 +143,7 @@ export class HaproxyMaster {
 	}
 }
 
-export function refusedFile(): DiscoError {
+export function configRejectedError(): DiscoError {
 	return new DiscoError(
 		"HAPROXY_REFUSED",
 		"HAProxy rejected its new configuration and is keeping the old one; its log says why",
@@ -151,8 +151,8 @@ export function refusedFile(): DiscoError {
 }
 
 /** For `catch`: turns a missing reply into undefined, which the caller must treat as unknown. Throws other errors. */
-export function ignoreSilence(error: unknown): undefined {
-	if (!isSilence(error)) throw error;
+export function ignoreNoReply(error: unknown): undefined {
+	if (!isNoReplyError(error)) throw error;
 	return undefined;
 }
 

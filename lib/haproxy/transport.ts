@@ -36,7 +36,7 @@ export const nodeTransport: Transport = (address, request, { onEnd, onError }) =
 	return () => void socket.destroy();
 };
 
-export function socketText(address: SocketAddress): string {
+export function formatSocketAddress(address: SocketAddress): string {
 	return "path" in address
 		? address.path
 		: `${address.host.includes(":") ? `[${address.host}]` : address.host}:${address.port}`;

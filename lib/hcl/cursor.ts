@@ -1,5 +1,5 @@
 import { DiscoError } from "../errors.ts";
-import { quoteText, withoutMark } from "../text/index.ts";
+import { quoteText, stripByteOrderMark } from "../text/index.ts";
 import type { Position } from "./node.ts";
 
 /** A position in a file's text. The parsers of both syntaxes read through it. */
@@ -35,7 +35,7 @@ interface Line {
  * A position whose column is computed only on demand, because a line can be as long as the file. The class is kept
  * small, because positions make up half of the objects that the garbage collector has to visit in a parsed file.
  */
-class Place implements Position {
+class LazyPosition implements Position {
 	readonly #line: Line;
 	readonly #offset: number;
 
@@ -70,7 +70,7 @@ const stepLength = 128;
 
 /** Creates a cursor. Removes a byte-order mark, and normalizes line endings to `\n`. */
 export function createCursor(source: string, file: string): Cursor {
-	const text = withoutMark(source).replaceAll("\r\n", "\n");
+	const text = stripByteOrderMark(source).replaceAll("\r\n", "\n");
 	let offset = 0;
 	let line = 1;
 	let lineStart = 0;
@@ -86,10 +86,10 @@ export function createCursor(source: string, file: string): Cursor {
 		return taken;
 	};
 
-	let shared: Line | undefined;
+	let sharedLine: Line | undefined;
 	const position = () => {
-		if (shared?.number !== line) shared = { file, number: line, text, start: lineStart };
-		return new Place(shared, offset);
+		if (sharedLine?.number !== line) sharedLine = { file, number: line, text, start: lineStart };
+		return new LazyPosition(sharedLine, offset);
 	};
 
 	return {
@@ -119,7 +119,7 @@ export function configError(code: string, at: Position, message: string): DiscoE
 }
 
 /** Describes the text at the cursor for an "expected X, found Y" message. */
-export function found(cursor: Cursor): string {
+export function describeNext(cursor: Cursor): string {
 	if (cursor.ended) return "the end of the file";
 	const [character = ""] = cursor.peek() + cursor.peek(1);
 	if (character === "\n" || character === "\r") return "the end of the line";

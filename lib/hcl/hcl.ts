@@ -1,6 +1,6 @@
 import { type Steps, withoutPause } from "../async/steps.ts";
 import { quoteShort } from "../text/index.ts";
-import { blanks, type Cursor, createCursor, found } from "./cursor.ts";
+import { blanks, type Cursor, createCursor, describeNext } from "./cursor.ts";
 import { takeHeredoc } from "./heredoc.ts";
 import type { ConfigEntry, ConfigNode, ConfigObject, Position } from "./node.ts";
 import { takeNumber } from "./number.ts";
@@ -24,7 +24,7 @@ export function* readHcl(text: string, file: string): Steps<ConfigObject> {
 	const cursor = createCursor(text, file);
 	const at = cursor.position();
 	const entries = yield* takeEntries(cursor, 0);
-	if (!cursor.ended) throw cursor.fail(`expected a key, found ${found(cursor)}`);
+	if (!cursor.ended) throw cursor.fail(`expected a key, found ${describeNext(cursor)}`);
 	return { kind: "object", entries, at };
 }
 
@@ -55,14 +55,14 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 	const [first, ...labels] = keys;
 	if (first === undefined) {
 		const advice = cursor.at("---") ? "; YAML is not supported, use HCL or JSON" : "";
-		throw cursor.fail(`expected a key, found ${found(cursor)}${advice}`);
+		throw cursor.fail(`expected a key, found ${describeNext(cursor)}${advice}`);
 	}
 
 	if (cursor.peek() === "=") {
 		if (labels.length > 0) {
 			const name = quoteShort(first.key);
 			throw cursor.fail(
-				`${name} has a label, so it must be followed by "{", not "="; to assign a value, use ${asKey(first.key)} = ...`,
+				`${name} has a label, so it must be followed by "{", not "="; to assign a value, use ${formatKey(first.key)} = ...`,
 			);
 		}
 		cursor.skip(1);
@@ -72,8 +72,8 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 
 	if (cursor.peek() !== "{") {
 		const key = keys.at(-1)?.key ?? "";
-		const advice = cursor.peek() === ":" ? `; use ${asKey(key)} = ... (YAML is not supported)` : "";
-		throw cursor.fail(`expected "=" or "{" after the key ${quoteShort(key)}, found ${found(cursor)}${advice}`);
+		const advice = cursor.peek() === ":" ? `; use ${formatKey(key)} = ... (YAML is not supported)` : "";
+		throw cursor.fail(`expected "=" or "{" after the key ${quoteShort(key)}, found ${describeNext(cursor)}${advice}`);
 	}
 
 	let value: ConfigNode = yield* takeObject(cursor, depth + keys.length);
@@ -84,7 +84,7 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 }
 
 /** Formats a key as it would appear in a file, with quotes only if it needs them. */
-function asKey(key: string): string {
+function formatKey(key: string): string {
 	return /^[\p{L}_][\p{L}\p{Nd}_.-]*$/u.test(key) ? key : quoteShort(key);
 }
 
@@ -117,7 +117,7 @@ function* takeList(cursor: Cursor, depth: number): Steps<ConfigNode> {
 		items.push(yield* takeValue(cursor, depth + 1));
 		yield* skipBlanks(cursor);
 		if (cursor.peek() === ",") cursor.skip(1);
-		else if (cursor.peek() !== "]") throw cursor.fail(`expected "," or "]" in the list, found ${found(cursor)}`);
+		else if (cursor.peek() !== "]") throw cursor.fail(`expected "," or "]" in the list, found ${describeNext(cursor)}`);
 	}
 
 	cursor.skip(1);
@@ -136,10 +136,10 @@ function* takeValue(cursor: Cursor, depth: number): Steps<ConfigNode> {
 	const word = cursor.take(/[\p{L}_][\p{L}\p{Nd}_.-]*/uy);
 	if (word === "true" || word === "false") return { kind: "bool", value: word === "true", at };
 	if (word !== undefined) {
-		const meant = boolWords.get(word.toLowerCase()) ?? `"${word}"`;
-		throw cursor.fail(`expected a value, found the word ${word}; use ${meant}`, at);
+		const suggestion = boolWords.get(word.toLowerCase()) ?? `"${word}"`;
+		throw cursor.fail(`expected a value, found the word ${word}; use ${suggestion}`, at);
 	}
-	throw cursor.fail(`expected a value, found ${found(cursor)}`);
+	throw cursor.fail(`expected a value, found ${describeNext(cursor)}`);
 }
 
 /** Words that other formats use for `true` and `false`. HCL accepts only those two, in lower case. */

@@ -1,5 +1,5 @@
 import type { Steps } from "../async/steps.ts";
-import { withoutEnd } from "../text/index.ts";
+import { trimEndMatching } from "../text/index.ts";
 import type { Cursor } from "./cursor.ts";
 
 /**
@@ -25,21 +25,21 @@ export function* takeHeredoc(cursor: Cursor): Steps<string> {
 			);
 
 		const line = cursor.take(/[^\n]*/y) ?? "";
-		const bare = withoutEnd(line, /\r/);
+		const bare = trimEndMatching(line, /\r/);
 		if (bare.trimStart() === mark) {
 			const indentation = bare.slice(0, bare.length - mark.length);
-			return indented ? unindented(lines, indentation) : joined(lines) + indentation;
+			return indented ? unindent(lines, indentation) : joinLines(lines) + indentation;
 		}
 		lines.push(line);
 		cursor.skip(1);
 	}
 }
 
-function unindented(lines: readonly string[], indentation: string): string {
-	if (indentation === "" || !lines.every((line) => line.startsWith(indentation))) return joined(lines);
-	return joined(lines.map((line) => line.slice(indentation.length)));
+function unindent(lines: readonly string[], indentation: string): string {
+	if (indentation === "" || !lines.every((line) => line.startsWith(indentation))) return joinLines(lines);
+	return joinLines(lines.map((line) => line.slice(indentation.length)));
 }
 
-function joined(lines: readonly string[]): string {
+function joinLines(lines: readonly string[]): string {
 	return lines.length === 0 ? "" : `${lines.join("\n")}\n`;
 }

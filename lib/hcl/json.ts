@@ -1,7 +1,7 @@
 import { type Steps, withoutPause } from "../async/steps.ts";
 import type { DiscoError } from "../errors.ts";
 import { quoteShort } from "../text/index.ts";
-import { blanks, type Cursor, createCursor, found } from "./cursor.ts";
+import { blanks, type Cursor, createCursor, describeNext } from "./cursor.ts";
 import type { ConfigEntry, ConfigNode, ConfigObject, Position } from "./node.ts";
 import { unknownEscape } from "./string.ts";
 
@@ -20,11 +20,11 @@ export function parseJsonConfig(text: string, file: string): ConfigObject {
 export function* readJsonConfig(text: string, file: string): Steps<ConfigObject> {
 	const cursor = createCursor(text, file);
 	skipBlanks(cursor);
-	if (cursor.peek() !== "{") throw cursor.fail(`expected "{", found ${found(cursor)}${commentAdvice(cursor)}`);
+	if (cursor.peek() !== "{") throw cursor.fail(`expected "{", found ${describeNext(cursor)}${commentAdvice(cursor)}`);
 
 	const top = yield* takeObject(cursor, 0);
 	skipBlanks(cursor);
-	if (!cursor.ended) throw cursor.fail(`expected the end of the file, found ${found(cursor)}`);
+	if (!cursor.ended) throw cursor.fail(`expected the end of the file, found ${describeNext(cursor)}`);
 	return top;
 }
 
@@ -47,7 +47,7 @@ function* takeValue(cursor: Cursor, depth: number): Steps<ConfigNode> {
 	const word = cursor.take(/(?:true|false|null)\b/y);
 	if (word === undefined) {
 		const advice = cursor.peek() === "]" ? "; delete the comma before it" : commentAdvice(cursor);
-		throw cursor.fail(`expected a value, found ${found(cursor)}${advice}`);
+		throw cursor.fail(`expected a value, found ${describeNext(cursor)}${advice}`);
 	}
 	return word === "null" ? { kind: "null", at } : { kind: "bool", value: word === "true", at };
 }
@@ -61,12 +61,12 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 	const at = cursor.position();
 	if (cursor.peek() !== '"') {
 		const advice = cursor.peek() === "}" ? "; delete the comma before it" : commentAdvice(cursor);
-		throw cursor.fail(`expected a key in double quotes, found ${found(cursor)}${advice}`);
+		throw cursor.fail(`expected a key in double quotes, found ${describeNext(cursor)}${advice}`);
 	}
 
 	const key = takeString(cursor);
 	skipBlanks(cursor);
-	if (cursor.peek() !== ":") throw cursor.fail(`expected ":" after the key ${quoteShort(key)}, found ${found(cursor)}`);
+	if (cursor.peek() !== ":") throw cursor.fail(`expected ":" after the key ${quoteShort(key)}, found ${describeNext(cursor)}`);
 	cursor.skip(1);
 	skipBlanks(cursor);
 	return { key, at, value: yield* takeValue(cursor, depth + 1) };
@@ -88,7 +88,7 @@ function* takeSeparated<T>(cursor: Cursor, closing: string, takeElement: () => S
 		skipBlanks(cursor);
 		const separator = cursor.peek();
 		if (separator !== "," && separator !== closing) {
-			throw cursor.fail(`expected "," or "${closing}", found ${found(cursor)}${commentAdvice(cursor)}`);
+			throw cursor.fail(`expected "," or "${closing}", found ${describeNext(cursor)}${commentAdvice(cursor)}`);
 		}
 		cursor.skip(1);
 		if (separator === closing) return elements;
@@ -100,12 +100,12 @@ function takeString(cursor: Cursor): string {
 	const start = cursor.position();
 	// biome-ignore lint/suspicious/noControlCharactersInRegex: RFC 8259 section 7 forbids exactly these inside a string
 	const literal = cursor.take(/"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y);
-	if (literal === undefined) throw stringFault(cursor, start);
+	if (literal === undefined) throw invalidStringError(cursor, start);
 	return JSON.parse(literal) as string;
 }
 
 /** Returns an error that explains why the string at the cursor is invalid. */
-function stringFault(cursor: Cursor, start: Position): DiscoError {
+function invalidStringError(cursor: Cursor, start: Position): DiscoError {
 	// biome-ignore lint/suspicious/noControlCharactersInRegex: these end the valid part of the string
 	cursor.take(/"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*/y);
 	if (cursor.peek() === "\\") return cursor.fail(unknownEscape(cursor));

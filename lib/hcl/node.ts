@@ -56,15 +56,15 @@ export function plainValue(node: ConfigNode): unknown {
 }
 
 function plainObject(node: ConfigObject): Record<string, unknown> {
-	const gathered = new Map<string, ConfigNode[]>();
+	const valuesByKey = new Map<string, ConfigNode[]>();
 	for (const { key, value } of node.entries) {
-		const same = gathered.get(key);
-		if (same === undefined) gathered.set(key, [value]);
-		else same.push(value);
+		const existing = valuesByKey.get(key);
+		if (existing === undefined) valuesByKey.set(key, [value]);
+		else existing.push(value);
 	}
 
 	const plain: Record<string, unknown> = Object.create(null);
-	for (const [key, values] of gathered) {
+	for (const [key, values] of valuesByKey) {
 		const repeatedBlock = values.length > 1 && values.every((value) => value.kind === "object");
 		plain[key] = repeatedBlock ? values.map(plainValue) : plainValue(values.at(-1) as ConfigNode);
 	}

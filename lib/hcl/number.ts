@@ -5,12 +5,12 @@ import type { ConfigNode } from "./node.ts";
 export function takeNumber(cursor: Cursor): ConfigNode {
 	const at = cursor.position();
 	const text = cursor.take(/-?\d[\w.+]*(?:(?<=[eE])-\w*)?/y) ?? cursor.skip(1);
-	const value = numberOf(text);
+	const value = parseNumber(text);
 	if (value === undefined) throw cursor.fail(`${text} is not a number; put a string in quotes: "${text}"`, at);
 	return { kind: "number", value, text, at };
 }
 
-function numberOf(text: string): number | undefined {
+function parseNumber(text: string): number | undefined {
 	const negative = text.startsWith("-");
 	const digits = negative ? text.slice(1) : text;
 

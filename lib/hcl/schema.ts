@@ -34,33 +34,33 @@ export function decodeObject<const Schema extends Fields>(
 	path = "",
 ): Decoded<Schema> {
 	const known = new Map(Object.keys(schema).map((key) => [key.toLowerCase(), key]));
-	const gathered = new Map<string, ConfigEntry[]>();
+	const entriesByKey = new Map<string, ConfigEntry[]>();
 	const unknown: ConfigEntry[] = [];
 	for (const entry of object.entries) {
 		const key = known.get(entry.key.toLowerCase());
 		if (key === undefined) unknown.push(entry);
 		else if (entry.value.kind !== "null") {
-			const same = gathered.get(key);
-			if (same === undefined) gathered.set(key, [entry]);
-			else same.push(entry);
+			const existing = entriesByKey.get(key);
+			if (existing === undefined) entriesByKey.set(key, [entry]);
+			else existing.push(entry);
 		}
 	}
 
-	const refused = unknown.map((entry) => () => {
+	const rejections = unknown.map((entry) => () => {
 		throw unknownKey(entry, path, Object.keys(schema));
 	});
-	const values = [...gathered].map(
+	const values = [...entriesByKey].map(
 		([key, entries]) =>
 			() =>
 				[key, schema[key]?.decode(entries, path === "" ? key : `${path}.${key}`)] as const,
 	);
 
-	return Object.fromEntries(withAllFaults([...refused, ...values])) as Decoded<Schema>;
+	return Object.fromEntries(decodeAll([...rejections, ...values])) as Decoded<Schema>;
 }
 
 /** Runs all decoders and collects their errors, so that one error reports every problem in a file. */
-function withAllFaults<T>(decoders: readonly (() => T)[]): T[] {
-	const faults: DiscoError[] = [];
+function decodeAll<T>(decoders: readonly (() => T)[]): T[] {
+	const errors: DiscoError[] = [];
 	const values: T[] = [];
 
 	for (const decode of decoders) {
@@ -68,61 +68,61 @@ function withAllFaults<T>(decoders: readonly (() => T)[]): T[] {
 			values.push(decode());
 		} catch (error) {
 			if (!isConfigError(error)) throw error;
-			faults.push(error);
+			errors.push(error);
 		}
 	}
 
-	const [first, ...more] = faults;
+	const [first, ...more] = errors;
 	if (first === undefined) return values;
 	if (more.length === 0) throw first;
 
-	const lines = faults.flatMap(({ message }) => message.split("\n"));
-	const shownLines = lines.length > faultsMax ? [...lines.slice(0, faultsMax), "and more"] : lines;
+	const lines = errors.flatMap(({ message }) => message.split("\n"));
+	const shownLines = lines.length > errorLinesMax ? [...lines.slice(0, errorLinesMax), "and more"] : lines;
 	throw new DiscoError(first.code, shownLines.join("\n"));
 }
 
 /** Maximum number of problems that one error message lists. */
-const faultsMax = 20;
+const errorLinesMax = 20;
 
 /** A string. As in Consul, numbers are also accepted and kept as written, and booleans become `1` and `0`. */
-const text: Field<string> = one((node, path) => {
+const text: Field<string> = lastValueField((node, path) => {
 	if (node.kind === "string") return node.value;
 	if (node.kind === "number") return node.text;
 	if (node.kind === "bool") return node.value ? "1" : "0";
-	throw wrong(node, path, "a string");
+	throw valueError(node, path, "a string");
 });
 
 /** A boolean, or a string or number that means one. */
-const bool: Field<boolean> = one((node, path) => {
+const bool: Field<boolean> = lastValueField((node, path) => {
 	if (node.kind === "bool") return node.value;
 	if (node.kind === "number") return node.value !== 0;
 	const parsed = node.kind === "string" ? (node.value === "" ? false : parseBool(node.value)) : undefined;
-	if (parsed === undefined) throw wrong(node, path, "true or false");
+	if (parsed === undefined) throw valueError(node, path, "true or false");
 	return parsed;
 });
 
 /** A number, with or without quotes. */
-const number: Field<number> = one((node, path) => {
+const number: Field<number> = lastValueField((node, path) => {
 	if (node.kind === "number") return node.value;
 	const parsed = node.kind === "string" && node.value.trim() !== "" ? Number(node.value) : Number.NaN;
-	if (!Number.isFinite(parsed)) throw wrong(node, path, "a number");
+	if (!Number.isFinite(parsed)) throw valueError(node, path, "a number");
 	return parsed;
 });
 
 /** An integer, with or without quotes. */
-const int: Field<number> = one((node, path) => {
+const int: Field<number> = lastValueField((node, path) => {
 	const value = number.decode([{ key: "", at: node.at, value: node }], path);
-	if (!Number.isSafeInteger(value)) throw wrong(node, path, "a whole number");
+	if (!Number.isSafeInteger(value)) throw valueError(node, path, "a whole number");
 	return value;
 });
 
 /** A duration in Go's syntax (`10s`), returned in milliseconds. A number has no unit, so only 0 is accepted. */
-const durationMs: Field<number> = one((node, path) => {
+const durationMs: Field<number> = lastValueField((node, path) => {
 	let parsed: number | undefined;
 	if (node.kind === "string") parsed = tryParseDurationMs(node.value);
 	else if (node.kind === "number" && node.value === 0) parsed = 0;
 
-	if (parsed === undefined) throw wrong(node, path, 'a duration such as "10s" or "1m30s"');
+	if (parsed === undefined) throw valueError(node, path, 'a duration such as "10s" or "1m30s"');
 	return parsed;
 });
 
@@ -130,7 +130,7 @@ const durationMs: Field<number> = one((node, path) => {
  * A list of strings; a single string is treated as a list with one element. If the key is repeated, its last value is
  * used.
  */
-const texts: Field<readonly string[]> = one((node, path) => {
+const texts: Field<readonly string[]> = lastValueField((node, path) => {
 	const items = node.kind === "list" ? node.items : [node];
 	return items.map((item) => text.decode([{ key: "", at: item.at, value: item }], path));
 });
@@ -142,7 +142,7 @@ const texts: Field<readonly string[]> = one((node, path) => {
 const textMap: Field<Readonly<Record<string, string>>> = {
 	decode(entries, path) {
 		const map: Record<string, string> = Object.create(null);
-		for (const { key, at, value } of objectsOf(entries, path).flatMap((object) => object.entries)) {
+		for (const { key, at, value } of collectObjects(entries, path).flatMap((object) => object.entries)) {
 			map[key] = text.decode([{ key, at, value }], `${path}.${key}`);
 		}
 		return map;
@@ -167,7 +167,7 @@ function object<const Schema extends Fields>(
 ): Field<Decoded<Schema>> {
 	return {
 		decode(entries, path) {
-			const objects = objectsOf(entries, path);
+			const objects = collectObjects(entries, path);
 			const last = objects.at(-1);
 			if (last === undefined) return {} as Decoded<Schema>;
 
@@ -181,7 +181,7 @@ function object<const Schema extends Fields>(
 function blocks<const Schema extends Fields>(schema: Schema): Field<readonly Decoded<Schema>[]> {
 	return {
 		decode: (entries, path) =>
-			withAllFaults(objectsOf(entries, path).map((each) => () => decodeObject(each, schema, path))),
+			decodeAll(collectObjects(entries, path).map((each) => () => decodeObject(each, schema, path))),
 	};
 }
 
@@ -191,8 +191,8 @@ function labelled<const Schema extends Fields>(
 ): Field<readonly { readonly label: string; readonly content: Decoded<Schema> }[]> {
 	return {
 		decode: (entries, path) =>
-			withAllFaults(
-				objectsOf(entries, path)
+			decodeAll(
+				collectObjects(entries, path)
 					.flatMap((each) => each.entries)
 					.map((entry) => () => ({
 						label: entry.key,
@@ -204,9 +204,9 @@ function labelled<const Schema extends Fields>(
 
 /** A string that `parse` converts. If `parse` returns undefined, the error says that the value is not `wanted`. */
 function parsed<T>(parse: (text: string) => T | undefined, wanted: string): Field<T> {
-	return one((node, path) => {
+	return lastValueField((node, path) => {
 		const value = node.kind === "list" || node.kind === "object" ? undefined : parse(String(plainValue(node) ?? ""));
-		if (value === undefined) throw wrong(node, path, wanted);
+		if (value === undefined) throw valueError(node, path, wanted);
 		return value;
 	});
 }
@@ -226,7 +226,7 @@ function textOr<T>(parse: (text: string, path: string) => T, whole: Field<T>): F
  * invalid value.
  */
 function custom<T>(decode: (node: ConfigNode, path: string) => T): Field<T> {
-	return one(decode);
+	return lastValueField(decode);
 }
 
 /** The decoders for each kind of value. */
@@ -251,29 +251,29 @@ export const field = {
  * Returns a `CONFIG_VALUE_INVALID` error that contains the position, the key's path, the value, and what was expected.
  */
 export function invalidValue(node: ConfigNode, path: string, wanted: string): DiscoError {
-	return wrong(node, path, wanted);
+	return valueError(node, path, wanted);
 }
 
 /** Returns a field that uses only the last of several entries. */
-function one<T>(decode: (node: ConfigNode, path: string) => T): Field<T> {
+function lastValueField<T>(decode: (node: ConfigNode, path: string) => T): Field<T> {
 	return { decode: (entries, path) => decode((entries.at(-1) as ConfigEntry).value, path) };
 }
 
 /** Returns the objects from blocks and from lists of objects, in order. */
-function objectsOf(entries: readonly ConfigEntry[], path: string): ConfigObject[] {
+function collectObjects(entries: readonly ConfigEntry[], path: string): ConfigObject[] {
 	return entries
 		.flatMap(({ value }) => (value.kind === "list" ? value.items : [value]))
 		.map((node) => {
-			if (node.kind !== "object") throw wrong(node, path, `a block, as in ${path.split(".").at(-1)} { ... }`);
+			if (node.kind !== "object") throw valueError(node, path, `a block, as in ${path.split(".").at(-1)} { ... }`);
 			return node;
 		});
 }
 
-function wrong(node: ConfigNode, path: string, wanted: string): DiscoError {
-	return configError("CONFIG_VALUE_INVALID", node.at, `${path}: ${shown(node)} is not ${wanted}`);
+function valueError(node: ConfigNode, path: string, wanted: string): DiscoError {
+	return configError("CONFIG_VALUE_INVALID", node.at, `${path}: ${describeNode(node)} is not ${wanted}`);
 }
 
-function shown(node: ConfigNode): string {
+function describeNode(node: ConfigNode): string {
 	switch (node.kind) {
 		case "list":
 			return "a list";
@@ -295,13 +295,13 @@ const namesMax = 30;
 
 function unknownKey(entry: ConfigEntry, path: string, known: readonly string[]): DiscoError {
 	const place = path === "" ? "" : ` in ${path}`;
-	const meant = nearest(entry.key.toLowerCase(), known);
+	const suggestion = nearest(entry.key.toLowerCase(), known);
 	const list = known.length > namesMax ? "" : `; known keys are ${[...known].sort().join(", ")}`;
 
 	const advice =
-		meant === undefined
+		suggestion === undefined
 			? list || "; remove it, or see the list of keys in the documentation"
-			: ` (did you mean ${meant}?)${list}`;
+			: ` (did you mean ${suggestion}?)${list}`;
 	return configError("CONFIG_KEY_UNKNOWN", entry.at, `unknown key "${entry.key}"${place}${advice}`);
 }
 

@@ -32,7 +32,7 @@ export function bodyValue(body: JsonBody): Json {
 }
 
 /** Returns the text of a body. */
-export function textOfBody(body: JsonBody): string {
+export function bodyText(body: JsonBody): string {
 	return typeof body === "string" ? body : body.text;
 }
 

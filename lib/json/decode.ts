@@ -46,7 +46,7 @@ export function objectOf<Fields extends Shape>(
 			const decode = name === undefined ? undefined : fields[name];
 			if (name === undefined || decode === undefined) {
 				if (options.ignoreUnknown === true) continue;
-				throw new DiscoError("JSON_FIELD_INVALID", `json: unknown field ${quoted(given, nameLengthMax)}`);
+				throw new DiscoError("JSON_FIELD_INVALID", `json: unknown field ${quoteTruncated(given, nameLengthMax)}`);
 			}
 			if (member !== null) decoded[name] = decode(member, field === "" ? name : `${field}.${name}`);
 		}
@@ -92,8 +92,8 @@ export const number: Decoder<number> = withSchema({ type: "number" }, (value, fi
 
 /** Decodes an integer from 0 to 2^64-1. */
 export const unsigned64: Decoder<bigint> = withSchema({ type: "integer", minimum: 0 }, (value, field) => {
-	const whole = typeof value === "bigint" || (typeof value === "number" && Number.isSafeInteger(value));
-	if (!whole || BigInt(value) < 0n || BigInt(value) > 0xffff_ffff_ffff_ffffn) {
+	const isInteger = typeof value === "bigint" || (typeof value === "number" && Number.isSafeInteger(value));
+	if (!isInteger || BigInt(value) < 0n || BigInt(value) > 0xffff_ffff_ffff_ffffn) {
 		throw wrongType(value, field, "a whole number from 0 to 2^64-1");
 	}
 	return BigInt(value);
@@ -115,7 +115,7 @@ export const durationMs: Decoder<number> = withSchema(
 		if (parsedMs === undefined) {
 			throw new DiscoError(
 				"JSON_FIELD_INVALID",
-				`time: invalid duration ${shown(value)} in ${field}; use a duration such as 10s`,
+				`time: invalid duration ${describeValue(value)} in ${field}; use a duration such as 10s`,
 			);
 		}
 		return parsedMs;
@@ -132,7 +132,7 @@ const zeros: Readonly<Record<string, Json>> = {
 };
 
 /** Returns the value that `null` means in a list or a map: the zero value of the elements' type, as in Go. */
-function zeroOf(item: Decoder<unknown>): Json {
+function zeroValue(item: Decoder<unknown>): Json {
 	const { type, anyOf } = schemaOf(item);
 	const [first = ""] = [type ?? anyOf?.[0]?.type ?? []].flat();
 	return zeros[first] ?? null;
@@ -140,7 +140,7 @@ function zeroOf(item: Decoder<unknown>): Json {
 
 /** Returns a decoder for a list. */
 export function listOf<Item>(item: Decoder<Item>): Decoder<readonly Item[]> {
-	const zero = zeroOf(item);
+	const zero = zeroValue(item);
 	return withSchema({ type: "array", items: schemaOf(item) }, (value, field) => {
 		if (!isList(value)) throw wrongType(value, field, "a list");
 		return value.map((element, position) => item(element ?? zero, `${field}[${position}]`));
@@ -157,7 +157,7 @@ export function oneOrMany<Item>(item: Decoder<Item>): Decoder<readonly Item[]> {
 
 /** Returns a decoder for an object with arbitrary names, whose case is kept. */
 export function mapOf<Item>(item: Decoder<Item>): Decoder<Readonly<Record<string, Item>>> {
-	const zero = zeroOf(item);
+	const zero = zeroValue(item);
 	return withSchema({ type: "object", additionalProperties: schemaOf(item) }, (value, field) => {
 		if (!isObject(value)) throw wrongType(value, field, "an object");
 
@@ -184,19 +184,19 @@ function isList(value: Json): value is readonly Json[] {
 	return Array.isArray(value);
 }
 
-function wrongType(value: Json, field: string, right: string): DiscoError {
+function wrongType(value: Json, field: string, expected: string): DiscoError {
 	const where = field === "" ? "the body" : `field ${field}`;
-	return new DiscoError("JSON_FIELD_INVALID", `${where} must be ${right}, not ${shown(value)}`);
+	return new DiscoError("JSON_FIELD_INVALID", `${where} must be ${expected}, not ${describeValue(value)}`);
 }
 
 /** Returns a short description of a value for an error message. */
-function shown(value: Json): string {
+function describeValue(value: Json): string {
 	if (isList(value)) return "a list";
 	if (typeof value === "object" && value !== null) return "an object";
-	if (typeof value === "string") return quoted(value, 64);
+	if (typeof value === "string") return quoteTruncated(value, 64);
 	return String(value);
 }
 
-function quoted(value: string, lengthMax: number): string {
+function quoteTruncated(value: string, lengthMax: number): string {
 	return JSON.stringify(value.length > lengthMax ? `${value.slice(0, lengthMax)}...` : value);
 }

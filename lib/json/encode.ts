@@ -26,7 +26,7 @@ export function encodeJson(value: Encodable, pretty = false, level = 0): string 
 	if (value === null || typeof value === "boolean" || typeof value === "bigint") return String(value);
 
 	if (isArray(value)) {
-		return joined(
+		return joinJsonElements(
 			"[",
 			"]",
 			value.map((item) => encodeJson(item, pretty, level + 1)),
@@ -49,7 +49,7 @@ export function encodeJson(value: Encodable, pretty = false, level = 0): string 
 }
 
 /** Joins the elements of a list or object, in the layout of `encodeJson`. */
-export function joined(open: string, close: string, pieces: readonly string[], pretty: boolean, level: number): string {
+export function joinJsonElements(open: string, close: string, pieces: readonly string[], pretty: boolean, level: number): string {
 	if (pieces.length === 0) return open + close;
 	if (!pretty) return open + pieces.join(",") + close;
 	const outer = `\n${indentText.repeat(level)}`;
@@ -93,9 +93,9 @@ const htmlCharacters = /[<>&\u2028\u2029]/;
 function encodeString(value: string): string {
 	if (!unusualCharacter.test(value)) return `"${value}"`;
 	const text = JSON.stringify(value);
-	return htmlCharacters.test(text) ? text.replace(/[<>&\u2028\u2029]/g, escapedUnit) : text;
+	return htmlCharacters.test(text) ? text.replace(/[<>&\u2028\u2029]/g, escapeCodeUnit) : text;
 }
 
-function escapedUnit(character: string): string {
+function escapeCodeUnit(character: string): string {
 	return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }

@@ -16,12 +16,12 @@ export {
 	unsigned64,
 } from "./decode.ts";
 export type { JsonBody, ParsedBody } from "./decode-body.ts";
-export { bodyLimits, bodyValue, decodeBody, parseBody, textOfBody } from "./decode-body.ts";
+export { bodyLimits, bodyValue, decodeBody, parseBody, bodyText } from "./decode-body.ts";
 export type { Encodable } from "./encode.ts";
-export { compareUtf8, encodeJson, joined } from "./encode.ts";
+export { compareUtf8, encodeJson, joinJsonElements } from "./encode.ts";
 export type { Json, JsonLimits } from "./parse.ts";
-export { jsonMistake, parseFirstJson, readJson } from "./parse.ts";
-export { jsonOf, plainData } from "./plain.ts";
+export { findJsonSyntaxError, parseFirstJson, readJson } from "./parse.ts";
+export { fromPlainData, plainData } from "./plain.ts";
 export type { JsonSchema } from "./schema.ts";
 export { schemaOf, withSchema } from "./schema.ts";
 export { isZero, withoutZeros } from "./zero-values.ts";

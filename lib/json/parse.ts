@@ -34,7 +34,7 @@ export function parseFirstJson(text: string, limits = noLimits): Json {
  * Returns the first syntax error in a JSON text, with its offset in UTF-16 code units. The text must contain a single
  * value.
  */
-export function jsonMistake(text: string): { readonly offset: number; readonly reason: string } | undefined {
+export function findJsonSyntaxError(text: string): { readonly offset: number; readonly reason: string } | undefined {
 	const reader: Position = { text, at: 0 };
 	try {
 		withoutPause(readJson(reader));
@@ -43,8 +43,8 @@ export function jsonMistake(text: string): { readonly offset: number; readonly r
 		return { offset: reader.at, reason: "more text follows the value" };
 	} catch (error) {
 		if (!(error instanceof DiscoError)) throw error;
-		const isCut = error.message.endsWith("EOF");
-		return { offset: reader.at, reason: isCut ? "the text ends before the value is complete" : error.message };
+		const isTruncated = error.message.endsWith("EOF");
+		return { offset: reader.at, reason: isTruncated ? "the text ends before the value is complete" : error.message };
 	}
 }
 
@@ -52,7 +52,7 @@ export function jsonMistake(text: string): { readonly offset: number; readonly r
  * A list or an object whose end has not been read yet. In an object, `name` is the name of the member that is being
  * read.
  */
-interface Open {
+interface OpenContainer {
 	readonly values: Json[] | Map<string, Json>;
 	name: string;
 }
@@ -62,7 +62,7 @@ export function* readJson(reader: Position, limits = noLimits): Steps<Json> {
 	skipSpace(reader);
 	if (reader.at >= reader.text.length) throw new DiscoError("JSON_INVALID", "EOF");
 
-	const open: Open[] = [];
+	const open: OpenContainer[] = [];
 	let pauseAt = reader.at + stepLength;
 	for (let count = 1; ; count++) {
 		if (reader.at >= pauseAt) {
@@ -80,10 +80,10 @@ export function* readJson(reader: Position, limits = noLimits): Steps<Json> {
 		checkLimits(open.length, count, limits.valuesMax);
 		skipSpace(reader);
 		const value =
-			reader.text[reader.at] === '"' ? (readString(reader) ?? (yield* readLongString(reader))) : begin(reader, open);
+			reader.text[reader.at] === '"' ? (readString(reader) ?? (yield* readLongString(reader))) : beginValue(reader, open);
 
-		const whole = value === undefined ? undefined : add(reader, open, value);
-		if (whole !== undefined) return whole;
+		const root = value === undefined ? undefined : addValue(reader, open, value);
+		if (root !== undefined) return root;
 	}
 }
 
@@ -94,7 +94,7 @@ function expectName(reader: Position, count: number, membersMax: number): void {
 }
 
 function skipColon(reader: Position): void {
-	if (!takes(reader, ":")) throw unexpected(reader, "after object key");
+	if (!consume(reader, ":")) throw unexpected(reader, "after object key");
 }
 
 function checkLimits(depth: number, count: number, valuesMax: number): void {
@@ -103,7 +103,7 @@ function checkLimits(depth: number, count: number, valuesMax: number): void {
 }
 
 /** Skips whitespace, and then `character` if it comes next. Returns whether it did. */
-function takes(reader: Position, character: string): boolean {
+function consume(reader: Position, character: string): boolean {
 	skipSpace(reader);
 	if (reader.text[reader.at] !== character) return false;
 	reader.at++;
@@ -117,16 +117,16 @@ const emptyObject: ReadonlyMap<string, Json> = new Map();
  * Reads a value that is not a string. For a non-empty list or object, it only pushes it onto `open` and returns
  * undefined.
  */
-function begin(reader: Position, open: Open[]): Json | undefined {
+function beginValue(reader: Position, open: OpenContainer[]): Json | undefined {
 	switch (reader.text.charAt(reader.at)) {
 		case "{":
 			reader.at++;
-			if (takes(reader, "}")) return emptyObject;
+			if (consume(reader, "}")) return emptyObject;
 			open.push({ values: new Map(), name: "" });
 			return undefined;
 		case "[":
 			reader.at++;
-			if (takes(reader, "]")) return [];
+			if (consume(reader, "]")) return [];
 			open.push({ values: [], name: "" });
 			return undefined;
 		case "t":
@@ -147,16 +147,16 @@ function begin(reader: Position, open: Open[]): Json | undefined {
  * Adds a value to the innermost list or object, and closes every container that ends after it. Returns the outermost
  * value once that is complete.
  */
-function add(reader: Position, open: Open[], complete: Json): Json | undefined {
+function addValue(reader: Position, open: OpenContainer[], complete: Json): Json | undefined {
 	let value = complete;
 	for (; open.length > 0; open.pop()) {
-		const { values, name } = open[open.length - 1] as Open;
+		const { values, name } = open[open.length - 1] as OpenContainer;
 		const isList = Array.isArray(values);
 		if (isList) values.push(value);
 		else values.set(name, value);
 
-		if (takes(reader, ",")) return undefined;
-		if (!takes(reader, isList ? "]" : "}"))
+		if (consume(reader, ",")) return undefined;
+		if (!consume(reader, isList ? "]" : "}"))
 			throw unexpected(reader, isList ? "after array element" : "after object key:value pair");
 		value = values;
 	}

@@ -16,9 +16,9 @@ export function plainData(value: Json): unknown {
 }
 
 /** Converts plain data into a value for decoders. Fields that are undefined are left out. */
-export function jsonOf(value: unknown): Json {
-	if (Array.isArray(value)) return value.map(jsonOf);
+export function fromPlainData(value: unknown): Json {
+	if (Array.isArray(value)) return value.map(fromPlainData);
 	if (typeof value !== "object" || value === null) return value as Json;
 	const given = Object.entries(value).filter(([, member]) => member !== undefined);
-	return new Map(given.map(([name, member]) => [name, jsonOf(member)]));
+	return new Map(given.map(([name, member]) => [name, fromPlainData(member)]));
 }

@@ -19,12 +19,12 @@ export function skipSpace(reader: Position): void {
 	reader.at = spaces.lastIndex;
 }
 
-export function cutOff(): DiscoError {
+export function unexpectedEof(): DiscoError {
 	return new DiscoError("JSON_INVALID", "unexpected EOF");
 }
 
 export function unexpected(reader: Position, where: string): DiscoError {
 	const character = reader.text[reader.at];
-	if (character === undefined) return cutOff();
+	if (character === undefined) return unexpectedEof();
 	return new DiscoError("JSON_INVALID", `invalid character ${JSON.stringify(character)} ${where}`);
 }

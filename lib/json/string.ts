@@ -1,7 +1,7 @@
 import type { Steps } from "../async/steps.ts";
 import { DiscoError } from "../errors.ts";
 import type { Position } from "./number.ts";
-import { cutOff, stepLength, unexpected } from "./reader.ts";
+import { unexpectedEof, stepLength, unexpected } from "./reader.ts";
 
 const quote = 0x22;
 const backslash = 0x5c;
@@ -24,7 +24,7 @@ export function readString(reader: Position): string | undefined {
 	reader.at = end + 1;
 	// Longer slices would keep the whole text in memory.
 	if (end - start < copiedLengthMax && plain === end) return text.slice(start, end);
-	return unescaped(text.slice(start - 1, end + 1));
+	return unescapeLiteral(text.slice(start - 1, end + 1));
 }
 
 /**
@@ -51,7 +51,7 @@ export function* readLongString(reader: Position): Steps<string> {
 	for (let start = reader.at + 1; ; ) {
 		const end = pieceEnd(reader, start);
 		reader.at = end + 1;
-		pieces.push(unescaped(`"${reader.text.slice(start, end)}"`));
+		pieces.push(unescapeLiteral(`"${reader.text.slice(start, end)}"`));
 		if (reader.text.charCodeAt(end) === quote) return pieces.join("");
 		start = end;
 		yield;
@@ -68,7 +68,7 @@ function pieceEnd(reader: Position, start: number): number {
 
 	for (let end = plainEnd(text, start); ; end++) {
 		const code = text.charCodeAt(end);
-		if (Number.isNaN(code)) throw cutOff();
+		if (Number.isNaN(code)) throw unexpectedEof();
 		if (code === quote) return end;
 		if (end >= limit || (code === backslash && end >= start + stepLength)) return end;
 		if (code === backslash) limit = Math.max(limit, end++ + escapeLengthMax);
@@ -80,7 +80,7 @@ function pieceEnd(reader: Position, start: number): number {
 }
 
 /** Unescapes a quoted string literal. The result is a copy, not a slice of the input. */
-function unescaped(literal: string): string {
+function unescapeLiteral(literal: string): string {
 	try {
 		const parsed: unknown = JSON.parse(literal);
 		return String(parsed);

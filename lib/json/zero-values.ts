@@ -6,22 +6,22 @@ export function isZero(value: unknown): boolean {
 }
 
 /** Controls whether zero fields are also removed from the elements of lists. */
-type Lists = "changed" | "unchanged";
+type ListHandling = "changed" | "unchanged";
 
 /** Removes zero-valued fields at every level. The content of a `Config` field is user-defined and stays unchanged. */
 export function withoutZeros(
 	fields: Readonly<Record<string, unknown>>,
-	lists: Lists = "changed",
+	lists: ListHandling = "changed",
 ): Readonly<Record<string, unknown>> {
 	const kept: Record<string, unknown> = {};
 	for (const [name, given] of Object.entries(fields)) {
-		const value = name === "Config" ? given : nested(given, lists);
+		const value = name === "Config" ? given : withoutNestedZeros(given, lists);
 		if (!isZero(value)) kept[name] = value;
 	}
 	return kept;
 }
 
-function nested(value: unknown, lists: Lists): unknown {
-	if (Array.isArray(value)) return lists === "unchanged" ? value : value.map((item) => nested(item, lists));
+function withoutNestedZeros(value: unknown, lists: ListHandling): unknown {
+	if (Array.isArray(value)) return lists === "unchanged" ? value : value.map((item) => withoutNestedZeros(item, lists));
 	return typeof value === "object" && value !== null ? withoutZeros(value as Record<string, unknown>, lists) : value;
 }

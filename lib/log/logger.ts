@@ -87,25 +87,25 @@ export function createLogger(options: {
 	let levels = { level: options.level, ofModules: options.ofModules ?? noLevels };
 	const taps = new Set<LineOptions & { readonly write: (line: string) => void }>();
 
-	const at = (module: string): Logger => {
-		let known: typeof levels | undefined;
-		let writtenRank = 0;
+	const createModuleLogger = (module: string): Logger => {
+		let cachedLevels: typeof levels | undefined;
+		let lowestWrittenRank = 0;
 		const isWritten = (rank: number) => {
-			if (known !== levels) {
-				known = levels;
-				writtenRank = logLevels.indexOf(levelOf(module, levels.ofModules) ?? levels.level);
+			if (cachedLevels !== levels) {
+				cachedLevels = levels;
+				lowestWrittenRank = logLevels.indexOf(findModuleLevel(module, levels.ofModules) ?? levels.level);
 			}
-			return rank >= writtenRank;
+			return rank >= lowestWrittenRank;
 		};
 
 		const log = (level: LogLevel) => (message: string, fields?: Fields) => {
 			const rank = logLevels.indexOf(level);
-			const isHere = isWritten(rank);
-			if (!isHere && taps.size === 0) return;
+			const isEnabled = isWritten(rank);
+			if (!isEnabled && taps.size === 0) return;
 
 			const time = new Date(options.clock.nowMs()).toISOString();
-			const line = (format: LogFormat) => lines[format](time, level, module, message, fields);
-			if (isHere) options.write(line(options.format ?? "text"));
+			const line = (format: LogFormat) => formatters[format](time, level, module, message, fields);
+			if (isEnabled) options.write(line(options.format ?? "text"));
 			for (const tap of taps) if (rank >= logLevels.indexOf(tap.level)) tap.write(line(tap.json ? "json" : "text"));
 		};
 
@@ -115,7 +115,7 @@ export function createLogger(options: {
 			info: log("info"),
 			warn: log("warn"),
 			error: log("error"),
-			named: at,
+			named: createModuleLogger,
 			isRead(level) {
 				const rank = logLevels.indexOf(level);
 				if (isWritten(rank)) return true;
@@ -134,11 +134,11 @@ export function createLogger(options: {
 		};
 	};
 
-	return at(options.module ?? "");
+	return createModuleLogger(options.module ?? "");
 }
 
 /** Returns the level of the most specific entry that covers the module. */
-function levelOf(module: string, ofModules: ModuleLevels): LogLevel | undefined {
+function findModuleLevel(module: string, ofModules: ModuleLevels): LogLevel | undefined {
 	if (ofModules.size === 0) return undefined;
 	for (let name = module; name !== ""; name = name.slice(0, Math.max(0, name.lastIndexOf(".")))) {
 		const level = ofModules.get(name);
@@ -157,7 +157,7 @@ export const silentLogger: Logger = {
 	setLevel: () => {},
 };
 
-const lines = { text: textLine, json: jsonLine, ecs: ecsLine } satisfies Record<LogFormat, typeof textLine>;
+const formatters = { text: textLine, json: jsonLine, ecs: ecsLine } satisfies Record<LogFormat, typeof textLine>;
 
 function textLine(time: string, level: LogLevel, module: string, message: string, fields: Fields = {}): string {
 	const pairs = Object.entries(fields)

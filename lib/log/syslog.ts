@@ -76,30 +76,30 @@ export function openSyslog(facility: string, onProblem: (text: string) => void, 
 		stdio: ["pipe", "ignore", "ignore"],
 	});
 
-	let isOver = false;
-	const over = (reason: string) => {
-		if (!isOver)
+	let isStopped = false;
+	const fail = (reason: string) => {
+		if (!isStopped)
 			onProblem(`cannot write to syslog: ${reason}; install the logger program (package bsdutils or util-linux)`);
-		isOver = true;
+		isStopped = true;
 	};
-	child.on("error", (error) => over(error.message));
-	child.on("exit", (code) => over(`logger exited with ${code}`));
+	child.on("error", (error) => fail(error.message));
+	child.on("exit", (code) => fail(`logger exited with ${code}`));
 	child.stdin.on("error", () => {});
 
 	return {
 		write(line) {
-			if (isOver || child.stdin.writableLength > waitingBytesMax) return;
-			child.stdin.write(`<${number * 8 + severityOf(line)}>${line}`);
+			if (isStopped || child.stdin.writableLength > waitingBytesMax) return;
+			child.stdin.write(`<${number * 8 + parseSeverity(line)}>${line}`);
 		},
 		close() {
-			isOver = true;
+			isStopped = true;
 			child.stdin.end();
 		},
 	};
 }
 
 /** Returns the severity of a line in any log format. */
-function severityOf(line: string): number {
+function parseSeverity(line: string): number {
 	const level = /^\S+ \[([A-Z]+)\]|"@?level":"([a-z]+)"/.exec(line);
 	return severities[(level?.[1] ?? level?.[2] ?? "info").toUpperCase()] ?? 6;
 }

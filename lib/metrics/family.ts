@@ -55,7 +55,7 @@ export type Readings<Table extends MetricTable> = {
 };
 
 /** Combines descriptions with current values. */
-export function familiesOf<Table extends MetricTable>(
+export function buildMetricFamilies<Table extends MetricTable>(
 	table: Table,
 	readings: Readings<Table>,
 ): readonly MetricFamily[] {

@@ -8,8 +8,8 @@ export type {
 	MetricTable,
 	Readings,
 } from "./family.ts";
-export { familiesOf, histogramLimits } from "./family.ts";
+export { buildMetricFamilies, histogramLimits } from "./family.ts";
 export type { Aggregate, Gauge, Metrics, MetricsReport } from "./metrics.ts";
-export { createMetrics, familiesOfReport, prometheusName, unusedFamilies } from "./metrics.ts";
+export { createMetrics, reportToFamilies, prometheusName, unusedFamilies } from "./metrics.ts";
 export { processMetrics, processReadings } from "./process-metrics.ts";
-export { contentTypes, formatOfQuery, metricsText, type TextFormat } from "./text-formats.ts";
+export { contentTypes, parseMetricsFormat, formatMetrics, type TextFormat } from "./text-formats.ts";

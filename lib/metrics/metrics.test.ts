@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { FakeClock } from "../env/testing/index.ts";
-import { createMetrics, familiesOfReport, type MetricTable, metricsText } from "./index.ts";
+import { createMetrics, reportToFamilies, type MetricTable, formatMetrics } from "./index.ts";
 
 describe("metrics", () => {
 	it("sums up the last whole interval, and everything since the start", () => {
@@ -40,7 +40,7 @@ describe("metrics", () => {
 		metrics.gauge("raft.applied-index", () => 7);
 		metrics.count("seen", 2, { what: 'a "b"' });
 		for (const value of [3, 1, 2]) metrics.sample("took", value);
-		expect(metricsText(familiesOfReport(metrics.report(), "consul"))).toBe(
+		expect(formatMetrics(reportToFamilies(metrics.report(), "consul"))).toBe(
 			[
 				"# HELP consul_raft_applied_index consul_raft_applied_index",
 				"# TYPE consul_raft_applied_index gauge",
@@ -69,7 +69,7 @@ describe("metrics", () => {
 		metrics.gauge("seen.total", () => 3);
 		metrics.sample("disco_took_seconds", 0.004, { step: "a" });
 		metrics.sample("disco_took_seconds", 70, { step: "a" });
-		const lines = metricsText(familiesOfReport(metrics.report(), "consul"), "openmetrics").split("\n");
+		const lines = formatMetrics(reportToFamilies(metrics.report(), "consul"), "openmetrics").split("\n");
 		expect(lines.filter((line) => !line.includes("_bucket"))).toEqual([
 			"# HELP consul_seen Things that\\nwere seen.",
 			"# TYPE consul_seen counter",

@@ -68,7 +68,7 @@ export interface Metrics<Name extends string = string> {
 	report(): MetricsReport;
 }
 
-class Sum {
+class Accumulator {
 	count = 0;
 	sum = 0;
 	min = 0;
@@ -88,12 +88,12 @@ interface Series {
 	readonly kind: "counter" | "sample";
 	readonly name: string;
 	readonly labels: Labels;
-	readonly total: Sum;
+	readonly total: Accumulator;
 	/** Number of the interval that `current` belongs to. */
 	interval: number;
-	current: Sum;
+	current: Accumulator;
 	/** The statistics of the previous interval; undefined unless it came directly before the current one. */
-	previous: Sum | undefined;
+	previous: Accumulator | undefined;
 	readonly recent: number[];
 	nextRecent: number;
 	/** The number of values up to each limit. Present only for a histogram. */
@@ -114,83 +114,83 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 		return Math.floor(clock.nowMs() / intervalMs);
 	}
 
-	function seriesOf(kind: Series["kind"], name: string, labels: Labels): Series | undefined {
-		const key = keyOf(name, labels);
+	function findOrCreateSeries(kind: Series["kind"], name: string, labels: Labels): Series | undefined {
+		const key = seriesKey(name, labels);
 		const known = series.get(key);
 		if (known !== undefined) return known;
 		if (series.size >= seriesMax) return undefined;
 
-		const made: Series = {
+		const created: Series = {
 			kind,
 			name,
 			labels,
-			total: new Sum(),
+			total: new Accumulator(),
 			interval: intervalNow(),
-			current: new Sum(),
+			current: new Accumulator(),
 			previous: undefined,
 			recent: [],
 			nextRecent: 0,
 			buckets: descriptions[name]?.type === "histogram" ? histogramLimits.map(() => 0) : undefined,
 		};
-		series.set(key, made);
-		return made;
+		series.set(key, created);
+		return created;
 	}
 
-	function turn(each: Series, interval: number): void {
+	function advanceInterval(each: Series, interval: number): void {
 		if (each.interval === interval) return;
 		each.previous = each.interval === interval - 1 ? each.current : undefined;
-		each.current = new Sum();
+		each.current = new Accumulator();
 		each.interval = interval;
 	}
 
-	function add(found: Series | undefined, value: number): void {
-		if (found === undefined || !Number.isFinite(value)) return;
+	function add(target: Series | undefined, value: number): void {
+		if (target === undefined || !Number.isFinite(value)) return;
 
-		turn(found, intervalNow());
-		found.current.add(value);
-		found.total.add(value);
-		if (found.kind === "counter") return;
+		advanceInterval(target, intervalNow());
+		target.current.add(value);
+		target.total.add(value);
+		if (target.kind === "counter") return;
 
-		found.recent[found.nextRecent] = value;
-		found.nextRecent = (found.nextRecent + 1) % recentMax;
+		target.recent[target.nextRecent] = value;
+		target.nextRecent = (target.nextRecent + 1) % recentMax;
 
-		const { buckets } = found;
+		const { buckets } = target;
 		if (buckets === undefined) return;
 		for (const [at, limit] of histogramLimits.entries()) if (value <= limit) buckets[at] = (buckets[at] ?? 0) + 1;
 	}
 
 	return {
-		count: (name, by = 1, labels = none) => add(seriesOf("counter", name, labels), by),
-		sample: (name, value, labels = none) => add(seriesOf("sample", name, labels), value),
-		sampler(name, labels = none) {
-			const series = seriesOf("sample", name, labels);
+		count: (name, by = 1, labels = noLabels) => add(findOrCreateSeries("counter", name, labels), by),
+		sample: (name, value, labels = noLabels) => add(findOrCreateSeries("sample", name, labels), value),
+		sampler(name, labels = noLabels) {
+			const series = findOrCreateSeries("sample", name, labels);
 			return (value) => add(series, value);
 		},
-		gauge(name, read, labels = none) {
-			if (gauges.size < seriesMax) gauges.set(keyOf(name, labels), { name, labels, read });
+		gauge(name, read, labels = noLabels) {
+			if (gauges.size < seriesMax) gauges.set(seriesKey(name, labels), { name, labels, read });
 		},
 		report() {
 			const now = intervalNow();
 			// Report the last complete interval; during the first interval, report the current one.
-			const complete = now > startInterval;
+			const hasCompleteInterval = now > startInterval;
 
-			const all = [...series.values()].sort((a, b) => (keyOf(a.name, a.labels) < keyOf(b.name, b.labels) ? -1 : 1));
-			const sums = (kind: Series["kind"], pick: (each: Series) => Sum | undefined) =>
+			const all = [...series.values()].sort((a, b) => (seriesKey(a.name, a.labels) < seriesKey(b.name, b.labels) ? -1 : 1));
+			const sums = (kind: Series["kind"], pick: (each: Series) => Accumulator | undefined) =>
 				all.flatMap((each) => {
 					if (each.kind !== kind) return [];
-					turn(each, now);
+					advanceInterval(each, now);
 					const sum = pick(each);
 					return sum === undefined || sum.count === 0 ? [] : [aggregate(each, sum)];
 				});
-			const inInterval = (each: Series) => (complete ? each.previous : each.current);
+			const inInterval = (each: Series) => (hasCompleteInterval ? each.previous : each.current);
 
 			return {
-				intervalStartMs: (complete ? now - 1 : now) * intervalMs,
+				intervalStartMs: (hasCompleteInterval ? now - 1 : now) * intervalMs,
 				intervalSeconds: intervalMs / 1000,
 				gauges: [...gauges.values()]
 					.map(({ name, labels, read }) => ({ name, labels, value: read() }))
 					.filter(({ value }) => Number.isFinite(value))
-					.sort((a, b) => (keyOf(a.name, a.labels) < keyOf(b.name, b.labels) ? -1 : 1)),
+					.sort((a, b) => (seriesKey(a.name, a.labels) < seriesKey(b.name, b.labels) ? -1 : 1)),
 				counters: sums("counter", inInterval),
 				samples: sums("sample", inInterval),
 				totals: {
@@ -209,15 +209,15 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 	};
 }
 
-const none: Labels = Object.freeze({});
+const noLabels: Labels = Object.freeze({});
 
-function keyOf(name: string, labels: Labels): string {
+function seriesKey(name: string, labels: Labels): string {
 	let key = name;
 	for (const label in labels) key += `;${label}=${labels[label]}`;
 	return key;
 }
 
-function aggregate({ name, labels }: Series, { count, sum, min, max, sumSquares }: Sum): Aggregate {
+function aggregate({ name, labels }: Series, { count, sum, min, max, sumSquares }: Accumulator): Aggregate {
 	return { name, labels, count, sum, min, max, sumSquares };
 }
 
@@ -225,7 +225,7 @@ function aggregate({ name, labels }: Series, { count, sum, min, max, sumSquares 
  * Returns all metrics of a report, with the totals since the start. Names become `<prefix>_<name>` with underscores.
  * Metrics that several of disco's programs share (`disco_...`) get no prefix.
  */
-export function familiesOfReport(report: MetricsReport, prefix: string): readonly MetricFamily[] {
+export function reportToFamilies(report: MetricsReport, prefix: string): readonly MetricFamily[] {
 	const families = new Map<string, { readonly path: string; description: MetricDescription; points: MetricPoint[] }>();
 	const add = (name: string, type: MetricDescription["type"], point: MetricPoint) => {
 		const full = prometheusName(prefix, name);
@@ -260,7 +260,7 @@ export function unusedFamilies({ table, gauges, totals }: MetricsReport, prefix:
 				...description,
 				name: prometheusName(prefix, name),
 				path: `${prefix}.${name}`,
-				points: [{ labels: none, value }],
+				points: [{ labels: noLabels, value }],
 			},
 		];
 	});

@@ -20,7 +20,7 @@ export function metricsSocket(prefix: string, program: string): string {
  * Sends the metrics as JSON on each connection, and returns a function that stops the server. The program keeps running
  * if the socket fails.
  */
-export async function offerMetrics(
+export async function serveMetricsOnSocket(
 	path: string,
 	families: () => readonly MetricFamily[],
 	logger: Pick<Logger, "error">,

@@ -12,7 +12,7 @@ export const contentTypes: Readonly<Record<TextFormat, string>> = {
 /**
  * Returns the format that a query string requests: OpenMetrics for `format=openmetrics`, and otherwise Prometheus' own.
  */
-export function formatOfQuery(query: string | undefined): TextFormat {
+export function parseMetricsFormat(query: string | undefined): TextFormat {
 	return new URLSearchParams(query).get("format") === "openmetrics" ? "openmetrics" : "prometheus";
 }
 
@@ -20,38 +20,38 @@ export function formatOfQuery(query: string | undefined): TextFormat {
  * Formats metrics in Prometheus' text format (version 0.0.4), or in OpenMetrics 1.0. OpenMetrics requires counter names
  * to end with `_total`; Prometheus' format leaves names unchanged.
  */
-export function metricsText(families: readonly MetricFamily[], format: TextFormat = "prometheus"): string {
-	const isOpen = format === "openmetrics";
+export function formatMetrics(families: readonly MetricFamily[], format: TextFormat = "prometheus"): string {
+	const isOpenMetrics = format === "openmetrics";
 	const blocks = [...families]
 		.sort((a, b) => (a.name < b.name ? -1 : 1))
 		.map((family) => {
-			const base = isOpen && family.type === "counter" ? family.name.replace(/_total$/, "") : family.name;
-			const sample = isOpen && family.type === "counter" ? `${base}_total` : base;
+			const base = isOpenMetrics && family.type === "counter" ? family.name.replace(/_total$/, "") : family.name;
+			const sample = isOpenMetrics && family.type === "counter" ? `${base}_total` : base;
 			const unit =
-				isOpen && family.unit !== undefined && base.endsWith(`_${family.unit}`)
+				isOpenMetrics && family.unit !== undefined && base.endsWith(`_${family.unit}`)
 					? `# UNIT ${base} ${family.unit}\n`
 					: "";
 
 			const lines = family.points.flatMap((point) => pointLines(sample, point));
-			const help = family.help.replace(/[\\\n]/g, escaped);
+			const help = family.help.replace(/[\\\n]/g, escapeCharacter);
 			return `# HELP ${base} ${help}\n# TYPE ${base} ${family.type}\n${unit}${lines.join("\n")}\n`;
 		});
-	return blocks.join("") + (isOpen ? "# EOF\n" : "");
+	return blocks.join("") + (isOpenMetrics ? "# EOF\n" : "");
 }
 
 function pointLines(name: string, { labels, value }: MetricPoint): readonly string[] {
-	if (typeof value === "number") return [`${name}${labelText(labels)} ${value}`];
+	if (typeof value === "number") return [`${name}${formatLabels(labels)} ${value}`];
 
 	const { count, sum, recent, buckets } = value;
-	const ends = [`${name}_sum${labelText(labels)} ${sum}`, `${name}_count${labelText(labels)} ${count}`];
-	if (buckets === undefined) return [...quantileLines(name, labels, recent), ...ends];
+	const totalLines = [`${name}_sum${formatLabels(labels)} ${sum}`, `${name}_count${formatLabels(labels)} ${count}`];
+	if (buckets === undefined) return [...quantileLines(name, labels, recent), ...totalLines];
 
 	return [
 		...histogramLimits.map(
-			(limit, at) => `${name}_bucket${labelText({ ...labels, le: String(limit) })} ${buckets[at]}`,
+			(limit, at) => `${name}_bucket${formatLabels({ ...labels, le: String(limit) })} ${buckets[at]}`,
 		),
-		`${name}_bucket${labelText({ ...labels, le: "+Inf" })} ${count}`,
-		...ends,
+		`${name}_bucket${formatLabels({ ...labels, le: "+Inf" })} ${count}`,
+		...totalLines,
 	];
 }
 
@@ -59,17 +59,17 @@ function quantileLines(name: string, labels: Labels, recent: readonly number[]):
 	const sorted = [...recent].sort((a, b) => a - b);
 	return quantiles.map((quantile) => {
 		const value = sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * quantile))] ?? Number.NaN;
-		return `${name}${labelText({ ...labels, quantile: String(quantile) })} ${value}`;
+		return `${name}${formatLabels({ ...labels, quantile: String(quantile) })} ${value}`;
 	});
 }
 
-function labelText(labels: Labels): string {
+function formatLabels(labels: Labels): string {
 	const pairs = Object.entries(labels).map(
-		([name, value]) => `${name.replace(/[^a-zA-Z0-9_]/g, "_")}="${value.replace(/[\\"\n]/g, escaped)}"`,
+		([name, value]) => `${name.replace(/[^a-zA-Z0-9_]/g, "_")}="${value.replace(/[\\"\n]/g, escapeCharacter)}"`,
 	);
 	return pairs.length === 0 ? "" : `{${pairs.join(",")}}`;
 }
 
-function escaped(character: string): string {
+function escapeCharacter(character: string): string {
 	return character === "\n" ? "\\n" : `\\${character}`;
 }

@@ -1,4 +1,4 @@
-import { memberOf, readElements, readInSteps, withSteps } from "./read-in-steps.ts";
+import { memberReader, readElements, readInSteps, withSteps } from "./read-in-steps.ts";
 import { invalid, Reader } from "./reader.ts";
 import { setMember } from "./set-member.ts";
 import { Writer } from "./writer.ts";
@@ -30,18 +30,18 @@ const partBytesMin = 64 * 1024;
 export type Infer<C> = C extends Codec<infer T> ? T : never;
 
 /** A writer that all calls of `encode` share; they are never nested. */
-const shared = new Writer(1024);
+const sharedWriter = new Writer(1024);
 
 /** Returns the encoded value, with `prefix` (type bytes) before it. */
 export function encode<T>(codec: Codec<T>, value: T, ...prefix: readonly number[]): Uint8Array {
-	for (const byte of prefix) shared.appendByte(byte);
+	for (const byte of prefix) sharedWriter.appendByte(byte);
 	try {
-		codec.write(shared, value);
+		codec.write(sharedWriter, value);
 	} catch (error) {
-		shared.finish();
+		sharedWriter.finish();
 		throw error;
 	}
-	return shared.finish();
+	return sharedWriter.finish();
 }
 
 /**
@@ -53,12 +53,12 @@ export function* encodeInParts<T>(codec: Codec<T>, value: T): Generator<Uint8Arr
 	if (long?.is(value) !== true) return encode(codec, value);
 
 	try {
-		for (const _ of long.write(shared, value)) if (shared.sizeBytes >= partBytesMin) yield shared.finish();
+		for (const _ of long.write(sharedWriter, value)) if (sharedWriter.sizeBytes >= partBytesMin) yield sharedWriter.finish();
 	} catch (error) {
-		shared.finish();
+		sharedWriter.finish();
 		throw error;
 	}
-	return shared.finish();
+	return sharedWriter.finish();
 }
 
 /**
@@ -69,7 +69,7 @@ export function decode<T>(codec: Codec<T>, bytes: Uint8Array, offset = 0): T {
 	return codec.read(new Reader(bytes, offset));
 }
 
-function wholeNumber(min: number, max: number): Codec<number> {
+function integerCodec(min: number, max: number): Codec<number> {
 	return {
 		zero: 0,
 		write: (writer, value) => writer.integer(value),
@@ -77,13 +77,13 @@ function wholeNumber(min: number, max: number): Codec<number> {
 	};
 }
 
-export const u8 = wholeNumber(0, 0xff);
-export const u16 = wholeNumber(0, 0xffff);
-export const u32 = wholeNumber(0, 0xffff_ffff);
+export const u8 = integerCodec(0, 0xff);
+export const u16 = integerCodec(0, 0xffff);
+export const u32 = integerCodec(0, 0xffff_ffff);
 /** An unsigned 64-bit integer for counters that stay small. Values above 2^53-1 are rejected. */
-export const u64 = wholeNumber(0, Number.MAX_SAFE_INTEGER);
+export const u64 = integerCodec(0, Number.MAX_SAFE_INTEGER);
 /** Like `u64`, but signed: for `int`, `int64` and durations in nanoseconds. */
-export const i64 = wholeNumber(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+export const i64 = integerCodec(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 
 /** Like `u64`, but clamps larger values to 2^53-1. Use it for values that peers choose and that we only compare. */
 export const u64Clamped: Codec<number> = {
@@ -133,7 +133,7 @@ export const bytes: Codec<Uint8Array | null> = {
  * are small on the wire can take a lot of memory once decoded.
  */
 export function list<T>(element: Codec<T>, countMax = Number.POSITIVE_INFINITY): Codec<readonly T[] | null> {
-	const countOf = (reader: Reader) => {
+	const readCount = (reader: Reader) => {
 		const count = reader.array();
 		if (count === null || count <= countMax) return count;
 		throw invalid(`found ${count} elements, but at most ${countMax} are allowed`, reader.offset);
@@ -151,7 +151,7 @@ export function list<T>(element: Codec<T>, countMax = Number.POSITIVE_INFINITY):
 			(writer, item) => element.write(writer, item),
 		),
 		read: (reader) => {
-			const count = countOf(reader);
+			const count = readCount(reader);
 			if (count === null) return null;
 			const items: T[] = [];
 			for (let at = 0; at < count; at++) items.push(element.read(reader));
@@ -160,7 +160,7 @@ export function list<T>(element: Codec<T>, countMax = Number.POSITIVE_INFINITY):
 	};
 
 	return withSteps(codec, function* (reader) {
-		const count = countOf(reader);
+		const count = readCount(reader);
 		if (count === null) return null;
 		const items: T[] = [];
 		yield* readElements(reader, count, element, (item) => items.push(item));
@@ -220,7 +220,7 @@ export function membersOf<T>(element: Codec<T>): Codec<readonly (readonly [strin
 		const count = reader.map();
 		if (count === null) return null;
 		const items: (readonly [string, T])[] = [];
-		yield* readElements(reader, count, memberOf(element), (member) => items.push(member));
+		yield* readElements(reader, count, memberReader(element), (member) => items.push(member));
 		return items;
 	});
 }
@@ -241,7 +241,7 @@ export function mapOf<T>(element: Codec<T>): Codec<ReadonlyMap<string, T> | null
 		const count = reader.map();
 		if (count === null) return null;
 		const items = new Map<string, T>();
-		yield* readElements(reader, count, memberOf(element), ([key, item]) => items.set(key, item));
+		yield* readElements(reader, count, memberReader(element), ([key, item]) => items.set(key, item));
 		return items;
 	});
 }
@@ -262,7 +262,7 @@ export function recordOf<T>(element: Codec<T>): Codec<Readonly<Record<string, T>
 		const count = reader.map();
 		if (count === null) return null;
 		const items: Record<string, T> = {};
-		yield* readElements(reader, count, memberOf(element), ([key, item]) => setMember(items, key, item));
+		yield* readElements(reader, count, memberReader(element), ([key, item]) => setMember(items, key, item));
 		return items;
 	});
 }

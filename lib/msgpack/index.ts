@@ -30,10 +30,10 @@ export {
 	u64Clamped,
 	u64Exact,
 } from "./codec.ts";
-export { converting, type Readable, readInSteps, recognizing } from "./read-in-steps.ts";
+export { readConverted, type Readable, readInSteps, readWithFastPath } from "./read-in-steps.ts";
 export { Reader } from "./reader.ts";
-export { type StructField, struct, structOf } from "./struct.ts";
+export { type StructField, struct, mappedStruct } from "./struct.ts";
 export { decodeTime, encodeTime } from "./time.ts";
 export { readValue, type Value, type ValueShape, valueReader, writeValue } from "./value.ts";
-export { ValueEnd } from "./value-end.ts";
+export { ValueEndFinder } from "./value-end.ts";
 export { Writer } from "./writer.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import {
 	type Codec,
-	converting,
+	readConverted,
 	decode,
 	list,
 	mapOf,
@@ -27,7 +27,7 @@ function encoded(value: Value): Uint8Array {
 }
 
 /** Returns the value, and the largest number of bytes read in one step. */
-function inSteps(codec: Pick<Codec<unknown>, "read">, bytes: Uint8Array) {
+function decodeInSteps(codec: Pick<Codec<unknown>, "read">, bytes: Uint8Array) {
 	const reader = new Reader(bytes);
 	const steps = readInSteps(codec, reader);
 	for (let stepBytes = 0; ; ) {
@@ -44,11 +44,11 @@ it.each<[string, Codec<unknown>, Value]>([
 	["a member of a map", mapOf(nullable(tagged)), { a: null, b: { Tags: texts } }],
 	["a record", recordOf(string), Object.fromEntries([...texts, "__proto__"].map((text) => [text, "x"]))],
 	["an unknown field", tagged, { Other: [texts], Tags: ["a"] }],
-	["a converted value", { ...tagged, read: converting(tagged, ({ Tags }) => Tags?.length) }, { Tags: texts }],
+	["a converted value", { ...tagged, read: readConverted(tagged, ({ Tags }) => Tags?.length) }, { Tags: texts }],
 	["a value of any type", { ...tagged, read: readValue }, { a: [1, { b: texts }] }],
 ])("pauses in %s, and reads the same as without pauses", (_, codec, value) => {
 	const bytes = encoded(value);
-	const read = inSteps(codec, bytes);
+	const read = decodeInSteps(codec, bytes);
 	expect(read.value).toEqual(decode(codec, bytes));
 	expect(read.leftBytes).toBe(0);
 	expect(read.stepBytes).toBeLessThan(64 * 1024);
@@ -56,10 +56,10 @@ it.each<[string, Codec<unknown>, Value]>([
 
 it("reports a message that ends too early, and one of another type", () => {
 	const bytes = encoded([{ Tags: texts }]);
-	expect(() => inSteps(list(tagged), bytes.subarray(0, -1))).toThrow(
+	expect(() => decodeInSteps(list(tagged), bytes.subarray(0, -1))).toThrow(
 		expect.objectContaining({ code: "MSGPACK_TRUNCATED" }),
 	);
-	expect(() => inSteps(list(string), encoded([...texts, 1]))).toThrow(
+	expect(() => decodeInSteps(list(string), encoded([...texts, 1]))).toThrow(
 		expect.objectContaining({ code: "MSGPACK_INVALID" }),
 	);
 });

@@ -34,7 +34,7 @@ export function* readInSteps<Value>(codec: Readable<Value>, reader: Reader): Ste
 }
 
 /** Returns a `read` function that converts the values of another codec. It keeps that codec's steps. */
-export function converting<Read, Value>(
+export function readConverted<Read, Value>(
 	codec: Readable<Read>,
 	convert: (read: Read) => Value,
 ): Readable<Value>["read"] {
@@ -47,7 +47,7 @@ export function converting<Read, Value>(
  * Returns a `read` function with a fast path: it recognizes the most common value by its bytes, and leaves all others
  * to `read`.
  */
-export function recognizing<Value>(
+export function readWithFastPath<Value>(
 	usual: { readonly encoded: Uint8Array; readonly value: Value },
 	read: Readable<Value>["read"],
 ): Readable<Value>["read"] {
@@ -61,7 +61,7 @@ export function recognizing<Value>(
 }
 
 /** Returns a reader for one member of a map with string keys. */
-export function memberOf<Value>(element: Readable<Value>): Readable<readonly [string, Value]> {
+export function memberReader<Value>(element: Readable<Value>): Readable<readonly [string, Value]> {
 	return withSteps({ read: (reader: Reader) => [reader.string(), element.read(reader)] as const }, function* (reader) {
 		return [reader.string(), yield* readInSteps(element, reader)] as const;
 	});
@@ -97,13 +97,13 @@ function readShortElements<Value>(
 	add: (value: Value) => unknown,
 ): number {
 	const pauseAt = reader.offset + stepBytes;
-	const near = reader.limitedTo(2 * stepBytes);
+	const windowed = reader.limitedTo(2 * stepBytes);
 	let count = 0;
 
 	try {
 		for (; count < countMax && reader.offset < pauseAt; count++) {
-			add(element.read(near));
-			reader.follow(near);
+			add(element.read(windowed));
+			reader.follow(windowed);
 		}
 	} catch (error) {
 		if (errorCode(error) !== "MSGPACK_TRUNCATED") throw error;

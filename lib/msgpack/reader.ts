@@ -51,10 +51,10 @@ export class Reader {
 	}
 
 	/** Skips exactly these bytes and returns true; returns false if other bytes follow. */
-	takeBytes(wanted: Uint8Array): boolean {
-		if (wanted.length > this.leftBytes) return false;
-		for (let at = 0; at < wanted.length; at++) if (this.#bytes[this.#at + at] !== wanted[at]) return false;
-		this.#at += wanted.length;
+	takeBytes(expected: Uint8Array): boolean {
+		if (expected.length > this.leftBytes) return false;
+		for (let at = 0; at < expected.length; at++) if (this.#bytes[this.#at + at] !== expected[at]) return false;
+		this.#at += expected.length;
 		return true;
 	}
 
@@ -136,9 +136,9 @@ export class Reader {
 	array(): number | null {
 		const first = this.#take8();
 		if (first === 0xc0) return null;
-		if ((first & 0xf0) === 0x90) return this.#plausible(first & 0x0f, 1);
-		if (first === 0xdc) return this.#plausible(this.#view.getUint16(this.#advance(2)), 1);
-		if (first === 0xdd) return this.#plausible(this.#view.getUint32(this.#advance(4)), 1);
+		if ((first & 0xf0) === 0x90) return this.#checkCount(first & 0x0f, 1);
+		if (first === 0xdc) return this.#checkCount(this.#view.getUint16(this.#advance(2)), 1);
+		if (first === 0xdd) return this.#checkCount(this.#view.getUint32(this.#advance(4)), 1);
 		throw unexpected("an array", first, this.#at);
 	}
 
@@ -146,9 +146,9 @@ export class Reader {
 	map(): number | null {
 		const first = this.#take8();
 		if (first === 0xc0) return null;
-		if ((first & 0xf0) === 0x80) return this.#plausible(first & 0x0f, 2);
-		if (first === 0xde) return this.#plausible(this.#view.getUint16(this.#advance(2)), 2);
-		if (first === 0xdf) return this.#plausible(this.#view.getUint32(this.#advance(4)), 2);
+		if ((first & 0xf0) === 0x80) return this.#checkCount(first & 0x0f, 2);
+		if (first === 0xde) return this.#checkCount(this.#view.getUint16(this.#advance(2)), 2);
+		if (first === 0xdf) return this.#checkCount(this.#view.getUint32(this.#advance(4)), 2);
 		throw unexpected("a map", first, this.#at);
 	}
 
@@ -238,17 +238,17 @@ export class Reader {
 		}
 	}
 
-	#rawLength(wanted: string): number {
+	#rawLength(expected: string): number {
 		const first = this.#take8();
 		if ((first & 0xe0) === 0xa0) return first & 0x1f;
 		if (first === 0xd9 || first === 0xc4) return this.#view.getUint8(this.#advance(1));
 		if (first === 0xda || first === 0xc5) return this.#view.getUint16(this.#advance(2));
 		if (first === 0xdb || first === 0xc6) return this.#view.getUint32(this.#advance(4));
-		throw unexpected(wanted, first, this.#at);
+		throw unexpected(expected, first, this.#at);
 	}
 
 	/** Checks that the buffer still has enough bytes for this many elements. */
-	#plausible(count: number, bytesEach: number): number {
+	#checkCount(count: number, bytesEach: number): number {
 		if (count * bytesEach > this.leftBytes) throw truncated(this.#at);
 		return count;
 	}
@@ -305,8 +305,8 @@ function isRaw(first: number): boolean {
 	return (first & 0xe0) === 0xa0 || (first >= 0xd9 && first <= 0xdb) || (first >= 0xc4 && first <= 0xc6);
 }
 
-function unexpected(wanted: string, first: number, at: number): DiscoError {
-	return invalid(`expected ${wanted}, found 0x${first.toString(16).padStart(2, "0")}`, at - 1);
+function unexpected(expected: string, first: number, at: number): DiscoError {
+	return invalid(`expected ${expected}, found 0x${first.toString(16).padStart(2, "0")}`, at - 1);
 }
 
 /** Returns the error for data that ends early; with more bytes the call can succeed. */
@@ -314,6 +314,6 @@ export function truncated(at: number): DiscoError {
 	return new DiscoError("MSGPACK_TRUNCATED", `msgpack ends early: the value at byte ${at} is incomplete`);
 }
 
-export function invalid(what: string, at: number): DiscoError {
-	return new DiscoError("MSGPACK_INVALID", `malformed msgpack at byte ${at}: ${what}`);
+export function invalid(reason: string, at: number): DiscoError {
+	return new DiscoError("MSGPACK_INVALID", `malformed msgpack at byte ${at}: ${reason}`);
 }

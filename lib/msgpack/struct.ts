@@ -12,7 +12,7 @@ export interface StructField {
 	readonly property: string | undefined;
 }
 
-type StructOf<Fields> = { readonly [Name in keyof Fields]: Fields[Name] extends Codec<infer T> ? T : never };
+type StructValue<Fields> = { readonly [Name in keyof Fields]: Fields[Name] extends Codec<infer T> ? T : never };
 
 /**
  * Returns the codec of a struct, which is written as a map with sorted keys. List the fields in the order of Consul's
@@ -21,40 +21,40 @@ type StructOf<Fields> = { readonly [Name in keyof Fields]: Fields[Name] extends 
  */
 export function struct<Fields extends { readonly [name: string]: Codec<unknown> }>(
 	fields: Fields,
-): Codec<StructOf<Fields>> {
-	return structOf(Object.entries(fields).map(([name, codec]) => ({ name, codec, property: name })));
+): Codec<StructValue<Fields>> {
+	return mappedStruct(Object.entries(fields).map(([name, codec]) => ({ name, codec, property: name })));
 }
 
 /**
  * Like `struct`, but for values whose property names differ from the field names. On reading, a property is omitted if
  * its codec returns undefined.
  */
-export function structOf<T>(declared: readonly StructField[]): Codec<T> {
+export function mappedStruct<T>(declared: readonly StructField[]): Codec<T> {
 	const sorted = [...declared].sort((a, b) => (a.name < b.name ? -1 : 1));
 	const byName = new Map(declared.map((field) => [field.name, field]));
 	// Peers write the fields in this order, so their names can be compared as bytes without decoding them.
-	const expected: readonly Expected[] = sorted.map((field) => ({ field, name: encode(string, field.name) }));
+	const expected: readonly ExpectedField[] = sorted.map((field) => ({ field, name: encode(string, field.name) }));
 	const mayOmit = sorted.some((field) => field.codec.omits !== undefined);
-	const zero = Object.freeze(zeroOf(declared));
+	const zero = Object.freeze(buildZeroValue(declared));
 
 	/** Writes the number of fields, and returns whether any are omitted. */
-	const begin = (writer: Writer, given: Readonly<Record<string, unknown>>): boolean => {
+	const writeHeader = (writer: Writer, record: Readonly<Record<string, unknown>>): boolean => {
 		let count = sorted.length;
-		if (mayOmit) for (const field of sorted) if (field.codec.omits?.(memberOf(given, field)) === true) count--;
+		if (mayOmit) for (const field of sorted) if (field.codec.omits?.(fieldValue(record, field)) === true) count--;
 		writer.map(count);
 		return count < sorted.length;
 	};
 
-	const lists = sorted.filter((field) => field.codec.long !== undefined);
+	const longFields = sorted.filter((field) => field.codec.long !== undefined);
 	const long: LongValues<T> = {
 		is: (value) =>
-			lists.some((field) => field.codec.long?.is(memberOf(value as Readonly<Record<string, unknown>>, field))),
+			longFields.some((field) => field.codec.long?.is(fieldValue(value as Readonly<Record<string, unknown>>, field))),
 		*write(writer, value) {
-			const given = value as Readonly<Record<string, unknown>>;
-			const omitsSome = begin(writer, given);
+			const record = value as Readonly<Record<string, unknown>>;
+			const omitsSome = writeHeader(writer, record);
 
 			for (const field of sorted) {
-				const member = memberOf(given, field);
+				const member = fieldValue(record, field);
 				if (omitsSome && field.codec.omits?.(member) === true) continue;
 				writer.string(field.name);
 				if (field.codec.long?.is(member) === true) yield* field.codec.long.write(writer, member);
@@ -66,17 +66,17 @@ export function structOf<T>(declared: readonly StructField[]): Codec<T> {
 	const codec: Codec<T> = {
 		zero: zero as T,
 		write: (writer, value) => {
-			const given = value as Readonly<Record<string, unknown>>;
-			const omitsSome = begin(writer, given);
+			const record = value as Readonly<Record<string, unknown>>;
+			const omitsSome = writeHeader(writer, record);
 
 			for (const field of sorted) {
-				const member = memberOf(given, field);
+				const member = fieldValue(record, field);
 				if (omitsSome && field.codec.omits?.(member) === true) continue;
 				writer.string(field.name);
 				field.codec.write(writer, member);
 			}
 		},
-		...(lists.length === 0 ? {} : { long }),
+		...(longFields.length === 0 ? {} : { long }),
 		read: (reader) => {
 			const value: Record<string, unknown> = { ...zero };
 			if (reader.takeNil()) return value as T;
@@ -88,7 +88,7 @@ export function structOf<T>(declared: readonly StructField[]): Codec<T> {
 				const count = reader.map() ?? 0;
 				let next = 0;
 				for (let at = 0; at < count; at++) {
-					while (next < expected.length && !reader.takeBytes((expected[next] as Expected).name)) next++;
+					while (next < expected.length && !reader.takeBytes((expected[next] as ExpectedField).name)) next++;
 					readField(reader, value, expected[next++]?.field ?? byName.get(reader.string()));
 				}
 			}
@@ -111,13 +111,13 @@ export function structOf<T>(declared: readonly StructField[]): Codec<T> {
 	});
 }
 
-interface Expected {
+interface ExpectedField {
 	readonly field: StructField;
 	/** The encoded name. */
 	readonly name: Uint8Array;
 }
 
-function zeroOf(fields: readonly StructField[]): Record<string, unknown> {
+function buildZeroValue(fields: readonly StructField[]): Record<string, unknown> {
 	const zero: Record<string, unknown> = {};
 	for (const { property, codec } of fields) {
 		if (property !== undefined && codec.zero !== undefined) zero[property] = codec.zero;
@@ -125,7 +125,7 @@ function zeroOf(fields: readonly StructField[]): Record<string, unknown> {
 	return zero;
 }
 
-function memberOf(value: Readonly<Record<string, unknown>>, { property, codec }: StructField): unknown {
+function fieldValue(value: Readonly<Record<string, unknown>>, { property, codec }: StructField): unknown {
 	return property === undefined ? codec.zero : value[property];
 }
 

@@ -14,9 +14,9 @@ export function encodeTime(nanoseconds: bigint | undefined): Uint8Array {
 	view.setInt16(13, -1);
 	if (nanoseconds === undefined) return encoded;
 
-	const rest = ((nanoseconds % 1_000_000_000n) + 1_000_000_000n) % 1_000_000_000n;
-	view.setBigInt64(1, (nanoseconds - rest) / 1_000_000_000n + epochSeconds);
-	view.setUint32(9, Number(rest));
+	const subsecond = ((nanoseconds % 1_000_000_000n) + 1_000_000_000n) % 1_000_000_000n;
+	view.setBigInt64(1, (nanoseconds - subsecond) / 1_000_000_000n + epochSeconds);
+	view.setUint32(9, Number(subsecond));
 	return encoded;
 }
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { decode, encode, mapOf, Reader, recordOf, string, struct, u8, u64Clamped, ValueEnd } from "./index.ts";
+import { decode, encode, mapOf, Reader, recordOf, string, struct, u8, u64Clamped, ValueEndFinder } from "./index.ts";
 
 const vectors = JSON.parse(
 	readFileSync(new URL("../../test/vectors/msgpack-vectors.json", import.meta.url), "utf8"),
@@ -10,7 +10,7 @@ const truncated = expect.objectContaining({ code: "MSGPACK_TRUNCATED" });
 const invalid = expect.objectContaining({ code: "MSGPACK_INVALID" });
 
 /** Returns the offset at which `Reader.skip` stops, or its error code. */
-function skipped(bytes: Uint8Array): number | string {
+function skipValue(bytes: Uint8Array): number | string {
 	const reader = new Reader(bytes);
 	try {
 		reader.skip();
@@ -22,7 +22,7 @@ function skipped(bytes: Uint8Array): number | string {
 
 function found(bytes: Uint8Array): number | string {
 	try {
-		return new ValueEnd().find(bytes);
+		return new ValueEndFinder().find(bytes);
 	} catch (error) {
 		return (error as { code: string }).code;
 	}
@@ -31,7 +31,7 @@ function found(bytes: Uint8Array): number | string {
 describe("the end of a value", () => {
 	it.each(vectors.decode)("$case: as the reader that passes over it", ({ hex }) => {
 		const bytes = Uint8Array.from(Buffer.from(hex, "hex"));
-		expect(found(bytes)).toBe(skipped(bytes));
+		expect(found(bytes)).toBe(skipValue(bytes));
 	});
 
 	it("is found in whatever pieces the value comes, never before it", () => {
@@ -48,7 +48,7 @@ describe("the end of a value", () => {
 		const bytes = encode(codec, { ...value, a: undefined });
 		fc.assert(
 			fc.property(fc.array(fc.nat(bytes.length - 1)), (cuts) => {
-				const end = new ValueEnd();
+				const end = new ValueEndFinder();
 				for (const cut of cuts.sort((a, b) => a - b)) expect(() => end.find(bytes.subarray(0, cut))).toThrow(truncated);
 				expect(end.find(Buffer.concat([bytes, Buffer.of(1, 2)]))).toBe(bytes.length);
 			}),
@@ -58,8 +58,8 @@ describe("the end of a value", () => {
 	it("is never a value of any bytes that the reader does not take", () => {
 		fc.assert(
 			fc.property(fc.uint8Array({ maxLength: 30 }), (bytes) => {
-				const there = skipped(bytes);
-				// `Reader` checks counts against the remaining bytes immediately, but `ValueEnd` only does so when it reaches
+				const there = skipValue(bytes);
+				// `Reader` checks counts against the remaining bytes immediately, but `ValueEndFinder` only does so when it reaches
 				// the elements. Their errors can therefore differ, but both must fail.
 				if (typeof there === "number") expect(found(bytes)).toBe(there);
 				else expect(typeof found(bytes)).toBe("string");
@@ -69,7 +69,7 @@ describe("the end of a value", () => {
 	});
 
 	it("is not looked for below any depth", () => {
-		expect(() => new ValueEnd().find(new Uint8Array(100).fill(0x91))).toThrow(invalid);
+		expect(() => new ValueEndFinder().find(new Uint8Array(100).fill(0x91))).toThrow(invalid);
 	});
 });
 

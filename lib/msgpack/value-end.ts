@@ -13,7 +13,7 @@ const headSizes = Uint8Array.from({ length: 256 }, (_, first) => {
 });
 
 /** Finds the end of a value that arrives in pieces. Each byte is examined only once. */
-export class ValueEnd {
+export class ValueEndFinder {
 	/** Number of values that are still expected at each level of nesting. */
 	readonly #open = [1];
 	#at = 0;
@@ -43,20 +43,20 @@ export class ValueEnd {
 			if (headSize === 0) throw invalid("0xc1 is not a valid type byte", this.#at);
 			if (this.#at + headSize > bytes.length) throw truncated(this.#at);
 
-			const size = sizeOf(bytes, this.#at, first);
+			const size = payloadSize(bytes, this.#at, first);
 			if (this.#at + headSize + size > bytes.length) throw truncated(this.#at);
-			const children = childrenOf(bytes, this.#at, first);
+			const children = countChildren(bytes, this.#at, first);
 			if (children > 0 && open.length >= nestingMax) throw invalid(`nested deeper than ${nestingMax}`, this.#at);
 
 			this.#at += headSize + size;
-			this.#note(first, children);
+			this.#countValue(first, children);
 			open[top] = left - 1;
 			if (children > 0) open.push(children);
 		}
 		return this.#at;
 	}
 
-	#note(first: number, children: number): void {
+	#countValue(first: number, children: number): void {
 		this.count++;
 		if ((first & 0xf0) !== 0x80 && first !== 0xde && first !== 0xdf) return;
 		this.mapCount++;
@@ -65,25 +65,25 @@ export class ValueEnd {
 }
 
 /** Returns the number of bytes that follow the header and belong to the value. */
-function sizeOf(bytes: Uint8Array, at: number, first: number): number {
+function payloadSize(bytes: Uint8Array, at: number, first: number): number {
 	if (first >= 0xa0 && first < 0xc0) return first & 0x1f;
 	if (first < 0xc4 || first >= 0xdc) return 0;
-	if (first <= 0xc6) return number(bytes, at + 1, 1 << (first - 0xc4));
-	if (first <= 0xc9) return 1 + number(bytes, at + 1, 1 << (first - 0xc7));
-	return first >= 0xd9 ? number(bytes, at + 1, 1 << (first - 0xd9)) : 0;
+	if (first <= 0xc6) return readUnsigned(bytes, at + 1, 1 << (first - 0xc4));
+	if (first <= 0xc9) return 1 + readUnsigned(bytes, at + 1, 1 << (first - 0xc7));
+	return first >= 0xd9 ? readUnsigned(bytes, at + 1, 1 << (first - 0xd9)) : 0;
 }
 
 /** Returns the number of values inside the value. */
-function childrenOf(bytes: Uint8Array, at: number, first: number): number {
+function countChildren(bytes: Uint8Array, at: number, first: number): number {
 	if (first < 0x80 || first >= 0xe0) return 0;
 	if (first < 0x90) return 2 * (first & 0x0f);
 	if (first < 0xa0) return first & 0x0f;
 	if (first < 0xdc) return 0;
-	const count = number(bytes, at + 1, (first & 1) === 0 ? 2 : 4);
+	const count = readUnsigned(bytes, at + 1, (first & 1) === 0 ? 2 : 4);
 	return first >= 0xde ? 2 * count : count;
 }
 
-function number(bytes: Uint8Array, at: number, width: number): number {
+function readUnsigned(bytes: Uint8Array, at: number, width: number): number {
 	let value = 0;
 	for (let each = 0; each < width; each++) value = value * 256 + (bytes[at + each] as number);
 	return value;

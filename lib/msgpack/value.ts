@@ -1,5 +1,5 @@
 import type { Steps } from "../async/steps.ts";
-import { memberOf, type Readable, readElements, withSteps } from "./read-in-steps.ts";
+import { memberReader, type Readable, readElements, withSteps } from "./read-in-steps.ts";
 import { invalid, nestingMax, type Reader, startsArray, startsMap } from "./reader.ts";
 import { setMember } from "./set-member.ts";
 import type { Writer } from "./writer.ts";
@@ -87,7 +87,7 @@ function levelAbove(inner: Readable<Value>, shape: ValueShape): Readable<Value> 
 
 		if (!startsMap(first)) return read(reader);
 		const map = shape.newMap();
-		yield* readElements(reader, reader.map() ?? 0, memberOf(inner), ([key, item]) => setMember(map, key, item));
+		yield* readElements(reader, reader.map() ?? 0, memberReader(inner), ([key, item]) => setMember(map, key, item));
 		return shape.finish?.(map) ?? map;
 	});
 }

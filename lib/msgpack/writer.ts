@@ -178,9 +178,9 @@ export class Writer {
 		const wanted = this.#size + count;
 		if (wanted <= this.#bytes.length) return;
 
-		const full = this.#bytes;
-		this.#allocate(Math.max(wanted, full.length * 2, 64));
-		this.#bytes.set(full.subarray(0, this.#size));
+		const previous = this.#bytes;
+		this.#allocate(Math.max(wanted, previous.length * 2, 64));
+		this.#bytes.set(previous.subarray(0, this.#size));
 	}
 }
 

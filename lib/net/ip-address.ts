@@ -17,14 +17,14 @@ export function parseIpAddress(text: string): IpAddress | undefined {
 		return bytes === undefined ? undefined : { version: 4, bytes };
 	}
 	const bytes = parseIpv6(text);
-	return bytes === undefined ? undefined : ipAddressOf(bytes);
+	return bytes === undefined ? undefined : ipAddressFromBytes(bytes);
 }
 
 /**
  * Returns the address with these 4 or 16 bytes; an IPv4-mapped IPv6 address becomes an IPv4 address. Returns undefined
  * for any other length.
  */
-export function ipAddressOf(bytes: Uint8Array): IpAddress | undefined {
+export function ipAddressFromBytes(bytes: Uint8Array): IpAddress | undefined {
 	if (bytes.length === 4) return { version: 4, bytes };
 	if (bytes.length !== 16) return undefined;
 	const mapped = bytes.subarray(0, 10).every((byte) => byte === 0) && bytes[10] === 0xff && bytes[11] === 0xff;

@@ -12,17 +12,17 @@ export interface IpNetworks {
 
 export function ipNetworks(texts: readonly string[]): IpNetworks {
 	const list = new BlockList();
-	const familyOf = (address: string) => (isIP(address) === 6 ? "ipv6" : "ipv4");
+	const detectFamily = (address: string) => (isIP(address) === 6 ? "ipv6" : "ipv4");
 	for (const text of texts) {
 		const [address = "", prefix = ""] = text.split("/");
-		list.addSubnet(address, Number(prefix), familyOf(address));
+		list.addSubnet(address, Number(prefix), detectFamily(address));
 	}
 
 	return {
 		isEmpty: texts.length === 0,
 		has(address) {
 			const bare = address.replace(/^::ffff:(?=\d+\.)/i, "");
-			return isIP(bare) !== 0 && list.check(bare, familyOf(bare));
+			return isIP(bare) !== 0 && list.check(bare, detectFamily(bare));
 		},
 	};
 }

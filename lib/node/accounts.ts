@@ -14,7 +14,7 @@ export interface SocketPermissions {
 
 /** Returns the ID of a user, given by name or ID; undefined if the user does not exist. */
 export function findUserId(nameOrId: string): number | undefined {
-	// `id` also finds accounts that are not in /etc/passwd, such as those on macOS and in directory services.
+	// `idPattern` also finds accounts that are not in /etc/passwd, such as those on macOS and in directory services.
 	return findId(nameOrId, "/etc/passwd", ["id", "-u", "--", nameOrId], /^(\d+)$/m);
 }
 
@@ -37,7 +37,7 @@ export function findGroupId(nameOrId: string): number | undefined {
  * Finds the ID of a user or group in `file`, or else by running `command`. Both account files have lines in the format
  * `NAME:PASSWORD:ID:...`.
  */
-function findId(nameOrId: string, file: string, command: readonly string[], id: RegExp): number | undefined {
+function findId(nameOrId: string, file: string, command: readonly string[], idPattern: RegExp): number | undefined {
 	if (/^\d{1,9}$/.test(nameOrId)) return Number(nameOrId);
 
 	const line = readOrEmpty(file)
@@ -46,7 +46,7 @@ function findId(nameOrId: string, file: string, command: readonly string[], id: 
 		.find(([name]) => name === nameOrId);
 	if (line !== undefined && /^\d+$/.test(line[2] ?? "")) return Number(line[2]);
 
-	const found = id.exec(run(command))?.[1];
+	const found = idPattern.exec(run(command))?.[1];
 	return found === undefined ? undefined : Number(found);
 }
 

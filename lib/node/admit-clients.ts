@@ -5,11 +5,11 @@ import type { Server, Socket } from "node:net";
  * listeners have been added.
  */
 export function admitClients(server: Server, admits: (address: string) => boolean): void {
-	const accept = server.listeners("connection") as ((this: Server, socket: Socket) => void)[];
+	const listeners = server.listeners("connection") as ((this: Server, socket: Socket) => void)[];
 	server.removeAllListeners("connection");
 
 	server.on("connection", (socket: Socket) => {
 		if (!admits(socket.remoteAddress ?? "")) socket.destroy();
-		else for (const listener of accept) listener.call(server, socket);
+		else for (const listener of listeners) listener.call(server, socket);
 	});
 }

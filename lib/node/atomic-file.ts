@@ -37,7 +37,7 @@ function temporaryName(name: string): string {
 /**
  * Returns the destination's name if `file` is a temporary file whose writer is no longer running; otherwise undefined.
  */
-export function leftBehind(file: string): string | undefined {
+export function abandonedFileTarget(file: string): string | undefined {
 	const [, name, pid] = /^\.(.+)\.([0-9a-f]{8})[0-9a-f]{12}\.tmp$/s.exec(file) ?? [];
 	if (name === undefined || pid === undefined || isAlive(Number.parseInt(pid, 16))) return undefined;
 	return name;

@@ -12,14 +12,14 @@ interface KernelRoute {
 
 /** Returns whether this machine routes an IPv4 address to one of its container bridges. */
 export function isBridged(address: string): boolean {
-	return readBridged()(address);
+	return createBridgeCheck()(address);
 }
 
 /**
  * Returns a version of `isBridged` for the current routes. It reads each file only once, so it can be called for every
  * packet.
  */
-export function readBridged(): (address: string) => boolean {
+export function createBridgeCheck(): (address: string) => boolean {
 	const routes = readRoutes();
 	const bridges = new Map<string, boolean>();
 
@@ -49,10 +49,10 @@ function deviceFor(address: string, routes: readonly KernelRoute[]): string | un
 
 /** Reads the kernel's IPv4 routes, longest prefix first. */
 function readRoutes(): readonly KernelRoute[] {
-	const numberOf = (hex = "") => Buffer.from(hex, "hex")[`readUInt32${endianness()}`]();
+	const parseHex = (hex = "") => Buffer.from(hex, "hex")[`readUInt32${endianness()}`]();
 	const rows = readFileSync("/proc/net/route", "utf8").trim().split("\n").slice(1);
 	return rows
 		.map((row) => row.split("\t"))
-		.map((cells) => ({ device: cells[0] ?? "", network: numberOf(cells[1]), mask: numberOf(cells[7]) }))
+		.map((cells) => ({ device: cells[0] ?? "", network: parseHex(cells[1]), mask: parseHex(cells[7]) }))
 		.sort((a, b) => b.mask - a.mask);
 }

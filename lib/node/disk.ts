@@ -22,9 +22,9 @@ export const nodeDisk: Disk = {
 		if (first === undefined) return;
 
 		// A new directory survives a power failure only after its parent has been synced.
-		for (let made = dir; ; made = dirname(made)) {
-			await syncDir(dirname(made));
-			if (made === first) return;
+		for (let created = dir; ; created = dirname(created)) {
+			await syncDir(dirname(created));
+			if (created === first) return;
 		}
 	},
 	remove: async (path) => {
@@ -59,14 +59,14 @@ async function openAppend(path: string): Promise<AppendFile> {
 	try {
 		const sizeBytes = (await file.stat()).size;
 		if (sizeBytes === 0) await syncDir(dirname(path));
-		return appendFile(path, file, sizeBytes);
+		return createAppendFile(path, file, sizeBytes);
 	} catch (error) {
 		await file.close();
 		throw error;
 	}
 }
 
-function appendFile(path: string, file: FileHandle, openedSizeBytes: number): AppendFile {
+function createAppendFile(path: string, file: FileHandle, openedSizeBytes: number): AppendFile {
 	let sizeBytes = openedSizeBytes;
 	/** The size of the file, including the reserved zeros at its end. */
 	let fullSizeBytes = openedSizeBytes;
@@ -74,7 +74,7 @@ function appendFile(path: string, file: FileHandle, openedSizeBytes: number): Ap
 	 * A second descriptor, on which each write is synced before it returns. This takes one call in the thread pool
 	 * instead of two.
 	 */
-	let synced: number | undefined;
+	let syncedDescriptor: number | undefined;
 	/** Whether earlier parts of the file may be unsynced, including those that a killed process has written. */
 	let isUnsynced = openedSizeBytes > 0;
 	/** Whether the last write failed, so that the end of the file is unknown. */
@@ -94,15 +94,15 @@ function appendFile(path: string, file: FileHandle, openedSizeBytes: number): Ap
 				return;
 			}
 
-			synced ??= await promisify(openFile)(path, constants.O_WRONLY | constants.O_DSYNC);
-			const endBytes = sizeBytes + sizeOf(pieces);
-			const reserves = canReserve && endBytes > fullSizeBytes && endBytes - sizeBytes <= reservingBytesMax;
+			syncedDescriptor ??= await promisify(openFile)(path, constants.O_WRONLY | constants.O_DSYNC);
+			const endBytes = sizeBytes + totalSize(pieces);
+			const shouldReserve = canReserve && endBytes > fullSizeBytes && endBytes - sizeBytes <= reservingBytesMax;
 
 			// A file system may reject the zeros although it has space for the data. The caller retries the append after a
 			// failure, so reserving stays off unless this write succeeds.
-			if (reserves) canReserve = false;
-			await writeAll(synced, reserves ? [...pieces, zeros] : pieces, endBytes);
-			if (reserves) canReserve = true;
+			if (shouldReserve) canReserve = false;
+			await writeAll(syncedDescriptor, shouldReserve ? [...pieces, zeros] : pieces, endBytes);
+			if (shouldReserve) canReserve = true;
 		},
 		sync,
 		truncate,
@@ -114,7 +114,7 @@ function appendFile(path: string, file: FileHandle, openedSizeBytes: number): Ap
 
 	async function append(pieces: readonly Uint8Array[]): Promise<void> {
 		isUnsynced = true;
-		await writeAll(file.fd, pieces, sizeBytes + sizeOf(pieces));
+		await writeAll(file.fd, pieces, sizeBytes + totalSize(pieces));
 	}
 
 	async function sync(): Promise<void> {
@@ -127,10 +127,10 @@ function appendFile(path: string, file: FileHandle, openedSizeBytes: number): Ap
 		isBroken = true;
 		for (let rest = pieces; sizeBytes < endBytes; ) {
 			// On a nearly full disk, the write may be partial; the next call then returns the error.
-			const bytesWritten = await written(descriptor, rest, sizeBytes);
+			const bytesWritten = await writeAt(descriptor, rest, sizeBytes);
 			fullSizeBytes = Math.max(fullSizeBytes, sizeBytes + bytesWritten);
 			sizeBytes = Math.min(endBytes, sizeBytes + bytesWritten);
-			if (sizeBytes < endBytes) rest = withoutFirst(rest, bytesWritten);
+			if (sizeBytes < endBytes) rest = dropFirstBytes(rest, bytesWritten);
 		}
 		isBroken = false;
 	}
@@ -147,13 +147,13 @@ function appendFile(path: string, file: FileHandle, openedSizeBytes: number): Ap
 		try {
 			if (fullSizeBytes > sizeBytes && !isBroken) await truncate(sizeBytes);
 		} finally {
-			if (synced !== undefined) await promisify(close)(synced);
+			if (syncedDescriptor !== undefined) await promisify(close)(syncedDescriptor);
 			await file.close();
 		}
 	}
 }
 
-function written(descriptor: number, pieces: readonly Uint8Array[], position: number): Promise<number> {
+function writeAt(descriptor: number, pieces: readonly Uint8Array[], position: number): Promise<number> {
 	return new Promise((resolve, reject) => {
 		writev(descriptor, pieces, position, (error, bytesWritten) =>
 			error === null ? resolve(bytesWritten) : reject(error),
@@ -161,13 +161,13 @@ function written(descriptor: number, pieces: readonly Uint8Array[], position: nu
 	});
 }
 
-function sizeOf(pieces: readonly Uint8Array[]): number {
+function totalSize(pieces: readonly Uint8Array[]): number {
 	let sizeBytes = 0;
 	for (const piece of pieces) sizeBytes += piece.length;
 	return sizeBytes;
 }
 
-function withoutFirst(pieces: readonly Uint8Array[], count: number): Uint8Array[] {
+function dropFirstBytes(pieces: readonly Uint8Array[], count: number): Uint8Array[] {
 	let skip = count;
 	const rest: Uint8Array[] = [];
 	for (const piece of pieces) {
@@ -182,11 +182,11 @@ function plainBytes(buffer: Buffer): Uint8Array {
 	return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);
 }
 
-async function unlessMissing<Value>(run: () => Promise<Value>, otherwise: Value): Promise<Value> {
+async function unlessMissing<Value>(run: () => Promise<Value>, fallback: Value): Promise<Value> {
 	try {
 		return await run();
 	} catch (error) {
-		if (errorCode(error) === "ENOENT") return otherwise;
+		if (errorCode(error) === "ENOENT") return fallback;
 		throw error;
 	}
 }

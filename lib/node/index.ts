@@ -4,11 +4,11 @@
  */
 
 export { findGroupId, findUserId, type SocketPermissions } from "./accounts.ts";
-export { leftBehind, type StagedFile, stageFile, writeFileAtomic } from "./atomic-file.ts";
+export { abandonedFileTarget, type StagedFile, stageFile, writeFileAtomic } from "./atomic-file.ts";
 export { nodeClock } from "./clock.ts";
 export { nodeDisk } from "./disk.ts";
 export { makeDirs } from "./make-directories.ts";
-export { connectionOf, firstByteOf, nodeNetwork, socketOf } from "./network.ts";
+export { wrapSocket, peekFirstByte, nodeNetwork, socketOf } from "./network.ts";
 export { nodeRandom } from "./random.ts";
 export {
 	type ReadLimit,
@@ -20,4 +20,4 @@ export {
 } from "./read-text.ts";
 export { recordSources, requestSource, withSource } from "./request-source.ts";
 export { sha256 } from "./sha256.ts";
-export { tellSystemdReady } from "./systemd-ready.ts";
+export { notifySystemdReady } from "./systemd-ready.ts";

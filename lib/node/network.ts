@@ -20,7 +20,7 @@ async function bindDatagram(
 	const socket = createSocket({ type: isIPv6(local.host) ? "udp6" : "udp4", recvBufferSize: receiveBufferBytes });
 	socket.on("message", (packet, from) => onPacket(packet, { host: from.address, port: from.port }));
 
-	await bound(local, () => {
+	await bindOrThrow(local, () => {
 		socket.bind({ address: local.host, port: local.port, exclusive: true });
 		return once(socket, "listening");
 	});
@@ -52,10 +52,10 @@ async function listen(
 	{ halfOpen = false }: StreamOptions = {},
 ): Promise<Listener> {
 	const server = createServer({ noDelay: true, allowHalfOpen: halfOpen }, (socket) =>
-		onConnection(connectionOf(socket, halfOpen)),
+		onConnection(wrapSocket(socket, halfOpen)),
 	);
 
-	await bound(local, () => {
+	await bindOrThrow(local, () => {
 		server.listen({ host: local.host, port: local.port, exclusive: true });
 		return once(server, "listening");
 	});
@@ -80,23 +80,23 @@ async function connect(
 	to: Address,
 	{ timeoutMs, halfOpen = false }: { readonly timeoutMs: number } & StreamOptions,
 ): Promise<Connection> {
-	const where = `${to.host}:${to.port}`;
-	if (!(to.port > 0 && to.port <= 65535)) throw new DiscoError("CONNECTION_REFUSED", `${where}: invalid port`);
+	const target = `${to.host}:${to.port}`;
+	if (!(to.port > 0 && to.port <= 65535)) throw new DiscoError("CONNECTION_REFUSED", `${target}: invalid port`);
 
 	const socket = createConnection({ host: to.host, port: to.port, noDelay: true, allowHalfOpen: halfOpen });
 	const timeout = AbortSignal.timeout(timeoutMs);
 
 	try {
 		await once(socket, "connect", { signal: timeout });
-		return connectionOf(socket, halfOpen);
+		return wrapSocket(socket, halfOpen);
 	} catch (error) {
 		socket.destroy();
 		if (timeout.aborted || errorCode(error) === "ETIMEDOUT")
-			throw new DiscoError("CONNECT_TIMEOUT", `${where} did not respond within ${timeoutMs} ms`, {
+			throw new DiscoError("CONNECT_TIMEOUT", `${target} did not respond within ${timeoutMs} ms`, {
 				cause: error,
 				retryable: true,
 			});
-		throw new DiscoError("CONNECTION_REFUSED", `${where} refused the connection: ${errorMessage(error)}`, {
+		throw new DiscoError("CONNECTION_REFUSED", `${target} refused the connection: ${errorMessage(error)}`, {
 			cause: error,
 			retryable: true,
 		});
@@ -117,7 +117,7 @@ export function socketOf(connection: Connection): Socket | undefined {
  * Returns the first byte of a connection without consuming it, or undefined if the connection ends first. Works only
  * for `nodeNetwork` connections that have not been read from yet.
  */
-export async function firstByteOf(connection: Connection): Promise<number | undefined> {
+export async function peekFirstByte(connection: Connection): Promise<number | undefined> {
 	const socket = socketOf(connection);
 	assert(socket !== undefined, "a connection of nodeNetwork");
 
@@ -128,11 +128,11 @@ export async function firstByteOf(connection: Connection): Promise<number | unde
 			return byte[0];
 		}
 		if (socket.readableEnded || socket.destroyed) return undefined;
-		await nextOf(socket, ["readable", "end", "close"]);
+		await waitForAnyEvent(socket, ["readable", "end", "close"]);
 	}
 }
 
-function nextOf(socket: Socket, events: readonly string[]): Promise<void> {
+function waitForAnyEvent(socket: Socket, events: readonly string[]): Promise<void> {
 	return new Promise((resolve) => {
 		const done = () => {
 			for (const event of events) socket.off(event, done);
@@ -146,7 +146,7 @@ function nextOf(socket: Socket, events: readonly string[]): Promise<void> {
  * Wraps a Node socket in a `Connection`. If the peer ends its stream without sending any data, reading fails with the
  * error that `onSilentEnd` returns.
  */
-export function connectionOf(socket: Socket, halfOpen: boolean, onSilentEnd?: () => DiscoError): Connection {
+export function wrapSocket(socket: Socket, halfOpen: boolean, onSilentEnd?: () => DiscoError): Connection {
 	// Errors reach the caller through reads and writes instead.
 	socket.on("error", () => undefined);
 
@@ -157,7 +157,7 @@ export function connectionOf(socket: Socket, halfOpen: boolean, onSilentEnd?: ()
 				if (!socket.writable) return reject(connectionLost(undefined));
 				socket.write(bytes, (error) => (error ? reject(connectionLost(error)) : resolve()));
 			}),
-		incoming: chunksOf(socket, halfOpen, onSilentEnd),
+		incoming: readChunks(socket, halfOpen, onSilentEnd),
 		...(halfOpen ? { endWrite: () => new Promise((resolve) => socket.end(() => resolve())) } : {}),
 		close: () =>
 			new Promise((resolve) => {
@@ -172,16 +172,16 @@ export function connectionOf(socket: Socket, halfOpen: boolean, onSilentEnd?: ()
 	return connection;
 }
 
-async function* chunksOf(
+async function* readChunks(
 	socket: Socket,
 	halfOpen: boolean,
 	onSilentEnd: (() => DiscoError) | undefined,
 ): AsyncGenerator<Uint8Array> {
-	let silent = onSilentEnd;
+	let createSilentEndError = onSilentEnd;
 	try {
 		// Iterating over the socket itself would destroy it when the peer ends its stream.
 		for await (const chunk of halfOpen ? socket.iterator({ destroyOnReturn: false }) : socket) {
-			silent = undefined;
+			createSilentEndError = undefined;
 			yield chunk;
 		}
 	} catch (error) {
@@ -190,16 +190,16 @@ async function* chunksOf(
 		throw connectionLost(error);
 	}
 
-	if (silent !== undefined) throw silent();
+	if (createSilentEndError !== undefined) throw createSilentEndError();
 }
 
-async function bound(local: Address, bind: () => Promise<unknown>): Promise<void> {
+async function bindOrThrow(local: Address, bind: () => Promise<unknown>): Promise<void> {
 	try {
 		await bind();
 	} catch (error) {
 		const code = errorCode(error) === "EADDRINUSE" ? "ADDRESS_IN_USE" : "ADDRESS_NOT_AVAILABLE";
-		const why = code === "ADDRESS_IN_USE" ? "it is in use" : errorMessage(error);
-		throw new DiscoError(code, `cannot listen on ${local.host}:${local.port}: ${why}`, { cause: error });
+		const reason = code === "ADDRESS_IN_USE" ? "it is in use" : errorMessage(error);
+		throw new DiscoError(code, `cannot listen on ${local.host}:${local.port}: ${reason}`, { cause: error });
 	}
 }
 

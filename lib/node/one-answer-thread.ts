@@ -12,7 +12,7 @@ export function threadProgram(fileName: string): URL | undefined {
 }
 
 /** Starts a worker thread and resolves with its first message. Rejects if the thread exits without sending one. */
-export function answerOfThread<Response>(program: URL, options: WorkerOptions): Promise<Response> {
+export function runOneShotThread<Result>(program: URL, options: WorkerOptions): Promise<Result> {
 	return new Promise((resolve, reject) => {
 		const worker = new Worker(program, options);
 		worker.on("message", resolve);

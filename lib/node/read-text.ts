@@ -12,7 +12,7 @@ export interface ReadLimit {
 export interface ReadTextOptions extends ReadLimit, DecodeOptions {}
 
 const maxBytesDefault = 64 * 1024 * 1024;
-const firstPieceBytes = 64 * 1024;
+const firstChunkBytes = 64 * 1024;
 
 /**
  * Returns the text of a file, decoded with `decodeText`. Throws Node's own error if the file cannot be opened
@@ -31,17 +31,17 @@ export function readTextFileSync(path: string, options: ReadTextOptions = {}): s
 export async function readBytes(path: string, { maxBytes = maxBytesDefault }: ReadLimit = {}): Promise<Buffer> {
 	const file = await open(path, "r");
 	try {
-		return await piecesOf(file, path, expectedBytes(await file.stat(), path, maxBytes), maxBytes);
+		return await readAllChunks(file, path, expectedBytes(await file.stat(), path, maxBytes), maxBytes);
 	} finally {
 		await file.close();
 	}
 }
 
-async function piecesOf(file: FileHandle, path: string, expected: number, maxBytes: number): Promise<Buffer> {
-	const pieces = new Pieces(path, expected, maxBytes);
+async function readAllChunks(file: FileHandle, path: string, expected: number, maxBytes: number): Promise<Buffer> {
+	const contents = new FileBuffer(path, expected, maxBytes);
 	for (;;) {
-		const { bytesRead } = await file.read(pieces.free());
-		if (!pieces.add(bytesRead)) return pieces.bytes();
+		const { bytesRead } = await file.read(contents.free());
+		if (!contents.add(bytesRead)) return contents.bytes();
 	}
 }
 
@@ -49,9 +49,9 @@ async function piecesOf(file: FileHandle, path: string, expected: number, maxByt
 export function readBytesSync(path: string, { maxBytes = maxBytesDefault }: ReadLimit = {}): Buffer {
 	const file = openSync(path, "r");
 	try {
-		const pieces = new Pieces(path, expectedBytes(fstatSync(file), path, maxBytes), maxBytes);
-		while (pieces.add(readSync(file, pieces.free())));
-		return pieces.bytes();
+		const contents = new FileBuffer(path, expectedBytes(fstatSync(file), path, maxBytes), maxBytes);
+		while (contents.add(readSync(file, contents.free())));
+		return contents.bytes();
 	} finally {
 		closeSync(file);
 	}
@@ -60,7 +60,7 @@ export function readBytesSync(path: string, { maxBytes = maxBytesDefault }: Read
 /** Returns the expected size; files in /proc, pipes and devices do not report one. */
 function expectedBytes(stats: Stats, path: string, maxBytes: number): number {
 	if (stats.isDirectory()) throw new DiscoError("EISDIR", `${path} is a directory, not a file`);
-	if (!stats.isFile()) return firstPieceBytes;
+	if (!stats.isFile()) return firstChunkBytes;
 	if (stats.size > maxBytes) throw tooLarge(path, `is ${stats.size} bytes`, maxBytes);
 	return stats.size;
 }
@@ -70,7 +70,7 @@ function tooLarge(path: string, found: string, maxBytes: number): DiscoError {
 }
 
 /** A growing buffer that collects the bytes of a file and enforces the size limit. */
-class Pieces {
+class FileBuffer {
 	readonly #path: string;
 	readonly #maxBytes: number;
 	#buffer: Buffer;
@@ -86,7 +86,7 @@ class Pieces {
 	/** Returns the unused part of the buffer for the next read, growing the buffer if it is full. */
 	free(): Buffer {
 		if (this.#length === this.#buffer.length) {
-			const larger = Buffer.allocUnsafe(Math.max(firstPieceBytes, 2 * this.#length));
+			const larger = Buffer.allocUnsafe(Math.max(firstChunkBytes, 2 * this.#length));
 			this.#buffer.copy(larger, 0, 0, this.#length);
 			this.#buffer = larger;
 		}

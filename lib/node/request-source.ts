@@ -1,23 +1,23 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
 const sources = new AsyncLocalStorage<string>();
-let isRecorded = false;
+let isRecording = false;
 
 /**
  * Turns recording of each request's source address on or off. It is normally off, because it slows down all
  * asynchronous calls.
  */
-export function recordSources(isWanted: boolean): void {
-	if (isRecorded && !isWanted) sources.disable();
-	isRecorded = isWanted;
+export function recordSources(isEnabled: boolean): void {
+	if (isRecording && !isEnabled) sources.disable();
+	isRecording = isEnabled;
 }
 
 /**
  * Runs a request's handler. If sources are being recorded, `requestSource` returns `address` until the handler has
  * finished.
  */
-export function withSource<Result>(address: () => string, response: () => Result): Result {
-	return isRecorded ? sources.run(address().replace(/^::ffff:/, ""), response) : response();
+export function withSource<Result>(address: () => string, handler: () => Result): Result {
+	return isRecording ? sources.run(address().replace(/^::ffff:/, ""), handler) : handler();
 }
 
 /** Returns the source address of the current request, or an empty string if it is unknown. */

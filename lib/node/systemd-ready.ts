@@ -7,12 +7,12 @@ const timeoutMs = 5_000;
  * Notifies systemd that the program is ready (`Type=notify` with `NotifyAccess=all`), if systemd started it. Node
  * cannot write to this type of socket, so this runs `systemd-notify`, and calls `onError` if that fails.
  */
-export function tellSystemdReady(
+export function notifySystemdReady(
 	env: Readonly<Record<string, string | undefined>>,
-	failed: (error: Error) => void,
+	onError: (error: Error) => void,
 ): void {
 	if ((env["NOTIFY_SOCKET"] ?? "") === "") return;
 	execFile("systemd-notify", ["--ready", `--pid=${process.pid}`], { env, timeout: timeoutMs }, (error) => {
-		if (error !== null) failed(error);
+		if (error !== null) onError(error);
 	});
 }

@@ -1,5 +1,5 @@
 import type { Problem } from "../api/index.ts";
-import { duration } from "../api/verdict/duration.ts";
+import { describeDuration } from "../api/verdict/duration.ts";
 import { oneLine } from "../api/verdict/one-line.ts";
 import type { Receiver } from "./receivers.ts";
 
@@ -40,8 +40,8 @@ const suppressEmbeds = 4;
 /**
  * Formats a message for one kind of receiver. Names and causes in the message cannot mention users or inject markup.
  */
-export function payloadOf(kind: Receiver["kind"], message: Message): Payload {
-	const title = titleOf(message);
+export function formatPayload(kind: Receiver["kind"], message: Message): Payload {
+	const title = formatTitle(message);
 	const json = (value: object) => ({ headers: { "Content-Type": "application/json" }, body: JSON.stringify(value) });
 
 	switch (kind) {
@@ -52,19 +52,19 @@ export function payloadOf(kind: Receiver["kind"], message: Message): Payload {
 				Title: title.replace(/[^ -~]/g, "?"),
 				Priority: isUrgent ? "high" : "default",
 			};
-			return { headers, body: fitted([], message, textBytesMax) };
+			return { headers, body: formatBody([], message, textBytesMax) };
 		}
 		case "slack": {
-			const escaped = (line: string) => line.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
-			const text = fitted([title], message, textBytesMax, escaped);
+			const escapeLine = (line: string) => line.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
+			const text = formatBody([title], message, textBytesMax, escapeLine);
 			return json({ text, mrkdwn: false, unfurl_links: false, unfurl_media: false });
 		}
 		case "discord": {
-			const text = fitted([title], message, discordBytesMax, (line) => line.replaceAll("`", "'"));
+			const text = formatBody([title], message, discordBytesMax, (line) => line.replaceAll("`", "'"));
 			return json({ content: `\`\`\`\n${text}\n\`\`\``, allowed_mentions: { parse: [] }, flags: suppressEmbeds });
 		}
 		case "json":
-			return json({ Title: title, Text: fitted([], message, textBytesMax), ...message });
+			return json({ Title: title, Text: formatBody([], message, textBytesMax), ...message });
 	}
 }
 
@@ -72,23 +72,23 @@ function hasBegun({ Event }: Change): boolean {
 	return Event === "began" || Event === "flapping";
 }
 
-function titleOf({ Node, Changes }: Message): string {
-	const counted = (count: number, noun: string, verb: string) =>
+function formatTitle({ Node, Changes }: Message): string {
+	const countPhrase = (count: number, noun: string, verb: string) =>
 		count === 0 ? [] : `${count} ${noun}${count === 1 ? "" : "s"} ${verb}`;
 
 	const parts = [
-		counted(Changes.filter(hasBegun).length, "problem", "began"),
-		counted(Changes.filter(({ Event }) => Event === "ended").length, "problem", "ended"),
-		counted(Changes.filter(({ Event }) => Event === "removed").length, "route", "disappeared"),
-		counted(Changes.filter(({ Event }) => Event === "occurred").length, "deployment", "failed"),
+		countPhrase(Changes.filter(hasBegun).length, "problem", "began"),
+		countPhrase(Changes.filter(({ Event }) => Event === "ended").length, "problem", "ended"),
+		countPhrase(Changes.filter(({ Event }) => Event === "removed").length, "route", "disappeared"),
+		countPhrase(Changes.filter(({ Event }) => Event === "occurred").length, "deployment", "failed"),
 	];
 
 	return `disco on ${oneLine(Node)}: ${parts.flat().join(", ") || "test"}`;
 }
 
-function entryOf(change: Change): string {
+function formatChange(change: Change): string {
 	const { Event, Severity, Subject, Text, Advice } = change;
-	if (Event === "ended") return endedText(change);
+	if (Event === "ended") return formatEndedProblem(change);
 	if (Event === "removed") return `Removed: route ${Subject.Name} no longer exists, so it is not served or watched`;
 
 	return [
@@ -113,9 +113,9 @@ const pastStates: Readonly<Partial<Record<Problem["Code"], readonly [present: st
  * Describes a problem that has ended and how long it lasted. The cause is quoted verbatim, because it may be the output
  * of a check.
  */
-function endedText({ Code, Subject, Since, Until = "", Text }: Change): string {
+function formatEndedProblem({ Code, Subject, Since, Until = "", Text }: Change): string {
 	const lastedMs = Date.parse(Until) - Date.parse(Since);
-	const lasted = lastedMs >= 0 ? ` for ${duration(lastedMs)}` : "";
+	const lasted = lastedMs >= 0 ? ` for ${describeDuration(lastedMs)}` : "";
 
 	const [present, past] = pastStates[Code] ?? [];
 	const [, state = "", cause] = /^(.*?)(?:: (.*))?$/s.exec(Text) ?? [];
@@ -127,24 +127,24 @@ function endedText({ Code, Subject, Since, Until = "", Text }: Change): string {
 }
 
 /** Joins `headerLines` and as many changes as fit into `bytesMax`. */
-function fitted(
-	first: readonly string[],
+function formatBody(
+	headerLines: readonly string[],
 	message: Message,
 	bytesMax: number,
-	escaped = (line: string) => line,
+	escapeLine = (line: string) => line,
 ): string {
 	const { Changes, LeftOut } = message;
-	const lines = first.map(escaped);
+	const lines = headerLines.map(escapeLine);
 	if (Changes.length === 0) lines.push("This is a test. Messages about problems will arrive here.");
 
-	let restCount = Changes.length + LeftOut;
+	let omittedCount = Changes.length + LeftOut;
 	for (const change of Changes) {
-		const entry = escaped(entryOf(change));
+		const entry = escapeLine(formatChange(change));
 		if (Buffer.byteLength([...lines, entry].join("\n")) > bytesMax - lastLineBytes) break;
 		lines.push(entry);
-		restCount--;
+		omittedCount--;
 	}
 
-	if (restCount > 0) lines.push(`and ${restCount} more; "disco status" lists the current problems`);
+	if (omittedCount > 0) lines.push(`and ${omittedCount} more; "disco status" lists the current problems`);
 	return lines.join("\n");
 }

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it } from "vitest";
-import { type Change, payloadOf } from "./message.ts";
+import { type Change, formatPayload } from "./message.ts";
 import { parseReceivers } from "./receivers.ts";
 import { sendMessage } from "./send.ts";
 
@@ -38,15 +38,15 @@ it("keeps messages within each receiver's size, and markup as text", () => {
 		Text,
 	};
 	const message = { Node: "büro", Changes: Array.from({ length: 200 }, () => change), LeftOut: 5 };
-	const ntfy = payloadOf("ntfy", message);
+	const ntfy = formatPayload("ntfy", message);
 	expect(Buffer.byteLength(ntfy.body)).toBeLessThan(4_096);
 	expect(ntfy.body).toContain(`and ${205 - (ntfy.body.match(/^Failure/gm)?.length ?? 0)} more`);
 	expect(ntfy.headers).toMatchObject({ Title: "disco on b?ro: 200 problems began", Priority: "high" });
-	expect(JSON.parse(payloadOf("slack", message).body)).toMatchObject({
+	expect(JSON.parse(formatPayload("slack", message).body)).toMatchObject({
 		text: expect.stringMatching(/^[^<>]{1000,4000}$/),
 		mrkdwn: false,
 	});
-	expect(JSON.parse(payloadOf("discord", message).body)).toMatchObject({
+	expect(JSON.parse(formatPayload("discord", message).body)).toMatchObject({
 		content: expect.stringMatching(/^```[^`]{500,1994}```$/),
 		allowed_mentions: { parse: [] },
 	});
@@ -83,5 +83,5 @@ it.each([
 	const times = { Since: "2030-01-01T10:00:00Z", Until: "2030-01-01T10:04:00Z" };
 	const change = { Event: "ended", Code, Severity: "failure", Subject: { Kind: "tool", Name: "a" }, Text } as const;
 
-	expect(payloadOf("ntfy", { Node: "m1", Changes: [{ ...change, ...times }], LeftOut: 0 }).body).toBe(expected);
+	expect(formatPayload("ntfy", { Node: "m1", Changes: [{ ...change, ...times }], LeftOut: 0 }).body).toBe(expected);
 });

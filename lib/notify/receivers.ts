@@ -14,40 +14,40 @@ export interface Receiver {
 /** Parses `DISCO_NOTIFY`. Throws `CONFIG_INVALID`, whose message never quotes the input. */
 export function parseReceivers(text = ""): readonly Receiver[] {
 	// Docker's --env-file keeps quotes.
-	const bare = text.trim().replace(/^(["'])(.*)\1$/s, "$2");
+	const unquoted = text.trim().replace(/^(["'])(.*)\1$/s, "$2");
 
 	// A query string may itself contain commas, as in ?tags=a,b.
-	const words = bare.split(/\s+|,(?=[\w+:]+:\/\/)/).flatMap((word) => {
+	const words = unquoted.split(/\s+|,(?=[\w+:]+:\/\/)/).flatMap((word) => {
 		const url = word.replace(/,$/, "");
 		return /^[^,]*\?/.test(url) ? url : url.split(",");
 	});
 
 	const urls = [...new Set(words)].filter((word) => word !== "");
 	if (urls.length > receiversMax) throw invalid(`at most ${receiversMax} URLs are allowed (got ${urls.length})`);
-	return urls.map((url, at) => receiverOf(url, `URL ${at + 1}`));
+	return urls.map((url, index) => parseReceiver(url, `URL ${index + 1}`));
 }
 
-function receiverOf(text: string, place: string): Receiver {
+function parseReceiver(text: string, label: string): Receiver {
 	const [, prefix, rest = ""] = /^(?:(\w+)[+:])?(https?:\/\/.+)$/i.exec(text) ?? [];
 	if (!URL.canParse(rest))
 		throw invalid(
-			`${place} is not valid; expected a URL such as https://ntfy.sh/TOPIC or ntfy+https://example.com/TOPIC`,
+			`${label} is not valid; expected a URL such as https://ntfy.sh/TOPIC or ntfy+https://example.com/TOPIC`,
 		);
 
 	const url = new URL(rest);
-	const kind = prefix === undefined ? kindOf(url) : kinds.find((each) => each === prefix.toLowerCase());
-	if (kind === undefined) throw invalid(`${place} has an unknown prefix; use ntfy+, slack+, discord+ or json+`);
+	const kind = prefix === undefined ? detectKind(url) : kinds.find((each) => each === prefix.toLowerCase());
+	if (kind === undefined) throw invalid(`${label} has an unknown prefix; use ntfy+, slack+, discord+ or json+`);
 
 	if (kind === "ntfy") {
 		url.pathname = url.pathname.replace(/\/$/, "");
 		if (!/\/[\w-]{1,64}$/.test(url.pathname))
-			throw invalid(`${place} must end with an ntfy topic of up to 64 letters, digits, - and _`);
+			throw invalid(`${label} must end with an ntfy topic of up to 64 letters, digits, - and _`);
 	}
 
-	return { kind, url: url.href, name: `${place} (${kind})` };
+	return { kind, url: url.href, name: `${label} (${kind})` };
 }
 
-function kindOf({ hostname, pathname }: URL): Receiver["kind"] {
+function detectKind({ hostname, pathname }: URL): Receiver["kind"] {
 	if (hostname.startsWith("ntfy.")) return "ntfy";
 	if (/^hooks\.slack(?:-gov)?\.com$/.test(hostname)) return "slack";
 	if (/(?:^|\.)discord(?:app)?\.com$/.test(hostname)) return pathname.endsWith("/slack") ? "slack" : "discord";

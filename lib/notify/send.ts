@@ -1,8 +1,8 @@
 import type { NotifyResult } from "../api/index.ts";
 import { errorCode } from "../errors.ts";
-import { exchange, type Reply, retryAtMsOf } from "../fetch/exchange.ts";
+import { exchange, type Reply, parseRetryAfter } from "../fetch/exchange.ts";
 import type { SendOptions } from "../fetch/send-request.ts";
-import { type Message, payloadOf } from "./message.ts";
+import { type Message, formatPayload } from "./message.ts";
 import type { Receiver } from "./receivers.ts";
 
 const timeoutMs = 10_000;
@@ -29,8 +29,8 @@ export async function sendMessage(
 	if (kind === "discord") target.searchParams.set("wait", "true");
 
 	try {
-		const options = { ...deps, ...payloadOf(kind, message), method: "POST", timeoutMs, bytesMax: 4_096 };
-		return failureOf(await exchange(target, options));
+		const options = { ...deps, ...formatPayload(kind, message), method: "POST", timeoutMs, bytesMax: 4_096 };
+		return classifyReply(await exchange(target, options));
 	} catch (error) {
 		if (error instanceof URIError)
 			return { reason: "the URL's password contains an invalid escape; encode % as %25", waitMs: undefined };
@@ -42,7 +42,7 @@ export async function sendMessage(
 	}
 }
 
-function failureOf(reply: Reply): SendFailure | undefined {
+function classifyReply(reply: Reply): SendFailure | undefined {
 	const { status, text } = reply;
 	if (status >= 200 && status < 300) return undefined;
 
@@ -52,9 +52,9 @@ function failureOf(reply: Reply): SendFailure | undefined {
 		return { reason: `${reason}; check the URL, its prefix and its credentials`, waitMs: undefined };
 
 	const nowMs = Date.now();
-	const ofHeaderMs = (retryAtMsOf(reply, nowMs, waitMsMax) ?? nowMs) - nowMs;
-	const ofDiscordMs = 1_000 * Number(/"retry_after":\s*(\d+(?:\.\d+)?)/.exec(text)?.[1] ?? 0);
-	return { reason, waitMs: Math.min(Math.max(ofHeaderMs, ofDiscordMs), waitMsMax) };
+	const headerWaitMs = (parseRetryAfter(reply, nowMs, waitMsMax) ?? nowMs) - nowMs;
+	const discordWaitMs = 1_000 * Number(/"retry_after":\s*(\d+(?:\.\d+)?)/.exec(text)?.[1] ?? 0);
+	return { reason, waitMs: Math.min(Math.max(headerWaitMs, discordWaitMs), waitMsMax) };
 }
 
 /** Sends the test message of `disco notify test` to all receivers. */

@@ -64,7 +64,7 @@ export function parseFlags<const Specs extends FlagSpecs>(
 
 	const values: Record<string, unknown> = {};
 	const inOrder: { name: string; text: string; alias?: string }[] = [];
-	const passed: string[] = [];
+	const positionals: string[] = [];
 	let position = 0;
 	let help = false;
 
@@ -79,7 +79,7 @@ export function parseFlags<const Specs extends FlagSpecs>(
 		if (match === null && !anywhere) break;
 		position++;
 		if (match === null || (anywhere && /^-\.?\d/.test(word))) {
-			passed.push(word);
+			positionals.push(word);
 			continue;
 		}
 
@@ -111,7 +111,7 @@ export function parseFlags<const Specs extends FlagSpecs>(
 		else values[name] = value;
 	}
 
-	return { values: values as ParsedFlags<Specs>["values"], inOrder, rest: [...passed, ...args.slice(position)], help };
+	return { values: values as ParsedFlags<Specs>["values"], inOrder, rest: [...positionals, ...args.slice(position)], help };
 }
 
 /** Parses a boolean in the forms that Go's `strconv.ParseBool` accepts. Returns undefined for anything else. */
@@ -142,8 +142,8 @@ function parseValue(spec: FlagSpec, name: string, text: string): unknown {
 	}
 }
 
-function invalid(name: string, text: string, wanted: string): DiscoError {
-	return new DiscoError("FLAG_VALUE_INVALID", `option -${name}: "${text}" is not ${wanted}`);
+function invalid(name: string, text: string, expected: string): DiscoError {
+	return new DiscoError("FLAG_VALUE_INVALID", `option -${name}: "${text}" is not ${expected}`);
 }
 
 /** Returns ` (did you mean -x?)` if a known name is within two edits of the unknown one. */

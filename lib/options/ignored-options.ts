@@ -22,8 +22,8 @@ export function ignoredOptions(
 			return `option -${name} has no effect: it tunes Go's HTTP client`;
 
 		// Other options are often repeated on purpose, to override the defaults of a script.
-		const namesAction = name === "exec" || name === "file" || name === "on-change";
-		return namesAction && lastTexts.get(name) !== text
+		const isAction = name === "exec" || name === "file" || name === "on-change";
+		return isAction && lastTexts.get(name) !== text
 			? `option -${name} was given more than once; only the last value is used`
 			: [];
 	});

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { invocationOf } from "./command.ts";
+import { toInvocation } from "./command.ts";
 
 it.each([
 	["./reload", "./reload"],
@@ -11,5 +11,5 @@ it.each([
 	["A=$(decrypt secret) psql", "sh ..."],
 	["(echo secret | app)", "sh ..."],
 ])("shows %s as %s", (text, shown) => {
-	expect(invocationOf({ text }).shown).toBe(shown);
+	expect(toInvocation({ text }).shown).toBe(shown);
 });

@@ -23,7 +23,7 @@ const firstProgram = /^(?:exec\s+|\w+=(?:'[^']*'|"[^"\\`(]*"|[^\s'"\\`(])*\s+)*(
  * Determines how to start a command. A string with spaces is run by a shell; a single word or a list is executed
  * directly.
  */
-export function invocationOf(command: Command): Invocation {
+export function toInvocation(command: Command): Invocation {
 	if ("argv" in command) {
 		const [file = "", ...args] = command.argv;
 		return { file, args, shell: false, program: file, shown: args.length === 0 ? file : `${file} ...` };

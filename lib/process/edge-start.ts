@@ -14,7 +14,7 @@ export const edgeStartVariable = "DISCO_EDGE_START";
 export type EdgeStart = "fresh" | "resume" | "upgrade";
 
 /** Returns how disco-edge was started, or undefined outside of disco-edge. */
-export function edgeStartOf(env: Readonly<Record<string, string | undefined>>): EdgeStart | undefined {
+export function readEdgeStart(env: Readonly<Record<string, string | undefined>>): EdgeStart | undefined {
 	return (["fresh", "resume", "upgrade"] as const).find((start) => start === env[edgeStartVariable]);
 }
 
@@ -62,13 +62,13 @@ export function messageFromParent<Kind extends ToBalancer["kind"]>(
 	if (signal.aborted) return Promise.resolve(undefined);
 
 	return new Promise((resolve) => {
-		const end = (message?: ToBalancer) => {
+		const settle = (message?: ToBalancer) => {
 			process.off("message", onMessage);
 			signal.removeEventListener("abort", onAbort);
 			resolve(message as Extract<ToBalancer, { kind: Kind }> | undefined);
 		};
-		const onMessage = (message: ToBalancer) => message.kind === kind && end(message);
-		const onAbort = () => end();
+		const onMessage = (message: ToBalancer) => message.kind === kind && settle(message);
+		const onAbort = () => settle();
 
 		process.on("message", onMessage);
 		signal.addEventListener("abort", onAbort);

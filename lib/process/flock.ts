@@ -15,9 +15,9 @@ export async function tryFlock(path: string): Promise<number | "taken" | undefin
 		stdio: ["ignore", "ignore", "pipe", descriptor],
 	});
 
-	let problem = "";
+	let errorOutput = "";
 	child.stderr?.on("data", (chunk: Buffer) => {
-		problem += chunk.toString();
+		errorOutput += chunk.toString();
 	});
 	const exitCode = await new Promise<number | null>((resolve) => {
 		child.once("error", () => resolve(null));
@@ -28,5 +28,5 @@ export async function tryFlock(path: string): Promise<number | "taken" | undefin
 	closeSync(descriptor);
 	// If the lock is taken, `flock` prints nothing. That matters because BusyBox also exits with 1 if the file system
 	// does not support locks.
-	return exitCode === 1 && problem === "" ? "taken" : undefined;
+	return exitCode === 1 && errorOutput === "" ? "taken" : undefined;
 }

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, it } from "vitest";
-import { groupRuns } from "./group.ts";
+import { isGroupRunning } from "./group.ts";
 
 it.skipIf(process.platform !== "linux")("does not count ended processes that no parent has collected", async () => {
 	// The shell starts a process and then execs `sleep`, which never reaps the exited child.
@@ -11,8 +11,8 @@ it.skipIf(process.platform !== "linux")("does not count ended processes that no 
 	});
 	const leader = child.pid as number;
 	await once(child.stdout, "data");
-	expect(groupRuns(leader)).toBe(true);
+	expect(isGroupRunning(leader)).toBe(true);
 	process.kill(leader, "SIGKILL");
 	await once(child, "exit");
-	await expect.poll(() => groupRuns(leader)).toBe(false);
+	await expect.poll(() => isGroupRunning(leader)).toBe(false);
 });

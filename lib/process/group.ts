@@ -23,19 +23,19 @@ export function signalGroup(leader: number, signal: NodeJS.Signals): void {
 }
 
 /** Resolves once no process in the group is running. Any that remain after `timeoutMs` are killed. */
-export function groupEnded(leader: number, timeoutMs: number, clock: Clock): Promise<void> {
+export function waitForGroupExit(leader: number, timeoutMs: number, clock: Clock): Promise<void> {
 	const deadlineMs = clock.monotonicMs() + timeoutMs;
 
 	return new Promise((resolve) => {
-		const look = () => {
-			if (!groupRuns(leader)) resolve();
-			else if (clock.monotonicMs() < deadlineMs) clock.after(pollMs, look);
+		const poll = () => {
+			if (!isGroupRunning(leader)) resolve();
+			else if (clock.monotonicMs() < deadlineMs) clock.after(pollMs, poll);
 			else {
 				signalGroup(leader, "SIGKILL");
 				resolve();
 			}
 		};
-		look();
+		poll();
 	});
 }
 
@@ -43,7 +43,7 @@ export function groupEnded(leader: number, timeoutMs: number, clock: Clock): Pro
  * Returns whether a process of the group is still running. Zombies do not count, because in a container without an init
  * process they remain until the container stops.
  */
-export function groupRuns(leader: number): boolean {
+export function isGroupRunning(leader: number): boolean {
 	try {
 		process.kill(-leader, 0);
 	} catch {

@@ -58,21 +58,21 @@ export async function openPipe(use: "input" | "output"): Promise<Pipe | undefine
 		await creating;
 	}
 
-	const reading = unused.pop();
-	if (reading === undefined) return undefined;
+	const readEnd = unused.pop();
+	if (readEnd === undefined) return undefined;
 
-	let writing: number;
+	let writeEnd: number;
 	try {
-		writing = openSync(`/proc/self/fd/${reading}`, constants.O_WRONLY);
+		writeEnd = openSync(`/proc/self/fd/${readEnd}`, constants.O_WRONLY);
 	} catch {
 		// We have run out of descriptors. Spawning the child will report that.
-		closeSync(reading);
+		closeSync(readEnd);
 		return undefined;
 	}
 
 	const isInput = use === "input";
-	const ownEnd = new Socket({ fd: isInput ? writing : reading, readable: !isInput, writable: isInput });
-	return { childEnd: isInput ? reading : writing, ownEnd };
+	const ownEnd = new Socket({ fd: isInput ? writeEnd : readEnd, readable: !isInput, writable: isInput });
+	return { childEnd: isInput ? readEnd : writeEnd, ownEnd };
 }
 
 async function createPipes(): Promise<void> {

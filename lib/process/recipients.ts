@@ -16,7 +16,7 @@ const runnerName = /^(?:make|go|time)$/;
 const impatientName = /^(?:su|runuser)$/;
 const packageManagerName = /^(?:npm|npx|pnpm|yarn)(?:-cli)?(?:\.c?js)?$/;
 
-function kindOf({ pid }: ProcessInfo): "shell" | "runner" | "package manager" | "program" {
+function classifyProcess({ pid }: ProcessInfo): "shell" | "runner" | "package manager" | "program" {
 	// npm replaces its arguments with a title such as "npm start".
 	const words = processFile(pid, "cmdline").split(/[\0 ]/, 2);
 	const [first = "", second = ""] = words.map((word) => basename(word));
@@ -28,7 +28,7 @@ function kindOf({ pid }: ProcessInfo): "shell" | "runner" | "package manager" | 
 }
 
 export function isWrapper(member: ProcessInfo): boolean {
-	return kindOf(member) !== "program";
+	return classifyProcess(member) !== "program";
 }
 
 /** Returns whether a wrapper must not receive a termination signal, because it would not let its program finish. */
@@ -59,7 +59,7 @@ function childrenOf({ pid }: ProcessInfo, tree: Tree): Tree {
 }
 
 /** Returns whether the signal has no effect on the process at the moment. */
-function isDeaf(member: ProcessInfo, signal: NodeJS.Signals): boolean {
+function isImmune(member: ProcessInfo, signal: NodeJS.Signals): boolean {
 	return !catches(member, signal) && (blocks(member, signal) || ignores(member, signal));
 }
 
@@ -69,11 +69,11 @@ function isDeaf(member: ProcessInfo, signal: NodeJS.Signals): boolean {
  */
 function wrappedBy(member: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
 	const children = childrenOf(member, tree);
-	return isDeaf(member, signal) ? children.filter(({ name }) => name !== member.name) : children;
+	return isImmune(member, signal) ? children.filter(({ name }) => name !== member.name) : children;
 }
 
 /** Returns the processes without a parent in the tree: the one that we started, orphans and daemons. */
-export function rootsOf(tree: Tree): Tree {
+export function findRoots(tree: Tree): Tree {
 	const pids = new Set(tree.map(({ pid }) => pid));
 	return tree.filter(({ parent }) => !pids.has(parent));
 }
@@ -83,17 +83,17 @@ export function rootsOf(tree: Tree): Tree {
  * with a trap stops its own programs.
  */
 export function stopRecipients(root: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
-	const kind = kindOf(root);
+	const kind = classifyProcess(root);
 	if (kind === "shell" && hasTrap(root, signal)) return [root];
 
 	if (kind === "program") {
 		// If the signal kills a wrapper, its programs get the signal as orphans.
-		const wrapped = isDeaf(root, signal) ? wrappedBy(root, tree, signal) : [];
+		const wrapped = isImmune(root, signal) ? wrappedBy(root, tree, signal) : [];
 		return [root, ...wrapped.flatMap((child) => stopRecipients(child, tree, signal))];
 	}
 
 	// A package manager forwards the signal to its child, which is enough unless that is a shell.
-	const children = childrenOf(root, tree).filter((child) => kind !== "package manager" || kindOf(child) === "shell");
+	const children = childrenOf(root, tree).filter((child) => kind !== "package manager" || classifyProcess(child) === "shell");
 	const below = children.flatMap((child) => stopRecipients(child, tree, signal));
 	return isImpatient(root, tree) ? below : [root, ...below];
 }
@@ -103,15 +103,15 @@ export function stopRecipients(root: ProcessInfo, tree: Tree, signal: NodeJS.Sig
  * would kill.
  */
 export function reloadRecipients(child: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
-	const daemons = rootsOf(tree).filter((root) => root !== child);
+	const daemons = findRoots(tree).filter((root) => root !== child);
 
-	function programsOf(member: ProcessInfo): Tree {
-		const kind = kindOf(member);
+	function findPrograms(member: ProcessInfo): Tree {
+		const kind = classifyProcess(member);
 		if (handlesReload(member, signal)) return [member];
 
 		const children = kind === "program" ? wrappedBy(member, tree, signal) : childrenOf(member, tree);
 		const started = [...children, ...(member === child ? daemons : [])];
-		const programs = started.flatMap(programsOf);
+		const programs = started.flatMap(findPrograms);
 		const handlers = programs.filter((program) => catches(program, signal));
 		if (handlers.length > 0) return handlers;
 
@@ -120,7 +120,7 @@ export function reloadRecipients(child: ProcessInfo, tree: Tree, signal: NodeJS.
 		return mayHandle || programs.length === 0 ? [member] : programs;
 	}
 
-	return programsOf(child);
+	return findPrograms(child);
 }
 
 /**
@@ -128,6 +128,6 @@ export function reloadRecipients(child: ProcessInfo, tree: Tree, signal: NodeJS.
  * its program.
  */
 export function handlesReload(member: ProcessInfo, signal: NodeJS.Signals): boolean {
-	const kind = kindOf(member);
+	const kind = classifyProcess(member);
 	return kind === "shell" ? hasTrap(member, signal) : kind === "program" && catches(member, signal);
 }

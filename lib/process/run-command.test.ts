@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { invocationOf } from "./command.ts";
+import { toInvocation } from "./command.ts";
 import { runCommand } from "./run-command.ts";
 
 const environment = { PATH: process.env["PATH"] ?? "" };
@@ -9,7 +9,7 @@ describe("commands", () => {
 		[{ text: "reload" }, { file: "reload", args: [], shell: false }],
 		[{ text: "a b | c" }, { file: "sh", args: ["-c", "a b | c"], shell: true }],
 		[{ argv: ["a", "b c"] }, { file: "a", args: ["b c"], shell: false }],
-	])("%j", (command, wanted) => expect(invocationOf(command)).toMatchObject(wanted));
+	])("%j", (command, wanted) => expect(toInvocation(command)).toMatchObject(wanted));
 
 	it.each([
 		[{ text: "exit 3" }, 'command "exit ..." exited with non-zero status 3'],

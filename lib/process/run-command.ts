@@ -1,13 +1,13 @@
 import { closeSync } from "node:fs";
 import { formatDuration } from "../duration.ts";
 import { DiscoError } from "../errors.ts";
-import { type Command, invocationOf } from "./command.ts";
+import { type Command, toInvocation } from "./command.ts";
 import { signalGroup } from "./group.ts";
 import { openPipe, type Pipe } from "./pipes.ts";
 import { exitAdvice, startFailure } from "./start-failure.ts";
 
 /** Error messages include at most this many characters from the end of the captured output. */
-const shownOutputLength = 600;
+const quotedOutputLengthMax = 600;
 const capturedLengthMax = 1_000_000;
 
 /**
@@ -25,7 +25,7 @@ export async function runCommand(
 		readonly capture?: boolean;
 	},
 ): Promise<void> {
-	const invocation = invocationOf(command);
+	const invocation = toInvocation(command);
 	const { file, args, shown } = invocation;
 	const { execa } = await import("execa");
 
@@ -44,19 +44,19 @@ export async function runCommand(
 		cleanup: false,
 	});
 
-	let late = false;
+	let hasTimedOut = false;
 	const timer =
 		options.timeoutMs > 0
 			? setTimeout(() => {
-					late = true;
+					hasTimedOut = true;
 					if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
 				}, options.timeoutMs)
 			: undefined;
 	const [result, piped] = await Promise.all([child, pipe && readToEnd(pipe)]);
 	clearTimeout(timer);
 
-	const output = options.capture === true ? endOf(piped ?? String(result.all ?? "")) : "";
-	if (late) {
+	const output = options.capture === true ? formatOutputTail(piped ?? String(result.all ?? "")) : "";
+	if (hasTimedOut) {
 		const limit = formatDuration(options.timeoutMs);
 		throw new DiscoError(
 			"COMMAND_TIMEOUT",
@@ -94,9 +94,9 @@ async function readToEnd({ childEnd, ownEnd }: Pipe): Promise<string> {
 }
 
 /** Formats the end of the output as `: TEXT` on a single line. Returns an empty string if there is no output. */
-function endOf(output: string): string {
+function formatOutputTail(output: string): string {
 	const lines = output.split("\n").map((line) => line.trim());
 	const text = lines.filter((line) => line !== "").join(" | ");
 	if (text === "") return "";
-	return text.length > shownOutputLength ? `: ...${text.slice(-shownOutputLength)}` : `: ${text}`;
+	return text.length > quotedOutputLengthMax ? `: ...${text.slice(-quotedOutputLengthMax)}` : `: ${text}`;
 }

@@ -61,8 +61,8 @@ export async function startScript(
 	const outputs =
 		outPipe === undefined ? [child.stdout, child.stderr].filter((each) => each !== null) : [outPipe.ownEnd];
 	const ended = new Promise<ChildEnd>((resolve) => child.once("exit", (code, signal) => resolve({ code, signal })));
-	const read = outputs.map((stream) => new Promise((resolve) => stream.on("error", ignore).once("close", resolve)));
-	return { child, outputs, ended, closed: Promise.all(read).then(() => ended) };
+	const drained = outputs.map((stream) => new Promise((resolve) => stream.on("error", ignore).once("close", resolve)));
+	return { child, outputs, ended, closed: Promise.all(drained).then(() => ended) };
 }
 
 function ignore(): void {}

@@ -60,7 +60,7 @@ const handlerMsMax = 5_000;
 /** Limits the wait after SIGKILL, which cannot kill another user's process or one that is blocked on a broken disk. */
 const killedMsMax = 5_000;
 
-const endingSignals: ReadonlySet<NodeJS.Signals> = new Set(["SIGTERM", "SIGINT", "SIGQUIT"]);
+const terminationSignals: ReadonlySet<NodeJS.Signals> = new Set(["SIGTERM", "SIGINT", "SIGQUIT"]);
 
 /**
  * Starts, signals and stops a program together with its processes. The program shares our standard streams and working
@@ -121,7 +121,7 @@ export class SupervisedProgram {
 	}
 
 	/** Whether the program was sent a signal that asks it to exit. */
-	get wasAskedToEnd(): boolean {
+	get wasAskedToExit(): boolean {
 		return this.#termination !== undefined;
 	}
 
@@ -132,7 +132,7 @@ export class SupervisedProgram {
 		}
 
 		if (signal === "SIGKILL") this.kill();
-		else if (endingSignals.has(signal) || signal === this.#spec.killSignal) this.#terminate(signal);
+		else if (terminationSignals.has(signal) || signal === this.#spec.killSignal) this.#terminate(signal);
 		else this.#processes.notify(signal);
 	}
 
@@ -186,7 +186,7 @@ export class SupervisedProgram {
 	 */
 	async cleanUp(): Promise<void> {
 		const hasCrashed = this.#end?.code !== 0 && this.#spec.scope === "tree";
-		if (hasCrashed || this.wasAskedToEnd || this.#stopped !== undefined) await this.stop();
+		if (hasCrashed || this.wasAskedToExit || this.#stopped !== undefined) await this.stop();
 	}
 
 	/** Sends SIGKILL to all processes. */
@@ -195,8 +195,8 @@ export class SupervisedProgram {
 	}
 
 	#terminate(signal: NodeJS.Signals): void {
-		const hasArrived = hasOwnSession(this.#spec) ? Promise.resolve(false) : wasSentByTerminal(signal);
-		const sent = hasArrived.then((isFromTerminal) => this.#processes.terminate(signal, isFromTerminal));
+		const sentByTerminal = hasOwnSession(this.#spec) ? Promise.resolve(false) : wasSentByTerminal(signal);
+		const sent = sentByTerminal.then((isFromTerminal) => this.#processes.terminate(signal, isFromTerminal));
 		this.#termination = { signal, sent };
 	}
 
@@ -204,8 +204,8 @@ export class SupervisedProgram {
 		const { killTimeoutMs } = this.#spec;
 		const processes = this.#processes;
 
-		const isEnding = this.hasExited && this.wasAskedToEnd;
-		if (!isEnding && killSignal !== undefined) this.#terminate(killSignal);
+		const isShuttingDown = this.hasExited && this.wasAskedToExit;
+		if (!isShuttingDown && killSignal !== undefined) this.#terminate(killSignal);
 		await this.#termination?.sent;
 
 		await this.#whileRunning(killTimeoutMs, (elapsedMs) => {
@@ -239,7 +239,7 @@ export class SupervisedProgram {
  * image.
  */
 export function mayMeanStop(signal: NodeJS.Signals, killSignal: NodeJS.Signals | undefined): boolean {
-	return endingSignals.has(signal) || signal === killSignal || (signal === "SIGUSR1" && isMainProcess());
+	return terminationSignals.has(signal) || signal === killSignal || (signal === "SIGUSR1" && isMainProcess());
 }
 
 /** Under `nohup`, a program needs its own session, because Node cannot let it inherit the ignored SIGHUP. */

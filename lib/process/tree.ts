@@ -1,4 +1,4 @@
-import { groupRuns, signalGroup, signalProcess } from "./group.ts";
+import { isGroupRunning, signalGroup, signalProcess } from "./group.ts";
 import { catches, ignores, listProcesses, type ProcessInfo, processLink, readProcess } from "./process-table.ts";
 import {
 	handlesReload,
@@ -6,7 +6,7 @@ import {
 	isWrapper,
 	maySuspend,
 	reloadRecipients,
-	rootsOf,
+	findRoots,
 	stopRecipients,
 } from "./recipients.ts";
 
@@ -51,7 +51,7 @@ export class ProcessTree implements ProcessSet {
 	/** The members found by the last scan. They remain members even after their parent exits. */
 	#known: ReadonlySet<string>;
 	/** Members that have already been asked to exit. Many programs treat a second signal as "quit immediately". */
-	readonly #asked = new Set<string>();
+	readonly #signalled = new Set<string>();
 
 	constructor(child: DirectChild, info: ProcessInfo) {
 		this.#child = child;
@@ -98,12 +98,12 @@ export class ProcessTree implements ProcessSet {
 
 	terminate(signal: NodeJS.Signals, isFromTerminal: boolean): void {
 		const members = this.#members();
-		this.#asked.clear();
+		this.#signalled.clear();
 
 		if (isFromTerminal) {
 			const ownGroup = readProcess(process.pid)?.group;
 			const reached = members.filter((member) => member.group === ownGroup && !ignores(member, signal));
-			for (const { id } of reached) this.#asked.add(id);
+			for (const { id } of reached) this.#signalled.add(id);
 		}
 
 		// Suspend the wrappers while we signal. Otherwise a wrapper could start its program after our scan, and then wait
@@ -113,8 +113,8 @@ export class ProcessTree implements ProcessSet {
 
 		try {
 			const current = wrappers.length === 0 ? members : this.#members();
-			for (const member of this.#stopRecipients(current, signal)) this.#askOnce(member, signal);
-			if (this.#child.leadsGroup) this.#askGroup(current, signal);
+			for (const member of this.#stopRecipients(current, signal)) this.#signalOnce(member, signal);
+			if (this.#child.leadsGroup) this.#signalGroupMembers(current, signal);
 		} finally {
 			for (const { pid } of wrappers) signalProcess(pid, "SIGCONT");
 		}
@@ -130,30 +130,30 @@ export class ProcessTree implements ProcessSet {
 	 * Signals the child's process group, which shell command lines rely on, as in consul-template. This also interrupts a
 	 * command that is delaying a trap.
 	 */
-	#askGroup(members: readonly ProcessInfo[], signal: NodeJS.Signals): void {
+	#signalGroupMembers(members: readonly ProcessInfo[], signal: NodeJS.Signals): void {
 		const inGroup = members.filter(({ group }) => group === this.#child.pid);
 		const patient = inGroup.filter((member) => !isImpatient(member, members));
-		for (const member of patient) if (isWrapper(member) || !isWorker(member)) this.#askOnce(member, signal);
+		for (const member of patient) if (isWrapper(member) || !isWorker(member)) this.#signalOnce(member, signal);
 	}
 
 	terminateRest(signal: NodeJS.Signals, isOverdue: boolean): void {
 		if (!isOverdue && !this.#child.hasExited()) return;
 		const members = this.#members();
 
-		for (const orphan of rootsOf(members)) {
-			if (orphan.pid === this.#child.pid || this.#asked.has(orphan.id)) continue;
+		for (const orphan of findRoots(members)) {
+			if (orphan.pid === this.#child.pid || this.#signalled.has(orphan.id)) continue;
 			// A shell starts background jobs with SIGINT and SIGQUIT ignored.
 			const effective = ignores(orphan, signal) ? "SIGTERM" : signal;
-			for (const member of stopRecipients(orphan, members, effective)) this.#askOnce(member, effective);
+			for (const member of stopRecipients(orphan, members, effective)) this.#signalOnce(member, effective);
 		}
 
 		if (!isOverdue) return;
-		for (const member of members) if (!isWorker(member) && !isImpatient(member, members)) this.#askOnce(member, signal);
+		for (const member of members) if (!isWorker(member) && !isImpatient(member, members)) this.#signalOnce(member, signal);
 	}
 
-	#askOnce(member: ProcessInfo, signal: NodeJS.Signals): void {
-		if (this.#asked.has(member.id)) return;
-		if (!ignores(member, signal)) this.#asked.add(member.id);
+	#signalOnce(member: ProcessInfo, signal: NodeJS.Signals): void {
+		if (this.#signalled.has(member.id)) return;
+		if (!ignores(member, signal)) this.#signalled.add(member.id);
 		signalProcess(member.pid, signal);
 	}
 
@@ -173,7 +173,7 @@ function isWorker({ pid, parent }: ProcessInfo): boolean {
  * group is still tracked after the child has exited.
  */
 export function childOrGroup({ pid, leadsGroup, hasExited }: DirectChild, outlivesChild: boolean): ProcessSet {
-	const isRunning = () => !hasExited() || (leadsGroup && outlivesChild && groupRuns(pid));
+	const isRunning = () => !hasExited() || (leadsGroup && outlivesChild && isGroupRunning(pid));
 
 	function send(signal: NodeJS.Signals): void {
 		if (isRunning()) (leadsGroup ? signalGroup : signalProcess)(pid, signal);

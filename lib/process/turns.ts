@@ -20,7 +20,7 @@ export function createProcessTurns(concurrencyMax: number): ProcessTurns {
 	let isPaused = false;
 
 	/** Starts at most one process per event loop iteration, so that requests are handled in between. */
-	function look(): void {
+	function startNext(): void {
 		if (isPaused || started >= concurrencyMax) return;
 		const start = waiting.shift();
 		if (start === undefined) return;
@@ -29,7 +29,7 @@ export function createProcessTurns(concurrencyMax: number): ProcessTurns {
 		isPaused = true;
 		setImmediate(() => {
 			isPaused = false;
-			look();
+			startNext();
 		});
 		start();
 	}
@@ -44,13 +44,13 @@ export function createProcessTurns(concurrencyMax: number): ProcessTurns {
 						isHeld = false;
 						clearTimeout(timer);
 						started--;
-						look();
+						startNext();
 					};
 
 					const timer = setTimeout(release, heldMsMax);
 					resolve(release);
 				});
-				look();
+				startNext();
 			}),
 	};
 }

@@ -40,8 +40,8 @@ export function parseRouteAddress(text: string): RouteAddress {
 		throw invalid(text, "it must begin with a host name, http://, https://, tcp:// or tls://");
 	}
 
-	const [ca = "", ...segments] = rest.split("/");
-	const host = ca.replace(scheme === "http" ? /:80$/ : /:443$/, "");
+	const [authority = "", ...segments] = rest.split("/");
+	const host = authority.replace(scheme === "http" ? /:80$/ : /:443$/, "");
 	const names = segments.filter((name) => name !== "");
 	if (scheme === "tls" && names.length > 0) throw invalid(text, "a tls:// address cannot have a path");
 	if (names.some((name) => !segment.test(name) || name === "." || name === "..")) {
@@ -78,7 +78,7 @@ export function routeAddressText({ scheme, host, path, port, wholePath = path }:
 }
 
 /** Returns the wildcard that matches a host, or undefined if the host is itself a wildcard or has only one label. */
-export function wildcardOf(host: string): string | undefined {
+export function wildcardForHost(host: string): string | undefined {
 	const dot = host.indexOf(".");
 	return dot < 0 || host.startsWith("*") ? undefined : `*${host.slice(dot)}`;
 }

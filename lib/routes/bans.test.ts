@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { bannedNetwork, bansText, parseBans } from "./bans.ts";
+import { bannedNetwork, formatBans, parseBans } from "./bans.ts";
 
 it.each([
 	["198.51.100.7/32", "198.51.100.7"],
@@ -18,6 +18,6 @@ it.each(["", "example.com", "10.0.0.0/7", "::/0", "::/64", "10.0.0.1/33", "10.0.
 
 it("keeps only the valid and active lines of a key that was edited by hand", () => {
 	const { bans, invalid } = parseBans("\ufeff10.0.0.1\r\n\r\n0.0.0.0/0\n10.0.0.2 soon\n10.0.0.3 1970-01-01T00:00:01Z");
-	expect(bansText(bans, 1_000)).toBe("10.0.0.1 never\n");
+	expect(formatBans(bans, 1_000)).toBe("10.0.0.1 never\n");
 	expect(invalid).toEqual(["0.0.0.0/0", "10.0.0.2 soon"]);
 });

@@ -16,27 +16,27 @@ const bitsMin = 8;
 /** HAProxy also matches IPv4 clients against this IPv6 network. */
 const mappedIpv4: Network = { version: 6, bytes: new Uint8Array(16).fill(0xff, 10, 12), bits: 96 };
 
-const masked = (bytes: Uint8Array, bits: number) =>
+const applyMask = (bytes: Uint8Array, bits: number) =>
 	bytes.map((byte, at) => byte & (0xff00 >> Math.min(Math.max(bits - 8 * at, 0), 8)));
 
 /** Parses an address or a network, and clears the host bits. Error: `NETWORK_INVALID`. */
-export function networkOf(text: string): Network {
-	const [, host = "", given] = /^([^/]*)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
+export function parseCidr(text: string): Network {
+	const [, host = "", prefixLength] = /^([^/]*)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
 	const address = parseIpAddress(host);
-	const all = 8 * (address?.bytes.length ?? 0);
-	const bits = Number(given ?? all);
-	if (address === undefined || bits > all)
+	const addressBits = 8 * (address?.bytes.length ?? 0);
+	const bits = Number(prefixLength ?? addressBits);
+	if (address === undefined || bits > addressBits)
 		throw new DiscoError(
 			"NETWORK_INVALID",
 			`${quoteShort(text)} is not an IP address or a network such as 198.51.100.0/24`,
 		);
 
-	return { version: address.version, bytes: masked(address.bytes, bits), bits };
+	return { version: address.version, bytes: applyMask(address.bytes, bits), bits };
 }
 
 export function networksOverlap(a: Network, b: Network): boolean {
 	const [wide, narrow] = a.bits < b.bits ? [a, b] : [b, a];
-	return a.version === b.version && masked(narrow.bytes, wide.bits).every((byte, at) => byte === wide.bytes[at]);
+	return a.version === b.version && applyMask(narrow.bytes, wide.bits).every((byte, at) => byte === wide.bytes[at]);
 }
 
 /**
@@ -44,7 +44,7 @@ export function networksOverlap(a: Network, b: Network): boolean {
  * wide.
  */
 export function bannedNetwork(text: string): string {
-	const network = networkOf(text);
+	const network = parseCidr(text);
 	if (network.bits < bitsMin)
 		throw new DiscoError(
 			"NETWORK_INVALID",
@@ -82,7 +82,7 @@ export function parseBans(text: string): { readonly bans: Bans; readonly invalid
 }
 
 /** Formats the bans that have not expired, one per line. The result is also a valid HAProxy map. */
-export function bansText(bans: Bans, nowMs: number): string {
+export function formatBans(bans: Bans, nowMs: number): string {
 	return [...bans]
 		.filter(([, endMs]) => endMs > nowMs)
 		.map(([network, endMs]) => `${network} ${Number.isFinite(endMs) ? new Date(endMs).toISOString() : "never"}\n`)

@@ -16,10 +16,10 @@ export function withCrashLoops(routes: readonly MergedRoute[], tools: readonly T
 
 	const byService = groupBy(crashing, ({ Service }) => Service.toLowerCase());
 	const amended = routes.map((route): MergedRoute => {
-		const own = byService.get(route.Service.toLowerCase());
-		if (own === undefined || route.State === "refused") return route;
+		const crashes = byService.get(route.Service.toLowerCase());
+		if (crashes === undefined || route.State === "refused") return route;
 
-		const absent = own
+		const missingInstances = crashes
 			.filter(({ ID, Node }) => !route.Instances.some((each) => each.ID === ID && each.Node === Node))
 			.map(
 				({ ID, Node, Text }): RouteInstanceReport => ({
@@ -32,16 +32,16 @@ export function withCrashLoops(routes: readonly MergedRoute[], tools: readonly T
 				}),
 			);
 
-		const texts = own.map(({ Text }) => Text);
+		const texts = crashes.map(({ Text }) => Text);
 		const isMainCause = route.State === "ok" || route.Cause === "no-instance";
 
 		return {
 			...route,
 			State: route.State === "ok" ? "degraded" : route.State,
-			...(isMainCause && { Cause: own[0]?.Code ?? "crash-loop" }),
+			...(isMainCause && { Cause: crashes[0]?.Code ?? "crash-loop" }),
 			Problems: isMainCause ? [...texts, ...route.Problems] : [...route.Problems, ...texts],
-			Total: route.Total + absent.length,
-			Instances: [...route.Instances, ...absent],
+			Total: route.Total + missingInstances.length,
+			Instances: [...route.Instances, ...missingInstances],
 		};
 	});
 

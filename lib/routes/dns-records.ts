@@ -1,4 +1,4 @@
-import { listOf, parseObject, textOf } from "../json/json-object.ts";
+import { asList, parseObject, asString } from "../json/json-object.ts";
 import { routeKeys } from "./keys.ts";
 
 const prefix = `${routeKeys.state}records/`;
@@ -34,9 +34,9 @@ export interface RecordLedger {
 /** Parses the ledger. Missing or corrupt fields become empty, so that no record counts as ours. */
 export function parseLedger(text: string): RecordLedger {
 	const fields = parseObject(text);
-	const texts = (name: string) => listOf(fields[name]).flatMap((each) => textOf(each) ?? []);
+	const texts = (name: string) => asList(fields[name]).flatMap((each) => asString(each) ?? []);
 	return {
-		Owner: textOf(fields["Owner"]) ?? "",
+		Owner: asString(fields["Owner"]) ?? "",
 		Addresses: texts("Addresses"),
 		Written: texts("Written"),
 		Known: texts("Known"),

@@ -85,14 +85,14 @@ export function parseIncidentNote(note: string): IncidentEvent | undefined {
 
 /** Returns undefined if another program wrote the value. */
 export function parseIncident(text: string): Incident | undefined {
-	let given: Readonly<Record<string, unknown>>;
+	let fields: Readonly<Record<string, unknown>>;
 	try {
-		given = { ...(JSON.parse(text) as object) };
+		fields = { ...(JSON.parse(text) as object) };
 	} catch {
 		return undefined;
 	}
 
-	const { State, Since, Cause, Text, Ejected, Reporters, EndedAt } = given;
+	const { State, Since, Cause, Text, Ejected, Reporters, EndedAt } = fields;
 	if ((State !== "down" && State !== "degraded") || !isTime(Since) || typeof Text !== "string") return undefined;
 	if (!Array.isArray(Ejected) || !Array.isArray(Reporters)) return undefined;
 

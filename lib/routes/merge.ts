@@ -6,7 +6,7 @@ export type { MergedRoute };
 const states: readonly RouteReport["State"][] = ["down", "refused", "degraded", "ok"];
 const dayMs = 86_400_000;
 /** A balancer may take up to this long to notice a successful request. */
-const readingMs = 10_000;
+const detectionDelayMs = 10_000;
 
 /** Sorts failing routes first, and then by address. */
 export function compareRoutes(a: RouteReport, b: RouteReport): number {
@@ -19,7 +19,7 @@ export function compareRoutes(a: RouteReport, b: RouteReport): number {
  * Returns the tools that are balancers. A restarted balancer is listed twice for a while, so only the newer entry is
  * kept.
  */
-export function balancersOf(tools: readonly Tool[]): readonly Tool[] {
+export function findBalancers(tools: readonly Tool[]): readonly Tool[] {
 	const balancers = tools
 		.filter(({ Routes }) => Routes !== undefined)
 		.sort((a, b) => (a.StartedAt < b.StartedAt ? -1 : 1));
@@ -38,33 +38,33 @@ export function mergeRoutes(balancers: readonly Balancer[]): readonly MergedRout
 		}
 	}
 
-	return [...groups.values()].map((reports) => merged(reports, balancers)).sort(compareRoutes);
+	return [...groups.values()].map((reports) => mergeReports(reports, balancers)).sort(compareRoutes);
 }
 
-function merged(reports: ReadonlyMap<Balancer, RouteReport>, balancers: readonly Balancer[]): MergedRoute {
+function mergeReports(reports: ReadonlyMap<Balancer, RouteReport>, balancers: readonly Balancer[]): MergedRoute {
 	const all = [...reports.values()].sort(compareRoutes);
 	const worst = all[0] as RouteReport;
-	const hostsOf = (tools: readonly Balancer[]) => tools.map(({ Host }) => Host).join(", ");
+	const joinHosts = (tools: readonly Balancer[]) => tools.map(({ Host }) => Host).join(", ");
 
 	const [Since] = all.flatMap((report) => (report.State === worst.State && report.Since) || []).sort();
 	const isPartlyDown = worst.State === "down" && all.some((report) => servesVisitors(report, worst, Since));
 
 	// Balancers that have the same problem may report it with different figures.
-	const isAlike = all.every(
+	const haveSameCause = all.every(
 		({ State, Cause }) => State === worst.State && Cause === worst.Cause && isFoundByTraffic(Cause),
 	);
 	const problems = [...new Set(all.flatMap(({ Problems }) => Problems))].map((problem) => {
-		const having = [...reports].flatMap(([tool, { Problems }]) => (Problems.includes(problem) ? tool : []));
-		if (having.length === reports.size) return problem;
-		if (isAlike) return `${problem} (at ${hostsOf(having)})`;
+		const reporters = [...reports].flatMap(([tool, { Problems }]) => (Problems.includes(problem) ? tool : []));
+		if (reporters.length === reports.size) return problem;
+		if (haveSameCause) return `${problem} (at ${joinHosts(reporters)})`;
 
 		// The other balancers may merely have had no visitors.
-		const mayBeEverywhere = !isPartlyDown && having.every((tool) => isFoundByTraffic(reports.get(tool)?.Cause));
-		return `${problem} (${mayBeEverywhere ? "seen at" : "only at"} ${hostsOf(having)})`;
+		const mayBeEverywhere = !isPartlyDown && reporters.every((tool) => isFoundByTraffic(reports.get(tool)?.Cause));
+		return `${problem} (${mayBeEverywhere ? "seen at" : "only at"} ${joinHosts(reporters)})`;
 	});
 
-	const lacking = balancers.filter((tool) => !reports.has(tool) && (tool.RoutesLeftOut ?? 0) === 0);
-	if (lacking.length > 0) problems.push(`the balancers disagree: ${hostsOf(lacking)} does not report this route`);
+	const nonReporters = balancers.filter((tool) => !reports.has(tool) && (tool.RoutesLeftOut ?? 0) === 0);
+	if (nonReporters.length > 0) problems.push(`the balancers disagree: ${joinHosts(nonReporters)} does not report this route`);
 	const warnings = [...new Set(all.flatMap(({ Warnings = [] }) => Warnings))];
 
 	const ServedAt = all
@@ -81,7 +81,7 @@ function merged(reports: ReadonlyMap<Balancer, RouteReport>, balancers: readonly
 		State: isPartlyDown || disagrees ? "degraded" : worst.State,
 		Problems: problems,
 		Traffic: sum(all.map(({ Traffic }) => Traffic)),
-		Instances: mergedInstances(reports),
+		Instances: mergeInstances(reports),
 		Balancers: [...reports].map(([{ Host }, { State, Traffic }]) => ({ Host, State, Traffic })),
 	};
 }
@@ -94,7 +94,7 @@ function servesVisitors(other: RouteReport, failing: RouteReport, downSince = ""
 	const { State, Traffic, Instances, ServedAt = "" } = other;
 	if (State === "down") return false;
 
-	const hasServed = Date.parse(ServedAt) > Date.parse(downSince) + readingMs;
+	const hasServed = Date.parse(ServedAt) > Date.parse(downSince) + detectionDelayMs;
 	const isBusy = Traffic.RequestsPerSecond > 2 * Traffic.ErrorsPerSecond;
 	if (!isFailingTraffic(failing.Cause)) return hasServed || isBusy;
 
@@ -104,7 +104,7 @@ function servesVisitors(other: RouteReport, failing: RouteReport, downSince = ""
 	return hasOwnInstance && (hasServed || (isBusy && Traffic.ClientErrors === undefined));
 }
 
-function mergedInstances(reports: ReadonlyMap<Balancer, RouteReport>): readonly RouteInstanceReport[] {
+function mergeInstances(reports: ReadonlyMap<Balancer, RouteReport>): readonly RouteInstanceReport[] {
 	const instances = new Map<string, RouteInstanceReport>();
 	for (const [{ Host }, { Instances }] of [...reports].sort(([, a], [, b]) => compareRoutes(a, b))) {
 		for (const { Way, ...instance } of Instances) {
@@ -113,11 +113,11 @@ function mergedInstances(reports: ReadonlyMap<Balancer, RouteReport>): readonly 
 
 			// Only the container's own machine knows its address and whether it accepts connections.
 			const knowsMore = instance.Problem !== "" || Way !== "linked";
-			const shown = other === undefined || (other.Problem === "" && knowsMore) ? instance : other;
+			const preferred = other === undefined || (other.Problem === "" && knowsMore) ? instance : other;
 
 			const Ways = [...(other?.Ways ?? []), ...(Way === undefined ? [] : [{ Host, Way }])];
 			instances.set(key, {
-				...shown,
+				...preferred,
 				Address: other === undefined || Way === "local" ? instance.Address : other.Address,
 				Traffic: other === undefined ? instance.Traffic : sum([other.Traffic, instance.Traffic]),
 				...(Ways.length > 0 && { Ways }),
@@ -128,7 +128,7 @@ function mergedInstances(reports: ReadonlyMap<Balancer, RouteReport>): readonly 
 	return [...instances.values()];
 }
 
-const wayTexts = {
+const requestPathLabels = {
 	local: "directly from",
 	linked: "across the link from",
 	published: "at its published port from",
@@ -136,8 +136,8 @@ const wayTexts = {
 };
 
 /** Describes how the balancers reach an instance, such as `across the link from m1, m3`. */
-export function waysOf({ Ways = [] }: RouteInstanceReport): readonly string[] {
-	return Object.entries(wayTexts).flatMap(([way, text]) => {
+export function describeRequestPaths({ Ways = [] }: RouteInstanceReport): readonly string[] {
+	return Object.entries(requestPathLabels).flatMap(([way, text]) => {
 		const hosts = Ways.flatMap(({ Host, Way }) => (Way === way ? Host : []));
 		return hosts.length === 0 ? [] : `${text} ${hosts.sort().join(", ")}`;
 	});

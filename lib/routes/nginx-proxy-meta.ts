@@ -9,7 +9,7 @@ export interface NginxProxyMarks {
 	/** `HTTPS_METHOD=nohttps`: a certificate for the host does not turn on HTTPS. */
 	readonly ignoresCertificates: boolean;
 	/** `ssl_verify_client=off`: a CA file for the host does not make client certificates mandatory. */
-	readonly ignoresAuthorities: boolean;
+	readonly ignoresClientCas: boolean;
 	/** The container does not set `HSTS`, so nginx-proxy sent its default header. */
 	readonly hasDefaultHsts: boolean;
 }
@@ -17,7 +17,7 @@ export interface NginxProxyMarks {
 const key = "translated_from";
 
 export function nginxProxyMeta(marks: NginxProxyMarks): Readonly<Record<string, string>> {
-	const words = [...(marks.ignoresCertificates ? ["nohttps"] : []), ...(marks.ignoresAuthorities ? ["noverify"] : [])];
+	const words = [...(marks.ignoresCertificates ? ["nohttps"] : []), ...(marks.ignoresClientCas ? ["noverify"] : [])];
 	if (marks.hasDefaultHsts) words.push("hsts");
 	return { [key]: ["nginx-proxy", marks.pathHash, ...words].join(" ") };
 }
@@ -29,7 +29,7 @@ export function nginxProxyMarks(meta: Readonly<Record<string, string>>): NginxPr
 	return {
 		pathHash,
 		ignoresCertificates: words.includes("nohttps"),
-		ignoresAuthorities: words.includes("noverify"),
+		ignoresClientCas: words.includes("noverify"),
 		hasDefaultHsts: words.includes("hsts"),
 	};
 }

@@ -16,7 +16,7 @@ const routeKey = /^route(?!53)s?(?:[\W_]*\d+)?(?:[\W_]+(.*))?$/;
  */
 const addressKey = /^route(?:_\d+)?$/;
 /** These options request protection even if their route is missing or misspelled. */
-const evidentProtection = /^(?:allow|auth|forward_auth|callers|problem)$/;
+const explicitProtection = /^(?:allow|auth|forward_auth|callers|problem)$/;
 
 const privateHost = new RegExp(`\\.(?:${privateDomains.join("|")})\\.?(?:[:/,\\s]|$)`, "i");
 
@@ -51,7 +51,7 @@ export function routeProtection(meta: Readonly<Record<string, string>>, tags: re
 		const option = routeKey.exec(key)?.[1];
 		if (option === undefined) continue;
 
-		const protects = isRouted ? !isHarmlessOption(option) : evidentProtection.test(option);
+		const protects = isRouted ? !isHarmlessOption(option) : explicitProtection.test(option);
 		if (protects) return { kind: "protected", cause: key.toUpperCase() };
 	}
 

@@ -3,7 +3,7 @@
  * highest priority, and compares paths as plain text. A balancer picks the route with the longest path, and compares
  * whole segments regardless of their spelling.
  */
-import { wildcardOf } from "./index.ts";
+import { wildcardForHost } from "./index.ts";
 import type { Router, RouterMatch } from "./translated-routers.ts";
 
 /** The restrictions that keep a route from serving any request that Traefik would have rejected. */
@@ -37,7 +37,7 @@ export function lacksProtection(router: Router, other: Router): boolean {
 }
 
 /** Returns the problem message for a route that is disabled because of another router. */
-export function closingText(router: Router, closedBy: Router): string {
+export function disabledByRouterText(router: Router, closedBy: Router): string {
 	return `Traefik router ${router.name}: router ${closedBy.name} may reject or redirect its requests, and does not have a lower priority`;
 }
 
@@ -53,32 +53,32 @@ export function compareRouters(router: Router, own: RouterMatch, all: Iterable<R
 	for (const other of all) {
 		if (other.scheme !== router.scheme && !other.isOnBoth) continue;
 
-		const guards = lacksProtection(router, other);
+		const addsProtection = lacksProtection(router, other);
 		const isCertain = other.isExact && other.scheme === router.scheme;
 		for (const match of other.matches) {
-			const start = match.path.toLowerCase();
-			const covers = own.path.toLowerCase().startsWith(start);
-			if (!(covers || start.startsWith(path)) || !hostsOverlap(own.host, match.host)) continue;
+			const prefix = match.path.toLowerCase();
+			const covers = own.path.toLowerCase().startsWith(prefix);
+			if (!(covers || prefix.startsWith(path)) || !hostsOverlap(own.host, match.host)) continue;
 			// A `Path` outside of the route matches none of its requests.
-			if (match.isWhole && !`${start}/`.startsWith(`${path}/`)) continue;
+			if (match.isWhole && !`${prefix}/`.startsWith(`${path}/`)) continue;
 
-			if (isCertain && (match.host === own.host || match.host === wildcardOf(own.host))) {
-				if (!guards && `${path}/`.startsWith(start)) served.add(match.path);
+			if (isCertain && (match.host === own.host || match.host === wildcardForHost(own.host))) {
+				if (!addsProtection && `${path}/`.startsWith(prefix)) served.add(match.path);
 				const takesOver = match.isClaimed && `${path}/`.startsWith(`${routePath(match)}/`);
 				if (takesOver && own.path.startsWith(match.path) && other.priority > router.priority) replacedBy ??= other;
 			}
 
-			isGuarded ||= guards;
+			isGuarded ||= addsProtection;
 			// In Traefik, the order of routers with equal priority is undefined.
-			if (!guards || other.priority < router.priority) continue;
+			if (!addsProtection || other.priority < router.priority) continue;
 
 			if (winsLookup(match, own)) {
 				// The other router's route receives /admin/x, but not /admin.php.
-				const isWhole = start === "" || start.endsWith("/") || `${path}/`.startsWith(`${start}/`);
+				const isWhole = prefix === "" || prefix.endsWith("/") || `${path}/`.startsWith(`${prefix}/`);
 				const hasAllRequests = match.isWhole && other.scheme === router.scheme;
-				if (!isWhole && !hasAllRequests) except.add(start);
+				if (!isWhole && !hasAllRequests) except.add(prefix);
 			} else if (covers) closedBy ??= other;
-			else if (start.startsWith(`${path}/`)) except.add(start);
+			else if (prefix.startsWith(`${path}/`)) except.add(prefix);
 		}
 	}
 
@@ -94,7 +94,7 @@ function winsLookup(match: RouterMatch, own: RouterMatch): boolean {
 }
 
 function hostsOverlap(host: string, pattern: string): boolean {
-	if (!pattern.startsWith("~")) return host === pattern || wildcardOf(host) === pattern || wildcardOf(pattern) === host;
+	if (!pattern.startsWith("~")) return host === pattern || wildcardForHost(host) === pattern || wildcardForHost(pattern) === host;
 	// The text before the first dot may fall within the label that the wildcard matches.
 	return new RegExp(host.startsWith("*") ? pattern.replace(/^[^.]*/, "") : pattern.slice(1)).test(host);
 }

@@ -11,7 +11,7 @@ type Variables = Readonly<Record<string, string | undefined>>;
  * Returns the variables without the ACME account secret, the notification URLs and the secrets of the given DNS
  * providers.
  */
-export function withoutSecretsOf(
+export function withoutProviderSecrets(
 	providers: readonly (string | undefined)[],
 	variables: Variables,
 ): Record<string, string> {
@@ -32,12 +32,12 @@ export function withoutSecretsOf(
  * the provider is Route 53.
  */
 export function withoutBalancerSecrets(provider: string | undefined, variables: Variables): Record<string, string> {
-	return withoutSecretsOf(["cloudflare", "rfc2136", provider], variables);
+	return withoutProviderSecrets(["cloudflare", "rfc2136", provider], variables);
 }
 
 /**
  * Returns the variables for a system utility such as `flock` or `logger`, which needs none of the balancer's secrets.
  */
 export function utilityVariables(): Record<string, string> {
-	return withoutSecretsOf(Object.keys(secrets), process.env);
+	return withoutProviderSecrets(Object.keys(secrets), process.env);
 }

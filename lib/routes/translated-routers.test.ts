@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Router, routersMeta, routersOf } from "./translated-routers.ts";
+import { type Router, routersMeta, parseRoutersMeta } from "./translated-routers.ts";
 
 const routers = Array.from(
 	{ length: 30 },
@@ -20,11 +20,11 @@ const routers = Array.from(
 test("routers pass through values of at most 512 bytes", () => {
 	const meta = routersMeta(routers);
 	expect(Math.max(...meta.map(([, value]) => value.length))).toBe(512);
-	expect(routersOf(Object.fromEntries(meta))).toEqual(routers);
-	expect(routersOf({})).toEqual([]);
+	expect(parseRoutersMeta(Object.fromEntries(meta))).toEqual(routers);
+	expect(parseRoutersMeta({})).toEqual([]);
 });
 
 test("a missing part and a pattern that is not plain are noticed", () => {
-	expect(routersOf(Object.fromEntries(routersMeta(routers).slice(0, -1)))).toBeUndefined();
-	expect(routersOf({ translated_routers_1: "a|1|http|exact||~a+*;" })).toBeUndefined();
+	expect(parseRoutersMeta(Object.fromEntries(routersMeta(routers).slice(0, -1)))).toBeUndefined();
+	expect(parseRoutersMeta({ translated_routers_1: "a|1|http|exact||~a+*;" })).toBeUndefined();
 });

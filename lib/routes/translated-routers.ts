@@ -42,7 +42,7 @@ export const orderMeta = (route: string) => `translated_order_${route}`;
 export const orderMarks = { login: "@login", path: "@path" } as const;
 
 /** The text is split across numbered keys, because a Meta value is limited to 512 bytes. */
-const keyOf = (at: number) => `translated_routers_${at + 1}`;
+const chunkKey = (at: number) => `translated_routers_${at + 1}`;
 
 /**
  * Lists the `isWhole` matches as `ROUTER.MATCH,`. This is a separate key, because older balancers reject any addition
@@ -50,7 +50,7 @@ const keyOf = (at: number) => `translated_routers_${at + 1}`;
  */
 const wholePathsMeta = "translated_whole_paths";
 
-export const isTranslated = (meta: Readonly<Record<string, string>>) => keyOf(0) in meta;
+export const isTranslated = (meta: Readonly<Record<string, string>>) => chunkKey(0) in meta;
 
 /**
  * Returns the warning for a router whose scheme was determined only by Traefik's entry point. A balancer that knows the
@@ -78,7 +78,7 @@ export function routersMeta(routers: readonly Router[]): readonly (readonly [key
 		const schemes = `${scheme}${isOnBoth ? "+" : ""}`;
 		return `${[name, priority, schemes, isExact ? "exact" : "wider", protections.join(), places.join()].join("|")};`;
 	});
-	const meta = (lines.join("").match(/.{1,512}/g) ?? []).map((part, at) => [keyOf(at), part] as const);
+	const meta = (lines.join("").match(/.{1,512}/g) ?? []).map((part, at) => [chunkKey(at), part] as const);
 
 	// A match that is cut off by the size limit is treated as a prefix match, which does not serve any additional
 	// requests.
@@ -88,22 +88,22 @@ export function routersMeta(routers: readonly Router[]): readonly (readonly [key
 	return whole.length === 0 ? meta : [...meta, [wholePathsMeta, whole.join("").slice(0, 512)]];
 }
 
-const line = /^([\w.-]*)\|(-?[\d.e+]+)\|(https?)(\+?)\|(exact|wider)\|([\w,]*)\|([\w.~@:+=/*!,-]+)$/;
+const routerLine = /^([\w.-]*)\|(-?[\d.e+]+)\|(https?)(\+?)\|(exact|wider)\|([\w,]*)\|([\w.~@:+=/*!,-]+)$/;
 
 /** Parses the routers in an instance's Meta. Returns undefined if the text is corrupt. */
-export function routersOf(meta: Readonly<Record<string, string>>): readonly Router[] | undefined {
+export function parseRoutersMeta(meta: Readonly<Record<string, string>>): readonly Router[] | undefined {
 	let text = "";
-	for (let at = 0; keyOf(at) in meta; at++) text += meta[keyOf(at)];
+	for (let at = 0; chunkKey(at) in meta; at++) text += meta[chunkKey(at)];
 	const lines = text.split(";");
 	if (lines.pop() !== "") return undefined;
 
 	const whole = new Set(meta[wholePathsMeta]?.split(",").slice(0, -1));
-	const routers = lines.map((each, number) => routerOf(each, (at) => whole.has(`${number}.${at}`)));
+	const routers = lines.map((each, number) => parseRouter(each, (at) => whole.has(`${number}.${at}`)));
 	return routers.every((router) => router !== undefined) ? routers : undefined;
 }
 
-function routerOf(text: string, isWhole: (match: number) => boolean): Router | undefined {
-	const [, name, priority, scheme, both, exact, protections = "", places = ""] = line.exec(text) ?? [];
+function parseRouter(text: string, isWhole: (match: number) => boolean): Router | undefined {
+	const [, name, priority, scheme, both, exact, protections = "", places = ""] = routerLine.exec(text) ?? [];
 	if (name === undefined || Number.isNaN(Number(priority))) return undefined;
 
 	const matches = places.split(",").map((place, at) => {

@@ -35,8 +35,8 @@ export class VaultError extends DiscoError {
 	/** The error message that Vault returned. */
 	readonly reason: string;
 
-	constructor(status: number, reason: string, what: string) {
-		super("VAULT_STATUS", `Vault returned ${status} for ${what}: ${reason}`, {
+	constructor(status: number, reason: string, request: string) {
+		super("VAULT_STATUS", `Vault returned ${status} for ${request}: ${reason}`, {
 			retryable: status >= 500 || status === 429 || status === 412,
 		});
 		this.status = status;
@@ -85,16 +85,16 @@ export function vaultApi(
 			timeoutMs,
 		});
 
-		const response = answerOf(text);
+		const response = parseResponse(text);
 		if (status >= 200 && status < 300 && (response !== undefined || text === "")) return response;
 
-		const reason = reasonOf(response, status, text);
+		const reason = extractReason(response, status, text);
 		const advice = status === 403 && token === "" ? "; no token is set: set VAULT_TOKEN or configure a login" : "";
 		throw new VaultError(status, reason + advice, `${method} ${path}`);
 	};
 }
 
-function answerOf(text: string): VaultResponse | undefined {
+function parseResponse(text: string): VaultResponse | undefined {
 	try {
 		const response = parseExactJson(text);
 		return typeof response === "object" && response !== null ? response : undefined;
@@ -104,13 +104,13 @@ function answerOf(text: string): VaultResponse | undefined {
 	}
 }
 
-function reasonOf(response: VaultResponse | undefined, status: number, text: string): string {
+function extractReason(response: VaultResponse | undefined, status: number, text: string): string {
 	if (text.startsWith("Client sent an HTTP request to an HTTPS server"))
 		return "the server expects HTTPS; use https://";
 	if (response === undefined) return status < 300 ? "the response is not JSON; check the address" : "no reason given";
 
-	const words = [response.errors, response.warnings].flat().filter((each) => typeof each === "string");
+	const messages = [response.errors, response.warnings].flat().filter((each) => typeof each === "string");
 	// Vault formats multiple errors as a list under a heading.
-	const reason = words.join("; ").replace(/^\d+ errors? occurred:\s+\* /, "");
+	const reason = messages.join("; ").replace(/^\d+ errors? occurred:\s+\* /, "");
 	return reason.trim().replace(/\s+/g, " ").replaceAll(" * ", "; ").slice(0, 1000) || "no reason given";
 }

@@ -79,8 +79,8 @@ function typed<T extends { readonly type?: string }>(block: Field<T>): Field<rea
 			entries
 				.flatMap(({ value }) => (value.kind === "list" ? value.items : [value]))
 				.map((value) => {
-					const [label, more] = value.kind === "object" ? value.entries : [];
-					const isLabelled = label !== undefined && more === undefined && !/^(?:type|config)$/.test(label.key);
+					const [label, extra] = value.kind === "object" ? value.entries : [];
+					const isLabelled = label !== undefined && extra === undefined && !/^(?:type|config)$/.test(label.key);
 					if (isLabelled) return { ...block.decode([label], path), type: label.key };
 					return block.decode([{ key: "", at: value.at, value }], path);
 				}),

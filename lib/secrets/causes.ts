@@ -3,7 +3,7 @@ import type { Logger } from "../log/index.ts";
 import { VaultError } from "./api.ts";
 
 /** Logs each failure cause only once, no matter how many secrets it affects or how often they are retried. */
-export class Causes {
+export class FailureLog {
 	readonly #log: Logger;
 	/** The causes of each subject's current failures. */
 	readonly #failing = new Map<string, Set<string>>();

@@ -13,7 +13,7 @@ export interface Certificate {
 }
 
 /** Extracts the certificates and keys from PEM text, which may be indented. Corrupt certificates are skipped. */
-function blocksIn(text: string): { readonly certificates: X509Certificate[]; readonly keys: string[] } {
+function parsePemBlocks(text: string): { readonly certificates: X509Certificate[]; readonly keys: string[] } {
 	const blocks = [...text.matchAll(/-----BEGIN ([A-Z ]+)-----([\sA-Za-z\d+/=]+)-----END \1-----/g)].map(
 		([, type = "", body = ""]) => {
 			const lines = body.replace(/\s/g, "").replace(/.{1,64}/g, "$&\n");
@@ -21,8 +21,8 @@ function blocksIn(text: string): { readonly certificates: X509Certificate[]; rea
 		},
 	);
 
-	const pems = (ending: string) => [
-		...new Set(blocks.filter(({ type }) => type.endsWith(ending)).map(({ pem }) => pem)),
+	const pems = (typeSuffix: string) => [
+		...new Set(blocks.filter(({ type }) => type.endsWith(typeSuffix)).map(({ pem }) => pem)),
 	];
 	return {
 		certificates: pems("CERTIFICATE").flatMap((pem) => ifValid(() => new X509Certificate(pem)) ?? []),
@@ -42,7 +42,7 @@ function ifValid<T>(read: () => T): T | undefined {
 	}
 }
 
-function certificateOf(leaf: X509Certificate, key: string | undefined, chain: readonly X509Certificate[]): Certificate {
+function toCertificate(leaf: X509Certificate, key: string | undefined, chain: readonly X509Certificate[]): Certificate {
 	const CAChain = chain.map(String);
 	return {
 		value: { Cert: String(leaf), Key: key ?? "", CA: CAChain[0] ?? "", CAChain },
@@ -54,9 +54,9 @@ function certificateOf(leaf: X509Certificate, key: string | undefined, chain: re
 /** Extracts the certificate from Vault's response. Error: `VAULT_ANSWER_INVALID`. */
 export function issuedCertificate(data: Data, path: string): Certificate {
 	const members = ["certificate", "private_key", "issuing_ca", "ca_chain"].flatMap((name) => data[name]);
-	const { certificates, keys } = blocksIn(members.filter((member) => typeof member === "string").join("\n"));
+	const { certificates, keys } = parsePemBlocks(members.filter((member) => typeof member === "string").join("\n"));
 	const [leaf, ...chain] = certificates;
-	if (leaf !== undefined) return certificateOf(leaf, keys[0], chain);
+	if (leaf !== undefined) return toCertificate(leaf, keys[0], chain);
 	throw new DiscoError("VAULT_ANSWER_INVALID", `the response from ${path} contains no certificate in PEM format`);
 }
 
@@ -67,8 +67,8 @@ export function issuedCertificate(data: Data, path: string): Certificate {
 export function storedCertificates({ files = [], otherPaths = [], data = {} }: SecretRequest): readonly Certificate[] {
 	const paths = new Set([...files.map(({ path }) => path), ...otherPaths]);
 	const texts = new Map([...paths].map((path) => [path, ifValid(() => readTextFileSync(path))]));
-	const { certificates } = blocksIn(files.map(({ path }) => texts.get(path)).join("\n"));
-	const { keys, certificates: all } = blocksIn([...texts.values()].join("\n"));
+	const { certificates } = parsePemBlocks(files.map(({ path }) => texts.get(path)).join("\n"));
+	const { keys, certificates: all } = parsePemBlocks([...texts.values()].join("\n"));
 	const caCerts = all.filter(({ ca }) => ca);
 
 	// A missing file may be the one that should hold the key.
@@ -82,13 +82,13 @@ export function storedCertificates({ files = [], otherPaths = [], data = {} }: S
 		const chain = [leaf];
 		for (const child of chain) {
 			chain.push(
-				...caCerts.filter((one) => !chain.includes(one) && child.checkIssued(one) && child.verify(one.publicKey)),
+				...caCerts.filter((candidate) => !chain.includes(candidate) && child.checkIssued(candidate) && child.verify(candidate.publicKey)),
 			);
 		}
 
 		const lacksKey = key === undefined && needsKey;
-		const lacksCa = chain.length === 1 && files.some(({ needsAuthority }) => needsAuthority);
-		return lacksKey || lacksCa ? [] : [certificateOf(leaf, key, chain.slice(1))];
+		const lacksCa = chain.length === 1 && files.some(({ needsCa }) => needsCa);
+		return lacksKey || lacksCa ? [] : [toCertificate(leaf, key, chain.slice(1))];
 	});
 }
 
@@ -103,20 +103,20 @@ function hasNames(leaf: X509Certificate, data: Readonly<Record<string, string>>)
 		if (!request.includes(leaf.publicKey.export({ type: "spki", format: "der" }))) return false;
 	}
 
-	const subject = plainName(/^CN=(.*)$/m.exec(leaf.subject ?? "")?.[1]?.replace(/\\(.)/g, "$1") ?? "");
-	if (commonName !== "" && plainName(commonName) !== subject) return false;
+	const subject = normalizeName(/^CN=(.*)$/m.exec(leaf.subject ?? "")?.[1]?.replace(/\\(.)/g, "$1") ?? "");
+	if (commonName !== "" && normalizeName(commonName) !== subject) return false;
 
-	const wanted = ["alt_names", "ip_sans", "uri_sans"].flatMap((name) => data[name]?.split(",") ?? []).map(plainName);
+	const wanted = ["alt_names", "ip_sans", "uri_sans"].flatMap((name) => data[name]?.split(",") ?? []).map(normalizeName);
 	const found = (leaf.subjectAltName ?? "")
 		.split(", ")
 		.flatMap((entry) => /^(?:DNS|IP Address|URI|email):(.*)/.exec(entry)?.[1] ?? [])
-		.map(plainName);
+		.map(normalizeName);
 
 	if (!wanted.every((name) => name === "" || name === subject || found.includes(name))) return false;
 	return csr !== undefined || found.every((name) => name === subject || wanted.includes(name));
 }
 
-function plainName(name: string): string {
+function normalizeName(name: string): string {
 	const address = parseIpAddress(name.trim());
 	return address === undefined ? name.trim().toLowerCase() : formatIpAddress(address);
 }

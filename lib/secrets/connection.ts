@@ -126,8 +126,8 @@ async function openRoute(address: string, settings: ConnectionSettings): Promise
 
 	const url = URL.canParse(address) ? new URL(address) : undefined;
 	if (url === undefined || !/^https?:$/.test(url.protocol) || url.username !== "") {
-		const wanted = "expected https://HOST:PORT, http://HOST:PORT or unix://PATH, without a user name";
-		throw new DiscoError("ADDRESS_INVALID", `the address of ${settings.name} is invalid; ${wanted}`);
+		const advice = "expected https://HOST:PORT, http://HOST:PORT or unix://PATH, without a user name";
+		throw new DiscoError("ADDRESS_INVALID", `the address of ${settings.name} is invalid; ${advice}`);
 	}
 
 	const protocol = url.protocol === "https:" ? "https" : "http";
@@ -175,21 +175,21 @@ async function exchange(route: Route, request: Request, settings: ConnectionSett
 	});
 
 	const timers: NodeJS.Timeout[] = [];
-	let late: Error | undefined;
-	const limit = (ms: number, what: string) => {
-		const end = () => {
-			late = new Error(`timed out waiting for a ${what}`);
-			outgoing.destroy(late);
+	let timeoutError: Error | undefined;
+	const startTimeout = (ms: number, what: string) => {
+		const abort = () => {
+			timeoutError = new Error(`timed out waiting for a ${what}`);
+			outgoing.destroy(timeoutError);
 		};
-		const timer = setTimeout(end, ms);
+		const timer = setTimeout(abort, ms);
 		timers.push(timer);
 		return timer;
 	};
 
 	// Time spent waiting for a free connection does not count toward the timeouts.
 	outgoing.once("socket", (socket) => {
-		limit(timeoutMs, "response");
-		const connecting = socket.connecting ? limit(settings.connectMs, "connection") : undefined;
+		startTimeout(timeoutMs, "response");
+		const connecting = socket.connecting ? startTimeout(settings.connectMs, "connection") : undefined;
 		if (connecting !== undefined) socket.once("connect", () => clearTimeout(connecting));
 	});
 
@@ -200,9 +200,9 @@ async function exchange(route: Route, request: Request, settings: ConnectionSett
 		});
 	} catch (error) {
 		// The server may close a keep-alive connection just as we reuse it.
-		const isStale = late === undefined && outgoing.reusedSocket && errorCode(error) === "ECONNRESET";
+		const isStale = timeoutError === undefined && outgoing.reusedSocket && errorCode(error) === "ECONNRESET";
 		if (isStale && method === "GET") return exchange(route, request, settings);
-		throw late ?? error;
+		throw timeoutError ?? error;
 	} finally {
 		for (const timer of timers) clearTimeout(timer);
 	}

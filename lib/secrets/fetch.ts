@@ -2,7 +2,7 @@ import type { Clock, Random } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
 import { type Api, type Data, hasStatus, VaultError, type VaultResponse } from "./api.ts";
 import type { Certificate } from "./certificate.ts";
-import { type Lease, leaseOf } from "./lease.ts";
+import { type Lease, createLease } from "./lease.ts";
 import { enginePath, type Mount, type Mounts } from "./mounts.ts";
 import { Redactor } from "./redactor.ts";
 import type { Secret, SecretRequest } from "./request.ts";
@@ -40,7 +40,7 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
 	const polled = (value: unknown): Fetched => ({
 		value,
 		kind: "static",
-		lease: leaseOf({ seconds: settings.defaultLeaseMs / 1000, renewable: false }, askedAtMs, shareOf(deps)),
+		lease: createLease({ seconds: settings.defaultLeaseMs / 1000, renewable: false }, askedAtMs, jitteredThreshold(deps)),
 	});
 
 	let response: VaultResponse | undefined;
@@ -51,12 +51,12 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
 		// An upgraded engine also returns 404, even though the secret exists.
 		const isAbsent = hasStatus(error, 404) && !/versioned K\/V/.test(error.reason);
 		const isExpected = isAbsent && (kind === "list" || request.optional === true);
-		if (hasStatus(error, 403, 404) && !isExpected) mounts.doubt(mount);
+		if (hasStatus(error, 403, 404) && !isExpected) mounts.invalidate(mount);
 		if (data !== undefined) throw withoutArguments(error, request);
 		if (!isAbsent) throw error;
 	}
 
-	if (kind === "list") return polled(namesIn(response));
+	if (kind === "list") return polled(listedNames(response));
 	if (response === undefined && kind === "read") {
 		if (request.optional === true) return polled(null);
 		throw new DiscoError("VAULT_SECRET_MISSING", `no secret exists at ${path}`);
@@ -68,22 +68,22 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
 		return { ...fetchedCertificate(issuedCertificate(response?.data ?? {}, path), deps, true), ...shared };
 	}
 
-	const value = response === undefined ? null : secretOf(response);
+	const value = response === undefined ? null : toSecret(response);
 	if (kind === "write" && mount?.kv && !settings.compat) return { value, kind: "static", lease: undefined };
-	return { ...polled(value), ...shared, ...lifetimeOf(response ?? {}, mount, askedAtMs, deps) };
+	return { ...polled(value), ...shared, ...determineLifetime(response ?? {}, mount, askedAtMs, deps) };
 }
 
 /**
  * Returns the fraction of its lifetime after which a secret is replaced. The jitter keeps programs from all fetching at
  * the same time.
  */
-function shareOf({ settings: { threshold }, random }: FetchDependencies): number {
+function jitteredThreshold({ settings: { threshold }, random }: FetchDependencies): number {
 	const share = threshold + (random.next() - 0.5) / 10;
 	return share > 0 && share < 1 ? share : threshold;
 }
 
 /** Determines how long a response stays valid. Returns undefined if the response does not specify that. */
-function lifetimeOf(
+function determineLifetime(
 	response: VaultResponse,
 	mount: Mount | undefined,
 	askedAtMs: number,
@@ -91,28 +91,28 @@ function lifetimeOf(
 ): Pick<Fetched, "kind" | "lease"> | undefined {
 	const { settings, clock } = deps;
 	const { lease_duration: seconds = 0, renewable = false } = response.auth ?? response;
-	const lasting = (kind: Fetched["kind"], lifetime: number, share = shareOf(deps)) =>
-		lifetime > 0 ? { kind, lease: leaseOf({ seconds: lifetime, renewable: false }, askedAtMs, share) } : undefined;
+	const withLifetime = (kind: Fetched["kind"], lifetime: number, share = jitteredThreshold(deps)) =>
+		lifetime > 0 ? { kind, lease: createLease({ seconds: lifetime, renewable: false }, askedAtMs, share) } : undefined;
 
 	if (createdBy(response) !== undefined) {
 		// A token without a duration never expires.
 		if (seconds <= 0) return response.auth ? { kind: "lease", lease: undefined } : undefined;
-		return { kind: "lease", lease: leaseOf({ seconds, renewable }, askedAtMs, shareOf(deps)) };
+		return { kind: "lease", lease: createLease({ seconds, renewable }, askedAtMs, jitteredThreshold(deps)) };
 	}
 
 	// The field names in a KV secret are chosen by the user, so they have no special meaning here.
 	const data: Data = (mount?.kv ? undefined : response.data) ?? {};
 	if ("rotation_period" in data || "rotation_schedule" in data) {
 		if (data["ttl"] === 0) throw new DiscoError("VAULT_ANSWER_INVALID", "Vault is rotating the secret (its ttl is 0)");
-		if (typeof data["ttl"] === "number") return lasting("static", data["ttl"] + 1, 1);
+		if (typeof data["ttl"] === "number") return withLifetime("static", data["ttl"] + 1, 1);
 	}
 	if ("certificate" in data && typeof data["expiration"] === "number") {
-		return lasting("certificate", data["expiration"] - clock.nowMs() / 1000);
+		return withLifetime("certificate", data["expiration"] - clock.nowMs() / 1000);
 	}
-	if ("secret_id" in data && typeof data["secret_id_ttl"] === "number") return lasting("lease", data["secret_id_ttl"]);
+	if ("secret_id" in data && typeof data["secret_id_ttl"] === "number") return withLifetime("lease", data["secret_id_ttl"]);
 
 	const isLimited = !settings.compat && mount?.kv !== 0;
-	return lasting("static", isLimited ? Math.min(seconds, settings.defaultLeaseMs / 1000) : seconds);
+	return withLifetime("static", isLimited ? Math.min(seconds, settings.defaultLeaseMs / 1000) : seconds);
 }
 
 /**
@@ -132,7 +132,7 @@ export function fetchedCertificate(
 	return {
 		value,
 		kind: "certificate",
-		lease: leaseOf(grant, clock.monotonicMs(), isNew ? Math.max(share, 0.5) : share),
+		lease: createLease(grant, clock.monotonicMs(), isNew ? Math.max(share, 0.5) : share),
 	};
 }
 
@@ -141,7 +141,7 @@ function createdBy(response: VaultResponse | undefined): Fetched["created"] {
 	return response?.lease_id ? { leaseId: response.lease_id } : undefined;
 }
 
-function namesIn(response: VaultResponse | undefined): readonly string[] {
+function listedNames(response: VaultResponse | undefined): readonly string[] {
 	const keys = response?.data?.["keys"];
 	return Array.isArray(keys) ? keys.map(String).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b))) : [];
 }
@@ -157,7 +157,7 @@ function withoutArguments(error: unknown, { data = {}, path }: SecretRequest): u
 	return new VaultError(error.status, redactor.redact(error.reason), `PUT ${path}`);
 }
 
-function secretOf(response: VaultResponse): Secret {
+function toSecret(response: VaultResponse): Secret {
 	const { auth, wrap_info: wrap } = response;
 	return {
 		RequestID: response.request_id ?? "",

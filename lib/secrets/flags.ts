@@ -50,7 +50,7 @@ export const vaultFlags = {
 const otherKeys: Readonly<Record<string, string>> = { addr: "address", agent_token_file: "vault_agent_token_file" };
 
 /** Converts the options into the equivalent `vault` block: `-vault-ssl-ca-cert` becomes `ssl { ca_cert }`. */
-export function vaultLayerOf(values: ParsedFlags<typeof vaultFlags>["values"]): VaultLayer | undefined {
+export function vaultFlagsToLayer(values: ParsedFlags<typeof vaultFlags>["values"]): VaultLayer | undefined {
 	const layer: Record<string, unknown> = {};
 	for (const [flag, value] of Object.entries(values)) {
 		if (!Object.hasOwn(vaultFlags, flag)) continue;

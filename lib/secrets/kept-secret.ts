@@ -2,7 +2,7 @@ import { backoffMs, withJitter } from "../async/backoff.ts";
 import type { Timer } from "../env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
-import type { Causes } from "./causes.ts";
+import type { FailureLog } from "./causes.ts";
 import { type FetchDependencies, type Fetched, fetchSecret } from "./fetch.ts";
 import { type Grant, type Lease, LeaseKeeper } from "./lease.ts";
 import type { SecretRequest } from "./request.ts";
@@ -20,14 +20,14 @@ export interface SecretListener {
 
 export interface SecretDependencies extends FetchDependencies {
 	readonly token: TokenKeeper;
-	readonly causes: Causes;
+	readonly causes: FailureLog;
 	readonly log: Logger;
 }
 
 /** Errors that only a configuration change can fix. */
-const hopeless: ReadonlySet<string> = new Set(["ADDRESS_INVALID", "PROXY_INVALID"]);
+const permanentErrorCodes: ReadonlySet<string> = new Set(["ADDRESS_INVALID", "PROXY_INVALID"]);
 /** Errors after which `-once` does not retry. */
-const refusedLogins: ReadonlySet<string> = new Set([
+const loginErrorCodes: ReadonlySet<string> = new Set([
 	"VAULT_LOGIN_REFUSED",
 	"VAULT_TOKEN_INVALID",
 	"TLS_FILE_UNREADABLE",
@@ -112,7 +112,7 @@ export class KeptSecret {
 	accept(fetched: Fetched): void {
 		const { clock, settings, causes, log } = this.#deps;
 		const { id } = this.request;
-		const ends = [this.endMs, this.#tokenEndMs].filter((end) => end !== undefined);
+		const expiryTimesMs = [this.endMs, this.#tokenEndMs].filter((end) => end !== undefined);
 		const isFirst = this.#fetched === undefined;
 
 		this.#lease?.stop();
@@ -129,11 +129,11 @@ export class KeptSecret {
 		causes.succeeded(id);
 		for (const warning of fetched.warnings ?? [])
 			log[isFirst ? "warn" : "debug"](`${id}: warning from Vault: ${warning}`);
-		if (fetched.lease !== undefined && settings.lasts) this.#keep(fetched, fetched.lease);
-		for (const listener of this.listeners) this.#serve(listener, ends.length > 0 ? Math.min(...ends) : undefined);
+		if (fetched.lease !== undefined && settings.lasts) this.#maintainLease(fetched, fetched.lease);
+		for (const listener of this.listeners) this.#serve(listener, expiryTimesMs.length > 0 ? Math.min(...expiryTimesMs) : undefined);
 	}
 
-	#keep({ created, kind }: Fetched, lease: Lease): void {
+	#maintainLease({ created, kind }: Fetched, lease: Lease): void {
 		const { clock, settings, causes, log } = this.#deps;
 		const { id } = this.request;
 
@@ -151,7 +151,7 @@ export class KeptSecret {
 					return;
 				}
 				this.#isDue = true;
-				this.#later(this.#fetchedAtMs + fetchGapMs - clock.monotonicMs());
+				this.#scheduleLoad(this.#fetchedAtMs + fetchGapMs - clock.monotonicMs());
 			},
 		});
 	}
@@ -169,7 +169,7 @@ export class KeptSecret {
 		return { seconds: response?.lease_duration ?? 0, renewable: response?.renewable ?? false };
 	}
 
-	#later(delayMs: number): void {
+	#scheduleLoad(delayMs: number): void {
 		this.#timer?.cancel();
 		this.#timer = this.#deps.clock.after(Math.max(0, delayMs), () => this.#load());
 	}
@@ -195,7 +195,7 @@ export class KeptSecret {
 			if (token !== undefined) keeper.refused(token, error);
 			const hasNewToken = token !== undefined && keeper.known !== undefined && keeper.known !== token;
 			if (hasNewToken) this.#load();
-			else this.#failed(error instanceof DiscoError ? error : new DiscoError("VAULT_FAILED", errorMessage(error)));
+			else this.#handleFailure(error instanceof DiscoError ? error : new DiscoError("VAULT_FAILED", errorMessage(error)));
 			return;
 		}
 
@@ -204,7 +204,7 @@ export class KeptSecret {
 		if (keeper.known !== token) this.tokenChanged(undefined);
 	}
 
-	#failed(error: DiscoError): void {
+	#handleFailure(error: DiscoError): void {
 		const { settings, causes, random, clock } = this.#deps;
 		const { id } = this.request;
 		const { retriesMax, firstMs, maxMs } = settings.retry;
@@ -212,7 +212,7 @@ export class KeptSecret {
 
 		// Once the first value has arrived, the program has files or a child that must survive any outage.
 		const mayGiveUp = this.#fetched === undefined || settings.compat;
-		if (mayGiveUp && (retries >= retriesMax || this.#isHopeless(error))) {
+		if (mayGiveUp && (retries >= retriesMax || this.#isPermanent(error))) {
 			const suffix = retries > 0 ? ` (exceeded maximum retries: ${retries})` : "";
 			const failure = new DiscoError(error.code, `${id}: ${error.message}${suffix}`, { retryable: error.retryable });
 			this.#failures = 0;
@@ -224,7 +224,7 @@ export class KeptSecret {
 		causes.failed(id, error, "retrying");
 		const leftMs = (this.endMs ?? 0) - clock.monotonicMs();
 		const limitMs = leftMs > 0 ? Math.min(maxMs, Math.max(firstMs, leftMs / 2)) : maxMs;
-		this.#later(withJitter(backoffMs({ firstMs, maxMs: limitMs }, retries + 1), 1 / 4, random));
+		this.#scheduleLoad(withJitter(backoffMs({ firstMs, maxMs: limitMs }, retries + 1), 1 / 4, random));
 
 		for (const listener of this.listeners) {
 			// A listener that was added by a reload has no value yet.
@@ -233,12 +233,12 @@ export class KeptSecret {
 		}
 	}
 
-	#isHopeless(error: DiscoError): boolean {
+	#isPermanent(error: DiscoError): boolean {
 		const { once, source } = this.#deps.settings;
 		const code = errorCode(error) ?? "";
 		return (
-			hopeless.has(code) ||
-			(once && refusedLogins.has(code)) ||
+			permanentErrorCodes.has(code) ||
+			(once && loginErrorCodes.has(code)) ||
 			(code === "VAULT_TOKEN_INVALID" && source.kind === "text")
 		);
 	}

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { type Lease, leaseOf, nextStep } from "./lease.ts";
+import { type Lease, createLease, nextStep } from "./lease.ts";
 
-const full = leaseOf({ seconds: 30, renewable: true }, 0, 0.9);
+const full = createLease({ seconds: 30, renewable: true }, 0, 0.9);
 
 it.each<[string, Partial<Lease>, boolean, string, number]>([
 	["a full grant", {}, true, "renew", 20_000],

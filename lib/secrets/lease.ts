@@ -48,7 +48,7 @@ export interface Grant {
 	readonly renewable: boolean;
 }
 
-export function leaseOf({ seconds, renewable }: Grant, grantedAtMs: number, share: number): Lease {
+export function createLease({ seconds, renewable }: Grant, grantedAtMs: number, share: number): Lease {
 	return { grantedAtMs, endMs: grantedAtMs + seconds * 1000, fullMs: seconds * 1000, renewable, share };
 }
 
@@ -72,7 +72,7 @@ export class LeaseKeeper {
 	constructor(lease: Lease, options: KeeperOptions) {
 		this.#lease = lease;
 		this.#options = options;
-		this.#plan();
+		this.#scheduleNextStep();
 	}
 
 	get endMs(): number {
@@ -84,7 +84,7 @@ export class LeaseKeeper {
 		this.#timer?.cancel();
 	}
 
-	#plan(): void {
+	#scheduleNextStep(): void {
 		const { clock, canReplace, onEnding } = this.#options;
 		const { action, atMs } = nextStep(this.#lease, canReplace);
 		const act = action === "renew" ? () => void this.#renew() : onEnding;
@@ -101,7 +101,7 @@ export class LeaseKeeper {
 			// Limit the timeout so that there is still time to replace the lease if Vault hangs.
 			const timeoutMs = Math.min(requestMsMax, Math.max(1_000, (lease.endMs - askedAtMs) / 3));
 			const grant = await renew(lease, timeoutMs);
-			const next = leaseOf(grant, askedAtMs, lease.share);
+			const next = createLease(grant, askedAtMs, lease.share);
 			this.#lease = { ...next, fullMs: Math.max(lease.fullMs, next.fullMs) };
 		} catch (error) {
 			failure = error;
@@ -110,7 +110,7 @@ export class LeaseKeeper {
 		}
 
 		if (this.#isStopped) return;
-		this.#plan();
+		this.#scheduleNextStep();
 		onRenewal(failure);
 	}
 }

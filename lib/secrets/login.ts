@@ -23,7 +23,7 @@ export function readCredential(path: string): string {
 /**
  * Parses a token, which may also be given as Vault's JSON description of a wrapped token. Error: `VAULT_TOKEN_INVALID`.
  */
-export function tokenIn(text: string): string {
+export function parseVaultToken(text: string): string {
 	const token = (text.trimStart().startsWith("{") ? /"token"\s*:\s*"([^"]+)"/.exec(text)?.[1] : text)?.trim();
 	if (token !== undefined && /^[\x21-\x7e]*$/.test(token)) return token;
 	throw new DiscoError(
@@ -52,7 +52,7 @@ export class Login {
 	readonly #jwt: string | undefined;
 	readonly #removesFiles: boolean;
 	/** The last content of a file that is removed after login, and the credential that was derived from it. */
-	#kept: { readonly text: string; readonly credential: string } | undefined;
+	#cached: { readonly text: string; readonly credential: string } | undefined;
 
 	constructor(method: AuthMethod, jwt: string | undefined, removesFiles: boolean) {
 		this.#method = method;
@@ -88,30 +88,30 @@ export class Login {
 			return { data: { role, jwt: this.#jwt ?? readCredential(config.token_path || serviceAccountPath) } };
 		}
 		if (type === "jwt") {
-			const jwt = await this.#keep(path, async (text) => text);
+			const jwt = await this.#readOrReuse(path, async (text) => text);
 			return { data: { role, jwt }, used: config.remove_jwt_after_reading === false ? undefined : path };
 		}
 
 		const role_id = readCredential(config.role_id_file_path ?? "");
 		if (!secretPath) return { data: { role_id } };
-		const secret_id = await this.#keep(secretPath, (text) =>
-			secretId(api, text, config.secret_id_response_wrapping_path),
+		const secret_id = await this.#readOrReuse(secretPath, (text) =>
+			resolveSecretId(api, text, config.secret_id_response_wrapping_path),
 		);
 		const used = config.remove_secret_id_file_after_reading === false ? undefined : secretPath;
 		return { data: { role_id, secret_id }, used };
 	}
 
-	async #keep(path: string, convert: (text: string) => Promise<string>): Promise<string> {
+	async #readOrReuse(path: string, convert: (text: string) => Promise<string>): Promise<string> {
 		let text: string;
 		try {
 			text = readCredential(path);
 		} catch (error) {
-			if (this.#kept === undefined) throw error;
-			return this.#kept.credential;
+			if (this.#cached === undefined) throw error;
+			return this.#cached.credential;
 		}
 
-		if (this.#kept?.text !== text) this.#kept = { text, credential: await convert(text) };
-		return this.#kept.credential;
+		if (this.#cached?.text !== text) this.#cached = { text, credential: await convert(text) };
+		return this.#cached.credential;
 	}
 }
 
@@ -119,15 +119,15 @@ export class Login {
  * Returns the secret ID, unwrapping it if necessary. A wrapped ID is accepted only if it was created at the expected
  * path, because anyone can wrap arbitrary data.
  */
-async function secretId(api: Api, text: string, wrappingPath: string | undefined): Promise<string> {
+async function resolveSecretId(api: Api, text: string, wrappingPath: string | undefined): Promise<string> {
 	if (!wrappingPath) return text;
 
-	const token = tokenIn(text);
-	const found = (await api("sys/wrapping/lookup", { token, data: { token } }))?.data?.["creation_path"];
-	if (found !== wrappingPath) {
+	const token = parseVaultToken(text);
+	const creationPath = (await api("sys/wrapping/lookup", { token, data: { token } }))?.data?.["creation_path"];
+	if (creationPath !== wrappingPath) {
 		throw new DiscoError(
 			"VAULT_LOGIN_REFUSED",
-			`the secret ID was wrapped at ${String(found)}, not at ${wrappingPath}`,
+			`the secret ID was wrapped at ${String(creationPath)}, not at ${wrappingPath}`,
 		);
 	}
 

@@ -13,7 +13,7 @@ export class Mounts {
 	readonly #api: Api;
 	readonly #known = new Set<Mount>(["sys/", "auth/", "identity/"].map((path) => ({ path, kv: 0 })));
 	/** The lookups in progress, by the first segment of their path. */
-	readonly #asking = new Map<string, Promise<Mount | undefined>>();
+	readonly #pendingLookups = new Map<string, Promise<Mount | undefined>>();
 
 	constructor(api: Api) {
 		this.#api = api;
@@ -27,33 +27,33 @@ export class Mounts {
 		const [first = ""] = path.split("/");
 		for (;;) {
 			for (const mount of this.#known) if (`${path}/`.startsWith(mount.path)) return mount;
-			const other = this.#asking.get(first);
+			const other = this.#pendingLookups.get(first);
 			if (other === undefined) break;
-			if ((await other) === undefined) return this.#ask(path, token);
+			if ((await other) === undefined) return this.#queryVault(path, token);
 		}
 
-		const asking = this.#ask(path, token).finally(() => this.#asking.delete(first));
-		this.#asking.set(first, asking);
-		return asking;
+		const lookup = this.#queryVault(path, token).finally(() => this.#pendingLookups.delete(first));
+		this.#pendingLookups.set(first, lookup);
+		return lookup;
 	}
 
 	/** Forgets a KV engine after a failed request, because it may have been upgraded or replaced. */
-	doubt(mount: Mount | undefined): void {
+	invalidate(mount: Mount | undefined): void {
 		if (mount !== undefined && mount.kv !== 0) this.#known.delete(mount);
 	}
 
-	async #ask(path: string, token: string): Promise<Mount | undefined> {
+	async #queryVault(path: string, token: string): Promise<Mount | undefined> {
 		const response = await this.#api(`sys/internal/ui/mounts/${path}`, { token }).catch((error: unknown) => {
 			if (!hasStatus(error, 400, 403, 404, 405)) throw error;
 		});
 
-		const { path: named, type, options } = response?.data ?? {};
-		const start = typeof named === "string" ? startIn(`${path}/`, named) : undefined;
-		if (start === undefined) return undefined;
+		const { path: mountPath, type, options } = response?.data ?? {};
+		const prefix = typeof mountPath === "string" ? findMountPrefix(`${path}/`, mountPath) : undefined;
+		if (prefix === undefined) return undefined;
 
 		const isKv = type === "kv" || type === "generic";
 		const kvVersion = (options as { readonly version?: unknown } | null | undefined)?.version === "2" ? 2 : 1;
-		const mount: Mount = { path: start, kv: isKv ? kvVersion : 0 };
+		const mount: Mount = { path: prefix, kv: isKv ? kvVersion : 0 };
 		this.#known.add(mount);
 		return mount;
 	}
@@ -63,7 +63,7 @@ export class Mounts {
  * Returns the part of a path up to the end of its mount. Either the path or the mount may start with a namespace that
  * the other lacks.
  */
-function startIn(path: string, mount: string): string | undefined {
+function findMountPrefix(path: string, mount: string): string | undefined {
 	for (let rest = mount; rest.includes("/"); rest = rest.slice(rest.indexOf("/") + 1)) {
 		if (path.startsWith(rest)) return rest;
 	}

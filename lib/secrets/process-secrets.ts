@@ -47,8 +47,8 @@ export class ProcessSecrets {
 	 */
 	keepToken(): void {
 		const { vault, autoAuth, lasts, dry } = this.#config;
-		const isNamed = autoAuth !== undefined || (vault.renew_token ?? Boolean(vault.address || vault.token));
-		if (!isNamed || !lasts || dry || vault.enabled === false) return;
+		const isConfigured = autoAuth !== undefined || (vault.renew_token ?? Boolean(vault.address || vault.token));
+		if (!isConfigured || !lasts || dry || vault.enabled === false) return;
 		this.#open()
 			.then((opened) => opened.keepToken())
 			.catch((error: unknown) => this.log.warn(`vault.token: ${errorMessage(error)}`));
@@ -67,7 +67,7 @@ export class ProcessSecrets {
 	}
 
 	expiries(): readonly Expiry[] {
-		return (this.#vaults.at(-1)?.expiries() ?? []).map((one) => ({ ...one, Name: this.redactor.redact(one.Name) }));
+		return (this.#vaults.at(-1)?.expiries() ?? []).map((expiry) => ({ ...expiry, Name: this.redactor.redact(expiry.Name) }));
 	}
 
 	/** Stops the renewals, and revokes the leases if that is configured. Call it after the child has exited. */

@@ -21,10 +21,10 @@ export class Redactor {
 	 * `Auth.ClientToken`.
 	 */
 	add(id: string, value: unknown, members?: readonly string[]): void {
-		const parts = members?.map((member) => member.split(".").reduce(memberOf, value)) ?? value;
-		const [present] = this.#values.get(id) ?? [];
-		if (present !== undefined && JSON.stringify(present) === JSON.stringify(parts)) return;
-		this.#values.set(id, [parts, present]);
+		const parts = members?.map((member) => member.split(".").reduce(getMember, value)) ?? value;
+		const [current] = this.#values.get(id) ?? [];
+		if (current !== undefined && JSON.stringify(current) === JSON.stringify(parts)) return;
+		this.#values.set(id, [parts, current]);
 		this.#texts = undefined;
 	}
 
@@ -33,7 +33,7 @@ export class Redactor {
 	}
 
 	redact(message: string): string {
-		this.#texts ??= [...new Set(textsIn([...this.#values.values()]).flatMap(formsOf))]
+		this.#texts ??= [...new Set(collectTexts([...this.#values.values()]).flatMap(quotedForms))]
 			.filter((text) => text.length >= lengthMin)
 			.sort((a, b) => b.length - a.length);
 
@@ -61,18 +61,18 @@ export class Redactor {
 	}
 }
 
-function memberOf(value: unknown, name: string): unknown {
+function getMember(value: unknown, name: string): unknown {
 	return (value as Readonly<Record<string, unknown>> | null | undefined)?.[name];
 }
 
-function textsIn(value: unknown): readonly string[] {
+function collectTexts(value: unknown): readonly string[] {
 	if (typeof value === "string" || typeof value === "number") return [String(value)];
 	if (value instanceof ExactNumber) return [value.text];
-	return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
+	return typeof value === "object" && value !== null ? Object.values(value).flatMap(collectTexts) : [];
 }
 
 /** Returns the forms in which a secret can appear in a message: verbatim, line by line, escaped and encoded. */
-function formsOf(text: string): readonly string[] {
+function quotedForms(text: string): readonly string[] {
 	const lines = text.split("\n").map((line) => line.trim());
 	const encoded = text.length < lengthMin ? [] : [Buffer.from(text).toString("base64")];
 	const inUrl = /^[\w.-]*$/.test(text) ? text : new URLSearchParams({ "": text }).toString().slice(1);

@@ -5,7 +5,7 @@ import type { Data } from "./api.ts";
 export interface CertificateFile {
 	readonly path: string;
 	readonly needsKey: boolean;
-	readonly needsAuthority: boolean;
+	readonly needsCa: boolean;
 }
 
 /** A request for a secret. Requests with the same `id` share one result. */

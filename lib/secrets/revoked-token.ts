@@ -8,7 +8,7 @@ const probedPaths = ["auth/token/lookup-self", "sys/internal/ui/mounts"];
  * Wraps an API so that its errors state when a token no longer exists. Vault does that itself, but OpenBao returns only
  * "permission denied", just as when a policy does not cover a path.
  */
-export function namingRevokedTokens(api: Api): Api {
+export function withRevokedTokenDetection(api: Api): Api {
 	/** The checks in progress, by token. */
 	const checks = new Map<string, Promise<boolean>>();
 

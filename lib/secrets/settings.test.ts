@@ -4,7 +4,7 @@ import { decodeObject, readConfig } from "../hcl/index.ts";
 import { parseFlags } from "../options/flags.ts";
 import { autoAuthBlock } from "./blocks.ts";
 import { exactJson, parseExactJson } from "./exact-json.ts";
-import { vaultFlags, vaultLayerOf } from "./flags.ts";
+import { vaultFlags, vaultFlagsToLayer } from "./flags.ts";
 import { enginePath, Mounts } from "./mounts.ts";
 import { Redactor, withoutMembers } from "./redactor.ts";
 import { SimulatedVault } from "./testing/simulated-vault.ts";
@@ -14,7 +14,7 @@ const autoAuth = (text: string) =>
 
 it("turns options into the block that means the same", () => {
 	const args = ["-vault-addr=a", "-vault-retry=false", "-vault-ssl-ca-cert=c", "-vault-agent-token-file=f"];
-	expect(vaultLayerOf(parseFlags(args, vaultFlags).values)).toEqual({
+	expect(vaultFlagsToLayer(parseFlags(args, vaultFlags).values)).toEqual({
 		address: "a",
 		retry: { enabled: false },
 		ssl: { ca_cert: "c" },

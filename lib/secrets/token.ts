@@ -4,9 +4,9 @@ import type { Clock, Timer } from "../env/index.ts";
 import { DiscoError, errorCode } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import { type Api, hasStatus } from "./api.ts";
-import type { Causes } from "./causes.ts";
-import { type Grant, isGone, LeaseKeeper, leaseOf } from "./lease.ts";
-import { type Auth, Login, readCredential, tokenIn, unwrap } from "./login.ts";
+import type { FailureLog } from "./causes.ts";
+import { type Grant, isGone, LeaseKeeper, createLease } from "./lease.ts";
+import { type Auth, Login, readCredential, parseVaultToken, unwrap } from "./login.ts";
 import type { VaultSettings } from "./settings.ts";
 
 const subject = "vault.token";
@@ -22,7 +22,7 @@ export interface TokenOptions {
 	readonly loginApi: Api;
 	readonly clock: Clock;
 	readonly log: Logger;
-	readonly causes: Causes;
+	readonly causes: FailureLog;
 	/** Called with each new token, and with the expiry time of the previous one if that is known. */
 	readonly onChange: (token: string, previousEndMs: number | undefined) => void;
 }
@@ -33,7 +33,7 @@ export class TokenKeeper {
 	readonly #login: Login | undefined;
 	#token: string | undefined;
 	/** The text last read from the source, which may be a wrapping token, and the error if it was unusable. */
-	#given: { readonly text: string; readonly error?: unknown } | undefined;
+	#lastRead: { readonly text: string; readonly error?: unknown } | undefined;
 	#acquiring: Promise<string> | undefined;
 	#lease: LeaseKeeper | undefined;
 	#retry: Timer | undefined;
@@ -112,20 +112,20 @@ export class TokenKeeper {
 		}
 
 		const text = source.kind === "file" ? readCredential(source.path) : source.text;
-		if (text === this.#given?.text) {
-			if (this.#given.error !== undefined) throw this.#given.error;
+		if (text === this.#lastRead?.text) {
+			if (this.#lastRead.error !== undefined) throw this.#lastRead.error;
 			return this.#token ?? "";
 		}
 
 		try {
-			const given = tokenIn(text);
+			const given = parseVaultToken(text);
 			const token = settings.unwraps && given !== "" ? (await unwrap(api, given))?.auth?.client_token : given;
 			if (token === undefined)
 				throw new DiscoError("VAULT_TOKEN_INVALID", "unwrapping the Vault token did not return a token");
-			this.#given = { text };
+			this.#lastRead = { text };
 			return token === this.#token ? token : this.#use(token);
 		} catch (error) {
-			if (errorCode(error) === "VAULT_TOKEN_INVALID") this.#given = { text, error };
+			if (errorCode(error) === "VAULT_TOKEN_INVALID") this.#lastRead = { text, error };
 			throw error;
 		}
 	}
@@ -142,9 +142,9 @@ export class TokenKeeper {
 			const { renewsToken, compat, source } = settings;
 			if (login !== undefined) {
 				const { lease_duration: seconds, renewable } = login.auth;
-				this.#keep(token, { seconds, renewable: renewable && renewsToken }, login.askedAtMs);
+				this.#maintainLease(token, { seconds, renewable: renewable && renewsToken }, login.askedAtMs);
 			} else if (renewsToken || (source.kind === "text" && !compat)) {
-				const examine = () => this.#persist(() => this.#examine(token));
+				const examine = () => this.#runWithRetries(() => this.#examine(token));
 				// A command that exits immediately needs no renewal, and fetching the secrets takes priority.
 				if (renewsToken && !settings.once) examine();
 				else this.#retry = this.#options.clock.after(examineAfterMs, examine);
@@ -156,7 +156,7 @@ export class TokenKeeper {
 	}
 
 	/** Retries a task until it succeeds or the token is replaced. */
-	#persist(task: () => Promise<unknown>, backoff = new Backoff(retryDelay)): void {
+	#runWithRetries(task: () => Promise<unknown>, backoff = new Backoff(retryDelay)): void {
 		const { clock, causes } = this.#options;
 		const token = this.#token;
 		task().then(
@@ -164,7 +164,7 @@ export class TokenKeeper {
 			(error: unknown) => {
 				if (this.#isClosed || this.#token !== token) return;
 				causes.failed(subject, error, "retrying");
-				this.#retry = clock.after(backoff.nextMs(), () => this.#persist(task, backoff));
+				this.#retry = clock.after(backoff.nextMs(), () => this.#runWithRetries(task, backoff));
 			},
 		);
 	}
@@ -175,7 +175,7 @@ export class TokenKeeper {
 		const askedAtMs = clock.monotonicMs();
 		try {
 			const grant = await this.#renew(token);
-			if (token === this.#token && !this.#isClosed) this.#keep(token, grant, askedAtMs);
+			if (token === this.#token && !this.#isClosed) this.#maintainLease(token, grant, askedAtMs);
 		} catch (error) {
 			if (!hasStatus(error, 400, 403, 404)) throw error;
 			log[settings.renewsToken ? "warn" : "debug"](`${subject}: ${error.message}; the token will not be renewed`);
@@ -200,11 +200,11 @@ export class TokenKeeper {
 		return { seconds: Number(ttl), renewable: renewable === true };
 	}
 
-	#keep(token: string, grant: Grant, askedAtMs: number): void {
+	#maintainLease(token: string, grant: Grant, askedAtMs: number): void {
 		const { clock, causes, log, settings } = this.#options;
 		if (!(grant.seconds > 0)) return;
 
-		this.#lease = new LeaseKeeper(leaseOf(grant, askedAtMs, 0.8), {
+		this.#lease = new LeaseKeeper(createLease(grant, askedAtMs, 0.8), {
 			clock,
 			canReplace: this.#login !== undefined,
 			renew: (_lease, timeoutMs) => this.#renew(token, timeoutMs),
@@ -212,17 +212,17 @@ export class TokenKeeper {
 				error === undefined ? causes.succeeded(subject) : causes.failed(subject, error, "retrying"),
 			onEnding: () => {
 				if (this.#login !== undefined) {
-					this.#persist(() => this.#acquire());
+					this.#runWithRetries(() => this.#acquire());
 					return;
 				}
 
 				const leftMs = Math.round(((this.endMs ?? 0) - clock.monotonicMs()) / 1000) * 1000;
-				const end = leftMs > 0 ? `expires in ${formatDuration(leftMs)}, together with its leases` : "has expired";
+				const expiry = leftMs > 0 ? `expires in ${formatDuration(leftMs)}, together with its leases` : "has expired";
 				const advice =
 					settings.source.kind === "file"
 						? "write a new token to the token file"
 						: "restart with a new token, or use auto_auth";
-				log.warn(`${subject}: the Vault token ${end}, and it cannot be extended; ${advice}`);
+				log.warn(`${subject}: the Vault token ${expiry}, and it cannot be extended; ${advice}`);
 			},
 		});
 	}

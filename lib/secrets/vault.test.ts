@@ -260,7 +260,7 @@ describe("a certificate", () => {
 		kind: "certificate",
 		path: "pki/issue/web",
 		data: { common_name: name, ip_sans: "127.0.0.1" },
-		files: paths.map((path) => ({ path, needsKey: true, needsAuthority: false })),
+		files: paths.map((path) => ({ path, needsKey: true, needsCa: false })),
 	});
 	beforeEach(() => {
 		server.override = (path) => {
@@ -287,7 +287,7 @@ describe("a certificate", () => {
 
 	it("gets its key from a template that has not reached the call yet", async () => {
 		const { cert, key } = ca.issue(["a.test"]);
-		const files = [{ path: file("only-cert", cert), needsKey: false, needsAuthority: false }];
+		const files = [{ path: file("only-cert", cert), needsKey: false, needsCa: false }];
 		const { values } = await server.follow(server.open(), {
 			...request("a.test"),
 			files,

@@ -2,7 +2,7 @@ import type { Clock, Random, Timer } from "../env/index.ts";
 import { errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import { type Api, hasStatus, vaultApi } from "./api.ts";
-import { Causes } from "./causes.ts";
+import { FailureLog } from "./causes.ts";
 import { type Connection, type ConnectionSettings, openConnection } from "./connection.ts";
 import { type Fetched, fetchedCertificate } from "./fetch.ts";
 import { KeptSecret, type SecretDependencies, type SecretListener } from "./kept-secret.ts";
@@ -10,7 +10,7 @@ import { isGone } from "./lease.ts";
 import { Mounts } from "./mounts.ts";
 import type { Redactor } from "./redactor.ts";
 import { type SecretRequest, secretMembers } from "./request.ts";
-import { namingRevokedTokens } from "./revoked-token.ts";
+import { withRevokedTokenDetection } from "./revoked-token.ts";
 import type { VaultSettings } from "./settings.ts";
 import { TokenKeeper } from "./token.ts";
 
@@ -40,21 +40,21 @@ const createdMax = 10_000;
 /** Holds the Vault token and secrets of a process, so that they survive configuration reloads. */
 export class Vault {
 	readonly #options: VaultOptions;
-	readonly #world: { -readonly [Name in keyof SecretDependencies]: SecretDependencies[Name] };
+	readonly #deps: { -readonly [Name in keyof SecretDependencies]: SecretDependencies[Name] };
 	readonly #secrets = new Map<string, { readonly secret: KeptSecret; unused?: Timer | undefined }>();
 	readonly #created: NonNullable<Fetched["created"]>[] = [];
 	#connection: Connection;
-	#sinking: Promise<void> = Promise.resolve();
+	#sinkWrites: Promise<void> = Promise.resolve();
 
 	constructor(settings: VaultSettings, options: VaultOptions) {
 		const { clock, random, log } = options;
 		this.#options = options;
 		this.#connection = this.#connect(mainConnection(settings));
 
-		const plain: Api = (path, call) => vaultApi(this.#connection, this.#world.settings)(path, call);
-		const api = settings.source.kind === "login" ? namingRevokedTokens(plain) : plain;
+		const plainApi: Api = (path, call) => vaultApi(this.#connection, this.#deps.settings)(path, call);
+		const api = settings.source.kind === "login" ? withRevokedTokenDetection(plainApi) : plainApi;
 
-		const causes = new Causes(log);
+		const causes = new FailureLog(log);
 		const token = new TokenKeeper({
 			settings,
 			api,
@@ -65,7 +65,7 @@ export class Vault {
 			onChange: (next, previousEndMs) => this.#tokenChanged(next, previousEndMs),
 		});
 
-		this.#world = { settings, api, mounts: new Mounts(api), clock, random, log, causes, token };
+		this.#deps = { settings, api, mounts: new Mounts(api), clock, random, log, causes, token };
 	}
 
 	/**
@@ -75,9 +75,9 @@ export class Vault {
 	reconfigure(settings: VaultSettings): boolean {
 		const identity = ({ connection, namespace, source, unwraps, renewsToken }: VaultSettings) =>
 			JSON.stringify([connection.address, namespace, source, unwraps, renewsToken]);
-		if (identity(settings) !== identity(this.#world.settings)) return false;
+		if (identity(settings) !== identity(this.#deps.settings)) return false;
 
-		this.#world.settings = settings;
+		this.#deps.settings = settings;
 		this.#reconnect();
 		for (const { secret } of this.#secrets.values()) secret.outdate();
 		return true;
@@ -85,7 +85,7 @@ export class Vault {
 
 	/** Keeps a configured token renewed even if no secret needs it, because commands may use it. */
 	async keepToken(): Promise<void> {
-		const { settings, token, log } = this.#world;
+		const { settings, token, log } = this.#deps;
 		if (settings.source.kind === "text" && !settings.renewsToken) return;
 		await token.current().catch((error: unknown) => log.debug(`vault.token: ${errorMessage(error)}`));
 	}
@@ -96,9 +96,9 @@ export class Vault {
 		if (signal.aborted) return;
 
 		const { id } = request;
-		const { clock, settings } = this.#world;
+		const { clock, settings } = this.#deps;
 		const kept = this.#secrets.get(id) ?? {
-			secret: new KeptSecret(request, this.#world, (one) => this.#note(id, one)),
+			secret: new KeptSecret(request, this.#deps, (fetched) => this.#recordFetched(id, fetched)),
 		};
 		const { secret } = kept;
 		this.#secrets.set(id, kept);
@@ -107,8 +107,8 @@ export class Vault {
 		if (certificates !== undefined && secret.fetched === undefined) {
 			const stored = certificates
 				.storedCertificates(request)
-				.map((cert) => fetchedCertificate(cert, this.#world, false));
-			const fresh = stored.find((one) => (one.lease?.share ?? 0) > 0 && !this.#isTaken(one));
+				.map((cert) => fetchedCertificate(cert, this.#deps, false));
+			const fresh = stored.find((fetched) => (fetched.lease?.share ?? 0) > 0 && !this.#isTaken(fetched));
 			if (fresh !== undefined) secret.accept(fresh);
 		}
 
@@ -128,7 +128,7 @@ export class Vault {
 	}
 
 	expiries(): readonly Expiry[] {
-		const { clock, token } = this.#world;
+		const { clock, token } = this.#deps;
 		const expiry = (Name: string, Kind: Expiry["Kind"], endMs: number | undefined): Expiry[] =>
 			endMs === undefined
 				? []
@@ -142,7 +142,7 @@ export class Vault {
 
 	/** Stops all renewals, and resolves when no read is in progress. */
 	async stop(): Promise<void> {
-		this.#world.token.close();
+		this.#deps.token.close();
 		const all = [...this.#secrets.values()];
 		for (const { unused } of all) unused?.cancel();
 		await Promise.all(all.map(({ secret }) => secret.close()));
@@ -150,7 +150,7 @@ export class Vault {
 
 	/** Stops all renewals, and revokes the leases if that is configured. Failures are logged. */
 	async close(): Promise<void> {
-		const { settings, token, clock, log } = this.#world;
+		const { settings, token, clock, log } = this.#deps;
 		const stopped = this.stop();
 
 		if (settings.revokes) {
@@ -162,21 +162,21 @@ export class Vault {
 
 			// Revoking a token also revokes its leases. A token that was written to a sink is kept, because other programs
 			// use it.
-			const own = settings.sinks.length === 0 ? token.own : undefined;
-			const isDone = own !== undefined && (await this.#revoke({ token: own })) === undefined;
-			const results = isDone ? [] : await Promise.all(this.#created.map((created) => this.#revoke(created)));
+			const ownToken = settings.sinks.length === 0 ? token.own : undefined;
+			const isTokenRevoked = ownToken !== undefined && (await this.#revoke({ token: ownToken })) === undefined;
+			const results = isTokenRevoked ? [] : await Promise.all(this.#created.map((created) => this.#revoke(created)));
 			const failures = results.filter((failure) => failure !== undefined);
 			if (failures.length > 0)
 				log.warn(`failed to revoke ${failures.length} of ${results.length} leases: ${failures[0]}`);
 		}
 
-		await this.#sinking;
+		await this.#sinkWrites;
 		this.#connection.close();
 	}
 
 	/** Revokes a lease or token. Returns the reason if that fails, and undefined on success. */
 	async #revoke(created: NonNullable<Fetched["created"]>): Promise<string | undefined> {
-		const { api, token } = this.#world;
+		const { api, token } = this.#deps;
 		const call = { token: "token" in created ? created.token : (token.known ?? ""), data: {}, timeoutMs: revokeMs };
 		try {
 			if ("token" in created) await api("auth/token/revoke-self", call);
@@ -199,19 +199,19 @@ export class Vault {
 
 	#reconnect(): void {
 		this.#connection.close();
-		this.#connection = this.#connect(mainConnection(this.#world.settings));
+		this.#connection = this.#connect(mainConnection(this.#deps.settings));
 	}
 
 	/** Runs a login on a separate connection, so that the client certificate is read again. */
 	async #withLoginCertificate<T>(run: (api: Api) => Promise<T>): Promise<T> {
-		const { settings } = this.#world;
+		const { settings } = this.#deps;
 		const connection = this.#connect({ ...loginConnection(settings), idleMs: 0 });
 		// The file may now hold a different certificate, which must also be presented when the new token is renewed.
 		if (methodConfig(settings).client_cert) this.#reconnect();
 		return run(vaultApi(connection, settings)).finally(() => connection.close());
 	}
 
-	#note(id: string, { value, kind, created }: Fetched): void {
+	#recordFetched(id: string, { value, kind, created }: Fetched): void {
 		if (!Array.isArray(value))
 			this.#options.redactor.add(id, value, kind === "certificate" ? [...secretMembers, "Key"] : secretMembers);
 		if (created !== undefined && this.#created.push(created) > createdMax) this.#created.shift();
@@ -227,12 +227,12 @@ export class Vault {
 	}
 
 	#tokenChanged(token: string, previousEndMs: number | undefined): void {
-		const { settings, log } = this.#world;
+		const { settings, log } = this.#deps;
 		this.#options.redactor.add("vault.token", token);
 		for (const { secret } of this.#secrets.values()) secret.tokenChanged(previousEndMs);
 
 		for (const { path, mode } of settings.sinks) {
-			this.#sinking = this.#sinking
+			this.#sinkWrites = this.#sinkWrites
 				.then(async () => (await import("../node/atomic-file.ts")).writeFileAtomic(path, token, { mode }))
 				.catch((error: unknown) => log.error(`failed to write the Vault token to ${path}: ${errorMessage(error)}`));
 		}

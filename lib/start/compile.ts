@@ -13,8 +13,8 @@ import v8 from "node:v8";
 import type { Script } from "node:vm";
 import { keepDebuggerClosed } from "./debugger.ts";
 import { compile, compiledName, type runParts } from "./parts.ts";
-import { answerTo, programs, runsOf } from "./sample-runs.ts";
-import { storedForm } from "./stored.ts";
+import { sampleResponse, programs, prepareSampleRuns } from "./sample-runs.ts";
+import { packCompiled } from "./stored.ts";
 
 /** Timeout for one sample run. */
 const runMs = 60_000;
@@ -35,13 +35,13 @@ else {
 	});
 }
 
-function starterOf(program: string): Starter {
+function loadStarter(program: string): Starter {
 	return require(join(__dirname, `${program}.js`)) as Starter;
 }
 
 /** Returns whether this version of Node can use the stored functions. */
 function isStored(program: string): boolean {
-	return compile(__dirname, starterOf(program).main).cachedDataRejected === false;
+	return compile(__dirname, loadStarter(program).main).cachedDataRejected === false;
 }
 
 /** Runs a program in this process and, when it exits, stores the functions that it has compiled. */
@@ -57,23 +57,23 @@ function record([program = "", ...args]: readonly string[]): void {
 		// Write the main part last, because `isStored` checks only that one.
 		for (const [part, script] of [...scripts].reverse()) {
 			const file = join(__dirname, compiledName(part));
-			const unfinished = `${file}.${process.pid}.new`;
-			writeFileSync(unfinished, storedForm(script.createCachedData()));
-			renameSync(unfinished, file);
+			const tempFile = `${file}.${process.pid}.new`;
+			writeFileSync(tempFile, packCompiled(script.createCachedData()));
+			renameSync(tempFile, file);
 		}
 	});
 
-	starterOf(program).run((part, script) => scripts.set(part, script));
+	loadStarter(program).run((part, script) => scripts.set(part, script));
 }
 
 async function storeAll(wanted: readonly string[]): Promise<void> {
-	const isDue = (program: string) => existsSync(join(__dirname, `${program}.js`)) && !isStored(program);
-	const due = (wanted.length > 0 ? wanted : programs).filter(isDue);
-	if (due.length === 0) return;
+	const needsCompiling = (program: string) => existsSync(join(__dirname, `${program}.js`)) && !isStored(program);
+	const pending = (wanted.length > 0 ? wanted : programs).filter(needsCompiling);
+	if (pending.length === 0) return;
 
 	const dir = mkdtempSync(join(tmpdir(), "disco-compile-"));
 	const agent = createServer((request, response) => {
-		const { status, text } = answerTo(request.url ?? "");
+		const { status, text } = sampleResponse(request.url ?? "");
 		response.writeHead(status, {
 			"content-type": "application/json",
 			"x-consul-index": "7",
@@ -85,8 +85,8 @@ async function storeAll(wanted: readonly string[]): Promise<void> {
 	try {
 		await new Promise<void>((resolve, reject) => agent.once("error", reject).listen(0, "127.0.0.1", resolve));
 		const address = `127.0.0.1:${(agent.address() as AddressInfo).port}`;
-		const runs = runsOf(address, dir);
-		for (const program of due) for (const args of runs[program] ?? []) await runOnce([program, ...args], dir);
+		const runs = prepareSampleRuns(address, dir);
+		for (const program of pending) for (const args of runs[program] ?? []) await runOnce([program, ...args], dir);
 	} finally {
 		agent.close();
 		rmSync(dir, { recursive: true, force: true });

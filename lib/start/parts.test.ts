@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Script } from "node:vm";
 import { afterAll, beforeEach, expect, it } from "vitest";
 import { compiledName, runParts } from "./parts.ts";
-import { storedForm } from "./stored.ts";
+import { packCompiled } from "./stored.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "parts-"));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
@@ -48,7 +48,7 @@ it.each([
 		(stored: Buffer) => stored.map((byte, at) => (at === stored.length - 99 ? byte ^ 4 : byte)),
 		undefined,
 	],
-	["functions for other options", (stored: Buffer) => storedForm(stored.subarray(8).fill(1, 8, 12)), true],
+	["functions for other options", (stored: Buffer) => packCompiled(stored.subarray(8).fill(1, 8, 12)), true],
 	["another file", () => Buffer.from("damaged"), undefined],
 	["nothing", () => Buffer.alloc(0), undefined],
 ])("runs a part next to %s", (name, change, isRejected) => {
@@ -57,7 +57,7 @@ it.each([
 	const writeWith = (letter: string) =>
 		write("c.js", `function f() { return "${letter} ${name}"; } require("seen").push(f());`);
 	writeWith("a");
-	const stored = storedForm(run("c.js").get("c.js")?.createCachedData() ?? Buffer.alloc(0));
+	const stored = packCompiled(run("c.js").get("c.js")?.createCachedData() ?? Buffer.alloc(0));
 	writeFileSync(join(dir, compiledName("c.js")), change(stored));
 	writeWith("b");
 	expect(run("c.js").get("c.js")?.cachedDataRejected).toBe(isRejected);

@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 import { Script } from "node:vm";
 import { allowDistantServers } from "./connect-attempts.ts";
 import { keepDebuggerClosed } from "./debugger.ts";
-import { compiledOf } from "./stored.ts";
+import { unpackCompiled } from "./stored.ts";
 
 type Require = (name: string) => unknown;
 /** A part of a built program: a script, written by `scripts/build.mjs`, that evaluates to this function. */
@@ -40,8 +40,8 @@ export function runParts(
 		if (!name.startsWith("./")) return nodeRequire(name);
 
 		const part = name.slice(2);
-		const known = loaded.get(part);
-		if (known !== undefined) return known.exports;
+		const cached = loaded.get(part);
+		if (cached !== undefined) return cached.exports;
 
 		const module = { exports: {} };
 		loaded.set(part, module);
@@ -67,7 +67,7 @@ export function compile(dir: string, part: string): Script {
 
 	let cachedData: Buffer | undefined;
 	try {
-		cachedData = compiledOf(readFileSync(compiledName(filename)));
+		cachedData = unpackCompiled(readFileSync(compiledName(filename)));
 	} catch {
 		// The file is optional. Without it, V8 compiles each function when it is first called.
 	}

@@ -7,7 +7,7 @@ const template = `{{ range services }}{{ range service .Name }}{{ .Node }} {{ .A
 export const programs: readonly string[] = ["disco", "disco-template", "disco-env", "disco-registrator"];
 
 /** Writes sample templates to `dir`, and returns command lines that exercise each program's most common functions. */
-export function runsOf(address: string, dir: string): Readonly<Record<string, readonly (readonly string[])[]>> {
+export function prepareSampleRuns(address: string, dir: string): Readonly<Record<string, readonly (readonly string[])[]>> {
 	const source = join(dir, "a.ctmpl");
 	writeFileSync(source, template);
 	const secrets = join(dir, "secrets.ctmpl");
@@ -43,7 +43,7 @@ const service = {
 };
 
 /** Responds like an agent with one key and one service, and like a Vault with one secret. */
-export function answerTo(target: string): { readonly status: number; readonly text: string } {
+export function sampleResponse(target: string): { readonly status: number; readonly text: string } {
 	const [path = ""] = target.split("?");
 	const responses: Readonly<Record<string, unknown>> = {
 		kv: [entry],
@@ -54,6 +54,6 @@ export function answerTo(target: string): { readonly status: number; readonly te
 		"health/service": [{ Node: node, Service: service, Checks: [] }],
 	};
 
-	const found = Object.entries(responses).find(([start]) => path.startsWith(`/v1/${start}`));
+	const found = Object.entries(responses).find(([prefix]) => path.startsWith(`/v1/${prefix}`));
 	return found === undefined ? { status: 404, text: "" } : { status: 200, text: JSON.stringify(found[1]) };
 }

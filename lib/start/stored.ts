@@ -14,7 +14,7 @@ const buildSum = checksum(
 );
 
 /** Adds the checksum header to compiled functions, so that they can be written to a file. */
-export function storedForm(compiled: Buffer): Buffer {
+export function packCompiled(compiled: Buffer): Buffer {
 	const header = Buffer.alloc(headerBytes);
 	header.writeInt32LE(checksum(compiled));
 	return Buffer.concat([header, compiled]);
@@ -25,7 +25,7 @@ export function storedForm(compiled: Buffer): Buffer {
  * different Node build. V8 itself checks very little: it runs corrupt functions, which then return wrong results or
  * crash the process.
  */
-export function compiledOf(stored: Buffer): Buffer | undefined {
+export function unpackCompiled(stored: Buffer): Buffer | undefined {
 	const compiled = stored.subarray(headerBytes);
 	return compiled.length > 0 && stored.readInt32LE() === checksum(compiled) ? compiled : undefined;
 }

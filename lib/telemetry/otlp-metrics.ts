@@ -16,9 +16,9 @@ export function otlpMetrics(
 		name: family.path ?? family.name,
 		description: family.help,
 		unit: family.unit === undefined ? "" : units[family.unit],
-		...dataOf(
+		...metricData(
 			family,
-			family.points.map((point) => ({ ...times, attributes: attributes(point.labels), ...numberOf(point) })),
+			family.points.map((point) => ({ ...times, attributes: attributes(point.labels), ...pointValue(point) })),
 		),
 	}));
 
@@ -29,7 +29,7 @@ export function otlpMetrics(
 	};
 }
 
-function dataOf({ type }: MetricFamily, dataPoints: readonly object[]): object {
+function metricData({ type }: MetricFamily, dataPoints: readonly object[]): object {
 	switch (type) {
 		case "gauge":
 			return { gauge: { dataPoints } };
@@ -42,7 +42,7 @@ function dataOf({ type }: MetricFamily, dataPoints: readonly object[]): object {
 	}
 }
 
-function numberOf({ value }: MetricPoint): object {
+function pointValue({ value }: MetricPoint): object {
 	if (typeof value === "number") return { asDouble: value };
 
 	const { count, sum, recent, buckets } = value;

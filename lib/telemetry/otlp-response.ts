@@ -11,8 +11,8 @@ export interface OtlpResponse {
  * Describes the data that a receiver rejected in an otherwise successful request. Returns undefined if it accepted
  * everything.
  */
-export function partialSuccessOf(response: OtlpResponse): string | undefined {
-	const { rejected, message } = isProtobuf(response) ? partialOfProtobuf(response.body) : partialOfJson(response.body);
+export function describePartialSuccess(response: OtlpResponse): string | undefined {
+	const { rejected, message } = isProtobuf(response) ? parseProtobufPartial(response.body) : parseJsonPartial(response.body);
 	if (!(rejected > 0) && message === "") return undefined;
 	return `${rejected} rejected${message === "" ? "" : `: ${quoteShort(message)}`}`;
 }
@@ -21,10 +21,10 @@ export function partialSuccessOf(response: OtlpResponse): string | undefined {
  * Returns the explanation for a rejected request: the message of a `google.rpc.Status`, or a proxy's error text. It can
  * be empty.
  */
-export function explanationOf(response: OtlpResponse): string {
+export function describeRejection(response: OtlpResponse): string {
 	const { body } = response;
-	const message = isProtobuf(response) ? decodeFields(body).get(2) : (jsonOf(body)["message"] ?? body);
-	const text = textOf(message).trim();
+	const message = isProtobuf(response) ? decodeFields(body).get(2) : (parseJsonFields(body)["message"] ?? body);
+	const text = asText(message).trim();
 	return text === "" ? "" : quoteShort(text);
 }
 
@@ -39,20 +39,20 @@ function isProtobuf({ contentType }: OtlpResponse): boolean {
 	return contentType.includes("protobuf");
 }
 
-function partialOfProtobuf(body: Buffer) {
+function parseProtobufPartial(body: Buffer) {
 	const partial = decodeFields(body).get(1);
 	const fields = decodeFields(Buffer.isBuffer(partial) ? partial : Buffer.alloc(0));
-	return { rejected: Number(fields.get(1) ?? 0), message: textOf(fields.get(2)) };
+	return { rejected: Number(fields.get(1) ?? 0), message: asText(fields.get(2)) };
 }
 
-function partialOfJson(body: Buffer) {
-	const { rejectedDataPoints, rejectedSpans, errorMessage } = Object(jsonOf(body)["partialSuccess"]) as Fields;
-	return { rejected: Number(rejectedDataPoints ?? rejectedSpans ?? 0), message: textOf(errorMessage) };
+function parseJsonPartial(body: Buffer) {
+	const { rejectedDataPoints, rejectedSpans, errorMessage } = Object(parseJsonFields(body)["partialSuccess"]) as Fields;
+	return { rejected: Number(rejectedDataPoints ?? rejectedSpans ?? 0), message: asText(errorMessage) };
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function jsonOf(body: Buffer): Fields {
+function parseJsonFields(body: Buffer): Fields {
 	try {
 		return Object(JSON.parse(body.toString())) as Fields;
 	} catch {
@@ -61,6 +61,6 @@ function jsonOf(body: Buffer): Fields {
 	}
 }
 
-function textOf(value: unknown): string {
+function asText(value: unknown): string {
 	return typeof value === "string" || Buffer.isBuffer(value) ? value.toString() : "";
 }

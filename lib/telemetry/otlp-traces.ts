@@ -5,7 +5,7 @@ import { DiscoError } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import type { Destination, OtlpDestination } from "./destinations.ts";
 import { attributes, nanoseconds } from "./otlp-metrics.ts";
-import { reportingFailures } from "./report-failures.ts";
+import { createFailureReporter } from "./report-failures.ts";
 import { createOtlpSender, type OtlpSender } from "./send-otlp.ts";
 
 /** OTLP's `SPAN_KIND_INTERNAL`. */
@@ -25,21 +25,21 @@ export function otlpTraces(traces: readonly Trace[]): object {
 	const spans = new Map<string, { readonly program: Pick<TraceStep, "Program" | "Host">; readonly spans: object[] }>();
 	const add = (program: Pick<TraceStep, "Program" | "Host">, span: object) => {
 		const key = `${program.Program}\n${program.Host}`;
-		const known = spans.get(key) ?? { program, spans: [] };
-		spans.set(key, known);
-		known.spans.push(span);
+		const group = spans.get(key) ?? { program, spans: [] };
+		spans.set(key, group);
+		group.spans.push(span);
 	};
 
 	for (const trace of traces) {
 		const root = spanId(trace, "");
 		const startMs = Date.parse(trace.Time);
-		const span = (name: string, id: string, [fromMs, forMs]: readonly [number, number]) => ({
+		const span = (name: string, id: string, [fromMs, durationMs]: readonly [number, number]) => ({
 			traceId: trace.ID,
 			spanId: id,
 			name,
 			kind: internal,
 			startTimeUnixNano: nanoseconds(startMs + fromMs),
-			endTimeUnixNano: nanoseconds(startMs + fromMs + forMs),
+			endTimeUnixNano: nanoseconds(startMs + fromMs + durationMs),
 		});
 
 		const { Service, Instance, Node, Check, Index } = trace;
@@ -81,16 +81,16 @@ export function otlpTraces(traces: readonly Trace[]): object {
  */
 export function createTraceSender(
 	destinations: readonly Destination[],
-	world: { readonly clock: Clock; readonly logger: Logger; readonly signal: AbortSignal },
+	deps: { readonly clock: Clock; readonly logger: Logger; readonly signal: AbortSignal },
 ): (traces: readonly Trace[]) => Promise<void> {
 	const receivers = destinations.filter((each): each is OtlpDestination => each.kind === "otlp");
 	const senders = receivers.map((receiver) => {
-		const sender = createOtlpSender(receiver, "traces", world);
-		const attempt = reportingFailures("traces", receiver.url, world.logger);
+		const sender = createOtlpSender(receiver, "traces", deps);
+		const attempt = createFailureReporter("traces", receiver.url, deps.logger);
 		return async (traces: readonly Trace[]) => {
 			if (traces.length === 0 || sender.waitMs() > 0) return;
-			await attempt(world.signal, async () => {
-				for (const part of parts(traces)) await sendRepeatedly(sender, otlpTraces(part), world);
+			await attempt(deps.signal, async () => {
+				for (const batch of splitIntoBatches(traces)) await sendWithRetries(sender, otlpTraces(batch), deps);
 			});
 		};
 	});
@@ -98,7 +98,7 @@ export function createTraceSender(
 	return async (traces) => void (await Promise.all(senders.map((send) => send(traces))));
 }
 
-async function sendRepeatedly(
+async function sendWithRetries(
 	sender: OtlpSender,
 	body: object,
 	{ clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
@@ -117,21 +117,21 @@ async function sendRepeatedly(
 }
 
 /** Splits traces into batches with a limited number of steps. */
-function* parts(traces: readonly Trace[]): Generator<readonly Trace[]> {
-	let part: Trace[] = [];
+function* splitIntoBatches(traces: readonly Trace[]): Generator<readonly Trace[]> {
+	let batch: Trace[] = [];
 	let stepCount = 0;
 
 	for (const trace of traces) {
-		if (part.length > 0 && stepCount + trace.Steps.length > stepsMax) {
-			yield part;
-			part = [];
+		if (batch.length > 0 && stepCount + trace.Steps.length > stepsMax) {
+			yield batch;
+			batch = [];
 			stepCount = 0;
 		}
-		part.push(trace);
+		batch.push(trace);
 		stepCount += trace.Steps.length;
 	}
 
-	if (part.length > 0) yield part;
+	if (batch.length > 0) yield batch;
 }
 
 function spanId({ ID }: Trace, step: string): string {

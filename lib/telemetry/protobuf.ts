@@ -8,7 +8,7 @@ type Scalar = "string" | "hex" | "bool" | "enum" | "fixed64" | "double";
 
 const varint = 0;
 const eightBytes = 1;
-const withLength = 2;
+const lengthDelimited = 2;
 
 /** Encodes the JSON form of a message as protobuf. Absent fields are omitted. */
 export function encodeMessage(message: Message, value: object): Buffer {
@@ -40,10 +40,10 @@ export function decodeFields(bytes: Buffer): ReadonlyMap<number, number | Buffer
 	while (at < bytes.length) {
 		const key = readVarint();
 		const wireType = key % 8;
-		if (wireType !== varint && wireType !== withLength) break;
+		if (wireType !== varint && wireType !== lengthDelimited) break;
 		const value = readVarint();
 		fields.set(Math.floor(key / 8), wireType === varint ? value : bytes.subarray(at, at + value));
-		if (wireType === withLength) at += value;
+		if (wireType === lengthDelimited) at += value;
 	}
 
 	return fields;
@@ -56,7 +56,7 @@ function encodeField([number, type, repeated]: Field, given: unknown): readonly 
 
 	// Repeated numbers are packed into a single length-delimited field.
 	const bytes = Buffer.concat(values.map((value) => encodeNumber(type, value)));
-	return [Buffer.concat([tag(number, withLength), encodeVarint(bytes.length), bytes])];
+	return [Buffer.concat([tag(number, lengthDelimited), encodeVarint(bytes.length), bytes])];
 }
 
 function encodeOne(number: number, type: Scalar | Message, value: unknown): Buffer {
@@ -68,7 +68,7 @@ function encodeOne(number: number, type: Scalar | Message, value: unknown): Buff
 		type === "string" || type === "hex"
 			? Buffer.from(String(value), type === "hex" ? "hex" : "utf8")
 			: encodeMessage(type, value as object);
-	return Buffer.concat([tag(number, withLength), encodeVarint(bytes.length), bytes]);
+	return Buffer.concat([tag(number, lengthDelimited), encodeVarint(bytes.length), bytes]);
 }
 
 function encodeNumber(type: "fixed64" | "double", value: unknown): Buffer {

@@ -5,7 +5,7 @@ import type { Logger } from "../log/index.ts";
 import type { MetricFamily } from "../metrics/index.ts";
 import type { Destination, StatsdDestination } from "./destinations.ts";
 import { otlpMetrics } from "./otlp-metrics.ts";
-import { reportingFailures } from "./report-failures.ts";
+import { createFailureReporter } from "./report-failures.ts";
 import type { Resource } from "./resource.ts";
 import { createOtlpSender } from "./send-otlp.ts";
 import { createStatsdEncoder } from "./statsd.ts";
@@ -31,40 +31,40 @@ export function pushMetrics(options: {
 	const startMs = clock.nowMs();
 
 	const senders = destinations.map((destination): Send => {
-		const attempt = reportingFailures("metrics", nameOf(destination), logger);
+		const attempt = createFailureReporter("metrics", formatDestination(destination), logger);
 		if (destination.kind !== "otlp") {
-			const send = toStatsd(destination);
-			return (now, signal) => attempt(signal, () => send(now));
+			const send = createStatsdSender(destination);
+			return (snapshot, signal) => attempt(signal, () => send(snapshot));
 		}
 
 		const sender = createOtlpSender(destination, "metrics", options);
-		return async (now, signal) => {
+		return async (snapshot, signal) => {
 			// Skipping a push loses nothing, because the values are totals since the start.
 			if (sender.waitMs() > 0) return;
-			await attempt(signal, () => sender.send(otlpMetrics(now, { resource, startMs, nowMs: clock.nowMs() }), signal));
+			await attempt(signal, () => sender.send(otlpMetrics(snapshot, { resource, startMs, nowMs: clock.nowMs() }), signal));
 		};
 	});
 
-	const regular = new AbortController();
+	const periodic = new AbortController();
 	let timer = clock.after(intervalMs, next);
 
 	function next(): void {
-		void push(regular.signal).finally(() => {
-			if (!regular.signal.aborted) timer = clock.after(intervalMs, next);
+		void push(periodic.signal).finally(() => {
+			if (!periodic.signal.aborted) timer = clock.after(intervalMs, next);
 		});
 	}
 
 	async function push(signal: AbortSignal): Promise<void> {
 		try {
-			const now = families();
-			await Promise.all(senders.map((send) => send(now, signal)));
+			const snapshot = families();
+			await Promise.all(senders.map((send) => send(snapshot, signal)));
 		} catch (error) {
 			logger.error("failed to read the metrics", { error: errorMessage(error) });
 		}
 	}
 
 	return async () => {
-		regular.abort();
+		periodic.abort();
 		timer.cancel();
 		const last = new AbortController();
 		await Promise.race([push(last.signal), pause(lastPushMsMax, clock, last.signal)]);
@@ -72,7 +72,7 @@ export function pushMetrics(options: {
 	};
 }
 
-function toStatsd(destination: StatsdDestination): (families: readonly MetricFamily[]) => Promise<void> {
+function createStatsdSender(destination: StatsdDestination): (families: readonly MetricFamily[]) => Promise<void> {
 	const encode = createStatsdEncoder(destination);
 	const { host, port } = destination;
 
@@ -95,7 +95,7 @@ function toStatsd(destination: StatsdDestination): (families: readonly MetricFam
 	};
 }
 
-function nameOf(destination: Destination): string {
+function formatDestination(destination: Destination): string {
 	return destination.kind === "otlp"
 		? destination.url
 		: `${destination.kind}://${destination.host}:${destination.port}`;

@@ -5,7 +5,7 @@ import type { Logger } from "../log/index.ts";
  * Returns a function that runs one send attempt. It logs a failure only once until sending works again, and ignores
  * aborted attempts.
  */
-export function reportingFailures(kind: "metrics" | "traces", to: string, logger: Logger) {
+export function createFailureReporter(kind: "metrics" | "traces", to: string, logger: Logger) {
 	let hasFailed = false;
 
 	return async (signal: AbortSignal, send: () => Promise<void>): Promise<void> => {

@@ -4,7 +4,7 @@ import { exchange } from "../fetch/exchange.ts";
 import type { Logger } from "../log/index.ts";
 import type { OtlpDestination } from "./destinations.ts";
 import { metricsRequest, tracesRequest } from "./otlp-messages.ts";
-import { explanationOf, partialSuccessOf, retryAfterMs } from "./otlp-response.ts";
+import { describeRejection, describePartialSuccess, retryAfterMs } from "./otlp-response.ts";
 import { encodeMessage } from "./protobuf.ts";
 
 const timeoutMs = 10_000;
@@ -13,7 +13,7 @@ const responseBytesMax = 64 * 1024;
 /** A bogus `Retry-After` must not stop us from ever sending again. */
 const waitMsMax = 3_600_000;
 /** The statuses after which OTLP allows a retry. */
-const temporary: ReadonlySet<number> = new Set([429, 502, 503, 504]);
+const retryableStatuses: ReadonlySet<number> = new Set([429, 502, 503, 504]);
 const messages = { metrics: metricsRequest, traces: tracesRequest } as const;
 
 /** Sends one kind of data to one receiver. */
@@ -57,14 +57,14 @@ export function createOtlpSender(
 
 			const { status: statusCode } = incoming;
 			if (statusCode >= 300) {
-				const retryable = temporary.has(statusCode);
+				const retryable = retryableStatuses.has(statusCode);
 				const waitMs = retryable ? retryAfterMs(incoming.headers["retry-after"], clock.nowMs()) : 0;
 				untilMs = clock.monotonicMs() + Math.min(waitMs, waitMsMax);
-				const parts = [`${url.host} returned status ${statusCode}`, explanationOf(response)];
+				const parts = [`${url.host} returned status ${statusCode}`, describeRejection(response)];
 				throw new DiscoError("TELEMETRY_REFUSED", parts.filter((part) => part !== "").join(": "), { retryable });
 			}
 
-			const partial = partialSuccessOf(response);
+			const partial = describePartialSuccess(response);
 			if (partial === undefined || hasWarned) return;
 			hasWarned = true;
 			logger.warn(`the receiver reported problems with some ${kind}`, { to: destination.url, answer: partial });

@@ -27,19 +27,19 @@ export async function startTelemetry(
 
 	let stopOffer = () => {};
 	if (prefix) {
-		const { metricsSocket, offerMetrics } = await import("../metrics/socket.ts");
-		stopOffer = await offerMetrics(metricsSocket(prefix, program.name), await program.load(true), program.logger);
+		const { metricsSocket, serveMetricsOnSocket } = await import("../metrics/socket.ts");
+		stopOffer = await serveMetricsOnSocket(metricsSocket(prefix, program.name), await program.load(true), program.logger);
 	}
 
 	if ((environment.DISCO_TELEMETRY ?? "").trim() === "" && configured.length === 0) return async () => stopOffer();
 
-	const [{ destinationsIn }, { pushMetrics, resourceOf }, { version }] = await Promise.all([
+	const [{ destinationsIn }, { pushMetrics, createTelemetryResource }, { version }] = await Promise.all([
 		import("./destinations.ts"),
 		import("./index.ts"),
 		import("../version.ts"),
 	]);
 
-	const resource = resourceOf(program.name, version);
+	const resource = createTelemetryResource(program.name, version);
 	const destinations = [...configured, ...destinationsIn(environment)];
 	const stopPush = pushMetrics({ ...program, destinations, resource, families: await program.load(false) });
 	return () => {

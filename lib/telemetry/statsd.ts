@@ -22,30 +22,30 @@ export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdD
 		return total - before;
 	}
 
-	function linesOf(family: MetricFamily, labels: Labels, value: number | Distribution): readonly string[] {
-		const isNamed = !isDog && gaugeHost !== "" && family.type === "gauge" && family.path !== undefined;
+	function formatSeries(family: MetricFamily, labels: Labels, value: number | Distribution): readonly string[] {
+		const includesHost = !isDog && gaugeHost !== "" && family.type === "gauge" && family.path !== undefined;
 		const path = family.path ?? family.name;
-		const plain = isNamed ? path.replace(".", `.${gaugeHost}.`) : path;
+		const plain = includesHost ? path.replace(".", `.${gaugeHost}.`) : path;
 		const values = Object.values(labels);
 		const name = (isDog ? plain : [plain, ...values].join(".")).replaceAll(/[:|@#\s]/g, "_");
 
-		const all = isDog ? [...tags, ...Object.entries(labels).map(([label, text]) => `${label}:${text}`)] : [];
-		const suffix = all.length === 0 ? "" : `|#${all.map((tag) => tag.replaceAll(/[,|\s]/g, "_")).join(",")}`;
+		const allTags = isDog ? [...tags, ...Object.entries(labels).map(([label, text]) => `${label}:${text}`)] : [];
+		const suffix = allTags.length === 0 ? "" : `|#${allTags.map((tag) => tag.replaceAll(/[,|\s]/g, "_")).join(",")}`;
 		const key = `${name}${suffix}`;
 
 		if (typeof value !== "number") return timerLines({ name, suffix, family }, value, growth(key, value.count));
 		if (family.type === "counter") {
 			const added = growth(key, value);
-			return added > 0 ? [`${name}:${number(added)}|c${suffix}`] : [];
+			return added > 0 ? [`${name}:${formatNumber(added)}|c${suffix}`] : [];
 		}
 
 		// StatsD treats a signed number as a change to the gauge, so reset the gauge first.
 		const reset = value < 0 && !isDog ? [`${name}:0|g`] : [];
-		return [...reset, `${name}:${number(value)}|g${suffix}`];
+		return [...reset, `${name}:${formatNumber(value)}|g${suffix}`];
 	}
 
 	return (families: readonly MetricFamily[]): readonly string[] =>
-		packets(families.flatMap((family) => family.points.flatMap(({ labels, value }) => linesOf(family, labels, value))));
+		packLines(families.flatMap((family) => family.points.flatMap(({ labels, value }) => formatSeries(family, labels, value))));
 }
 
 function timerLines(
@@ -56,17 +56,17 @@ function timerLines(
 	const count = Math.min(added, recent.length, valuesMax);
 	if (count <= 0) return [];
 
-	const rate = count < added ? `|@${number(count / added)}` : "";
+	const rate = count < added ? `|@${formatNumber(count / added)}` : "";
 	const factor = family.unit === "seconds" ? 1000 : 1;
-	return recent.slice(-count).map((value) => `${name}:${number(value * factor)}|ms${rate}${suffix}`);
+	return recent.slice(-count).map((value) => `${name}:${formatNumber(value * factor)}|ms${rate}${suffix}`);
 }
 
 /** Formats a number without an exponent. */
-function number(value: number): string {
+function formatNumber(value: number): string {
 	return Number.isInteger(value) && Math.abs(value) < 1e21 ? String(value) : value.toFixed(6);
 }
 
-function packets(lines: readonly string[]): readonly string[] {
+function packLines(lines: readonly string[]): readonly string[] {
 	const full: string[] = [];
 	let packet = "";
 

@@ -6,7 +6,7 @@ import { buffer } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
 import { FakeClock } from "../env/testing/index.ts";
 import { createLogger, silentLogger } from "../log/index.ts";
-import { createMetrics, familiesOfReport, type MetricTable } from "../metrics/index.ts";
+import { createMetrics, reportToFamilies, type MetricTable } from "../metrics/index.ts";
 import { destinationsIn, parseDestinations } from "./destinations.ts";
 import { pushMetrics } from "./index.ts";
 import { metricsRequest } from "./otlp-messages.ts";
@@ -27,7 +27,7 @@ function measured() {
 	metrics.sample("api.http", 4, { method: "GET" });
 	metrics.sample("disco_took_seconds", 0.02);
 	metrics.gauge("left", () => -5);
-	return { clock, metrics, families: () => familiesOfReport(metrics.report(), "consul") };
+	return { clock, metrics, families: () => reportToFamilies(metrics.report(), "consul") };
 }
 
 describe("destinations", () => {

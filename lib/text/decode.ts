@@ -13,8 +13,8 @@ const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
  * `TEXT_ENCODING` error that says what to do. `name` is the file name to use in the error.
  */
 export function decodeText(bytes: Uint8Array, name: string, options: DecodeOptions = {}): string {
-	const text = withoutMark(charactersOf(bytes, name));
-	refuseZero(text, name);
+	const text = stripByteOrderMark(decodeCharacters(bytes, name));
+	rejectZeroBytes(text, name);
 
 	if (options.lineEnds === "keep" || !text.includes("\r")) return text;
 	// A lone carriage return counts as a line ending only if the text has no other line endings.
@@ -22,11 +22,11 @@ export function decodeText(bytes: Uint8Array, name: string, options: DecodeOptio
 }
 
 /** Returns a text without its byte-order mark. */
-export function withoutMark(text: string): string {
+export function stripByteOrderMark(text: string): string {
 	return text.charCodeAt(0) === 0xfeff ? text.slice(1) : text;
 }
 
-function charactersOf(bytes: Uint8Array, name: string): string {
+function decodeCharacters(bytes: Uint8Array, name: string): string {
 	const order = utf16Order(bytes);
 	if (order !== undefined) return fromUtf16(bytes, order, name);
 	try {
@@ -43,23 +43,23 @@ export function utf16Order(bytes: Uint8Array): ByteOrder | undefined {
 	if (bytes[0] === 0xff && bytes[1] === 0xfe) return "little";
 	if (bytes[0] === 0xfe && bytes[1] === 0xff) return "big";
 	if (bytes.length % 2 === 1 || bytes.indexOf(0) === -1) return undefined;
-	return unmarkedOrder(bytes);
+	return guessByteOrder(bytes);
 }
 
 /**
  * Guesses the byte order of text without a byte-order mark. Most characters in a configuration file are ASCII, whose
  * high byte is zero, and no character has two zero bytes.
  */
-function unmarkedOrder(bytes: Uint8Array): ByteOrder | undefined {
-	const place = bytes.indexOf(0) % 2;
+function guessByteOrder(bytes: Uint8Array): ByteOrder | undefined {
+	const zeroOffset = bytes.indexOf(0) % 2;
 	let zeros = 0;
 	for (let at = 0; at < bytes.length; at += 2) {
-		if (bytes[at + 1 - place] === 0) return undefined;
-		if (bytes[at + place] === 0) zeros++;
+		if (bytes[at + 1 - zeroOffset] === 0) return undefined;
+		if (bytes[at + zeroOffset] === 0) zeros++;
 	}
 
 	if (zeros <= bytes.length / 4) return undefined;
-	return place === 1 ? "little" : "big";
+	return zeroOffset === 1 ? "little" : "big";
 }
 
 function fromUtf16(bytes: Uint8Array, order: ByteOrder, name: string): string {
@@ -90,7 +90,7 @@ function firstInvalid(bytes: Uint8Array): number {
 	let [valid, invalid] = [0, bytes.length];
 	while (valid < invalid) {
 		const middle = (valid + invalid + 1) >> 1;
-		if (startsValid(bytes.subarray(0, middle))) valid = middle;
+		if (isValidUtf8Prefix(bytes.subarray(0, middle))) valid = middle;
 		else invalid = middle - 1;
 	}
 	return unfinishedStart(bytes, valid);
@@ -105,7 +105,7 @@ function unfinishedStart(bytes: Uint8Array, end: number): number {
 	return end - start < length ? start : end;
 }
 
-function startsValid(bytes: Uint8Array): boolean {
+function isValidUtf8Prefix(bytes: Uint8Array): boolean {
 	try {
 		new TextDecoder("utf-8", { fatal: true }).decode(bytes, { stream: true });
 		return true;
@@ -114,7 +114,7 @@ function startsValid(bytes: Uint8Array): boolean {
 	}
 }
 
-function refuseZero(text: string, name: string): void {
+function rejectZeroBytes(text: string, name: string): void {
 	const at = text.indexOf("\0");
 	if (at === -1) return;
 

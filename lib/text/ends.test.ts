@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { withoutEnd, withoutEnds } from "./index.ts";
+import { trimEndMatching, trimMatching } from "./index.ts";
 
 it.each([
 	["", ""],
@@ -7,10 +7,10 @@ it.each([
 	["a", "a"],
 	["//a//b//", "a//b"],
 ])("removes slashes at the ends of %j", (text, expected) => {
-	expect(withoutEnds(text, /\//)).toBe(expected);
+	expect(trimMatching(text, /\//)).toBe(expected);
 });
 
 it("keeps the start if only the end is meant, and long runs inside the text", () => {
 	const long = `/a${"/".repeat(1_000_000)}b`;
-	expect(withoutEnd(`${long}//`, /\//)).toBe(long);
+	expect(trimEndMatching(`${long}//`, /\//)).toBe(long);
 });

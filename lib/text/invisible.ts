@@ -5,20 +5,20 @@
 const invisible =
 	/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000\u115f\u1160\u3164\uffa0]/gu;
 
-const short: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
+const shortEscapes: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
 /**
  * Returns a message in which every invisible character is replaced by an escape such as `\ufeff`. Line feeds and tabs
  * are kept, because they are part of the layout; use `quoteText` for a value inside a message.
  */
 export function showInvisible(text: string): string {
-	return text.replace(invisible, (character) => (/[\n\t]/.test(character) ? character : escaped(character)));
+	return text.replace(invisible, (character) => (/[\n\t]/.test(character) ? character : escapeCharacter(character)));
 }
 
 /** Returns a value in double quotes, with every invisible character, quote and backslash escaped: `"8080\r"`. */
 export function quoteText(text: string): string {
 	const inside = text.replaceAll("\\", "\\\\").replaceAll('"', '\\"');
-	return `"${inside.replace(invisible, escaped)}"`;
+	return `"${inside.replace(invisible, escapeCharacter)}"`;
 }
 
 /** Longer names and values are truncated in messages. */
@@ -31,10 +31,10 @@ export function quoteShort(text: string): string {
 	return text.length <= shownLengthMax ? quoteText(text) : `${quoteText(text.slice(0, shownLengthMax))}...`;
 }
 
-function escaped(character: string): string {
+function escapeCharacter(character: string): string {
 	const code = character.codePointAt(0) ?? 0;
 	if (code > 0xffff) return `\\u{${code.toString(16)}}`;
-	return short[character] ?? (code < 0x80 ? `\\x${hex(code, 2)}` : `\\u${hex(code, 4)}`);
+	return shortEscapes[character] ?? (code < 0x80 ? `\\x${hex(code, 2)}` : `\\u${hex(code, 4)}`);
 }
 
 function hex(code: number, digits: number): string {

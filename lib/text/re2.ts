@@ -65,23 +65,23 @@ function repeatedSize(pattern: string): number {
 	/** The size of the expression before each open group. */
 	const starts: number[] = [];
 	let size = 0;
-	let last = 0;
+	let lastItemSize = 0;
 	let added = 0;
 
-	for (const [text, least, most] of pattern.matchAll(token)) {
+	for (const [text, minCount, maxCount] of pattern.matchAll(token)) {
 		if (operator.test(text)) added += operatorSize;
-		if (least !== undefined) {
-			const count = Math.max(1, Number(least), Number(most ?? 0));
-			const more = count > countMax ? 0 : last * (count - 1);
-			added += more;
-			size += more;
-			last += more;
+		if (minCount !== undefined) {
+			const count = Math.max(1, Number(minCount), Number(maxCount ?? 0));
+			const extra = count > countMax ? 0 : lastItemSize * (count - 1);
+			added += extra;
+			size += extra;
+			lastItemSize += extra;
 			if (added > sizeMax) break;
 		} else if (text === "(") starts.push(size);
-		else if (text === ")") last = size - (starts.pop() ?? 0);
+		else if (text === ")") lastItemSize = size - (starts.pop() ?? 0);
 		else {
-			last = text.startsWith("\\Q") ? text.length : 1;
-			size += last;
+			lastItemSize = text.startsWith("\\Q") ? text.length : 1;
+			size += lastItemSize;
 		}
 	}
 

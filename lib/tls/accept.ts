@@ -3,9 +3,9 @@ import type { Socket } from "node:net";
 import { createServer, type TLSSocket } from "node:tls";
 import type { Connection } from "../env/index.ts";
 import { assert, DiscoError } from "../errors.ts";
-import { connectionOf, socketOf } from "../node/index.ts";
+import { wrapSocket, socketOf } from "../node/index.ts";
 import { contextOptions, type TlsFiles } from "./files.ts";
-import { certificateFault, faultOf, handshakeFault } from "./reasons.ts";
+import { explainCertificateError, verifyErrorCode, explainHandshakeError } from "./reasons.ts";
 
 /** An accepted TLS connection, with information about the peer. */
 export interface AcceptedTls {
@@ -32,7 +32,7 @@ export interface TlsAcceptor {
 	replace(files: TlsFiles): void;
 }
 
-interface Waiting {
+interface PendingHandshake {
 	readonly done: (socket: TLSSocket) => void;
 	readonly fail: (error: unknown) => void;
 }
@@ -53,7 +53,7 @@ export function createTlsAcceptor(
 	 * The handshakes in progress, keyed by the peer's host and port, because Node offers no other way to find the raw
 	 * socket behind a TLS socket.
 	 */
-	const waiting = new Map<string, Waiting>();
+	const waiting = new Map<string, PendingHandshake>();
 	const server = createServer({
 		...contextOptions(files),
 		requestCert: true,
@@ -62,33 +62,33 @@ export function createTlsAcceptor(
 		handshakeTimeout: options.handshakeTimeoutMs,
 	});
 
-	server.on("secureConnection", (socket) => waiting.get(keyOf(socket))?.done(socket));
+	server.on("secureConnection", (socket) => waiting.get(peerKey(socket))?.done(socket));
 	server.on("tlsClientError", (error, socket) => {
-		waiting.get(keyOf(socket))?.fail(error);
+		waiting.get(peerKey(socket))?.fail(error);
 		socket.destroy();
 	});
 
 	return {
 		replace: (next) => server.setSecureContext(contextOptions(next)),
 		async accept(connection, { skipBytes }) {
-			const under = socketOf(connection);
-			assert(under !== undefined, "a connection of nodeNetwork");
-			const key = keyOf(under);
+			const rawSocket = socketOf(connection);
+			assert(rawSocket !== undefined, "a connection of nodeNetwork");
+			const key = peerKey(rawSocket);
 
-			if (skipBytes > 0) under.read(skipBytes);
+			if (skipBytes > 0) rawSocket.read(skipBytes);
 			// Do not wait for a peer that closes its side during the handshake.
-			under.allowHalfOpen = false;
+			rawSocket.allowHalfOpen = false;
 
 			try {
 				const socket = await new Promise<TLSSocket>((done, fail) => {
 					waiting.set(key, { done, fail });
-					under.once("close", () => fail(Object.assign(new Error("closed"), { code: "ECONNRESET" })));
+					rawSocket.once("close", () => fail(Object.assign(new Error("closed"), { code: "ECONNRESET" })));
 					// This is Node's documented way to hand a connection to a TLS server.
-					server.emit("connection", under);
+					server.emit("connection", rawSocket);
 				});
-				return accepted(socket);
+				return toAcceptedTls(socket);
 			} catch (error) {
-				throw new DiscoError("TLS_FAILED", handshakeFault(error), { cause: error, retryable: true });
+				throw new DiscoError("TLS_FAILED", explainHandshakeError(error), { cause: error, retryable: true });
 			} finally {
 				waiting.delete(key);
 			}
@@ -96,24 +96,24 @@ export function createTlsAcceptor(
 	};
 }
 
-function accepted(socket: TLSSocket): AcceptedTls {
-	const shown = socket.getPeerX509Certificate();
+function toAcceptedTls(socket: TLSSocket): AcceptedTls {
+	const peerCertificate = socket.getPeerX509Certificate();
 	socket.allowHalfOpen = true;
-	const isGood = shown !== undefined && socket.authorized;
+	const isTrusted = peerCertificate !== undefined && socket.authorized;
 
 	return {
-		connection: connectionOf(socket, true),
-		certificate: isGood ? shown : undefined,
-		fault: isGood
+		connection: wrapSocket(socket, true),
+		certificate: isTrusted ? peerCertificate : undefined,
+		fault: isTrusted
 			? ""
-			: shown === undefined
+			: peerCertificate === undefined
 				? "it did not present a certificate"
-				: certificateFault(faultOf(socket), shown),
+				: explainCertificateError(verifyErrorCode(socket), peerCertificate),
 		protocol: socket.alpnProtocol || undefined,
 		exportKey: (sizeBytes, label) => socket.exportKeyingMaterial(sizeBytes, label, Buffer.alloc(0)),
 	};
 }
 
-function keyOf({ remoteAddress = "", remotePort = 0 }: Socket): string {
+function peerKey({ remoteAddress = "", remotePort = 0 }: Socket): string {
 	return `${remoteAddress} ${remotePort}`;
 }

@@ -1,7 +1,7 @@
 import type { AgentOptions } from "node:https";
 import { DiscoError, errorMessage } from "../errors.ts";
 import { clientTls } from "./client.ts";
-import { keyFault, type PemFile } from "./key-fault.ts";
+import { findKeyProblem, type PemFile } from "./key-fault.ts";
 import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
 import { systemCaCerts } from "./system-ca-certs.ts";
 
@@ -27,16 +27,16 @@ export function tlsOptions(given: ClientFiles): AgentOptions {
 
 	const caCerts = [
 		...(given.caText === undefined ? [] : [given.caText.replace(/^[ \t]+/gm, "")]),
-		...(given.caFile === undefined ? [] : [certificates(given.caFile, "CA file")]),
-		...(given.caFolder === undefined ? [] : certificatesOfDir(given.caFolder)),
+		...(given.caFile === undefined ? [] : [readCertificateFile(given.caFile, "CA file")]),
+		...(given.caFolder === undefined ? [] : readCertificateDir(given.caFolder)),
 	];
 	const { moreAuthorities = [] } = given;
 	if (caCerts.length === 0 && moreAuthorities.length > 0) caCerts.push(...systemCaCerts(), ...moreAuthorities);
 
 	const { certFile, keyFile } = given;
 	const cert =
-		certFile === undefined ? undefined : { path: certFile, text: certificates(certFile, "client certificate") };
-	const key = keyFile === undefined ? undefined : privateKey(keyFile, cert);
+		certFile === undefined ? undefined : { path: certFile, text: readCertificateFile(certFile, "client certificate") };
+	const key = keyFile === undefined ? undefined : readPrivateKey(keyFile, cert);
 
 	return {
 		...clientTls({ ca: caCerts, cert: cert?.text, key }),
@@ -45,39 +45,39 @@ export function tlsOptions(given: ClientFiles): AgentOptions {
 	};
 }
 
-function certificates(path: string, what: string): string {
-	const found = attempt(path, what, () => certificatesIn(path));
+function readCertificateFile(path: string, label: string): string {
+	const found = readOrThrow(path, label, () => certificatesIn(path));
 	if (found !== undefined) return found;
-	throw unusable(path, what, "has no certificate", "a PEM file with -----BEGIN CERTIFICATE-----");
+	throw unusable(path, label, "has no certificate", "a PEM file with -----BEGIN CERTIFICATE-----");
 }
 
 /**
  * Reads the certificates in a directory and its subdirectories. Other files are allowed, but there must be at least one
  * certificate.
  */
-function certificatesOfDir(dir: string): string[] {
-	const what = "CA directory";
-	const found = attempt(dir, what, () => certificatesBelow(dir));
+function readCertificateDir(dir: string): string[] {
+	const label = "CA directory";
+	const found = readOrThrow(dir, label, () => certificatesBelow(dir));
 	if (found.length > 0) return found;
-	throw unusable(dir, what, "contains no certificate files", "a directory of PEM certificates");
+	throw unusable(dir, label, "contains no certificate files", "a directory of PEM certificates");
 }
 
-function privateKey(path: string, certificate: PemFile | undefined): string {
-	const what = "client key";
-	const text = attempt(path, what, () => readPemText(path));
-	const fault = keyFault({ path, text }, certificate);
-	if (fault === undefined) return text;
-	throw new DiscoError("TLS_FILE_UNREADABLE", `${what} ${fault}`);
+function readPrivateKey(path: string, certificate: PemFile | undefined): string {
+	const label = "client key";
+	const text = readOrThrow(path, label, () => readPemText(path));
+	const problem = findKeyProblem({ path, text }, certificate);
+	if (problem === undefined) return text;
+	throw new DiscoError("TLS_FILE_UNREADABLE", `${label} ${problem}`);
 }
 
-function attempt<T>(path: string, what: string, read: () => T): T {
+function readOrThrow<T>(path: string, label: string, read: () => T): T {
 	try {
 		return read();
 	} catch (error) {
-		throw new DiscoError("TLS_FILE_UNREADABLE", `${what} ${path}: ${errorMessage(error)}; specify a readable PEM file`);
+		throw new DiscoError("TLS_FILE_UNREADABLE", `${label} ${path}: ${errorMessage(error)}; specify a readable PEM file`);
 	}
 }
 
-function unusable(path: string, what: string, found: string, wanted: string): DiscoError {
-	return new DiscoError("TLS_FILE_UNREADABLE", `${what} ${path} ${found}; specify ${wanted}`);
+function unusable(path: string, label: string, found: string, wanted: string): DiscoError {
+	return new DiscoError("TLS_FILE_UNREADABLE", `${label} ${path} ${found}; specify ${wanted}`);
 }

@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { connect, createServer, rootCertificates, type TLSSocket } from "node:tls";
 import { afterAll, describe, expect, it } from "vitest";
 import { type TestPair, testCa } from "../x509/testing/test-ca.ts";
-import { type ClientPems, clientTls, keyFault, serverOptions } from "./index.ts";
+import { type ClientPems, clientTls, findKeyProblem, serverOptions } from "./index.ts";
 import { readSystemCaCerts } from "./system-ca-certs.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "disco-tls-client-"));
@@ -95,9 +95,9 @@ describe("a private key", () => {
 	const locked = (type: "pkcs8" | "sec1") =>
 		createPrivateKey(key).export({ type, format: "pem", cipher: "aes-128-cbc", passphrase: "example" }).toString();
 	const otherType = generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" }).toString();
-	const fault = (text: string) => keyFault({ path: "a.key", text }, { path: "a.pem", text: cert });
+	const checkKey = (text: string) => findKeyProblem({ path: "a.key", text }, { path: "a.pem", text: cert });
 
-	it("may be in one file with its certificate", () => expect(fault(cert + key)).toBeUndefined());
+	it("may be in one file with its certificate", () => expect(checkKey(cert + key)).toBeUndefined());
 
 	it.each([
 		["a certificate", cert, "a.key has no private key"],
@@ -106,5 +106,5 @@ describe("a private key", () => {
 		["damaged", key.replace(/\n.{20}/, "\n"), "a.key has a private key that is damaged"],
 		["another's", testCa("other").key, "a.key is not the private key of the first certificate in a.pem"],
 		["of another type", otherType, "a.key is not the private key of the first certificate in a.pem"],
-	])("is refused if it is %s", (_, text, expected) => expect(fault(text)).toContain(expected));
+	])("is refused if it is %s", (_, text, expected) => expect(checkKey(text)).toContain(expected));
 });

@@ -33,9 +33,9 @@ const contexts = new BoundedMap<string, ClientTlsOptions>({ entriesMax: 16 });
  * explains why.
  */
 export function clientTls({ ca = [], cert, key }: ClientPems = {}): ClientTlsOptions {
-	const name = JSON.stringify([ca, cert, key]);
-	const known = contexts.get(name);
-	if (known !== undefined) return known;
+	const cacheKey = JSON.stringify([ca, cert, key]);
+	const cached = contexts.get(cacheKey);
+	if (cached !== undefined) return cached;
 
 	const options = {
 		secureContext: createSecureContext({ ca: clientCaCerts(ca), cert, key }),
@@ -43,7 +43,7 @@ export function clientTls({ ca = [], cert, key }: ClientPems = {}): ClientTlsOpt
 		...(cert === undefined ? {} : { cert }),
 	};
 
-	contexts.set(name, options);
+	contexts.set(cacheKey, options);
 	return options;
 }
 

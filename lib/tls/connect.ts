@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { checkServerIdentity, connect, type SecureContext } from "node:tls";
 import type { Connection } from "../env/index.ts";
 import { assert, DiscoError } from "../errors.ts";
-import { connectionOf, socketOf } from "../node/index.ts";
-import { certificateFault, faultOf, handshakeFault } from "./reasons.ts";
+import { wrapSocket, socketOf } from "../node/index.ts";
+import { explainCertificateError, verifyErrorCode, explainHandshakeError } from "./reasons.ts";
 
 export interface ConnectTlsOptions {
 	readonly context: SecureContext;
@@ -24,13 +24,13 @@ export interface ConnectTlsOptions {
  */
 export async function connectTls(connection: Connection, options: ConnectTlsOptions): Promise<Connection> {
 	const { context, serverName, timeoutMs, halfOpen, onSilentEnd } = options;
-	const under = socketOf(connection);
-	assert(under !== undefined, "a connection of nodeNetwork");
+	const rawSocket = socketOf(connection);
+	assert(rawSocket !== undefined, "a connection of nodeNetwork");
 	const { host, port } = connection.remote;
 
-	let nameFault: Error | undefined;
+	let nameError: Error | undefined;
 	const socket = connect({
-		socket: under,
+		socket: rawSocket,
 		secureContext: context,
 		// We verify the certificate ourselves below, because Node would close the connection before we could read the
 		// certificate for the error message.
@@ -40,8 +40,8 @@ export async function connectTls(connection: Connection, options: ConnectTlsOpti
 			: {
 					servername: serverName,
 					checkServerIdentity: (_, certificate) => {
-						nameFault = checkServerIdentity(serverName, certificate);
-						return nameFault;
+						nameError = checkServerIdentity(serverName, certificate);
+						return nameError;
 					},
 				}),
 	});
@@ -49,10 +49,10 @@ export async function connectTls(connection: Connection, options: ConnectTlsOpti
 	const timeout = AbortSignal.timeout(timeoutMs);
 	try {
 		await once(socket, "secureConnect", { signal: timeout });
-		if (nameFault !== undefined) throw nameFault;
+		if (nameError !== undefined) throw nameError;
 		if (!socket.authorized)
-			throw new DiscoError("TLS_REFUSED", certificateFault(faultOf(socket), socket.getPeerX509Certificate()));
-		return connectionOf(socket, halfOpen, onSilentEnd);
+			throw new DiscoError("TLS_REFUSED", explainCertificateError(verifyErrorCode(socket), socket.getPeerX509Certificate()));
+		return wrapSocket(socket, halfOpen, onSilentEnd);
 	} catch (error) {
 		socket.on("error", () => undefined);
 		socket.destroy();
@@ -66,7 +66,7 @@ export async function connectTls(connection: Connection, options: ConnectTlsOpti
 			);
 		throw new DiscoError(
 			"CONNECTION_REFUSED",
-			`TLS handshake with ${host}:${port} failed: ${handshakeFault(error)}`,
+			`TLS handshake with ${host}:${port} failed: ${explainHandshakeError(error)}`,
 			options,
 		);
 	}

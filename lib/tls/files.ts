@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { DiscoError, errorMessage } from "../errors.ts";
 import type { InterfaceTls } from "./interface-tls.ts";
-import { keyFault } from "./key-fault.ts";
+import { findKeyProblem } from "./key-fault.ts";
 import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
 import { trustAnchors } from "./trust-anchors.ts";
 
@@ -39,7 +39,7 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 		...(tls.caFolder === "" ? [] : readDir(tls.caFolder)),
 	];
 
-	const ciphers = ciphersOf(tls);
+	const ciphers = buildCipherList(tls);
 	const { curves = [] } = tls;
 	const settings = {
 		minVersion: tls.versionMin,
@@ -53,14 +53,14 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 		throw invalid(`ca_path ${tls.caFolder} has no certificate; put the CA's PEM file there, or set ca_file`);
 
 	const cert = tls.certFile === "" ? undefined : readCertificates(tls.certFile);
-	const key = tls.keyFile === "" ? undefined : attempt(tls.keyFile, () => readPemText(tls.keyFile));
+	const key = tls.keyFile === "" ? undefined : readOrThrow(tls.keyFile, () => readPemText(tls.keyFile));
 	if ((cert === undefined) !== (key === undefined)) {
 		const [given, missing] = cert === undefined ? ["key_file", "cert_file"] : ["cert_file", "key_file"];
 		throw invalid(`${missing} is missing; ${given} requires it`);
 	}
 	if (cert !== undefined && key !== undefined) {
-		const fault = keyFault({ path: tls.keyFile, text: key }, { path: tls.certFile, text: cert });
-		if (fault !== undefined) throw invalid(`key_file ${fault}`);
+		const problem = findKeyProblem({ path: tls.keyFile, text: key }, { path: tls.certFile, text: cert });
+		if (problem !== undefined) throw invalid(`key_file ${problem}`);
 	}
 
 	const files: TlsFiles = {
@@ -91,7 +91,7 @@ export function openKeyWarnings(interfaces: readonly InterfaceTls[]): readonly s
 }
 
 /** Returns the cipher list. OpenSSL 3 negotiates TLS 1.0 and 1.1 only at security level 0. */
-function ciphersOf({ suites, versionMin }: InterfaceTls): string | undefined {
+function buildCipherList({ suites, versionMin }: InterfaceTls): string | undefined {
 	const isOld = versionMin === "TLSv1" || versionMin === "TLSv1.1";
 	if (suites.length === 0) return isOld ? "DEFAULT:@SECLEVEL=0" : undefined;
 	// As in Consul, the TLS 1.3 suites cannot be configured.
@@ -111,12 +111,12 @@ function readDir(dir: string): string[] {
 }
 
 function readCertificates(path: string): string {
-	const found = attempt(path, () => certificatesIn(path));
+	const found = readOrThrow(path, () => certificatesIn(path));
 	if (found !== undefined) return found;
 	throw invalid(`${path} has no certificate; specify a PEM file with -----BEGIN CERTIFICATE-----`);
 }
 
-function attempt<T>(path: string, read: () => T): T {
+function readOrThrow<T>(path: string, read: () => T): T {
 	try {
 		return read();
 	} catch (error) {

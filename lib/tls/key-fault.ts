@@ -11,20 +11,20 @@ export interface PemFile {
  * undefined if the key is usable. The line never contains key material. OpenSSL's own check is not enough, because it
  * accepts a key whose type differs from the certificate's, and then fails every handshake.
  */
-export function keyFault(key: PemFile, certificate?: PemFile): string | undefined {
+export function findKeyProblem(key: PemFile, certificate?: PemFile): string | undefined {
 	if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(key.text))
 		return `${key.path} has no private key; use a PEM file with -----BEGIN PRIVATE KEY-----`;
 	if (/-----BEGIN ENCRYPTED PRIVATE KEY-----|Proc-Type: *4,ENCRYPTED/.test(key.text))
 		return `${key.path} has a private key with a passphrase; remove the passphrase with openssl pkey -in ${key.path} -out NEW-FILE`;
 
-	const parsed = privateKeyIn(key.text);
+	const parsed = tryParsePrivateKey(key.text);
 	if (parsed === undefined)
 		return `${key.path} has a private key that is damaged or of an unknown type; use an RSA, EC or Ed25519 key in PEM`;
 	if (certificate === undefined || new X509Certificate(certificate.text).checkPrivateKey(parsed)) return undefined;
 	return `${key.path} is not the private key of the first certificate in ${certificate.path}; use a matching certificate and key`;
 }
 
-function privateKeyIn(text: string): KeyObject | undefined {
+function tryParsePrivateKey(text: string): KeyObject | undefined {
 	try {
 		return createPrivateKey(text);
 	} catch {

@@ -3,7 +3,7 @@ import { readdirSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "../errors.ts";
 import { readBytesSync } from "../node/read-text.ts";
-import { utf16Order, withoutMark } from "../text/index.ts";
+import { utf16Order, stripByteOrderMark } from "../text/index.ts";
 
 const fileBytesMax = 4 * 1024 * 1024;
 /** Maximum depth of subdirectories in a CA directory. */
@@ -15,7 +15,7 @@ const dirLevelsMax = 8;
  */
 export function certificatesIn(path: string): string | undefined {
 	const bytes = readBytesSync(path, { maxBytes: fileBytesMax });
-	const blocks = certificateBlocks(textOf(bytes));
+	const blocks = certificateBlocks(decodePem(bytes));
 	if (blocks.length === 0 && isDerCertificate(bytes)) {
 		throw new Error("it is in DER form; convert it with openssl x509 -inform DER");
 	}
@@ -73,13 +73,13 @@ export function filesBelow(dir: string, levels: number, seen = new Set<string>()
 
 /** Returns the text of a PEM file. Only ASCII characters matter, so comments can be in any encoding. */
 export function readPemText(path: string): string {
-	return textOf(readBytesSync(path, { maxBytes: fileBytesMax }));
+	return decodePem(readBytesSync(path, { maxBytes: fileBytesMax }));
 }
 
-function textOf(bytes: Buffer): string {
+function decodePem(bytes: Buffer): string {
 	// Reject UTF-16, because other programs that use the same file could not read it either.
 	if (utf16Order(bytes) !== undefined) throw new Error("it is UTF-16 text; save it as UTF-8");
-	return withoutMark(bytes.toString("utf8"));
+	return stripByteOrderMark(bytes.toString("utf8"));
 }
 
 function isDerCertificate(bytes: Buffer): boolean {

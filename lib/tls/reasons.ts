@@ -2,23 +2,23 @@ import type { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
 import { errorCode, errorMessage } from "../errors.ts";
 
-const otherCa = "it was not issued by any CA in ca_file or ca_path; add its root certificate there";
+const unknownCa = "it was not issued by any CA in ca_file or ca_path; add its root certificate there";
 const expired = "it has expired; create a new one with disco tls cert create";
-const forClients =
+const wrongRole =
 	"it was issued for the wrong role (server or client); create one with disco tls cert create -server or -client";
 
 /** Explanations for OpenSSL's certificate verification error codes. */
-const faults: Readonly<Record<string, string>> = {
-	UNABLE_TO_VERIFY_LEAF_SIGNATURE: otherCa,
-	UNABLE_TO_GET_ISSUER_CERT: otherCa,
-	UNABLE_TO_GET_ISSUER_CERT_LOCALLY: otherCa,
-	SELF_SIGNED_CERT_IN_CHAIN: otherCa,
-	DEPTH_ZERO_SELF_SIGNED_CERT: otherCa,
-	CERT_SIGNATURE_FAILURE: otherCa,
+const verifyErrors: Readonly<Record<string, string>> = {
+	UNABLE_TO_VERIFY_LEAF_SIGNATURE: unknownCa,
+	UNABLE_TO_GET_ISSUER_CERT: unknownCa,
+	UNABLE_TO_GET_ISSUER_CERT_LOCALLY: unknownCa,
+	SELF_SIGNED_CERT_IN_CHAIN: unknownCa,
+	DEPTH_ZERO_SELF_SIGNED_CERT: unknownCa,
+	CERT_SIGNATURE_FAILURE: unknownCa,
 	CERT_HAS_EXPIRED: expired,
 	CERT_NOT_YET_VALID: "it is not valid yet; check the clocks",
 	CERT_REVOKED: "it was revoked",
-	INVALID_PURPOSE: forClients,
+	INVALID_PURPOSE: wrongRole,
 };
 
 /** Explanations for the handshake errors and alerts that occur when the peer rejects our certificate or settings. */
@@ -46,9 +46,9 @@ const alerts: Readonly<Record<string, string>> = {
 const nameLengthMax = 100;
 
 /** Explains what is wrong with a peer's certificate and what to do, given an OpenSSL error code. */
-export function certificateFault(code: string, certificate?: X509Certificate): string {
-	const dated = certificate === undefined ? undefined : dateFault(code, certificate);
-	const why = dated ?? (Object.hasOwn(faults, code) ? faults[code] : undefined);
+export function explainCertificateError(code: string, certificate?: X509Certificate): string {
+	const validityProblem = certificate === undefined ? undefined : explainValidityError(code, certificate);
+	const why = validityProblem ?? (Object.hasOwn(verifyErrors, code) ? verifyErrors[code] : undefined);
 	return `its certificate is not accepted: ${why ?? code}`;
 }
 
@@ -56,26 +56,26 @@ export function certificateFault(code: string, certificate?: X509Certificate): s
  * Explains a certificate that was rejected because of its validity period, with its name and dates. Includes this
  * machine's time, because its clock may be wrong.
  */
-function dateFault(code: string, { subject, validFrom, validTo }: X509Certificate): string | undefined {
+function explainValidityError(code: string, { subject, validFrom, validTo }: X509Certificate): string | undefined {
 	const now = new Date();
 	const name = (subject ?? "").replaceAll("\n", ", ").slice(0, nameLengthMax) || "the certificate";
-	const clock = `and this machine's clock says ${minute(now)}`;
+	const clock = `and this machine's clock says ${formatToMinute(now)}`;
 
 	if (code === "CERT_NOT_YET_VALID" && Date.parse(validFrom) > now.getTime())
-		return `it is not valid yet: ${name} is valid from ${minute(validFrom)}, ${clock}; check the clocks on both machines`;
+		return `it is not valid yet: ${name} is valid from ${formatToMinute(validFrom)}, ${clock}; check the clocks on both machines`;
 	if (code !== "CERT_HAS_EXPIRED") return undefined;
 	if (Date.parse(validTo) > now.getTime()) return `the CA of ${name} has expired; create a new CA`;
-	return `it has expired: ${name} was valid until ${minute(validTo)}, ${clock}; create a new one with disco tls cert create, unless the agent renews it automatically`;
+	return `it has expired: ${name} was valid until ${formatToMinute(validTo)}, ${clock}; create a new one with disco tls cert create, unless the agent renews it automatically`;
 }
 
-function minute(date: Date | string): string {
+function formatToMinute(date: Date | string): string {
 	return `${new Date(date).toISOString().slice(0, 16)}Z`;
 }
 
 /** Explains why a handshake failed, and what to do. */
-export function handshakeFault(error: unknown): string {
+export function explainHandshakeError(error: unknown): string {
 	const code = errorCode(error) ?? "";
-	if (Object.hasOwn(faults, code)) return certificateFault(code);
+	if (Object.hasOwn(verifyErrors, code)) return explainCertificateError(code);
 	const known = Object.hasOwn(alerts, code) ? alerts[code] : undefined;
 	if (known !== undefined) return known;
 
@@ -89,6 +89,6 @@ export function handshakeFault(error: unknown): string {
  * Returns the verification error code for a peer's certificate. Node returns a string here, although its types say
  * otherwise.
  */
-export function faultOf({ authorizationError }: TLSSocket): string {
+export function verifyErrorCode({ authorizationError }: TLSSocket): string {
 	return typeof authorizationError === "string" ? authorizationError : (errorCode(authorizationError) ?? "unknown");
 }

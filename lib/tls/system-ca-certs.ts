@@ -23,12 +23,12 @@ const usualStore: SystemStore = {
 	folders: ["/etc/ssl/certs", "/etc/pki/tls/certs"],
 };
 
-let known: readonly string[] | undefined;
+let cached: readonly string[] | undefined;
 
 /** Returns the CAs (PEM) that a client trusts if none are configured. They are read once, on first use. */
 export function systemCaCerts(): readonly string[] {
-	known ??= readSystemCaCerts(process.env, usualStore);
-	return known;
+	cached ??= readSystemCaCerts(process.env, usualStore);
+	return cached;
 }
 
 /**

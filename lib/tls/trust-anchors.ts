@@ -16,7 +16,7 @@ export function trustAnchors(caCerts: readonly string[]): string[] {
 	return caCerts.flatMap(certificateBlocks).flatMap((block) => {
 		const der = Buffer.from(block.replace(/-----[A-Z ]+-----/g, ""), "base64");
 		try {
-			return [isSelfIssued(der) ? block : trusted(new X509Certificate(der))];
+			return [isSelfIssued(der) ? block : toTrustedPem(new X509Certificate(der))];
 		} catch {
 			// A damaged certificate in the system's store must not hide the others. Configured files were checked when they
 			// were read.
@@ -25,7 +25,7 @@ export function trustAnchors(caCerts: readonly string[]): string[] {
 	});
 }
 
-function trusted({ raw, keyUsage: usages = [anyUsage] }: X509Certificate): string {
+function toTrustedPem({ raw, keyUsage: usages = [anyUsage] }: X509Certificate): string {
 	const trust = sequence(sequence(...usages.map(objectIdentifier)));
 	const lines = Buffer.concat([raw, trust])
 		.toString("base64")

@@ -35,7 +35,7 @@ export class ChangeLog {
 		const offsetMs = this.#clock.nowMs() - this.#clock.monotonicMs();
 		const microseconds = (ms: number) => Math.round((offsetMs + ms) * 1000);
 
-		const made: Mutable<ToolChange> = {
+		const entry: Mutable<ToolChange> = {
 			Instance: "",
 			Target: "",
 			Since: 0,
@@ -47,12 +47,12 @@ export class ChangeLog {
 				EndUs: microseconds(timesMs[at + 1] ?? 0),
 			})),
 		};
-		this.#changes = [...this.#changes.slice(1 - changesMax), made];
+		this.#changes = [...this.#changes.slice(1 - changesMax), entry];
 
 		return (name) => {
-			const last = made.Steps.at(-1)?.EndUs ?? microseconds(this.#clock.monotonicMs());
+			const last = entry.Steps.at(-1)?.EndUs ?? microseconds(this.#clock.monotonicMs());
 			const end = Math.max(last, microseconds(this.#clock.monotonicMs()));
-			made.Steps = [...made.Steps, { Name: name, StartUs: last, EndUs: end }];
+			entry.Steps = [...entry.Steps, { Name: name, StartUs: last, EndUs: end }];
 		};
 	}
 }

@@ -10,11 +10,11 @@ const pathsMax = 1_000;
 export function hiddenEntriesLog(
 	log: Pick<Logger, "warn">,
 ): (path: string, why?: { readonly lacksToken: boolean }) => void {
-	const told = new Set<string>();
+	const reported = new Set<string>();
 
 	return (path, why) => {
-		if (told.has(path) || told.size >= pathsMax) return;
-		told.add(path);
+		if (reported.has(path) || reported.size >= pathsMax) return;
+		reported.add(path);
 
 		log.warn(
 			why?.lacksToken === true

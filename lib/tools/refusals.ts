@@ -21,7 +21,7 @@ export function createRefusals(): Refusals {
 	return {
 		answered,
 		isNews(id, error) {
-			const reason = refusalOf(error);
+			const reason = denialReason(error);
 			if (reason === undefined) return true;
 
 			const known = refused.get(reason);
@@ -36,7 +36,7 @@ export function createRefusals(): Refusals {
  * Returns the agent's message from a 403 response, or the reason why an empty response was rejected. Returns undefined
  * for other errors.
  */
-function refusalOf(error: Error): string | undefined {
+function denialReason(error: Error): string | undefined {
 	if (errorCode(error) === "READ_DENIED") return error.message;
 	if (errorCode(error) !== "HTTP_STATUS" || !("status" in error) || error.status !== 403) return undefined;
 	return "body" in error ? String(error.body) : error.message;

@@ -2,7 +2,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
-import { contentTypes, formatOfQuery, type MetricFamily, metricsText } from "../metrics/index.ts";
+import { contentTypes, parseMetricsFormat, type MetricFamily, formatMetrics } from "../metrics/index.ts";
 
 export interface Page {
 	readonly status: number;
@@ -45,7 +45,7 @@ export async function serveStatus(options: StatusServerOptions): Promise<StatusS
 	const { host, port } = options;
 	const server = createServer({ requestTimeout: requestMsMax, headersTimeout: requestMsMax }, (request, response) => {
 		const { method = "", url = "/" } = request;
-		void pageOf(method, url, options).then(({ status, type, body }) => {
+		void handleRequest(method, url, options).then(({ status, type, body }) => {
 			response.writeHead(status, { "content-type": type, "cache-control": "no-store" });
 			response.end(method === "HEAD" ? "" : body);
 		});
@@ -72,15 +72,15 @@ export async function serveStatus(options: StatusServerOptions): Promise<StatusS
 	};
 }
 
-async function pageOf(method: string, url: string, options: StatusServerOptions): Promise<Page> {
+async function handleRequest(method: string, url: string, options: StatusServerOptions): Promise<Page> {
 	if (method !== "GET" && method !== "HEAD")
 		return options.wrongMethod?.(method) ?? plainPage(405, "only GET and HEAD are supported\n");
 
 	const [path = "", query] = url.split("?", 2);
 	try {
 		if (path !== "/metrics") return await options.page(path);
-		const format = formatOfQuery(query);
-		return { status: 200, type: contentTypes[format], body: metricsText(await options.metrics(), format) };
+		const format = parseMetricsFormat(query);
+		return { status: 200, type: contentTypes[format], body: formatMetrics(await options.metrics(), format) };
 	} catch (error) {
 		options.logger.error(`failed to serve ${url}: ${errorMessage(error)}`);
 		return plainPage(500, `${errorMessage(error)}\n`);

@@ -49,7 +49,7 @@ const chances = { firstFailures: 2.5e-4, delays: 1e-6, usualFailures: 1e-9 };
  */
 export function judge(instances: readonly (TrafficCounts | undefined)[], options: Options = {}): readonly Judgement[] {
 	const known = instances.filter(isValid);
-	const byHealth = known.filter(hasTraffic).sort((a, b) => troubleShare(a) - troubleShare(b));
+	const byHealth = known.filter(hasTraffic).sort((a, b) => troubleScore(a) - troubleScore(b));
 	// Several bad instances would mask each other, so in a larger group each instance is compared with the healthier
 	// half.
 	const betterHalf = sum(byHealth.slice(0, Math.ceil(byHealth.length / 2)));
@@ -160,7 +160,7 @@ function failures(counts: TrafficCounts): Share {
  * Returns a score that orders instances from healthy to unhealthy. A mean response time of ten seconds counts as much
  * as failing every request.
  */
-function troubleShare(counts: TrafficCounts): number {
+function troubleScore(counts: TrafficCounts): number {
 	const unanswered = ratio({ hits: unansweredRequests(counts), total: counts.Requests });
 	const unserved = 1 - (servedShare(counts) ?? 1);
 	return unserved + unanswered + meanResponseMs(counts) / 10_000;

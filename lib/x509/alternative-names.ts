@@ -27,14 +27,14 @@ export function encodeNames({ dnsNames = [], uris = [], ipAddresses = [] }: Alte
 export function decodeNames(extension: Uint8Array): Required<AlternativeNames> & { readonly others: number } {
 	const [outer] = derElements(extension);
 	const names = derElements(outer?.content ?? new Uint8Array());
-	const textsOf = (tag: number) =>
+	const stringsWithTag = (tag: number) =>
 		names.filter((each) => each.tag === tag).map(({ content }) => Buffer.from(content).toString("latin1"));
 	const known: ReadonlySet<number> = new Set(Object.values(tags));
 
 	return {
-		dnsNames: textsOf(tags.dnsName),
-		uris: textsOf(tags.uri),
-		ipAddresses: names.filter(({ tag }) => tag === tags.ipAddress).map(({ content }) => addressOf(content)),
+		dnsNames: stringsWithTag(tags.dnsName),
+		uris: stringsWithTag(tags.uri),
+		ipAddresses: names.filter(({ tag }) => tag === tags.ipAddress).map(({ content }) => formatAddress(content)),
 		others: names.filter(({ tag }) => !known.has(tag)).length,
 	};
 }
@@ -52,7 +52,7 @@ function addressOctets(address: string): Buffer {
 	return Buffer.from(groups.flatMap((group) => [Number.parseInt(group, 16) >> 8, Number.parseInt(group, 16) & 0xff]));
 }
 
-function addressOf(octets: Uint8Array): string {
+function formatAddress(octets: Uint8Array): string {
 	if (octets.length === 4) return octets.join(".");
 	if (octets.length !== 16) throw new Error("it contains an IP address of invalid length");
 	const hex = Buffer.from(octets).toString("hex");

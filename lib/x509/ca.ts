@@ -30,7 +30,7 @@ export function createCa(subject: Subject, validity: { readonly days: number; re
 		privateKey,
 	);
 
-	return { certificate, privateKey: pemOf(privateKey) };
+	return { certificate, privateKey: exportPrivateKey(privateKey) };
 }
 
 /**
@@ -64,14 +64,14 @@ export function signCa(
 }
 
 /** Returns the public key (PEM) that belongs to a private key or a certificate. */
-export function publicKeyOf(source: KeyObject | string): string {
+export function exportPublicKey(source: KeyObject | string): string {
 	return createPublicKey(source).export({ type: "spki", format: "pem" }).toString();
 }
 
 /** Creates a key pair (P-256) in PEM. */
 export function createKeyPair(): { readonly publicKey: string; readonly privateKey: string } {
 	const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-	return { privateKey: pemOf(privateKey), publicKey: publicKeyOf(privateKey) };
+	return { privateKey: exportPrivateKey(privateKey), publicKey: exportPublicKey(privateKey) };
 }
 
 /**
@@ -101,6 +101,6 @@ function subjectFields({ commonName, ...names }: Subject) {
 	return { subject: [["CN", commonName]] as const, ...names };
 }
 
-function pemOf(key: KeyObject): string {
+function exportPrivateKey(key: KeyObject): string {
 	return key.export({ type: "sec1", format: "pem" }).toString();
 }

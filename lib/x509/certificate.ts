@@ -13,7 +13,7 @@ import {
 	unsignedInteger,
 	utf8String,
 } from "./der.ts";
-import { statedKeyId, subjectOf } from "./issuer.ts";
+import { statedKeyId, rawSubject } from "./issuer.ts";
 
 const dayMs = 86_400_000;
 /** Certificates are backdated by a minute, so that peers whose clocks are slightly behind accept them. */
@@ -82,14 +82,14 @@ export function createCertificate(content: CertificateContent, signer: KeyObject
 		// never use the same one.
 		unsignedInteger(Buffer.concat([Buffer.from([0x01]), randomBytes(15)])),
 		signature,
-		content.issuer === undefined ? subject : subjectOf(content.issuer),
+		content.issuer === undefined ? subject : rawSubject(content.issuer),
 		sequence(time(content.nowMs - backdateMs), time(content.nowMs + content.days * dayMs)),
 		subject,
 		publicKeyInfo(content.publicKey),
 		context(3, true, sequence(...extensions(content))),
 	);
 
-	const certificate = sequence(toSign, signature, bitString(sign(digestOf(signer), toSign, signer)));
+	const certificate = sequence(toSign, signature, bitString(sign(signatureDigest(signer), toSign, signer)));
 	const lines = certificate.toString("base64").match(/.{1,64}/g) ?? [];
 	return `-----BEGIN CERTIFICATE-----\n${lines.join("\n")}\n-----END CERTIFICATE-----\n`;
 }
@@ -104,7 +104,7 @@ export function signatureAlgorithm({ asymmetricKeyType }: KeyObject): Buffer {
 }
 
 /** Returns the digest to use when signing with a key, or null for Ed25519, which hashes the data itself. */
-export function digestOf({ asymmetricKeyType }: KeyObject): "sha256" | null {
+export function signatureDigest({ asymmetricKeyType }: KeyObject): "sha256" | null {
 	return asymmetricKeyType === "ed25519" ? null : "sha256";
 }
 
@@ -128,8 +128,8 @@ function extensions(content: CertificateContent): Buffer[] {
 	if (usages.length > 0)
 		add(oid.extendedKeyUsage, false, sequence(...usages.map((each) => objectIdentifier(oid[each]))));
 
-	const lengthMax = authority?.isLast === true ? [unsignedInteger(Buffer.of(0))] : [];
-	add(oid.basicConstraints, true, authority === undefined ? sequence() : sequence(boolean(true), ...lengthMax));
+	const pathLengthLimit = authority?.isLast === true ? [unsignedInteger(Buffer.of(0))] : [];
+	add(oid.basicConstraints, true, authority === undefined ? sequence() : sequence(boolean(true), ...pathLengthLimit));
 
 	add(oid.subjectKeyId, false, octetString(keyId(content.publicKey)));
 	// Copy the key ID from the issuer's certificate. OpenSSL finds the issuer only by that value (RFC 5280 §4.2.1.2), and

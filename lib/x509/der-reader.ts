@@ -14,7 +14,7 @@ const lengthOctetsMax = 4;
 export function derElements(bytes: Uint8Array): readonly DerElement[] {
 	const found: DerElement[] = [];
 	for (let at = 0; at < bytes.length; ) {
-		const { start, end } = contentOf(bytes, at);
+		const { start, end } = findContentRange(bytes, at);
 		found.push({ tag: bytes[at] ?? 0, content: bytes.subarray(start, end), bytes: bytes.subarray(at, end) });
 		at = end;
 	}
@@ -26,7 +26,7 @@ export function childrenOf(element: DerElement | undefined): readonly DerElement
 	return element === undefined ? [] : derElements(element.content);
 }
 
-function contentOf(bytes: Uint8Array, at: number): { readonly start: number; readonly end: number } {
+function findContentRange(bytes: Uint8Array, at: number): { readonly start: number; readonly end: number } {
 	const first = bytes[at + 1] ?? 0x80;
 	const octets = first < 0x80 ? 0 : first & 0x7f;
 	let length = first < 0x80 ? first : 0;

@@ -3,7 +3,7 @@ export {
 	type Ca,
 	createCa,
 	createKeyPair,
-	publicKeyOf,
+	exportPublicKey,
 	type Subject,
 	signCa,
 	signCertificate,

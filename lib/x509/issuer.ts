@@ -9,19 +9,19 @@ const subjectKeyId = "2.5.29.14";
  * Returns the fields of a certificate after its version: serial, signature, issuer, validity, subject, key and more
  * (RFC 5280 §4.1).
  */
-function fieldsOf(der: Uint8Array): readonly DerElement[] {
+function parseCertificateFields(der: Uint8Array): readonly DerElement[] {
 	const [signed] = childrenOf(derElements(der)[0]);
 	return childrenOf(signed).filter(({ tag }) => tag !== versionTag);
 }
 
 /** Returns a certificate's subject as raw DER, because a certificate must repeat its issuer's name byte for byte. */
-export function subjectOf(certificate: X509Certificate): Buffer {
-	return Buffer.from(fieldsOf(certificate.raw)[4]?.bytes ?? []);
+export function rawSubject(certificate: X509Certificate): Buffer {
+	return Buffer.from(parseCertificateFields(certificate.raw)[4]?.bytes ?? []);
 }
 
 /** Returns a certificate's subject key identifier, or undefined if it has none. */
 export function statedKeyId(certificate: X509Certificate): Uint8Array | undefined {
-	const [extensions] = childrenOf(fieldsOf(certificate.raw).find(({ tag }) => tag === extensionsTag));
+	const [extensions] = childrenOf(parseCertificateFields(certificate.raw).find(({ tag }) => tag === extensionsTag));
 	const found = childrenOf(extensions)
 		.map(childrenOf)
 		.find(([id]) => id !== undefined && dottedIdentifier(id.content) === subjectKeyId);
@@ -33,6 +33,6 @@ export function statedKeyId(certificate: X509Certificate): Uint8Array | undefine
  * corrupt.
  */
 export function isSelfIssued(der: Uint8Array): boolean {
-	const [, , issuer, , subject] = fieldsOf(der);
+	const [, , issuer, , subject] = parseCertificateFields(der);
 	return issuer !== undefined && subject !== undefined && Buffer.compare(issuer.bytes, subject.bytes) === 0;
 }

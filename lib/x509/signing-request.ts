@@ -1,7 +1,7 @@
 import { createPublicKey, type KeyObject, sign, verify } from "node:crypto";
 import { DiscoError, errorMessage } from "../errors.ts";
 import { type AlternativeNames, decodeNames, encodeNames } from "./alternative-names.ts";
-import { digestOf, signatureAlgorithm } from "./certificate.ts";
+import { signatureDigest, signatureAlgorithm } from "./certificate.ts";
 import { bitString, context, objectIdentifier, octetString, sequence, set, unsignedInteger } from "./der.ts";
 import { childrenOf, type DerElement, derElements, dottedIdentifier } from "./der-reader.ts";
 
@@ -58,12 +58,12 @@ function decode(bytes: Uint8Array): SigningRequest {
 	if (!verify(digest, info.bytes, publicKey, signature.content.subarray(1)))
 		throw new Error("its signature was not made with the key that it contains");
 
-	const { others, ...names } = namesIn(attributes);
+	const { others, ...names } = requestedNames(attributes);
 	if (others > 0) throw new Error("it contains names that are not DNS names, URIs or IP addresses");
 	return { ...names, publicKey: publicKey.export({ type: "spki", format: "pem" }).toString() };
 }
 
-function namesIn(attributes: DerElement | undefined): ReturnType<typeof decodeNames> {
+function requestedNames(attributes: DerElement | undefined): ReturnType<typeof decodeNames> {
 	for (const attribute of childrenOf(attributes)) {
 		const [id, values] = childrenOf(attribute);
 		if (id === undefined || dottedIdentifier(id.content) !== extensionRequest) continue;
@@ -89,7 +89,7 @@ export function createSigningRequest(names: AlternativeNames, privateKey: KeyObj
 		context(0, true, sequence(objectIdentifier(extensionRequest), set(sequence(extension)))),
 	);
 
-	const signature = bitString(sign(digestOf(privateKey), info, privateKey));
+	const signature = bitString(sign(signatureDigest(privateKey), info, privateKey));
 	const lines =
 		sequence(info, signatureAlgorithm(privateKey), signature)
 			.toString("base64")

@@ -20,16 +20,16 @@ interface Header {
  * following line.
  */
 export function readBlock(cursor: Cursor, indent: number): string {
-	const { isFolded, keeps, indent: added } = readHeader(cursor);
-	let lines = added === undefined ? undefined : Math.max(indent, 0) + added;
+	const { isFolded, keeps, indent: explicitIndent } = readHeader(cursor);
+	let contentIndent = explicitIndent === undefined ? undefined : Math.max(indent, 0) + explicitIndent;
 	const parts = new TextParts();
 	let lineEnd = "";
-	let startedBlank = false;
+	let previousStartedBlank = false;
 
 	for (;;) {
-		const empty = skipEmptyLines(cursor, lines);
-		lines ??= Math.max(empty.widest, indent + 1);
-		if (cursor.column !== lines || cursor.isDocumentEnd) {
+		const empty = skipEmptyLines(cursor, contentIndent);
+		contentIndent ??= Math.max(empty.widest, indent + 1);
+		if (cursor.column !== contentIndent || cursor.isDocumentEnd) {
 			if (cursor.code !== char.end) cursor.at = cursor.lineStart;
 			cursor.isFresh = true;
 			const end = keeps === "none" ? "" : lineEnd;
@@ -37,10 +37,10 @@ export function readBlock(cursor: Cursor, indent: number): string {
 		}
 
 		const startsBlank = isBlank(cursor.code);
-		if (!isFolded || startedBlank || startsBlank || lineEnd === "") parts.add(lineEnd);
+		if (!isFolded || previousStartedBlank || startsBlank || lineEnd === "") parts.add(lineEnd);
 		else if (empty.count === 0) parts.add(" ");
 		if (empty.count > 0) parts.add("\n".repeat(empty.count));
-		startedBlank = startsBlank;
+		previousStartedBlank = startsBlank;
 
 		const from = cursor.at;
 		skipToLineEnd(cursor);

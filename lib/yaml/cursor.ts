@@ -50,12 +50,12 @@ export class Cursor {
 	/** Whether a document ends here: at the end of the text, at `---` or at `...`. */
 	get isDocumentEnd(): boolean {
 		return (
-			this.code === char.end || (this.at === this.lineStart && (this.isLineOf(char.minus) || this.isLineOf(char.point)))
+			this.code === char.end || (this.at === this.lineStart && (this.isTripleMark(char.minus) || this.isTripleMark(char.point)))
 		);
 	}
 
 	/** Returns whether the cursor is at three of these characters followed by a separator, as in `---` and `...`. */
-	isLineOf(code: number): boolean {
+	isTripleMark(code: number): boolean {
 		const { text, at } = this;
 		return (
 			text.charCodeAt(at) === code &&

@@ -22,7 +22,7 @@ export class YamlError extends DiscoError {
  * Returns a function that throws errors for positions in a text. Messages begin with `name` and the line number.
  * Without a name, they follow the format of Go's yaml library.
  */
-export function failureOf(text: string, name: string | undefined): Fail {
+export function createFail(text: string, name: string | undefined): Fail {
 	return (offset, message) => {
 		const line = lineAt(text, offset);
 		const where = name === undefined ? `yaml: line ${line}: ` : `${name}, line ${line}: `;

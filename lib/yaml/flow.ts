@@ -27,20 +27,20 @@ export class FlowReader {
 		const opened = this.#values.open(properties, start);
 
 		cursor.isInFlow = true;
-		const value = cursor.code === char.openList ? this.#list(start) : this.#map(start);
+		const value = cursor.code === char.openList ? this.#readList(start) : this.#readMap(start);
 		cursor.isInFlow = isInFlow;
 		this.#isAlias = false;
 
 		return this.#values.close(value, properties, opened);
 	}
 
-	#list(start: number): YamlValue[] {
+	#readList(start: number): YamlValue[] {
 		const cursor = this.#cursor;
 		const items: YamlValue[] = [];
 		while (this.#hasNext(start, char.closeList, items.length === 0)) {
 			const { at, lineStart } = cursor;
 			const isPair = cursor.isMark(char.question);
-			const item = isPair ? undefined : this.#value();
+			const item = isPair ? undefined : this.#readValue();
 			if (!isPair) cursor.skip();
 			if (!isPair && cursor.code !== char.colon) {
 				items.push(item as YamlValue);
@@ -49,18 +49,18 @@ export class FlowReader {
 
 			if (!isPair && cursor.lineStart !== lineStart) cursor.fail(at, "did not find expected ',' or ']'");
 			const entries = new MapEntries(this.#values.rules, cursor.fail);
-			this.#entry(entries, isPair ? this.#key() : { value: item as YamlValue, text: undefined, isMerge: false, at });
+			this.#readEntry(entries, isPair ? this.#readKey() : { value: item as YamlValue, text: undefined, isMerge: false, at });
 			items.push(entries.finish());
 		}
 
 		return items;
 	}
 
-	#map(start: number): YamlMap {
+	#readMap(start: number): YamlMap {
 		const entries = new MapEntries(this.#values.rules, this.#cursor.fail);
 		let isFirst = true;
 		while (this.#hasNext(start, char.closeMap, isFirst)) {
-			this.#entry(entries, this.#key());
+			this.#readEntry(entries, this.#readKey());
 			isFirst = false;
 		}
 		return entries.finish();
@@ -86,19 +86,19 @@ export class FlowReader {
 	}
 
 	/** Reads the value after a key, if there is one, and adds both to a map. */
-	#entry(entries: MapEntries, key: Key): void {
+	#readEntry(entries: MapEntries, key: Key): void {
 		const cursor = this.#cursor;
 		cursor.skip();
 		this.#isAlias = false;
-		const value = cursor.code === char.colon ? this.#valueAfterColon() : null;
+		const value = cursor.code === char.colon ? this.#readValueAfterColon() : null;
 		entries.add(key, value, this.#isAlias);
 	}
 
-	#valueAfterColon(): YamlValue {
+	#readValueAfterColon(): YamlValue {
 		const cursor = this.#cursor;
 		cursor.at++;
 		cursor.skip();
-		return this.#isItemEnd() ? null : this.#value();
+		return this.#isItemEnd() ? null : this.#readValue();
 	}
 
 	#isItemEnd(): boolean {
@@ -106,20 +106,20 @@ export class FlowReader {
 		return code === char.comma || code === char.closeMap || code === char.closeList;
 	}
 
-	#key(): Key {
+	#readKey(): Key {
 		const cursor = this.#cursor;
-		const isMarked = cursor.isMark(char.question);
+		const isExplicitKey = cursor.isMark(char.question);
 
-		if (isMarked) {
+		if (isExplicitKey) {
 			cursor.at++;
 			cursor.skip();
 		}
 
 		const { code, at } = cursor;
-		if (isMarked && this.#isItemEnd()) return { value: null, text: "", isMerge: false, at };
+		if (isExplicitKey && this.#isItemEnd()) return { value: null, text: "", isMerge: false, at };
 		const isPlain = startsPlain(cursor);
 		if (!isPlain && code !== char.doubleQuote && code !== char.singleQuote)
-			return { value: this.#value(), text: undefined, isMerge: false, at };
+			return { value: this.#readValue(), text: undefined, isMerge: false, at };
 
 		const text = isPlain ? readPlain(cursor, -1) : readQuoted(cursor);
 		const value = this.#values.scalar(text, isPlain, undefined, at);
@@ -127,7 +127,7 @@ export class FlowReader {
 	}
 
 	/** Reads a value. The value is null if it consists only of properties, or if a colon comes first. */
-	#value(): YamlValue {
+	#readValue(): YamlValue {
 		const cursor = this.#cursor;
 		const properties = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
 		if (properties !== undefined) cursor.skip();

@@ -32,7 +32,7 @@ export class MapEntries {
 
 	/** Adds an entry. `isAlias` says whether the value was written as an alias. */
 	add(key: Key, value: YamlValue, isAlias: boolean): void {
-		if (this.#rules === "v3") this.#refuseDuplicate(key);
+		if (this.#rules === "v3") this.#rejectDuplicate(key);
 		if (key.isMerge) this.#merge(value, isAlias, key.at);
 		else if (typeof key.value === "object" && key.value !== null)
 			this.#fail(key.at, "invalid map key: a key cannot be a list or a map");
@@ -56,7 +56,7 @@ export class MapEntries {
 		else for (const map of found.toReversed()) for (const [key, item] of map) this.#entries.set(key, item);
 	}
 
-	#refuseDuplicate({ text, value, isMerge, at }: Key): void {
+	#rejectDuplicate({ text, value, isMerge, at }: Key): void {
 		if (text === undefined) return;
 		const isKnown = this.#entries.has(text) || this.#otherTexts?.has(text) === true;
 		if (isKnown) this.#fail(at, `mapping key ${JSON.stringify(text)} already defined`);

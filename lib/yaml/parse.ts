@@ -21,7 +21,7 @@ export function parseDocuments(text: string, options: ValueOptions, fail: Fail, 
 
 	while (documents.length < countMax) {
 		cursor.skip();
-		while (cursor.column === 0 && cursor.isLineOf(char.point)) {
+		while (cursor.column === 0 && cursor.isTripleMark(char.point)) {
 			cursor.at += 3;
 			cursor.isFresh = false;
 			cursor.skip();
@@ -29,10 +29,10 @@ export function parseDocuments(text: string, options: ValueOptions, fail: Fail, 
 		}
 
 		const handles = readDirectives(cursor);
-		const isMarked = cursor.column === 0 && cursor.isLineOf(char.minus);
-		if (!isMarked && handles !== undefined) fail(cursor.at, "expected --- after the lines that begin with %");
-		if (!isMarked && cursor.code === char.end) break;
-		if (isMarked) {
+		const hasStartMarker = cursor.column === 0 && cursor.isTripleMark(char.minus);
+		if (!hasStartMarker && handles !== undefined) fail(cursor.at, "expected --- after the lines that begin with %");
+		if (!hasStartMarker && cursor.code === char.end) break;
+		if (hasStartMarker) {
 			cursor.at += 3;
 			cursor.isFresh = false;
 		}
@@ -63,7 +63,7 @@ class BlockReader {
 	}
 
 	document(): YamlValue {
-		const value = this.#value(-1, false, undefined);
+		const value = this.#readValue(-1, false, undefined);
 		this.#cursor.skip();
 		return this.#cursor.isDocumentEnd ? value : this.#failHere();
 	}
@@ -72,7 +72,7 @@ class BlockReader {
 	 * Reads a value. `mayBeLevel` allows a list to start in the same column as the enclosing map. `before` holds the
 	 * properties from earlier lines.
 	 */
-	#value(indent: number, mayBeLevel: boolean, before: Properties | undefined): YamlValue {
+	#readValue(indent: number, mayBeLevel: boolean, before: Properties | undefined): YamlValue {
 		const cursor = this.#cursor;
 		cursor.skip();
 		this.#isAlias = false;
@@ -83,24 +83,24 @@ class BlockReader {
 		if (isOutside || cursor.isDocumentEnd) return this.#values.scalar("", true, before, at);
 
 		if (isItem)
-			return isFresh ? this.#list(before) : cursor.fail(at, "block sequence entries are not allowed in this context");
+			return isFresh ? this.#readList(before) : cursor.fail(at, "block sequence entries are not allowed in this context");
 		if (isFresh && (cursor.isMark(char.question) || cursor.isMark(char.colon)))
-			return this.#map(column, undefined, before);
+			return this.#readMap(column, undefined, before);
 
 		const own = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
 		const { code } = cursor;
 		if (own !== undefined && (isLineEnd(code) || code === char.hash || code === char.end))
-			return this.#value(indent, mayBeLevel, this.#all(before, own));
+			return this.#readValue(indent, mayBeLevel, this.#mergeProperties(before, own));
 		if (code === char.pipe || code === char.greater)
-			return this.#values.scalar(readBlock(cursor, indent), false, this.#all(before, own), at);
-		return this.#inline({ indent, column, isFresh, at, before, own });
+			return this.#values.scalar(readBlock(cursor, indent), false, this.#mergeProperties(before, own), at);
+		return this.#readInline({ indent, column, isFresh, at, before, own });
 	}
 
 	/**
 	 * Reads a value that starts on the current line. If a colon follows on the same line, the value becomes the first key
 	 * of a map.
 	 */
-	#inline(start: Start): YamlValue {
+	#readInline(start: ValueStart): YamlValue {
 		const cursor = this.#cursor;
 		const { at, before, own, isFresh } = start;
 		const { lineStart, code } = cursor;
@@ -110,27 +110,27 @@ class BlockReader {
 		const isPlain = isText && code !== char.doubleQuote && code !== char.singleQuote;
 		let text: string | undefined;
 		let value: YamlValue = null;
-		if (isPlain) text = this.#plain(start.indent);
+		if (isPlain) text = this.#readPlain(start.indent);
 		else if (isText) text = readQuoted(cursor);
-		else value = this.#other(own ?? before);
+		else value = this.#readAliasOrFlow(own ?? before);
 
 		cursor.skipBlanks();
 		if (!cursor.isMark(char.colon))
-			return text === undefined ? value : this.#values.scalar(text, isPlain, this.#all(before, own), at);
+			return text === undefined ? value : this.#values.scalar(text, isPlain, this.#mergeProperties(before, own), at);
 
 		if (!isFresh || cursor.lineStart !== lineStart || cursor.at - at > keyLengthMax)
 			cursor.fail(cursor.at, "mapping values are not allowed in this context");
-		return this.#map(start.column, this.#key(text, isPlain, own, value, at), before);
+		return this.#readMap(start.column, this.#createKey(text, isPlain, own, value, at), before);
 	}
 
-	#plain(indent: number): string {
+	#readPlain(indent: number): string {
 		const cursor = this.#cursor;
 		if (cursor.isMark(char.colon)) return "";
 		return startsPlain(cursor) ? readPlain(cursor, indent) : this.#failHere();
 	}
 
 	/** Reads an alias, or a list or map in brackets. */
-	#other(properties: Properties | undefined): YamlValue {
+	#readAliasOrFlow(properties: Properties | undefined): YamlValue {
 		const cursor = this.#cursor;
 		if (cursor.code !== char.asterisk) return this.#flow.collection(properties);
 		const { at } = cursor;
@@ -138,13 +138,13 @@ class BlockReader {
 		return this.#values.alias(readName(cursor), at);
 	}
 
-	#key(text: string | undefined, isPlain: boolean, own: Properties | undefined, value: YamlValue, at: number): Key {
+	#createKey(text: string | undefined, isPlain: boolean, own: Properties | undefined, value: YamlValue, at: number): Key {
 		if (text === undefined) return { value, text, isMerge: false, at };
 		const isMerge = isPlain && text === mergeKey && own?.tag === undefined;
 		return { value: this.#values.scalar(text, isPlain, own, at), text, isMerge, at };
 	}
 
-	#list(properties: Properties | undefined): YamlValue[] {
+	#readList(properties: Properties | undefined): YamlValue[] {
 		const cursor = this.#cursor;
 		const { column, at } = cursor;
 		const opened = this.#values.open(properties, at);
@@ -153,7 +153,7 @@ class BlockReader {
 		do {
 			cursor.at++;
 			cursor.isFresh = true;
-			items.push(this.#value(column, false, undefined));
+			items.push(this.#readValue(column, false, undefined));
 			cursor.skip();
 		} while (cursor.column === column && cursor.isMark(char.minus));
 
@@ -162,14 +162,14 @@ class BlockReader {
 	}
 
 	/** Reads the map in this column. If its first key has already been read, the cursor is at that key's colon. */
-	#map(column: number, first: Key | undefined, properties: Properties | undefined): YamlMap {
+	#readMap(column: number, first: Key | undefined, properties: Properties | undefined): YamlMap {
 		const cursor = this.#cursor;
 		const opened = this.#values.open(properties, cursor.at);
 		const entries = new MapEntries(this.#values.rules, cursor.fail);
 
 		let key = first;
 		do {
-			this.#entry(entries, column, key);
+			this.#readEntry(entries, column, key);
 			key = undefined;
 			cursor.skip();
 		} while (cursor.column === column && !cursor.isDocumentEnd);
@@ -178,7 +178,7 @@ class BlockReader {
 		return this.#values.close(entries.finish(), properties, opened);
 	}
 
-	#entry(entries: MapEntries, column: number, first: Key | undefined): void {
+	#readEntry(entries: MapEntries, column: number, first: Key | undefined): void {
 		const cursor = this.#cursor;
 		let key = first;
 		let hasValue = true;
@@ -187,21 +187,21 @@ class BlockReader {
 			const { at } = cursor;
 			cursor.at++;
 			cursor.isFresh = true;
-			const value = this.#value(column, true, undefined);
+			const value = this.#readValue(column, true, undefined);
 			const isScalar = (typeof value !== "object" || value === null) && !this.#isAlias;
 			key = { value, text: isScalar ? String(value ?? "") : undefined, isMerge: false, at };
 			cursor.skip();
 			hasValue = cursor.column === column && cursor.isMark(char.colon);
 		}
-		key ??= this.#keyOnLine();
+		key ??= this.#readImplicitKey();
 
 		this.#isAlias = false;
 		if (hasValue) cursor.at++;
-		entries.add(key, hasValue ? this.#value(column, true, undefined) : null, this.#isAlias);
+		entries.add(key, hasValue ? this.#readValue(column, true, undefined) : null, this.#isAlias);
 	}
 
 	/** Reads a key that is on the same line as its colon, and moves to the colon. */
-	#keyOnLine(): Key {
+	#readImplicitKey(): Key {
 		const cursor = this.#cursor;
 		const { at, lineStart } = cursor;
 		if (cursor.isMark(char.colon)) return { value: null, text: "", isMerge: false, at };
@@ -211,10 +211,10 @@ class BlockReader {
 
 		let key: Key;
 		if (code === char.doubleQuote || code === char.singleQuote)
-			key = this.#key(readQuoted(cursor), false, own, null, at);
+			key = this.#createKey(readQuoted(cursor), false, own, null, at);
 		else if (code === char.openList || code === char.openMap || code === char.asterisk)
-			key = this.#key(undefined, false, own, this.#other(own), at);
-		else if (cursor.isMark(char.colon) || startsPlain(cursor)) key = this.#key(readLine(cursor), true, own, null, at);
+			key = this.#createKey(undefined, false, own, this.#readAliasOrFlow(own), at);
+		else if (cursor.isMark(char.colon) || startsPlain(cursor)) key = this.#createKey(readLine(cursor), true, own, null, at);
 		else return this.#failHere();
 
 		cursor.skipBlanks();
@@ -223,10 +223,10 @@ class BlockReader {
 	}
 
 	/** Combines properties that are spread over several lines. */
-	#all(before: Properties | undefined, own: Properties | undefined): Properties | undefined {
+	#mergeProperties(before: Properties | undefined, own: Properties | undefined): Properties | undefined {
 		if (before === undefined || own === undefined) return own ?? before;
-		const isTwice = Object.keys(own).some((kind) => Object.hasOwn(before, kind));
-		return isTwice
+		const hasDuplicate = Object.keys(own).some((kind) => Object.hasOwn(before, kind));
+		return hasDuplicate
 			? this.#cursor.fail(this.#cursor.at, "a value cannot have two anchors or tags")
 			: { ...before, ...own };
 	}
@@ -241,7 +241,7 @@ class BlockReader {
 }
 
 /** The start of a value, and its properties: `own` are on the same line, and `before` on earlier lines. */
-interface Start {
+interface ValueStart {
 	readonly indent: number;
 	readonly column: number;
 	readonly isFresh: boolean;

@@ -37,13 +37,13 @@ export function startsPlain({ text, at, isInFlow }: Cursor): boolean {
 
 /** Reads a plain scalar. It continues on lines that are indented more than `indent`, or on any line inside brackets. */
 export function readPlain(cursor: Cursor, indent: number): string {
-	let deps: TextParts | undefined;
+	let parts: TextParts | undefined;
 	for (;;) {
 		const line = readLine(cursor);
-		const lineEnds = continuation(cursor, cursor.isInFlow ? -1 : indent);
-		if (lineEnds === 0) return deps?.endWith(line) ?? line;
-		deps ??= new TextParts();
-		deps.add(line + (lineEnds === 1 ? " " : "\n".repeat(lineEnds - 1)));
+		const lineEnds = skipToContinuation(cursor, cursor.isInFlow ? -1 : indent);
+		if (lineEnds === 0) return parts?.endWith(line) ?? line;
+		parts ??= new TextParts();
+		parts.add(line + (lineEnds === 1 ? " " : "\n".repeat(lineEnds - 1)));
 	}
 }
 
@@ -75,7 +75,7 @@ export function readLine(cursor: Cursor): string {
  * Moves to the line on which the scalar continues, and returns the number of line breaks before it. If the scalar has
  * ended, returns 0 and does not move.
  */
-function continuation(cursor: Cursor, indent: number): number {
+function skipToContinuation(cursor: Cursor, indent: number): number {
 	const { at, lineStart } = cursor;
 
 	cursor.skipBlanks();

@@ -4,7 +4,7 @@ import { endsKey } from "./plain-scalar.ts";
 import type { Properties } from "./values.ts";
 
 /** The prefix of YAML's built-in types, which `!!` stands for. */
-const ownTypes = "tag:yaml.org,2002:";
+const builtInTagPrefix = "tag:yaml.org,2002:";
 
 /** Returns whether node properties such as `&name` and `!!int` start at the cursor. */
 export function startsProperties({ code }: Cursor): boolean {
@@ -45,24 +45,24 @@ export function readName(cursor: Cursor): string {
 
 function readTag(cursor: Cursor, handles: ReadonlyMap<string, string>): string {
 	const { text, at: start } = cursor;
-	const isWhole = text.charCodeAt(start + 1) === 60; // `!<tag:...>`
-	while (!isSeparator(cursor.code) && (isWhole || !isFlowIndicator(cursor.code))) cursor.at++;
+	const isVerbatim = text.charCodeAt(start + 1) === 60; // `!<tag:...>`
+	while (!isSeparator(cursor.code) && (isVerbatim || !isFlowIndicator(cursor.code))) cursor.at++;
 	const written = text.slice(start, cursor.at);
 
-	if (isWhole) {
+	if (isVerbatim) {
 		if (!written.endsWith(">")) cursor.fail(start, "the tag is missing its closing >");
 		return shortTag(written.slice(2, -1));
 	}
 
 	const handleEnd = written.indexOf("!", 1) + 1;
 	const handle = written.slice(0, handleEnd || 1);
-	const prefix = handles.get(handle) ?? (handle === "!!" ? ownTypes : handle === "!" ? "!" : undefined);
+	const prefix = handles.get(handle) ?? (handle === "!!" ? builtInTagPrefix : handle === "!" ? "!" : undefined);
 	if (prefix === undefined) return cursor.fail(start, `unknown tag handle ${handle}; define it with %TAG`);
 	return shortTag(written === "!" ? "!" : prefix + written.slice(handle.length));
 }
 
 function shortTag(tag: string): string {
-	return tag.startsWith(ownTypes) ? tag.slice(ownTypes.length) : tag;
+	return tag.startsWith(builtInTagPrefix) ? tag.slice(builtInTagPrefix.length) : tag;
 }
 
 /**

@@ -26,7 +26,7 @@ const escapes: Readonly<Record<string, string>> = {
 };
 
 /** The escape letters that introduce a hexadecimal code point, and the number of digits for each. */
-const numberLengths: Readonly<Record<string, number>> = { x: 2, u: 4, U: 8 };
+const hexEscapeLengths: Readonly<Record<string, number>> = { x: 2, u: 4, U: 8 };
 
 /** Reads a single- or double-quoted scalar. It can continue on additional lines, at any indentation. */
 export function readQuoted(cursor: Cursor): string {
@@ -34,28 +34,28 @@ export function readQuoted(cursor: Cursor): string {
 	const quote = cursor.code;
 	const isDouble = quote === char.doubleQuote;
 
-	let deps: TextParts | undefined;
+	let parts: TextParts | undefined;
 	for (cursor.at++; ; ) {
 		const from = cursor.at;
-		const code = skipUnchanged(cursor, quote);
+		const code = skipLiteralText(cursor, quote);
 		const { at } = cursor;
 		if (code === char.end) cursor.fail(start, "unterminated quoted string");
 		if (code === quote && (isDouble || text.charCodeAt(at + 1) !== quote)) {
 			cursor.at++;
-			return deps?.endWith(text.slice(from, at)) ?? text.slice(from, at);
+			return parts?.endWith(text.slice(from, at)) ?? text.slice(from, at);
 		}
 
-		deps ??= new TextParts();
+		parts ??= new TextParts();
 		if (code === quote) {
-			deps.add(text.slice(from, at + 1));
+			parts.add(text.slice(from, at + 1));
 			cursor.at += 2;
-		} else if (code === char.backslash) deps.add(text.slice(from, at) + readEscape(cursor, start));
-		else deps.add(withoutBlanksAtEnd(text, from, at) + joined(cursor, start));
+		} else if (code === char.backslash) parts.add(text.slice(from, at) + readEscape(cursor, start));
+		else parts.add(withoutBlanksAtEnd(text, from, at) + foldLineBreak(cursor, start));
 	}
 }
 
 /** Moves to the next character that is significant inside these quotes, and returns it. */
-function skipUnchanged(cursor: Cursor, quote: number): number {
+function skipLiteralText(cursor: Cursor, quote: number): number {
 	const { text } = cursor;
 	for (let { at } = cursor; ; at++) {
 		const code = text.charCodeAt(at);
@@ -76,7 +76,7 @@ function withoutBlanksAtEnd(text: string, from: number, to: number): string {
  * Moves to the next non-empty line, and returns what joins it to the previous line: a space, or one line break for each
  * empty line in between.
  */
-function joined(cursor: Cursor, start: number): string {
+function foldLineBreak(cursor: Cursor, start: number): string {
 	const emptyLines = skipEmptyLines(cursor, start);
 	return emptyLines === 0 ? " " : "\n".repeat(emptyLines);
 }
@@ -93,7 +93,7 @@ function skipEmptyLines(cursor: Cursor, start: number): number {
 function readEscape(cursor: Cursor, start: number): string {
 	const { text, at } = cursor;
 	const letter = text.charAt(at + 1);
-	const digits = numberLengths[letter];
+	const digits = hexEscapeLengths[letter];
 	cursor.at += 2;
 
 	if (digits !== undefined) {

@@ -1,4 +1,4 @@
-import { failureOf } from "./error.ts";
+import { createFail } from "./error.ts";
 import { parseDocuments } from "./parse.ts";
 import type { ValueOptions, YamlValue } from "./values.ts";
 
@@ -11,20 +11,20 @@ export interface YamlOptions extends ValueOptions {
  * Returns the first document of a YAML text, or null if the text is empty. Throws `YAML_INVALID` with the line number.
  */
 export function readYaml(text: string, options: YamlOptions = {}): YamlValue {
-	const [first = null] = documentsOf(text, options, 1);
+	const [first = null] = readDocuments(text, options, 1);
 	return first;
 }
 
 /** Returns all documents of a YAML text. Throws the same errors as `readYaml`. */
 export function readYamlDocuments(text: string, options: YamlOptions = {}): YamlValue[] {
-	return documentsOf(text, options, Number.POSITIVE_INFINITY);
+	return readDocuments(text, options, Number.POSITIVE_INFINITY);
 }
 
 /** Matches a run of allowed characters. The run's length is limited, because V8 uses stack space for each character. */
 const allowed = /[\t\n\r -~\u0085\u00a0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]{1,32768}/uy;
 
-function documentsOf(text: string, options: YamlOptions, countMax: number): YamlValue[] {
-	const fail = failureOf(text, options.name);
+function readDocuments(text: string, options: YamlOptions, countMax: number): YamlValue[] {
+	const fail = createFail(text, options.name);
 	for (let at = 0; at < text.length; ) {
 		allowed.lastIndex = at;
 		if (!allowed.test(text)) fail(at, "control characters are not allowed");

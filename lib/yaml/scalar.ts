@@ -5,8 +5,8 @@ export type YamlRules = "v2" | "v3";
 export type YamlScalar = string | number | bigint | boolean | null;
 
 const nulls = new Set(["", "~", "null", "Null", "NULL"]);
-const truths = new Set(["true", "True", "TRUE"]);
-const falsehoods = new Set(["false", "False", "FALSE"]);
+const trueWords = new Set(["true", "True", "TRUE"]);
+const falseWords = new Set(["false", "False", "FALSE"]);
 /** Words that are booleans only in YAML 1.1. */
 const yes = /^(?:y|Y|yes|Yes|YES|on|On|ON)$/;
 const no = /^(?:n|N|no|No|NO|off|Off|OFF)$/;
@@ -31,13 +31,13 @@ export function plainScalar(text: string, rules: YamlRules): YamlScalar {
 
 	if (text.length <= wordLengthMax) {
 		if (nulls.has(text)) return null;
-		if (truths.has(text)) return true;
-		if (falsehoods.has(text)) return false;
+		if (trueWords.has(text)) return true;
+		if (falseWords.has(text)) return false;
 		if (rules === "v2" && yes.test(text)) return true;
 		if (rules === "v2" && no.test(text)) return false;
 	}
 
-	return numberOf(text) ?? text;
+	return parseNumber(text) ?? text;
 }
 
 /** Matches short decimal integers, which are the most common numbers. */
@@ -48,24 +48,24 @@ const shortInteger = /^(?:0|[1-9]\d{0,14})$/;
  */
 const digitsMax = 64;
 
-function numberOf(text: string): number | bigint | undefined {
+function parseNumber(text: string): number | bigint | undefined {
 	if (shortInteger.test(text)) return BigInt(Number(text));
 
 	const special = /^([+-]?)\.(inf|Inf|INF)$/.exec(text);
 	if (special !== null) return special[1] === "-" ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
 	if (/^\.(?:nan|NaN|NAN)$/.test(text)) return Number.NaN;
-	if (text.startsWith(".")) return finite(text);
+	if (text.startsWith(".")) return parseFiniteFloat(text);
 
 	if (!/^[-+0-9]/.test(text)) return undefined;
 	const digits = text.replaceAll("_", "");
-	return integerOf(digits) ?? finite(digits);
+	return parseInteger(digits) ?? parseFiniteFloat(digits);
 }
 
 /**
  * Parses an integer. Returns undefined for anything that does not fit in 64 bits, so a decimal number that is too large
  * is then read as a float.
  */
-function integerOf(text: string): bigint | undefined {
+function parseInteger(text: string): bigint | undefined {
 	const [, sign = "", digits = ""] = integer.exec(text) ?? [];
 	if (digits === "" || digits.replace(/^0[xXbBoO]?0*/, "").length > digitsMax) return undefined;
 
@@ -74,7 +74,7 @@ function integerOf(text: string): bigint | undefined {
 	return value <= (sign === "+" ? signedMax - 1n : integerMax) ? value : undefined;
 }
 
-function finite(text: string): number | undefined {
+function parseFiniteFloat(text: string): number | undefined {
 	const value = float.test(text) ? Number(text) : Number.NaN;
 	return Number.isFinite(value) ? value : undefined;
 }

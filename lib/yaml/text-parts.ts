@@ -1,4 +1,4 @@
-const partsPerPiece = 1024;
+const partsPerBatch = 1024;
 
 /**
  * Builds a string from parts. It joins them in batches as they arrive, because joining a hundred thousand parts at the
@@ -9,7 +9,7 @@ export class TextParts {
 	readonly #parts: string[] = [];
 
 	add(part: string): void {
-		if (this.#parts.push(part) === partsPerPiece) this.#joined += this.#parts.splice(0).join("");
+		if (this.#parts.push(part) === partsPerBatch) this.#joined += this.#parts.splice(0).join("");
 	}
 
 	/** Returns the whole string, with `last` appended. */

@@ -99,8 +99,8 @@ export class Values {
 
 		this.#size += found.size;
 		this.#aliased += found.size;
-		const most = Math.max(aliasedFree, Math.min(aliasedMax, aliasRatioMax * (this.#size - this.#aliased)));
-		if (this.#aliased > most) this.#fail(at, "document contains excessive aliasing");
+		const limit = Math.max(aliasedFree, Math.min(aliasedMax, aliasRatioMax * (this.#size - this.#aliased)));
+		if (this.#aliased > limit) this.#fail(at, "document contains excessive aliasing");
 		return found.value;
 	}
 
@@ -120,7 +120,7 @@ export class Values {
 		if (!/^(?:null|bool|int|float)$/.test(tag)) return text;
 
 		const value = plainScalar(text, this.rules);
-		const kind = kindOf(value);
+		const kind = typeTag(value);
 		if (kind === "int" && tag === "float") return Number(value);
 		if (kind !== tag) this.#fail(at, `cannot decode !!${kind} \`${text}\` as a !!${tag}`);
 		return value;
@@ -138,7 +138,7 @@ export class Values {
 	}
 }
 
-function kindOf(value: YamlScalar): string {
+function typeTag(value: YamlScalar): string {
 	if (value === null) return "null";
 	const kinds: Readonly<Record<string, string>> = { bigint: "int", number: "float", boolean: "bool" };
 	return kinds[typeof value] ?? "str";

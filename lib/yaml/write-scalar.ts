@@ -15,11 +15,11 @@ const widthMax = 80;
 
 /** Formats a string as a scalar that every YAML reader reads back unchanged. A block scalar ends with a line break. */
 export function scalarLines(text: string, place: ScalarPlace): string {
-	if (needsEscapes(text)) return folded(doubleQuoted(text), place, "double");
-	if (text.includes("\n")) return literal(text, place.indent);
-	if (isOtherKind(text)) return folded(doubleQuoted(text), place, "double");
-	if (isPlain(text)) return folded(text, place, "plain");
-	return folded(`'${text.replaceAll("'", "''")}'`, place, "single");
+	if (needsEscapes(text)) return foldLines(doubleQuoted(text), place, "double");
+	if (text.includes("\n")) return formatLiteralBlock(text, place.indent);
+	if (looksLikeNonString(text)) return foldLines(doubleQuoted(text), place, "double");
+	if (isPlain(text)) return foldLines(text, place, "plain");
+	return foldLines(`'${text.replaceAll("'", "''")}'`, place, "single");
 }
 
 /**
@@ -36,7 +36,7 @@ function needsEscapes(text: string): boolean {
 /**
  * Times, dates and numbers in YAML 1.1. Go's yaml reads them as strings, but other libraries, such as Python's, do not.
  */
-const otherKinds = [
+const nonStringPatterns = [
 	/^(?:<<|=)$/,
 	/^\d{4}-\d{1,2}-\d{1,2}(?:$|[Tt]|[ \t]+\d)/,
 	/^[-+]?\d[\d_]*(?::[0-5]?\d)+(?:\.[\d_]*)?$/,
@@ -45,8 +45,8 @@ const otherKinds = [
 ];
 
 /** Returns whether the text would be read as a number, boolean, null or time if it had no quotes. */
-function isOtherKind(text: string): boolean {
-	return plainScalar(text, "v2") !== text || otherKinds.some((kind) => kind.test(text));
+function looksLikeNonString(text: string): boolean {
+	return plainScalar(text, "v2") !== text || nonStringPatterns.some((kind) => kind.test(text));
 }
 
 function isPlain(text: string): boolean {
@@ -55,7 +55,7 @@ function isPlain(text: string): boolean {
 	return !/:(?: |$)| #/.test(text);
 }
 
-function literal(text: string, indent: number): string {
+function formatLiteralBlock(text: string, indent: number): string {
 	const hint = /^[ \n]/.test(text) ? "2" : "";
 	const chomp = !text.endsWith("\n") ? "-" : /(?:^|\n)\n$/.test(text) ? "+" : "";
 	const lines = text.replace(/\n$/, "").split("\n");
@@ -91,7 +91,7 @@ function doubleQuoted(text: string): string {
 }
 
 /** Splits a long scalar into lines at single spaces. */
-function folded(
+function foldLines(
 	written: string,
 	{ indent, column: start, isKey }: ScalarPlace,
 	style: "plain" | "single" | "double",
@@ -107,10 +107,10 @@ function folded(
 	for (const [position, rune] of runes.entries()) {
 		const isBreak =
 			rune === " " && column > widthMax && position > first && position < last && runes[position - 1] !== " ";
-		const isDouble = runes[position + 1] === " ";
-		if (isBreak && (style === "double" || !isDouble)) {
-			lines += `\n${" ".repeat(indent)}${isDouble ? "\\" : ""}`;
-			column = indent + (isDouble ? 1 : 0);
+		const isDoubleSpace = runes[position + 1] === " ";
+		if (isBreak && (style === "double" || !isDoubleSpace)) {
+			lines += `\n${" ".repeat(indent)}${isDoubleSpace ? "\\" : ""}`;
+			column = indent + (isDoubleSpace ? 1 : 0);
 		} else {
 			lines += rune;
 			column++;

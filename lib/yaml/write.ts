@@ -51,33 +51,33 @@ class Writer {
 		if (items.length === 0) this.#output.put(place === "value" ? " []" : "[]");
 
 		// A list below a key is not indented.
-		const own = place === "value" ? indent : indent + indentStep;
+		const ownIndent = place === "value" ? indent : indent + indentStep;
 		for (const [position, item] of items.entries()) {
-			if (place === "value" || position > 0) this.#output.line(own);
+			if (place === "value" || position > 0) this.#output.line(ownIndent);
 			this.#output.put("- ");
-			this.node(item, own, "inline");
+			this.node(item, ownIndent, "inline");
 		}
 	}
 
 	#map(map: YamlOutputMap, indent: number, place: Place): void {
 		if (map.size === 0) this.#output.put(place === "value" ? " {}" : "{}");
 
-		const own = indent + indentStep;
+		const ownIndent = indent + indentStep;
 		let isFirst = place === "inline";
 		for (const [key, value] of map) {
-			if (!isFirst) this.#output.line(own);
+			if (!isFirst) this.#output.line(ownIndent);
 			isFirst = false;
 
 			if (isSimpleKey(key)) {
-				this.#scalar(key, own, true);
+				this.#scalar(key, ownIndent, true);
 				this.#output.put(":");
-				this.node(value, own, "value");
+				this.node(value, ownIndent, "value");
 			} else {
 				this.#output.put("? ");
-				this.#scalar(key, own, false);
-				this.#output.line(own);
+				this.#scalar(key, ownIndent, false);
+				this.#output.line(ownIndent);
 				this.#output.put(": ");
-				this.node(value, own, "inline");
+				this.node(value, ownIndent, "inline");
 			}
 		}
 	}

@@ -4,10 +4,10 @@ import { containerKey, healthCheckPrefix, unconfirmedPrefix } from "../../lib/ca
 import type { WantedService } from "../mapping/registration.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
 import type { Backend } from "./backend.ts";
-import { retriedOnce } from "./retried-once.ts";
+import { withOneRetry } from "./retried-once.ts";
 
 /** The prefix of the maintenance reason that marks a service as draining. */
-const drainingReason = "draining until ";
+const drainingReasonPrefix = "draining until ";
 /** How long the registrator can be down before the health check expires. Status changes are written immediately. */
 const healthTtl = "10m";
 const watchMs = 300_000;
@@ -21,7 +21,7 @@ const watchMs = 300_000;
 export function createConsulBackend(client: Client, { isLasting } = { isLasting: false }): Backend {
 	/** The IDs of our checks that the agent may have, by service ID. */
 	const ownChecks = new Map<string, readonly string[]>();
-	const entry = (fields: EntryFields, state: EntryState) => entryOfFields(fields, isLasting ? state : undefined);
+	const toEntry = (fields: EntryFields, state: EntryState) => createEntry(fields, isLasting ? state : undefined);
 
 	return {
 		name: `the agent at ${client.address}`,
@@ -29,19 +29,19 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 			await client.status.leader();
 		},
 		register: (service) =>
-			retriedOnce(async () => {
-				const wanted = checkIdsOf(service).filter((id) => isLasting || id.startsWith(healthCheckPrefix));
+			withOneRetry(async () => {
+				const wanted = expectedCheckIds(service).filter((id) => isLasting || id.startsWith(healthCheckPrefix));
 				const obsolete = (ownChecks.get(service.id) ?? []).filter((id) => !wanted.includes(id));
 				ownChecks.set(service.id, [...wanted, ...obsolete]);
 				await client.agent.registerService(registrationBody(service));
 
 				// A leftover check would probe an old address and keep the service critical.
-				for (const id of obsolete) await client.agent.deregisterCheck(id).catch(ignoreUnknown);
+				for (const id of obsolete) await client.agent.deregisterCheck(id).catch(ignoreNotFound);
 				ownChecks.set(service.id, wanted);
 			}),
 		deregister: ({ id }) =>
-			retriedOnce(async () => {
-				await client.agent.deregisterService(id).catch(ignoreUnknown);
+			withOneRetry(async () => {
+				await client.agent.deregisterService(id).catch(ignoreNotFound);
 				ownChecks.delete(id);
 			}),
 		async list() {
@@ -59,7 +59,7 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 				if (present.length > 0) ownChecks.set(service.ID, present);
 
 				const isConfirmed = !Object.hasOwn(checks, `${unconfirmedPrefix}${service.ID}`);
-				return entry(fieldsOfAgentService(service), { hasHealth, isConfirmed });
+				return toEntry(toEntryFields(service), { hasHealth, isConfirmed });
 			});
 		},
 		async watch(id, signal) {
@@ -68,17 +68,17 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 			await client.call({ path, query: { hash, wait: `${watchMs}ms` }, signal, timeoutMs: 2 * watchMs });
 		},
 		conditions: {
-			write: (entry, { drain, health }) =>
-				retriedOnce(async () => {
-					const { id } = entry;
+			write: (toEntry, { drain, health }) =>
+				withOneRetry(async () => {
+					const { id } = toEntry;
 					if (drain !== undefined) {
-						const reason = drain === "ended" ? undefined : `${drainingReason}${new Date(drain.untilMs).toISOString()}`;
+						const reason = drain === "ended" ? undefined : `${drainingReasonPrefix}${new Date(drain.untilMs).toISOString()}`;
 						await client.agent.serviceMaintenance(id, drain !== "ended", reason === undefined ? {} : { reason });
 					}
 					if (health !== undefined) await client.agent.updateCheck(healthCheckId(id), health);
 				}),
 			draining: async () => {
-				const filter = `Notes matches "^${drainingReason}" and CheckID matches "^${serviceMaintenancePrefix}"`;
+				const filter = `Notes matches "^${drainingReasonPrefix}" and CheckID matches "^${serviceMaintenancePrefix}"`;
 				const checks = Object.values(await client.agent.checks({ filter }));
 
 				// Maintenance with a TTL belongs to `disco deploy` for as long as that command keeps renewing it.
@@ -86,7 +86,7 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 				return new Set(own.map(({ CheckID }) => CheckID.slice(serviceMaintenancePrefix.length)));
 			},
 		},
-		entryOf: (service) => entry(service, { hasHealth: service.health !== undefined, isConfirmed: true }),
+		entryOf: (service) => toEntry(service, { hasHealth: service.health !== undefined, isConfirmed: true }),
 		close: () => client.close(),
 	};
 }
@@ -100,21 +100,21 @@ function healthCheckId(serviceId: string): string {
  * Returns the IDs that the agent assigns to a service's checks. The agent numbers the checks in a list, so the ID of a
  * check defined by labels changes while its container is paused.
  */
-function checkIdsOf({ id, check, health }: WantedService): readonly string[] {
+function expectedCheckIds({ id, check, health }: WantedService): readonly string[] {
 	if (health === undefined) return check === undefined ? [] : [`service:${id}`];
 	return check === undefined ? [healthCheckId(id)] : [`service:${id}:1`, healthCheckId(id)];
 }
 
-function checksOf({ id, check, health }: WantedService) {
+function buildCheckFields({ id, check, health }: WantedService) {
 	if (health === undefined) return check === undefined ? {} : { Check: check };
 
-	const following = {
+	const dockerCheck = {
 		CheckID: healthCheckId(id),
 		Name: "Docker HEALTHCHECK",
 		TTL: healthTtl,
 		Status: health.status,
 	};
-	return { Checks: check === undefined ? [following] : [check, following] };
+	return { Checks: check === undefined ? [dockerCheck] : [check, dockerCheck] };
 }
 
 function registrationBody(service: WantedService) {
@@ -129,7 +129,7 @@ function registrationBody(service: WantedService) {
 		...(service.ipv6 === undefined
 			? {}
 			: { TaggedAddresses: { lan_ipv6: { Address: service.ipv6.address, Port: service.ipv6.port } } }),
-		...checksOf(service),
+		...buildCheckFields(service),
 	};
 }
 
@@ -137,7 +137,7 @@ function registrationBody(service: WantedService) {
  * Ignores the 404 that Consul 1.14 returns for an unknown ID, because it means that the service or check is already
  * gone.
  */
-function ignoreUnknown(error: unknown): void {
+function ignoreNotFound(error: unknown): void {
 	if (!isHttpStatus(error, 404)) throw error;
 }
 
@@ -153,7 +153,7 @@ interface EntryState {
 	readonly isConfirmed: boolean;
 }
 
-function fieldsOfAgentService(service: AgentService): EntryFields {
+function toEntryFields(service: AgentService): EntryFields {
 	const { ID: id, Service: name, Tags, Meta, Address: address, Port: port, TaggedAddresses } = service;
 	const ipv6 = TaggedAddresses?.["lan_ipv6"];
 	return {
@@ -168,14 +168,14 @@ function fieldsOfAgentService(service: AgentService): EntryFields {
  * Creates an entry. The fingerprint omits the tags if other programs may change them, and omits the container mark
  * unless `state` is given.
  */
-function entryOfFields(fields: EntryFields, state: EntryState | undefined): RegistryEntry {
+function createEntry(fields: EntryFields, state: EntryState | undefined): RegistryEntry {
 	const { id, name, tags, tagOverride, address, port, ipv6 } = fields;
 	const { [containerKey]: mark, ...meta } = fields.meta;
 
 	const sortedMeta = Object.entries(meta).sort(([a], [b]) => (a < b ? -1 : 1));
 	const tagged = ipv6 === undefined ? [] : [ipv6.address, ipv6.port];
-	const lasting = state === undefined ? [] : [mark, state.hasHealth, state.isConfirmed];
+	const stateFields = state === undefined ? [] : [mark, state.hasHealth, state.isConfirmed];
 
-	const compared = [name, tagOverride === true ? null : tags, sortedMeta, address, port, ...tagged, ...lasting];
+	const compared = [name, tagOverride === true ? null : tags, sortedMeta, address, port, ...tagged, ...stateFields];
 	return { key: id, id, name, fingerprint: JSON.stringify(compared), mark };
 }

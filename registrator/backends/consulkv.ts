@@ -4,7 +4,7 @@ import { hostAndPort } from "../mapping/addresses.ts";
 import type { WantedService } from "../mapping/registration.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
 import type { Backend } from "./backend.ts";
-import { retriedOnce } from "./retried-once.ts";
+import { withOneRetry } from "./retried-once.ts";
 
 /**
  * Creates a backend that stores each service as a key `PREFIX/NAME/ID` with the value `address:port`. It supports no
@@ -13,7 +13,7 @@ import { retriedOnce } from "./retried-once.ts";
 export function createConsulKvBackend(client: Client, path: string): Backend {
 	const prefix = path.replace(/^\/+|\/+$/g, "");
 	const keyPrefix = prefix === "" ? "" : `${prefix}/`;
-	const write = keyWriter(client);
+	const write = createKeyWriter(client);
 
 	return {
 		name: `the KV store of the agent at ${client.address}`,
@@ -21,25 +21,25 @@ export function createConsulKvBackend(client: Client, path: string): Backend {
 			await client.status.leader();
 		},
 		register: (service) =>
-			retriedOnce(async () => {
-				const { key } = entryOf(keyPrefix, service);
+			withOneRetry(async () => {
+				const { key } = toEntry(keyPrefix, service);
 				const written = await write({ verb: "set", key, value: hostAndPort(service) });
 				if (!written) throw new DiscoError("KV_REFUSED", `the agent at ${client.address} refused to write ${key}`);
 			}),
 		deregister: (entry) =>
-			retriedOnce(async () => {
+			withOneRetry(async () => {
 				await write({ verb: "delete", key: entry.key });
 			}),
 		list: async () => {
 			const pairs = (await client.kv.list(keyPrefix)).value;
 			return pairs.flatMap((pair) => parseEntry(keyPrefix, pair.Key, kvText(pair)));
 		},
-		entryOf: (service) => entryOf(keyPrefix, service),
+		entryOf: (service) => toEntry(keyPrefix, service),
 		close: () => client.close(),
 	};
 }
 
-function entryOf(keyPrefix: string, service: WantedService): RegistryEntry {
+function toEntry(keyPrefix: string, service: WantedService): RegistryEntry {
 	const { id, name } = service;
 	return { key: `${keyPrefix}${name}/${id}`, id, name, fingerprint: hostAndPort(service) };
 }
@@ -50,17 +50,17 @@ function entryOf(keyPrefix: string, service: WantedService): RegistryEntry {
  * In Consul 1.21.5, `/v1/kv` rejects keys that contain a colon, as all of our IDs do. Transactions accept such keys, so
  * the function falls back to them, and the keys are the same with every version.
  */
-function keyWriter(client: Client): (operation: KeyOperation) => Promise<boolean> {
-	let inTransactions = false;
+function createKeyWriter(client: Client): (operation: KeyOperation) => Promise<boolean> {
+	let useTransactions = false;
 
 	return async (operation) => {
 		const { key } = operation;
-		if (!inTransactions) {
+		if (!useTransactions) {
 			try {
 				return operation.verb === "set" ? await client.kv.put(key, operation.value) : await client.kv.delete(key);
 			} catch (error) {
 				if (!(error instanceof HttpStatusError) || !/invalid key/i.test(error.body)) throw error;
-				inTransactions = true;
+				useTransactions = true;
 			}
 		}
 

@@ -5,7 +5,7 @@ import type { Backend } from "./backend.ts";
  * Returns a backend that reads from `backend` but never writes. It remembers what it would have written and includes
  * that in its listings, so that the same change is not logged over and over.
  */
-export function dryBackend(backend: Backend): Backend {
+export function createDryRunBackend(backend: Backend): Backend {
 	const written = new Map<string, RegistryEntry | undefined>();
 
 	return {

@@ -1,14 +1,14 @@
 import { errorCode } from "../../lib/errors.ts";
-import { type EtcdKeys, etcdKeys } from "./etcd-keys.ts";
-import { etcdV3Keys } from "./etcd-v3-keys.ts";
+import { type EtcdKeys, createEtcdV2Keys } from "./etcd-keys.ts";
+import { createEtcdV3Keys } from "./etcd-v3-keys.ts";
 
 /**
  * Creates a client that uses the v2 API if the server supports it, and v3 otherwise. It prefers v2 because
  * `--enable-v2` suggests that other programs read from that API. `ping` detects the version; until then, v2 is assumed.
  */
-export function etcdKeysOfEither(host: string): EtcdKeys {
-	const v2 = etcdKeys(host);
-	const v3 = etcdV3Keys(host);
+export function createAutoEtcdKeys(host: string): EtcdKeys {
+	const v2 = createEtcdV2Keys(host);
+	const v3 = createEtcdV3Keys(host);
 	let chosen = v2;
 
 	return {

@@ -36,19 +36,19 @@ interface EtcdNode {
 }
 
 /** Creates a client for the v2 API. `host` is `host:port`, or empty for port 2379 on this machine. */
-export function etcdKeys(host: string): EtcdKeys {
+export function createEtcdV2Keys(host: string): EtcdKeys {
 	const client = createClient({ address: `http://${host === "" ? "127.0.0.1:2379" : host}`, timeoutMs: responseMsMax });
-	const target = (path: string) => `/v2/keys${path.split("/").map(encodeURIComponent).join("/")}`;
+	const keyUrlPath = (path: string) => `/v2/keys${path.split("/").map(encodeURIComponent).join("/")}`;
 
-	const checked = async (response: Promise<Answer>, absenceIsFine: boolean): Promise<Answer> => {
-		const got = await response;
-		if (got.status < 300 || (absenceIsFine && got.status === 404)) return got;
+	const checkStatus = async (response: Promise<Answer>, allowNotFound: boolean): Promise<Answer> => {
+		const received = await response;
+		if (received.status < 300 || (allowNotFound && received.status === 404)) return received;
 
 		throw new DiscoError(
 			"ETCD_REFUSED",
-			`etcd at ${client.address}: ${got.status} ${got.body.toString("utf8").trim()}`,
+			`etcd at ${client.address}: ${received.status} ${received.body.toString("utf8").trim()}`,
 			{
-				retryable: got.status >= 500,
+				retryable: received.status >= 500,
 			},
 		);
 	};
@@ -66,22 +66,22 @@ export function etcdKeys(host: string): EtcdKeys {
 		async set(path, value, ttlSeconds) {
 			const form = new URLSearchParams({ value, ...(ttlSeconds > 0 ? { ttl: String(ttlSeconds) } : {}) });
 			const headers = { "content-type": "application/x-www-form-urlencoded" };
-			await checked(client.request({ method: "PUT", path: target(path), headers, body: form.toString() }), false);
+			await checkStatus(client.request({ method: "PUT", path: keyUrlPath(path), headers, body: form.toString() }), false);
 		},
 		async remove(path) {
-			await checked(client.request({ method: "DELETE", path: target(path) }), true);
+			await checkStatus(client.request({ method: "DELETE", path: keyUrlPath(path) }), true);
 		},
 		async list(dir) {
-			const response = await checked(client.request({ path: target(dir), query: { recursive: "true" } }), true);
+			const response = await checkStatus(client.request({ path: keyUrlPath(dir), query: { recursive: "true" } }), true);
 			if (response.status === 404) return [];
 			const { node } = JSON.parse(response.body.toString("utf8")) as { readonly node?: EtcdNode };
-			return node === undefined ? [] : keysOf(node);
+			return node === undefined ? [] : flattenKeys(node);
 		},
 		close: () => client.close(),
 	};
 }
 
-function keysOf(node: EtcdNode): EtcdKey[] {
-	if (node.dir === true) return (node.nodes ?? []).flatMap(keysOf);
+function flattenKeys(node: EtcdNode): EtcdKey[] {
+	if (node.dir === true) return (node.nodes ?? []).flatMap(flattenKeys);
 	return node.key === undefined ? [] : [{ path: node.key, value: node.value ?? "" }];
 }

@@ -16,7 +16,7 @@ interface RangeResponse {
  * Each expiring key has its own lease. A refresh attaches the key to a new lease, and the old lease then expires
  * harmlessly.
  */
-export function etcdV3Keys(host: string): EtcdKeys {
+export function createEtcdV3Keys(host: string): EtcdKeys {
 	const client = createClient({ address: `http://${host === "" ? "127.0.0.1:2379" : host}`, timeoutMs: responseMsMax });
 
 	const call = async (path: string, body: Readonly<Record<string, unknown>>): Promise<unknown> => {
@@ -41,7 +41,7 @@ export function etcdV3Keys(host: string): EtcdKeys {
 			await call("/maintenance/status", {});
 		},
 		async set(path, value, ttlSeconds) {
-			const put = { key: base64(path), value: base64(value) };
+			const put = { key: toBase64(path), value: toBase64(value) };
 			if (ttlSeconds === 0) {
 				await call("/kv/put", put);
 				return;
@@ -51,12 +51,12 @@ export function etcdV3Keys(host: string): EtcdKeys {
 			await call("/kv/put", { ...put, lease });
 		},
 		async remove(path) {
-			await call("/kv/deleterange", { key: base64(path) });
+			await call("/kv/deleterange", { key: toBase64(path) });
 		},
 		async list(dir) {
 			const first = dir === "/" ? "/" : `${dir}/`;
 			// "0" is the character after "/", so the range covers all keys under the directory.
-			const range = { key: base64(first), range_end: base64(`${first.slice(0, -1)}0`) };
+			const range = { key: toBase64(first), range_end: toBase64(`${first.slice(0, -1)}0`) };
 			const { kvs = [] } = (await call("/kv/range", range)) as RangeResponse;
 			return kvs.map(({ key = "", value = "" }) => ({ path: fromBase64(key), value: fromBase64(value) }));
 		},
@@ -64,7 +64,7 @@ export function etcdV3Keys(host: string): EtcdKeys {
 	};
 }
 
-function base64(text: string): string {
+function toBase64(text: string): string {
 	return Buffer.from(text).toString("base64");
 }
 

@@ -10,7 +10,7 @@ import type { EtcdKey, EtcdKeys } from "./etcd-keys.ts";
  * a name remains after its last service is removed.
  */
 export function createEtcdBackend(keys: EtcdKeys, path: string, ttlSeconds: number): Backend {
-	return backendOnKeys(keys, `/${path.replace(/^\/+|\/+$/g, "")}`, hostAndPort, ttlSeconds);
+	return createKeysBackend(keys, `/${path.replace(/^\/+|\/+$/g, "")}`, hostAndPort, ttlSeconds);
 }
 
 /**
@@ -28,19 +28,19 @@ export function createSkyDnsBackend(keys: EtcdKeys, path: string, ttlSeconds: nu
 
 	const dir = `/skydns/${domain.split(".").reverse().join("/")}`;
 	const value = ({ address, port }: WantedService) => JSON.stringify({ host: address, port });
-	return backendOnKeys(keys, dir, value, ttlSeconds);
+	return createKeysBackend(keys, dir, value, ttlSeconds);
 }
 
-function backendOnKeys(
+function createKeysBackend(
 	keys: EtcdKeys,
 	dir: string,
-	valueOfService: (service: WantedService) => string,
+	formatValue: (service: WantedService) => string,
 	ttlSeconds: number,
 ): Backend {
 	const prefix = dir === "/" ? "/" : `${dir}/`;
 	const entryOf = (service: WantedService): RegistryEntry => {
 		const { id, name } = service;
-		return { key: `${prefix}${name}/${id}`, id, name, fingerprint: valueOfService(service) };
+		return { key: `${prefix}${name}/${id}`, id, name, fingerprint: formatValue(service) };
 	};
 
 	return {

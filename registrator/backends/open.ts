@@ -11,11 +11,11 @@ import type { Backend } from "./backend.ts";
 import { createConsulBackend } from "./consul.ts";
 import { createConsulKvBackend } from "./consulkv.ts";
 import { createEtcdBackend, createSkyDnsBackend } from "./etcd.ts";
-import { etcdKeysOfEither } from "./etcd-either.ts";
-import { etcdKeys } from "./etcd-keys.ts";
-import { etcdV3Keys } from "./etcd-v3-keys.ts";
+import { createAutoEtcdKeys } from "./etcd-either.ts";
+import { createEtcdV2Keys } from "./etcd-keys.ts";
+import { createEtcdV3Keys } from "./etcd-v3-keys.ts";
 import { createZooKeeperBackend } from "./zookeeper.ts";
-import { zookeeperNodes } from "./zookeeper-nodes.ts";
+import { createZooKeeperNodes } from "./zookeeper-nodes.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -64,7 +64,7 @@ export function openBackend(uri: string, environment: Environment, options: Back
 		timeoutMs: responseMsMax,
 	};
 
-	const at = (options: ClientOptions) => (host === "" ? fromEnvironment : { ...fromEnvironment, ...options });
+	const withHostOptions = (options: ClientOptions) => (host === "" ? fromEnvironment : { ...fromEnvironment, ...options });
 	const connect = (given: ClientOptions) => createClient(compat ? given : withToolAccess(given, environment));
 	const consul = (given: ClientOptions) =>
 		createConsulBackend(connect(given), { isLasting: options.tool !== undefined });
@@ -75,30 +75,30 @@ export function openBackend(uri: string, environment: Environment, options: Back
 
 	switch (scheme.toLowerCase()) {
 		case "consul":
-			return consul(at({ address: host }));
+			return consul(withHostOptions({ address: host }));
 		case "consul-tls":
-			return consul({ ...at({ address: `https://${host}` }), tlsEnabled: true });
+			return consul({ ...withHostOptions({ address: `https://${host}` }), tlsEnabled: true });
 		case "consul-unix":
 			return consul({ ...fromEnvironment, address: `unix://${path}` });
 		case "consulkv":
-			return consulKv(at({ address: host }), path);
+			return consulKv(withHostOptions({ address: host }), path);
 		case "consulkv-unix": {
 			const [socket = "", prefix = ""] = path.split(":", 2);
 			return consulKv({ ...fromEnvironment, address: `unix://${socket}` }, prefix);
 		}
 		case "etcd":
-			return createEtcdBackend(etcdKeysOfEither(host), path, ttlSeconds);
+			return createEtcdBackend(createAutoEtcdKeys(host), path, ttlSeconds);
 		case "etcd2":
-			return createEtcdBackend(etcdKeys(host), path, ttlSeconds);
+			return createEtcdBackend(createEtcdV2Keys(host), path, ttlSeconds);
 		case "etcd3":
-			return createEtcdBackend(etcdV3Keys(host), path, ttlSeconds);
+			return createEtcdBackend(createEtcdV3Keys(host), path, ttlSeconds);
 		case "skydns2":
-			return createSkyDnsBackend(etcdKeysOfEither(host), path, ttlSeconds);
+			return createSkyDnsBackend(createAutoEtcdKeys(host), path, ttlSeconds);
 		case "zookeeper":
-			return createZooKeeperBackend(zookeeperNodes(host), path, !compat);
+			return createZooKeeperBackend(createZooKeeperNodes(host), path, !compat);
 		default: {
-			const meant = nearest(scheme, schemes);
-			const advice = meant === undefined ? `use one of ${schemes.join(", ")}` : `did you mean ${meant}://?`;
+			const suggestion = nearest(scheme, schemes);
+			const advice = suggestion === undefined ? `use one of ${schemes.join(", ")}` : `did you mean ${suggestion}://?`;
 			throw new DiscoError("BACKEND_UNKNOWN", `unknown registry "${scheme}://" in "${uri}"; ${advice}`);
 		}
 	}

@@ -4,7 +4,7 @@ import { errorCode } from "../../lib/errors.ts";
  * Runs `call`, and retries it once, immediately, if the connection fails. The agent may close a keep-alive connection
  * just as it is reused. Use this only for idempotent calls.
  */
-export async function retriedOnce(call: () => Promise<void>): Promise<void> {
+export async function withOneRetry(call: () => Promise<void>): Promise<void> {
 	try {
 		await call();
 	} catch (error) {

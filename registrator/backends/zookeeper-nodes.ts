@@ -40,24 +40,24 @@ const connectMsMax = 3_000;
  */
 const sessionMs = 10_000;
 
-type Package = typeof import("node-zookeeper-client");
+type ZooKeeperLibrary = typeof import("node-zookeeper-client");
 /** The library's private connection manager, which connects and receives replies. */
 type Connection = ReplyReceiver & { readonly socket?: Socket; onSocketConnected(): void };
 type Refusal = "NO_NODE" | "NODE_EXISTS" | "NOT_EMPTY";
-type Response<Result> = { readonly result: Result } | { readonly refusal: Refusal };
+type Reply<Result> = { readonly result: Result } | { readonly refusal: Refusal };
 type Callback<Result> = (error: Error | Exception | null, result: Result) => void;
 
 /**
  * Creates a ZooKeeper client. `hosts` is a comma-separated list of `host:port`, or empty for port 2181 on this machine.
  * The client library is loaded on first use.
  */
-export function zookeeperNodes(hosts: string): ZooKeeperNodes {
+export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 	const address = hosts === "" ? "127.0.0.1:2181" : hosts;
-	let session: Promise<{ readonly zookeeper: Package; readonly client: Client }> | undefined;
+	let session: Promise<{ readonly zookeeper: ZooKeeperLibrary; readonly client: Client }> | undefined;
 	let closed = false;
 
-	const begin = async () => {
-		const { default: zookeeper } = (await import("node-zookeeper-client")) as unknown as { readonly default: Package };
+	const startSession = async () => {
+		const { default: zookeeper } = (await import("node-zookeeper-client")) as unknown as { readonly default: ZooKeeperLibrary };
 		const client = zookeeper.createClient(address, { sessionTimeout: sessionMs });
 
 		// An expired session cannot be resumed. The next call starts a new one, and the next listing shows that all nodes
@@ -69,7 +69,7 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 		const connection = connectionOf(client);
 		if (connection !== undefined) {
 			guardReplies(connection);
-			limitHandshakes(connection, () => client.getState() === zookeeper.State.SYNC_CONNECTED);
+			addHandshakeTimeout(connection, () => client.getState() === zookeeper.State.SYNC_CONNECTED);
 		}
 
 		client.connect();
@@ -81,27 +81,27 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 	 * in `accepted`.
 	 */
 	const call = async <Result>(
-		what: string,
+		action: string,
 		accepted: readonly Refusal[],
-		send: (client: Client, done: Callback<Result>, zookeeper: Package) => void,
-	): Promise<Response<Result>> => {
-		if (closed) throw unreachable("the connection was closed");
+		send: (client: Client, done: Callback<Result>, zookeeper: ZooKeeperLibrary) => void,
+	): Promise<Reply<Result>> => {
+		if (closed) throw unreachableError("the connection was closed");
 
-		session ??= begin();
+		session ??= startSession();
 		const { zookeeper, client } = await session.catch((error: unknown) => {
 			session = undefined;
 			throw error;
 		});
-		if (!(await isConnected(client, zookeeper))) throw unreachable(`failed to connect within ${connectMsMax / 1000} s`);
+		if (!(await waitForConnection(client, zookeeper))) throw unreachableError(`failed to connect within ${connectMsMax / 1000} s`);
 
 		let timer: NodeJS.Timeout | undefined;
 		try {
-			return await new Promise<Response<Result>>((resolve, reject) => {
+			return await new Promise<Reply<Result>>((resolve, reject) => {
 				timer = setTimeout(() => {
 					// The library does not notice when a server stops replying. Closing its socket makes it reconnect with the
 					// same session.
 					socketOf(client)?.destroy();
-					reject(unreachable(`no reply within ${responseMsMax / 1000} s`));
+					reject(unreachableError(`no reply within ${responseMsMax / 1000} s`));
 				}, responseMsMax);
 
 				const done: Callback<Result> = (error, result) => {
@@ -109,7 +109,7 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 					const refusal = accepted.find((each) => each === name);
 					if (error === null || error === undefined) resolve({ result });
 					else if (refusal !== undefined) resolve({ refusal });
-					else reject(failure(what, name ?? errorMessage(error)));
+					else reject(requestError(action, name ?? errorMessage(error)));
 				};
 				send(client, done, zookeeper);
 			});
@@ -118,35 +118,35 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 		}
 	};
 
-	const unreachable = (reason: string) =>
+	const unreachableError = (reason: string) =>
 		new DiscoError("ZOOKEEPER_UNREACHABLE", `cannot reach ZooKeeper at ${address}: ${reason}`, { retryable: true });
 
-	const failure = (what: string, reason: string) =>
+	const requestError = (action: string, reason: string) =>
 		["CONNECTION_LOSS", "SESSION_EXPIRED", "OPERATION_TIMEOUT"].includes(reason)
-			? unreachable(reason)
-			: new DiscoError("ZOOKEEPER_REFUSED", `ZooKeeper at ${address}: ${what}: ${reason}`);
+			? unreachableError(reason)
+			: new DiscoError("ZOOKEEPER_REFUSED", `ZooKeeper at ${address}: ${action}: ${reason}`);
 
 	return {
 		address,
 		async make(path) {
-			const response = await call<string>(
+			const reply = await call<string>(
 				`creating ${path}`,
 				["NODE_EXISTS", "NO_NODE"],
 				(client, done, { CreateMode }) => client.create(path, CreateMode.PERSISTENT, done),
 			);
-			return "result" in response || response.refusal === "NODE_EXISTS";
+			return "result" in reply || reply.refusal === "NODE_EXISTS";
 		},
 		async hold(path, data) {
 			const bytes = Buffer.from(data);
-			const made = await call<string>(`creating ${path}`, ["NODE_EXISTS", "NO_NODE"], (client, done, { CreateMode }) =>
+			const creation = await call<string>(`creating ${path}`, ["NODE_EXISTS", "NO_NODE"], (client, done, { CreateMode }) =>
 				client.create(path, bytes, CreateMode.EPHEMERAL, done),
 			);
-			if ("result" in made || made.refusal === "NO_NODE") return "result" in made;
+			if ("result" in creation || creation.refusal === "NO_NODE") return "result" in creation;
 
-			const taken = await call<unknown>(`taking over ${path}`, ["NO_NODE"], (client, done, { CreateMode }) =>
+			const takeover = await call<unknown>(`taking over ${path}`, ["NO_NODE"], (client, done, { CreateMode }) =>
 				client.transaction().remove(path).create(path, bytes, CreateMode.EPHEMERAL).commit(done),
 			);
-			return "result" in taken;
+			return "result" in takeover;
 		},
 		async remove(path) {
 			await call<undefined>(`removing ${path}`, ["NO_NODE", "NOT_EMPTY"], (client, done) =>
@@ -154,16 +154,16 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 			);
 		},
 		async children(path) {
-			const response = await call<string[]>(`listing ${path}`, ["NO_NODE"], (client, done) =>
+			const reply = await call<string[]>(`listing ${path}`, ["NO_NODE"], (client, done) =>
 				client.getChildren(path, done),
 			);
-			return "result" in response ? response.result : [];
+			return "result" in reply ? reply.result : [];
 		},
 		async read(path) {
-			const response = await call<Buffer | undefined>(`reading ${path}`, ["NO_NODE"], (client, done) =>
+			const reply = await call<Buffer | undefined>(`reading ${path}`, ["NO_NODE"], (client, done) =>
 				client.getData(path, done),
 			);
-			return "result" in response ? (response.result?.toString("utf8") ?? "") : undefined;
+			return "result" in reply ? (reply.result?.toString("utf8") ?? "") : undefined;
 		},
 		close() {
 			closed = true;
@@ -179,7 +179,7 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 }
 
 /** Resolves with true when requests can be sent, and with false after `connectMsMax`. */
-function isConnected(client: Client, { State }: Package): Promise<boolean> {
+function waitForConnection(client: Client, { State }: ZooKeeperLibrary): Promise<boolean> {
 	if (client.getState() === State.SYNC_CONNECTED) return Promise.resolve(true);
 
 	return new Promise((resolve) => {
@@ -198,15 +198,15 @@ function isConnected(client: Client, { State }: Package): Promise<boolean> {
  * Closes a new connection if its handshake does not complete in time, so that the library reconnects. A server that is
  * still starting accepts connections but never replies on them, and the library would wait forever.
  */
-function limitHandshakes(connection: Connection, isComplete: () => boolean): void {
-	const greet = connection.onSocketConnected;
+function addHandshakeTimeout(connection: Connection, isComplete: () => boolean): void {
+	const startHandshake = connection.onSocketConnected;
 	connection.onSocketConnected = () => {
 		const { socket } = connection;
 		const timer = setTimeout(() => {
 			if (!isComplete()) socket?.destroy();
 		}, connectMsMax).unref();
 		socket?.once("close", () => clearTimeout(timer));
-		greet.call(connection);
+		startHandshake.call(connection);
 	};
 }
 

@@ -18,16 +18,16 @@ const lengthBytes = 4;
  */
 export function guardReplies(connection: ReplyReceiver): void {
 	const receive = connection.onSocketData;
-	let current: ReplyReceiver["socket"];
+	let currentSocket: ReplyReceiver["socket"];
 	let isConnected = false;
 	let chunks: Buffer[] = [];
-	let received = 0;
+	let bufferedBytes = 0;
 
 	/**
 	 * Returns the size of the next reply, including its length prefix, or undefined if the prefix has not arrived yet.
 	 */
 	const nextSize = (): number | undefined => {
-		if (received < lengthBytes) return undefined;
+		if (bufferedBytes < lengthBytes) return undefined;
 		if ((chunks[0] as Buffer).length < lengthBytes) chunks = [Buffer.concat(chunks)];
 		const size = (chunks[0] as Buffer).readInt32BE(0);
 		if (size < 0 || size > replyBytesMax) throw new RangeError(`invalid reply size of ${size} bytes`);
@@ -36,22 +36,22 @@ export function guardReplies(connection: ReplyReceiver): void {
 
 	connection.onSocketData = (bytes) => {
 		const { socket } = connection;
-		if (socket !== current) {
-			current = socket;
+		if (socket !== currentSocket) {
+			currentSocket = socket;
 			isConnected = false;
 			chunks = [];
-			received = 0;
+			bufferedBytes = 0;
 		}
 
 		chunks.push(bytes);
-		received += bytes.length;
+		bufferedBytes += bytes.length;
 
 		try {
-			for (let size = nextSize(); size !== undefined && size <= received; size = nextSize()) {
+			for (let size = nextSize(); size !== undefined && size <= bufferedBytes; size = nextSize()) {
 				const all = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
 				const reply = all.subarray(0, size);
 				chunks = [all.subarray(size)];
-				received -= size;
+				bufferedBytes -= size;
 
 				checkReply(reply, isConnected ? connection.pendingQueue[0]?.request.header.type : undefined, isConnected);
 				isConnected = true;
@@ -59,14 +59,14 @@ export function guardReplies(connection: ReplyReceiver): void {
 			}
 		} catch {
 			chunks = [];
-			received = 0;
+			bufferedBytes = 0;
 			socket?.destroy();
 		}
 	};
 }
 
 /** The opcodes that are needed to check the length fields in replies. */
-const types = { error: -1, create: 1, remove: 2, read: 4, list: 12, transaction: 14 } as const;
+const opcodes = { error: -1, create: 1, remove: 2, read: 4, list: 12, transaction: 14 } as const;
 const headerBytes = 16;
 
 /**
@@ -87,9 +87,9 @@ function checkReply(reply: Buffer, type: number | undefined, isConnected: boolea
 	const isFailure = reader.number() !== 0;
 	if (!isResponse || isFailure) return;
 
-	if (type === types.create || type === types.read) reader.bytes();
-	else if (type === types.list) for (let names = reader.number(); names > 0; names--) reader.bytes();
-	else if (type === types.transaction) checkTransaction(reader);
+	if (type === opcodes.create || type === opcodes.read) reader.bytes();
+	else if (type === opcodes.list) for (let names = reader.number(); names > 0; names--) reader.bytes();
+	else if (type === opcodes.transaction) checkTransaction(reader);
 }
 
 function checkTransaction(reader: LengthReader): void {
@@ -99,30 +99,30 @@ function checkTransaction(reader: LengthReader): void {
 		reader.number();
 		if (isEnd) return;
 
-		if (type === types.create) reader.bytes();
-		else if (type === types.error) reader.number();
-		else if (type !== types.remove) throw new RangeError(`unexpected result type ${type}`);
+		if (type === opcodes.create) reader.bytes();
+		else if (type === opcodes.error) reader.number();
+		else if (type !== opcodes.remove) throw new RangeError(`unexpected result type ${type}`);
 	}
 }
 
 /** Steps through the fields of a reply, and throws a `RangeError` if one extends past its end. */
 class LengthReader {
 	readonly #reply: Buffer;
-	#at: number;
+	#offset: number;
 
-	constructor(reply: Buffer, at: number) {
+	constructor(reply: Buffer, offset: number) {
 		this.#reply = reply;
-		this.#at = at;
+		this.#offset = offset;
 	}
 
 	number(): number {
-		const value = this.#reply.readInt32BE(this.#at);
-		this.#at += 4;
+		const value = this.#reply.readInt32BE(this.#offset);
+		this.#offset += 4;
 		return value;
 	}
 
 	byte(): number {
-		return this.#reply.readUInt8(this.#at++);
+		return this.#reply.readUInt8(this.#offset++);
 	}
 
 	/** Skips a length-prefixed buffer or string. A length of -1 stands for null. */
@@ -133,7 +133,7 @@ class LengthReader {
 	}
 
 	skip(count: number): void {
-		this.#at += count;
-		if (this.#at > this.#reply.length) throw new RangeError("the reply is too short");
+		this.#offset += count;
+		if (this.#offset > this.#reply.length) throw new RangeError("the reply is too short");
 	}
 }

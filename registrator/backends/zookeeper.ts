@@ -18,26 +18,26 @@ const attemptsMax = 5;
  * With `createsParents`, all missing nodes in `path` are created. Otherwise only the last one is, as in the original
  * registrator.
  */
-export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, makesDirs: boolean): Backend {
+export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, createsParents: boolean): Backend {
 	const base = `/${path.replace(/^\/+|\/+$/g, "")}`;
 	const prefix = base === "/" ? "/" : `${base}/`;
 
 	const entryOf = (service: WantedService): RegistryEntry => {
 		const { id, name } = service;
-		return { key: `${prefix}${name}/${hostAndPort(service)}`, id, name, fingerprint: dataOf(service) };
+		return { key: `${prefix}${name}/${hostAndPort(service)}`, id, name, fingerprint: encodeNodeData(service) };
 	};
 
-	const makeBase = async () => {
+	const createBasePath = async () => {
 		if (base === "/") return;
 		const dirs = base.split("/").map((_, index, parts) => parts.slice(0, index + 1).join("/"));
-		for (const dir of makesDirs ? dirs.slice(1) : [base]) await nodes.make(dir);
+		for (const dir of createsParents ? dirs.slice(1) : [base]) await nodes.make(dir);
 	};
 
 	return {
 		name: `ZooKeeper at ${nodes.address}`,
 		async ping() {
 			await nodes.children("/");
-			await makeBase();
+			await createBasePath();
 		},
 		async register(service) {
 			const { key, fingerprint, name } = entryOf(service);
@@ -45,7 +45,7 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, make
 				// The parent node nearly always exists, so try without creating it. The first service of a name therefore costs
 				// two extra requests.
 				if (await nodes.hold(key, fingerprint)) return;
-				if (makesDirs) await makeBase();
+				if (createsParents) await createBasePath();
 				await nodes.make(`${prefix}${name}`);
 			}
 
@@ -86,7 +86,7 @@ async function readEntry(nodes: ZooKeeperNodes, key: string, name: string): Prom
  * Encodes a node's data. The fields have the same names and order as in the original registrator, whose `ContainerID`
  * is in fact the container's hostname.
  */
-function dataOf({ name, address, port, innerPort, containerHostName, tags, meta }: WantedService): string {
+function encodeNodeData({ name, address, port, innerPort, containerHostName, tags, meta }: WantedService): string {
 	return JSON.stringify({
 		Name: name,
 		IP: address,

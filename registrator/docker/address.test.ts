@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { dockerAddress, namedDockerAddresses } from "./address.ts";
+import { dockerAddress, parseNamedDockerAddresses } from "./address.ts";
 import type { Files } from "./context.ts";
 
 /** Returns a disk with these files; sockets are empty files. */
@@ -95,15 +95,15 @@ test.each([
 		["10.0.0.2=tcp://10.0.0.2:1", "web=tcp://[::1]:2", "--1=tcp://[::1]:2"],
 	],
 ])("-docker %j", (texts, named) => {
-	const found = namedDockerAddresses(texts, {}).map(({ owner, address }) => `${owner}=${address.text}`);
+	const found = parseNamedDockerAddresses(texts, {}).map(({ owner, address }) => `${owner}=${address.text}`);
 	expect(found).toEqual(named);
 });
 
 test("-docker: uses the docker client's certificates, and two hosts cannot have the same name", () => {
-	const [found] = namedDockerAddresses(["tcp://a"], { DOCKER_TLS_VERIFY: "1", HOME: "/home/x" });
+	const [found] = parseNamedDockerAddresses(["tcp://a"], { DOCKER_TLS_VERIFY: "1", HOME: "/home/x" });
 	expect(found?.address).toMatchObject({ protocol: "https", port: 2376, certDir: "/home/x/.docker" });
-	expect(() => namedDockerAddresses(["unix:///a", "unix:///b"], {})).toThrow(/^-docker: two hosts are named ""/);
-	expect(() => namedDockerAddresses(["x=ssh://b"], {})).toThrow(
+	expect(() => parseNamedDockerAddresses(["unix:///a", "unix:///b"], {})).toThrow(/^-docker: two hosts are named ""/);
+	expect(() => parseNamedDockerAddresses(["x=ssh://b"], {})).toThrow(
 		/^-docker: "ssh:\/\/b" is an SSH address, which is not supported; forward/,
 	);
 });

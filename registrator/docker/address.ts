@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { DiscoError } from "../../lib/errors.ts";
-import { chosenContext, type DockerContext, dockerDir, type Files, namedContext } from "./context.ts";
+import { readCurrentContext, type DockerContext, dockerConfigDir, type Files, readContext } from "./context.ts";
 
 /** The address of Docker's API. */
 export type DockerAddress =
@@ -18,9 +18,9 @@ export type DockerAddress =
 			readonly text: string;
 	  };
 
-const usualSocket = "/var/run/docker.sock";
+const defaultSocket = "/var/run/docker.sock";
 /** The original registrator's default, because its documentation mounts Docker's socket at this path. */
-const referenceSocket = "/tmp/docker.sock";
+const originalRegistratorSocket = "/tmp/docker.sock";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -40,27 +40,27 @@ export function dockerAddress(
 ): DockerAddress {
 	const given = environment["DOCKER_HOST"] ?? "";
 	if (given !== "") return parseDockerHost(given, environment, "DOCKER_HOST");
-	if (compat) return socketAddress(referenceSocket);
+	if (compat) return socketAddress(originalRegistratorSocket);
 
-	const named = namedContext(environment["DOCKER_CONTEXT"] ?? "", environment, files);
-	if (named !== undefined) return addressOfContext(named, environment);
-	if (files.exists(usualSocket)) return socketAddress(usualSocket);
+	const named = readContext(environment["DOCKER_CONTEXT"] ?? "", environment, files);
+	if (named !== undefined) return resolveContextAddress(named, environment);
+	if (files.exists(defaultSocket)) return socketAddress(defaultSocket);
 
-	const chosen = chosenContext(environment, files);
-	if (chosen !== undefined) return addressOfContext(chosen, environment);
+	const chosen = readCurrentContext(environment, files);
+	if (chosen !== undefined) return resolveContextAddress(chosen, environment);
 
-	const dir = dockerDir(environment);
-	const others = [...(dir === undefined ? [] : [join(dir, "run/docker.sock")]), referenceSocket];
+	const dir = dockerConfigDir(environment);
+	const others = [...(dir === undefined ? [] : [join(dir, "run/docker.sock")]), originalRegistratorSocket];
 	const found = others.find((path) => files.exists(path));
 	if (found === undefined && platform === "win32") {
 		throw new DiscoError("DOCKER_HOST_INVALID", `Docker on Windows uses a named pipe, ${pipeAdvice}`);
 	}
 
 	// If no socket exists, return the default one, so that the connection error mentions it.
-	return socketAddress(found ?? usualSocket);
+	return socketAddress(found ?? defaultSocket);
 }
 
-function addressOfContext({ name, host, certDir }: DockerContext, environment: Environment): DockerAddress {
+function resolveContextAddress({ name, host, certDir }: DockerContext, environment: Environment): DockerAddress {
 	const tls = certDir === undefined ? {} : { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: certDir };
 	return parseDockerHost(host, { HOME: environment["HOME"], ...tls }, `Docker context "${name}"`);
 }
@@ -76,13 +76,13 @@ export interface NamedDockerAddress {
  * Parses the values of `-docker`: `ADDRESS` or `NAME=ADDRESS`, where the address has the format of `DOCKER_HOST`. The
  * name of a TCP address defaults to its host. Throws `DOCKER_HOST_INVALID` for an invalid address or a duplicate name.
  */
-export function namedDockerAddresses(
+export function parseNamedDockerAddresses(
 	texts: readonly string[],
 	environment: Environment,
 ): readonly NamedDockerAddress[] {
 	const named = texts.map((text): NamedDockerAddress => {
-		const [, name = "", where = ""] = /^(?:([^=:/]+)=)?(.*)$/s.exec(text) ?? [];
-		const address = parseDockerHost(where, environment, "-docker");
+		const [, name = "", addressText = ""] = /^(?:([^=:/]+)=)?(.*)$/s.exec(text) ?? [];
+		const address = parseDockerHost(addressText, environment, "-docker");
 		return { owner: name || (address.kind === "tcp" ? address.host.replaceAll(":", "-") : ""), address };
 	});
 
@@ -99,7 +99,7 @@ export function namedDockerAddresses(
 const pipeAdvice = "which is not supported; run disco-registrator in WSL";
 
 /** The address schemes that the Docker CLI supports but we do not, each with a workaround. */
-const unsupported: Readonly<Record<string, string>> = {
+const unsupportedSchemes: Readonly<Record<string, string>> = {
 	npipe: `a Windows named pipe, ${pipeAdvice}`,
 	ssh: "an SSH address, which is not supported; forward the socket with ssh -L /tmp/docker.sock:/var/run/docker.sock HOST and use unix:///tmp/docker.sock",
 };
@@ -111,7 +111,7 @@ function parseDockerHost(text: string, environment: Environment, option: string)
 	const rest = match?.[2] ?? "";
 	if (scheme === "unix" && rest !== "") return socketAddress(rest);
 
-	const advice = unsupported[scheme];
+	const advice = unsupportedSchemes[scheme];
 	if (advice !== undefined) throw new DiscoError("DOCKER_HOST_INVALID", `${option}: "${text}" is ${advice}`);
 
 	const parts = /^(\[[^\]]+\]|[^:/]+)(?::(\d+))?\/?$/.exec(rest);
@@ -128,7 +128,7 @@ function parseDockerHost(text: string, environment: Environment, option: string)
 		protocol: tls ? "https" : "http",
 		host: (parts[1] ?? "").replace(/^\[|\]$/g, ""),
 		port: Number(parts[2] ?? (tls ? 2376 : 2375)),
-		certDir: tls ? certDirOf(environment) : undefined,
+		certDir: tls ? findCertDir(environment) : undefined,
 		text,
 	};
 }
@@ -140,7 +140,7 @@ function socketAddress(path: string): DockerAddress {
 /**
  * Returns the certificate directory. As in Docker's own client, it defaults to `~/.docker` if TLS verification is on.
  */
-function certDirOf(environment: Environment): string | undefined {
+function findCertDir(environment: Environment): string | undefined {
 	const given = environment["DOCKER_CERT_PATH"] ?? "";
 	if (given !== "") return given;
 	const home = environment["HOME"] ?? "";

@@ -2,12 +2,12 @@ import { join } from "node:path";
 import type Dockerode from "dockerode";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { clientCaCerts } from "../../lib/tls/client.ts";
-import { keyFault, type PemFile } from "../../lib/tls/key-fault.ts";
+import { findKeyProblem, type PemFile } from "../../lib/tls/key-fault.ts";
 import { certificateBlocks, readPemText } from "../../lib/tls/pem.ts";
 import type { DockerAddress } from "./address.ts";
 
 /** The dockerode client, with an option that it accepts but that its type declarations omit. */
-interface SignalledClient extends Omit<Dockerode, "ping"> {
+interface AbortableClient extends Omit<Dockerode, "ping"> {
 	ping(options: { readonly abortSignal: AbortSignal }): Promise<unknown>;
 }
 
@@ -15,7 +15,7 @@ interface SignalledClient extends Omit<Dockerode, "ping"> {
  * Creates a dockerode client. dockerode is loaded here rather than at startup, and our bundle omits its build and SSH
  * support (scripts/build.mjs). Throws `DOCKER_TLS_UNREADABLE`.
  */
-export async function dockerClient(address: DockerAddress): Promise<SignalledClient> {
+export async function createDockerClient(address: DockerAddress): Promise<AbortableClient> {
 	// For TCP, dockerode calls url.parse(), which makes Node 24 print a security warning that users cannot act on.
 	if (address.kind !== "socket") process.noDeprecation ||= true;
 
@@ -26,7 +26,7 @@ export async function dockerClient(address: DockerAddress): Promise<SignalledCli
 	const host = process.env["DOCKER_HOST"];
 	delete process.env["DOCKER_HOST"];
 	try {
-		return new Client(options) as SignalledClient;
+		return new Client(options) as AbortableClient;
 	} finally {
 		if (host !== undefined) process.env["DOCKER_HOST"] = host;
 	}
@@ -45,14 +45,14 @@ function clientOptions(address: DockerAddress): Dockerode.DockerOptions {
 
 	const { protocol, host, port, certDir } = address;
 	// dockerode accepts an IPv6 address only in a URL.
-	const where = { protocol, host: host.includes(":") ? `${protocol}://[${host}]` : host, port };
-	if (certDir === undefined) return protocol === "https" ? { ...where, ca: clientCaCerts() } : where;
+	const target = { protocol, host: host.includes(":") ? `${protocol}://[${host}]` : host, port };
+	if (certDir === undefined) return protocol === "https" ? { ...target, ca: clientCaCerts() } : target;
 
 	const [ca, cert, key] = [readPem(certDir, "ca.pem"), readPem(certDir, "cert.pem"), readPem(certDir, "key.pem")];
 	const empty = [ca, cert].find(({ text }) => certificateBlocks(text).length === 0);
-	const fault = empty === undefined ? keyFault(key, cert) : `${empty.path} contains no certificate; use a PEM file`;
-	if (fault !== undefined) throw new DiscoError("DOCKER_TLS_UNREADABLE", `DOCKER_CERT_PATH: ${fault}`);
-	return { ...where, ca: clientCaCerts([ca.text]), cert: cert.text, key: key.text };
+	const problem = empty === undefined ? findKeyProblem(key, cert) : `${empty.path} contains no certificate; use a PEM file`;
+	if (problem !== undefined) throw new DiscoError("DOCKER_TLS_UNREADABLE", `DOCKER_CERT_PATH: ${problem}`);
+	return { ...target, ca: clientCaCerts([ca.text]), cert: cert.text, key: key.text };
 }
 
 function readPem(dir: string, name: string): PemFile {

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { inspectResponse } from "../testing/containers.ts";
-import { parseContainer, signalNumber, timestampMs } from "./container.ts";
+import { parseContainer, signalNumber, parseTimestampMs } from "./container.ts";
 
 test("reads an engine's response", () => {
 	const draft = {
@@ -41,11 +41,11 @@ test.each([
 	["0001-01-01T00:00:00Z", 0],
 	["", 0],
 ])("time %s", (time, expected) => {
-	expect(timestampMs(time)).toBe(expected);
+	expect(parseTimestampMs(time)).toBe(expected);
 });
 
 test("distinguishes times by microseconds", () => {
-	expect(timestampMs("2026-11-21T14:00:00.000002Z")).toBeGreaterThan(timestampMs("2026-11-21T14:00:00.000001Z"));
+	expect(parseTimestampMs("2026-11-21T14:00:00.000002Z")).toBeGreaterThan(parseTimestampMs("2026-11-21T14:00:00.000001Z"));
 });
 
 test.each([

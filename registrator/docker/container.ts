@@ -67,7 +67,7 @@ export function parseContainer(inspect: unknown): Container {
 		addresses6: networkAddresses(network, "GlobalIPv6Address"),
 		running: field(state, "Running") === true && field(state, "Restarting") !== true,
 		paused: field(state, "Paused") === true,
-		startedAtMs: timestampMs(text(field(state, "StartedAt"))),
+		startedAtMs: parseTimestampMs(text(field(state, "StartedAt"))),
 		stopSignal: text(field(config, "StopSignal")) || "SIGTERM",
 		health: parseHealth(field(state, "Health")),
 		inspect,
@@ -92,7 +92,7 @@ export function restartState({ inspect }: Container): { restarts: number; exitCo
 	return {
 		restarts: Number(field(inspect, "RestartCount")) || 0,
 		exitCode: Number(field(state, "ExitCode")) || 0,
-		finishedAtMs: timestampMs(text(field(state, "FinishedAt"))),
+		finishedAtMs: parseTimestampMs(text(field(state, "FinishedAt"))),
 	};
 }
 
@@ -148,7 +148,7 @@ function parseHealth(health: unknown): Container["health"] {
  * Converts an RFC 3339 time to milliseconds since the epoch. Fractions are kept, because two events of a container can
  * be less than a millisecond apart. Returns 0 for Docker's "never" (year 1) and for invalid times.
  */
-export function timestampMs(time: string): number {
+export function parseTimestampMs(time: string): number {
 	const match = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:\d\d)$/.exec(time);
 	if (match === null) return 0;
 

@@ -20,7 +20,7 @@ export interface Files {
 }
 
 /** Returns the Docker CLI's configuration directory, or undefined if there is no home directory. */
-export function dockerDir(environment: Environment): string | undefined {
+export function dockerConfigDir(environment: Environment): string | undefined {
 	const home = environment["HOME"] || environment["USERPROFILE"];
 	return environment["DOCKER_CONFIG"] || (home ? join(home, ".docker") : undefined);
 }
@@ -29,29 +29,29 @@ export function dockerDir(environment: Environment): string | undefined {
  * Returns the context selected by `docker context use`, or undefined for the default context. Throws
  * `DOCKER_CONTEXT_INVALID`.
  */
-export function chosenContext(environment: Environment, files: Files): DockerContext | undefined {
-	const dir = dockerDir(environment);
+export function readCurrentContext(environment: Environment, files: Files): DockerContext | undefined {
+	const dir = dockerConfigDir(environment);
 	const path = dir === undefined ? undefined : join(dir, "config.json");
 	if (path === undefined || !files.exists(path)) return undefined;
 
 	const { currentContext: name } = readJson(path, files) as { readonly currentContext?: unknown };
-	return typeof name === "string" ? namedContext(name, environment, files) : undefined;
+	return typeof name === "string" ? readContext(name, environment, files) : undefined;
 }
 
 /** Returns the context with this name, or undefined for the default context. Throws `DOCKER_CONTEXT_INVALID`. */
-export function namedContext(name: string, environment: Environment, files: Files): DockerContext | undefined {
+export function readContext(name: string, environment: Environment, files: Files): DockerContext | undefined {
 	if (name === "" || name === "default") return undefined;
 
-	const contexts = join(dockerDir(environment) ?? "", "contexts");
+	const contexts = join(dockerConfigDir(environment) ?? "", "contexts");
 	const id = createHash("sha256").update(name).digest("hex");
 	const path = join(contexts, "meta", id, "meta.json");
-	if (!files.exists(path)) throw invalid(`Docker has no context "${name}"; run docker context ls to list the contexts`);
+	if (!files.exists(path)) throw invalidContextError(`Docker has no context "${name}"; run docker context ls to list the contexts`);
 
 	const { Endpoints: endpoints } = readJson(path, files) as {
 		readonly Endpoints?: { readonly docker?: { readonly Host?: unknown } };
 	};
 	const host = endpoints?.docker?.Host;
-	if (typeof host !== "string" || host === "") throw invalid(`the Docker context "${name}" has no address`);
+	if (typeof host !== "string" || host === "") throw invalidContextError(`the Docker context "${name}" has no address`);
 
 	const certDir = join(contexts, "tls", id, "docker");
 	return { name, host, certDir: files.exists(certDir) ? certDir : undefined };
@@ -62,10 +62,10 @@ function readJson(path: string, files: Files): object {
 		const value = JSON.parse(files.readText(path)) as unknown;
 		return typeof value === "object" && value !== null ? value : {};
 	} catch (error) {
-		throw invalid(`cannot read ${path}: ${errorMessage(error)}; set DOCKER_HOST`, error);
+		throw invalidContextError(`cannot read ${path}: ${errorMessage(error)}; set DOCKER_HOST`, error);
 	}
 }
 
-function invalid(message: string, cause?: unknown): DiscoError {
+function invalidContextError(message: string, cause?: unknown): DiscoError {
 	return new DiscoError("DOCKER_CONTEXT_INVALID", message, { cause });
 }

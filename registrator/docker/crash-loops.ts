@@ -21,7 +21,7 @@ const problemsMax = 10;
 
 type Instances = NonNullable<ToolProblem["Instances"]>;
 
-interface Restarted {
+interface RestartHistory {
 	readonly name: string;
 	readonly restarts: number;
 	readonly crashes: number;
@@ -36,7 +36,7 @@ interface Restarted {
 /** Finds the containers that Docker's restart policy keeps restarting. */
 export class CrashLoops {
 	readonly #clock: Clock;
-	readonly #containers = new BoundedMap<string, Restarted>({ entriesMax: containersMax });
+	readonly #containers = new BoundedMap<string, RestartHistory>({ entriesMax: containersMax });
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
@@ -103,6 +103,6 @@ export class CrashLoops {
 	}
 }
 
-function isCrash({ exitCode, lengthMs }: NonNullable<Restarted["lastRun"]>): boolean {
+function isCrash({ exitCode, lengthMs }: NonNullable<RestartHistory["lastRun"]>): boolean {
 	return lengthMs < (exitCode === 0 ? intendedRunMs : runMsMax);
 }

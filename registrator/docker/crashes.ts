@@ -5,7 +5,7 @@ import { type Container, ranOutOfMemory, restartState, restartsAfterFailure, sig
 import type { DockerListing } from "./docker.ts";
 
 const { SIGINT, SIGKILL, SIGQUIT, SIGTERM } = constants.signals;
-const endingSignals: readonly number[] = [SIGINT, SIGQUIT, SIGKILL, SIGTERM];
+const terminatingSignals: readonly number[] = [SIGINT, SIGQUIT, SIGKILL, SIGTERM];
 /** A container that is killed by a signal exits with this code plus the signal's number. */
 const signalBase = 128;
 /** Docker assigns this exit code to containers that were running when the daemon or the machine went down. */
@@ -133,7 +133,7 @@ function isCrash({ exitCode, stopSignal, isOutOfMemory, hasRestartsLeft, wasWatc
 
 function wasStopped({ startedAtMs, finishedAtMs, stopSignal }: Exit, signals: Signals = new Map()): boolean {
 	return [...signals].some(([signal, timeMs]) => {
-		const asksToEnd = signal === stopSignal || endingSignals.includes(signal);
-		return timeMs >= startedAtMs && (asksToEnd || finishedAtMs - timeMs < signalEffectMs);
+		const isStopRequest = signal === stopSignal || terminatingSignals.includes(signal);
+		return timeMs >= startedAtMs && (isStopRequest || finishedAtMs - timeMs < signalEffectMs);
 	});
 }

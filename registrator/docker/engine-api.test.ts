@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { createLogger, silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { serviceSource } from "../mapping/service-source.ts";
+import { createServiceSource } from "../mapping/service-source.ts";
 import { tagsTemplate } from "../mapping/tags/template.ts";
 import { createStatus } from "../report/status.ts";
 import { startStatusServer } from "../report/status-server.ts";
@@ -34,7 +34,7 @@ async function setUp({ callMs = 5_000, tags = "", internal = false } = {}) {
 		backend,
 		clock: nodeClock,
 		logger,
-		servicesOf: serviceSource(
+		servicesOf: createServiceSource(
 			tagsTemplate(tags, () => Promise.reject(new Error("no documents"))),
 			{
 				...plainMapping,

@@ -2,7 +2,7 @@ import type Dockerode from "dockerode";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { DockerAddress } from "./address.ts";
-import { dockerClient, httpStatus } from "./client.ts";
+import { createDockerClient, httpStatus } from "./client.ts";
 import type { Docker, DockerEvent, DockerListing } from "./docker.ts";
 import { balancerLabel } from "./docker.ts";
 
@@ -27,40 +27,40 @@ export async function connectDocker(
 	address: DockerAddress,
 	{ logger, callMs = callMsMax }: { readonly logger: Logger; readonly callMs?: number },
 ): Promise<Docker> {
-	const docker = await dockerClient(address);
-	const limit = () => ({ abortSignal: AbortSignal.timeout(callMs) });
-	let pinging: Promise<boolean> | undefined;
+	const docker = await createDockerClient(address);
+	const timeoutOptions = () => ({ abortSignal: AbortSignal.timeout(callMs) });
+	let pendingPing: Promise<boolean> | undefined;
 
 	const call = async <T>(request: () => Promise<T>): Promise<T> => {
 		try {
 			return await request();
 		} catch (error) {
-			throw dockerError(error, address, callMs);
+			throw toDockerError(error, address, callMs);
 		}
 	};
 
 	return {
 		address: address.text,
 		ping: async () => {
-			await call(() => docker.ping(limit()));
+			await call(() => docker.ping(timeoutOptions()));
 		},
 		answers() {
-			pinging ??= docker
+			pendingPing ??= docker
 				.ping({ abortSignal: AbortSignal.timeout(pingMsMax) })
 				.then(
 					() => true,
 					() => false,
 				)
 				.finally(() => {
-					pinging = undefined;
+					pendingPing = undefined;
 				});
-			return pinging;
+			return pendingPing;
 		},
-		list: ({ ended }) => call(async () => (await docker.listContainers({ all: ended, ...limit() })).map(parseListing)),
+		list: ({ ended }) => call(async () => (await docker.listContainers({ all: ended, ...timeoutOptions() })).map(parseListing)),
 		inspect: (containerId) =>
 			call(async (): Promise<unknown> => {
 				try {
-					return await docker.getContainer(containerId).inspect(limit());
+					return await docker.getContainer(containerId).inspect(timeoutOptions());
 				} catch (error) {
 					if (httpStatus(error) === 404) return undefined;
 					throw error;
@@ -68,30 +68,30 @@ export async function connectDocker(
 			}),
 		connect: (network, containerId, aliases) =>
 			call(async () => {
-				const options = { Container: containerId, EndpointConfig: { Aliases: [...aliases] }, ...limit() };
+				const options = { Container: containerId, EndpointConfig: { Aliases: [...aliases] }, ...timeoutOptions() };
 				await docker.getNetwork(network).connect(options);
 			}),
 		disconnect: (network, containerId) =>
 			call(async () => {
-				await docker.getNetwork(network).disconnect({ Container: containerId, ...limit() });
+				await docker.getNetwork(network).disconnect({ Container: containerId, ...timeoutOptions() });
 			}),
 		follow: ({ signal, onOpen, onEvent }) =>
 			call(async () => {
 				// An engine sends the response headers immediately, even if there are no events.
-				const silence = new AbortController();
-				const timer = setTimeout(() => silence.abort(), callMs);
+				const openTimeout = new AbortController();
+				const timer = setTimeout(() => openTimeout.abort(), callMs);
 
 				try {
 					// dockerode accepts this signal in every call, but its types declare it only for some.
 					const options: Dockerode.GetEventsOptions & { abortSignal: AbortSignal } = {
 						filters: eventFilters,
-						abortSignal: AbortSignal.any([signal, silence.signal]),
+						abortSignal: AbortSignal.any([signal, openTimeout.signal]),
 					};
 					const stream = await docker.getEvents(options);
 					clearTimeout(timer);
 
 					onOpen();
-					for await (const line of lines(stream)) {
+					for await (const line of readLines(stream)) {
 						const event = readEvent(line, logger);
 						if (event !== undefined) onEvent(event);
 					}
@@ -104,7 +104,7 @@ export async function connectDocker(
 	};
 }
 
-async function* lines(stream: NodeJS.ReadableStream): AsyncGenerator<string> {
+async function* readLines(stream: NodeJS.ReadableStream): AsyncGenerator<string> {
 	let rest = "";
 	for await (const chunk of stream) {
 		rest += chunk.toString();
@@ -154,28 +154,28 @@ export function parseEvent(line: string): DockerEvent | undefined {
 	const name = actor?.Attributes?.["name"] ?? "";
 
 	// Compose names a replacement container after the ID and name of the one that it replaces.
-	const isSuccessor = action === "create" && actor?.Attributes?.["com.docker.compose.project"] !== undefined;
-	const replaced = isSuccessor ? /^([0-9a-f]{12})_/.exec(name)?.[1] : undefined;
+	const isComposeCreate = action === "create" && actor?.Attributes?.["com.docker.compose.project"] !== undefined;
+	const replacedId = isComposeCreate ? /^([0-9a-f]{12})_/.exec(name)?.[1] : undefined;
 
 	// A health action looks like `health_status: healthy`, but some engines omit the state.
-	const own = healthActions.some((start) => action?.startsWith(start))
+	const actionKind = healthActions.some((prefix) => action?.startsWith(prefix))
 		? "health"
 		: kinds.find((known) => known === action);
-	const kind = replaced === undefined ? own : "replace";
+	const kind = replacedId === undefined ? actionKind : "replace";
 	if (kind === undefined || actor?.ID === undefined) return undefined;
 
-	const number = (key: string) => {
+	const numberAttribute = (key: string) => {
 		const value = actor.Attributes?.[key];
 		return value === undefined ? undefined : Number(value);
 	};
 
 	return {
 		kind,
-		containerId: replaced ?? actor.ID,
+		containerId: replacedId ?? actor.ID,
 		containerName: name,
 		timeMs,
-		exitCode: number("exitCode"),
-		signal: number("signal"),
+		exitCode: numberAttribute("exitCode"),
+		signal: numberAttribute("signal"),
 	};
 }
 
@@ -193,14 +193,14 @@ export function parseListing(container: Dockerode.ContainerInfo): DockerListing 
 		network,
 		settings?.IPAddress ?? "",
 	]);
-	const shownPorts = ports.map((port) => JSON.stringify([port.IP, port.PrivatePort, port.PublicPort, port.Type]));
+	const portKeys = ports.map((port) => JSON.stringify([port.IP, port.PrivatePort, port.PublicPort, port.Type]));
 
 	return {
 		id,
 		name,
 		running: state === "running" || state === "paused",
 		exitCode: exitCode === undefined ? undefined : Number(exitCode),
-		digest: JSON.stringify([name, shownPorts.sort(), addresses.sort(), health]),
+		digest: JSON.stringify([name, portKeys.sort(), addresses.sort(), health]),
 		...(container.Labels?.[balancerLabel] === "true" ? { balancerNetworks: listedNetworks(container) } : {}),
 	};
 }
@@ -221,7 +221,7 @@ export function permissionAdvice(uid: number | undefined): string {
 		: "run as root or as a member of the docker group";
 }
 
-function dockerError(error: unknown, address: DockerAddress, callMs: number): DiscoError {
+function toDockerError(error: unknown, address: DockerAddress, callMs: number): DiscoError {
 	if (error instanceof DiscoError) return error;
 	if (httpStatus(error) !== undefined) {
 		return new DiscoError("DOCKER_REFUSED", `Docker at ${address.text}: ${errorMessage(error).trim()}`, {

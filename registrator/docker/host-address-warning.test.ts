@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { type NetworkInterfaceInfo, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { doubtHostAddress } from "./host-address-warning.ts";
+import { findHostAddressWarning } from "./host-address-warning.ts";
 
 const address = "172.17.0.3";
 const veth = { "sys/class/net/eth0/ifindex": "2\n", "sys/class/net/eth0/iflink": "17\n" };
@@ -15,7 +15,7 @@ function doubt(resolved: string, files: Readonly<Record<string, string>>) {
 		mkdirSync(dirname(join(root, path)), { recursive: true });
 		writeFileSync(join(root, path), text);
 	}
-	return doubtHostAddress(resolved, root, () => ({ eth0: [{ address } as NetworkInterfaceInfo] }));
+	return findHostAddressWarning(resolved, root, () => ({ eth0: [{ address } as NetworkInterfaceInfo] }));
 }
 
 it("doubts the address of a container with its own network, and a missing one", () => {

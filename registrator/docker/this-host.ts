@@ -19,9 +19,9 @@ export interface ThisHost {
 const commandMsMax = 2_000;
 
 /** Returns information about this machine. `compat` treats all platforms alike, as the original registrator does. */
-export async function thisHost(compat: boolean, platform = process.platform, run = printed): Promise<ThisHost> {
+export async function detectThisHost(compat: boolean, platform = process.platform, run = runCommand): Promise<ThisHost> {
 	if (platform !== "darwin" || compat) {
-		return { name: hostname(), address: await addressOfHost(hostname()), inVirtualMachine: false };
+		return { name: hostname(), address: await resolveHostAddress(hostname()), inVirtualMachine: false };
 	}
 
 	// A Mac's hostname changes with its network, whereas `LocalHostName` changes only when the user edits it.
@@ -29,8 +29,8 @@ export async function thisHost(compat: boolean, platform = process.platform, run
 	return { name: name === "" ? hostname() : `${name}.local`, address: "127.0.0.1", inVirtualMachine: true };
 }
 
-async function printed(program: string, words: readonly string[]): Promise<string> {
-	const { stdout } = await promisify(execFile)(program, words, { timeout: commandMsMax });
+async function runCommand(program: string, args: readonly string[]): Promise<string> {
+	const { stdout } = await promisify(execFile)(program, args, { timeout: commandMsMax });
 	return stdout.trim();
 }
 
@@ -38,7 +38,7 @@ async function printed(program: string, words: readonly string[]): Promise<strin
  * Resolves a hostname to an IPv4 address, or to an empty string if the lookup fails. The original registrator registers
  * this address for ports that are bound to `0.0.0.0`.
  */
-export async function addressOfHost(hostName: string): Promise<string> {
+export async function resolveHostAddress(hostName: string): Promise<string> {
 	try {
 		return (await lookup(hostName, { family: 4 })).address;
 	} catch {

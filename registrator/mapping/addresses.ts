@@ -20,7 +20,7 @@ export interface AddressOptions {
 	/** The address that the hostname resolves to, or empty if it does not resolve. */
 	readonly hostAddress: string;
 	/** The reason why `hostAddress` is probably not the host's real address, if there is one. */
-	readonly hostAddressDoubt?: string | undefined;
+	readonly hostAddressWarning?: string | undefined;
 	/** True if only this machine can reach the containers, in which case a loopback address is correct. */
 	readonly localOnly: boolean;
 	readonly compat: boolean;
@@ -45,7 +45,7 @@ export interface Endpoint {
  * network gets the container's address but the host's port, which no client can reach, and a container without a
  * network is registered with an empty address.
  */
-export function endpointOfPort(
+export function resolveEndpoint(
 	container: Container,
 	port: ServicePort,
 	peer: Container | undefined,
@@ -55,16 +55,16 @@ export function endpointOfPort(
 	const registeredPort = options.internal || network !== undefined ? port.innerPort : port.binding?.hostPort;
 	if (registeredPort === undefined) return undefined;
 
-	const labelled = addressFromLabel(container, options.addressLabel);
-	const own = network === undefined ? undefined : addressIn(container, network);
+	const labelAddress = addressFromLabel(container, options.addressLabel);
+	const networkAddress = network === undefined ? undefined : addressIn(container, network);
 	if (options.compat) {
-		return { address: addressInReference(container, port, peer, labelled, options), port: registeredPort };
+		return { address: resolveCompatAddress(container, port, peer, labelAddress, options), port: registeredPort };
 	}
 
-	const address = labelled ?? own ?? addressOfPort(container, port, peer, options);
+	const address = labelAddress ?? networkAddress ?? resolvePortAddress(container, port, peer, options);
 	if (address === undefined) return undefined;
 
-	const ipv6 = labelled === undefined ? ipv6OfPort(container, port, network, options) : undefined;
+	const ipv6 = labelAddress === undefined ? resolveIpv6Endpoint(container, port, network, options) : undefined;
 	return { address, port: registeredPort, ...(ipv6 === undefined || ipv6.address === address ? {} : { ipv6 }) };
 }
 
@@ -72,7 +72,7 @@ export function endpointOfPort(
  * Returns the container's own IPv6 endpoint if the service is reached at the container's address. Otherwise returns the
  * host's IPv6 endpoint at which the port is published.
  */
-function ipv6OfPort(
+function resolveIpv6Endpoint(
 	container: Container,
 	port: ServicePort,
 	network: string | undefined,
@@ -92,12 +92,12 @@ function ipv6OfPort(
  * Returns the network through which a service is reached: the one in its metadata, or else `-network`. Returns
  * undefined if the container is in neither of them.
  */
-export function networkOfPort(
+export function selectNetwork(
 	container: Container,
-	named: string | undefined,
+	requested: string | undefined,
 	options: AddressOptions,
 ): string | undefined {
-	const fullName = named === undefined ? undefined : findNetwork(container, named);
+	const fullName = requested === undefined ? undefined : findNetwork(container, requested);
 	if (fullName !== undefined) return fullName;
 
 	return options.network !== "" && addressIn(container, options.network) !== undefined ? options.network : undefined;
@@ -109,14 +109,14 @@ export function networkOfPort(
  */
 export function networkWarnings(
 	container: Container,
-	named: string | undefined,
+	requested: string | undefined,
 	options: AddressOptions,
 ): readonly string[] {
-	const networks = networksOf(container);
+	const networks = listNetworks(container);
 	const list = networks.join(", ") || "none";
-	if (named !== undefined) {
-		if (findNetwork(container, named) !== undefined) return [];
-		return [`SERVICE_NETWORK: the container is not in the network "${named}"; its networks: ${list}`];
+	if (requested !== undefined) {
+		if (findNetwork(container, requested) !== undefined) return [];
+		return [`SERVICE_NETWORK: the container is not in the network "${requested}"; its networks: ${list}`];
 	}
 
 	const isChosen = networks.includes(options.network) || networks.includes(options.preferredNetwork ?? "");
@@ -133,7 +133,7 @@ export function networkWarnings(
  */
 export function fallbackBridge(container: Container, options: AddressOptions): string | undefined {
 	const { isBridged } = options;
-	const networks = networksOf(container);
+	const networks = listNetworks(container);
 	if (isBridged === undefined || networks.length < 2) return undefined;
 
 	const bridges = networks.filter((network) => isBridged(addressIn(container, network) ?? ""));
@@ -151,7 +151,7 @@ function addressFromLabel(container: Container, label: string): string | undefin
 	return slash < 0 ? value : value.slice(0, slash);
 }
 
-function addressOfPort(
+function resolvePortAddress(
 	container: Container,
 	port: ServicePort,
 	peer: Container | undefined,
@@ -184,7 +184,7 @@ function sharedAddress(container: Container, owner: Container, options: AddressO
  * address is correct.
  */
 function isDisconnected(container: Container): boolean {
-	return container.startedAtMs > 0 && networksOf(container).length === 0;
+	return container.startedAtMs > 0 && listNetworks(container).length === 0;
 }
 
 /**
@@ -192,16 +192,16 @@ function isDisconnected(container: Container): boolean {
  * overrides everything else, and a published port in a user-defined network gets the container's address in that
  * network.
  */
-function addressInReference(
+function resolveCompatAddress(
 	container: Container,
 	port: ServicePort,
 	peer: Container | undefined,
-	labelled: string | undefined,
+	labelAddress: string | undefined,
 	options: AddressOptions,
 ): string {
 	const mode = container.networkMode;
 	if (mode.startsWith("container:") && peer !== undefined) return peer.addresses["bridge"] ?? "";
-	if (labelled !== undefined) return labelled;
+	if (labelAddress !== undefined) return labelAddress;
 
 	if (options.internal) return ownAddress(container, options);
 	if (options.ip !== "") return options.ip;
@@ -222,7 +222,7 @@ function ownAddress(container: Container, options: AddressOptions): string {
  */
 function mainNetwork(container: Container, { preferredNetwork = "" }: AddressOptions): string | undefined {
 	const mode = container.networkMode === "default" ? "bridge" : container.networkMode;
-	return [preferredNetwork, mode].find((each) => addressIn(container, each) !== undefined) ?? networksOf(container)[0];
+	return [preferredNetwork, mode].find((each) => addressIn(container, each) !== undefined) ?? listNetworks(container)[0];
 }
 
 /** Returns the container's IPv4 address in a network, or else its IPv6 address. */
@@ -231,7 +231,7 @@ function addressIn(container: Container, network: string): string | undefined {
 }
 
 /** Returns the names of the networks in which the container has an address, sorted. */
-function networksOf(container: Container): string[] {
+function listNetworks(container: Container): string[] {
 	return [...new Set([...Object.keys(container.addresses), ...Object.keys(container.addresses6)])].sort();
 }
 

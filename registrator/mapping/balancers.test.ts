@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { parseContainer } from "../docker/container.ts";
 import { inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
-import { type Balancer, balancersOf, withUnconnected } from "./balancers.ts";
+import { type Balancer, listRunningBalancers, flagUnconnectedServices } from "./balancers.ts";
 import { servicesFromContainer } from "./services-from-container.ts";
 
 function mapped(balancers: readonly Balancer[], internal = true) {
@@ -14,7 +14,7 @@ function mapped(balancers: readonly Balancer[], internal = true) {
 		}),
 	);
 	const result = servicesFromContainer(container, undefined, "", { ...plainMapping, internal });
-	const { services, warnings } = withUnconnected(result, container, balancers);
+	const { services, warnings } = flagUnconnectedServices(result, container, balancers);
 	return { meta: services.map(({ meta }) => meta), warnings };
 }
 
@@ -43,5 +43,5 @@ test("only running containers with the label are load balancers", () => {
 		{ ...listed, name: "old", running: false, balancerNetworks: ["bridge"] },
 		{ ...listed, name: "disco", balancerNetworks: ["bridge"] },
 	];
-	expect(balancersOf(listing)).toEqual([onBridge]);
+	expect(listRunningBalancers(listing)).toEqual([onBridge]);
 });

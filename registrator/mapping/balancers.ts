@@ -11,7 +11,7 @@ export interface Balancer {
 }
 
 /** Returns the running load balancers of a listing, sorted by name. */
-export function balancersOf(listing: readonly DockerListing[]): readonly Balancer[] {
+export function listRunningBalancers(listing: readonly DockerListing[]): readonly Balancer[] {
 	return listing
 		.flatMap(({ name, running, balancerNetworks: networks }) =>
 			running && networks !== undefined ? [{ name, networks }] : [],
@@ -24,7 +24,7 @@ export function balancersOf(listing: readonly DockerListing[]): readonly Balance
  * between its networks, so the load balancer returns 503 even though the service is healthy. `owner` is the container
  * that owns the addresses.
  */
-export function withUnconnected(
+export function flagUnconnectedServices(
 	mapped: MappingResult,
 	owner: Pick<Container, "addresses" | "addresses6">,
 	balancers: readonly Balancer[],

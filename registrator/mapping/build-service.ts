@@ -1,7 +1,7 @@
 import type { Container } from "../docker/container.ts";
-import { checkOfService } from "./checks.ts";
+import { buildServiceCheck } from "./checks.ts";
 import { serviceHealth } from "./health.ts";
-import { fittingRoutes, pairsMax, serviceMeta } from "./meta.ts";
+import { fitRoutesIntoMeta, pairsMax, serviceMeta } from "./meta.ts";
 import { isOff, type Metadata, metadataValue, serviceDrain } from "./metadata.ts";
 import type { NamedPort } from "./name-services.ts";
 import type { MappingOptions } from "./options.ts";
@@ -67,14 +67,14 @@ function publishedMetadata(
 	const { metadata, routes, portRoutes } = named;
 	const { meta = new Map<string, string>(), warnings: routeWarnings = [], check } = portRoutes ?? {};
 	const problem = findPublishingProblem(named, options);
-	const routeKeys = fittingRoutes(problem === undefined ? meta : withProblem(meta, problem));
+	const routeKeys = fitRoutesIntoMeta(problem === undefined ? meta : withProblem(meta, problem));
 
 	const written = [...metadata.values].filter(([key]) => !routes?.replaces(key) && !routeKeys.has(key));
-	const { kept, warnings } = withoutSecrets(written, metadata.ofLabels, options.spelling.prefix);
+	const { kept, warnings } = withoutSecrets(written, metadata.labelKeys, options.spelling.prefix);
 
 	// Warnings that do not fit into Meta still appear in the log.
-	const shown = [...routeWarnings].slice(0, Math.max(0, pairsMax - routeKeys.size - kept.length));
-	const values = new Map([...routeKeys, ...Object.entries(check?.settings ?? {}), ...kept, ...shown]);
+	const fittingWarnings = [...routeWarnings].slice(0, Math.max(0, pairsMax - routeKeys.size - kept.length));
+	const values = new Map([...routeKeys, ...Object.entries(check?.settings ?? {}), ...kept, ...fittingWarnings]);
 	return { metadata: { ...metadata, values }, warnings };
 }
 
@@ -91,12 +91,12 @@ function buildCheck(
 	metadata: Metadata,
 	container: Container,
 	compat: boolean,
-): ReturnType<typeof checkOfService> {
+): ReturnType<typeof buildServiceCheck> {
 	const { port: checkPort = endpoint.port, hostHeader } = portRoutes?.check ?? {};
 	const target = { ...endpoint, port: checkPort };
 	const subject = { metadata, endpoint: target, containerId: container.id, innerPort: port.innerPort };
 
-	const { check, warnings } = checkOfService(subject, compat);
+	const { check, warnings } = buildServiceCheck(subject, compat);
 	if (check === undefined || !hostHeader) return { check, warnings };
 	return { check: { ...check, Header: { Host: [hostHeader], ...check.Header } }, warnings };
 }

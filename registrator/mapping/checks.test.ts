@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { checkOfService } from "./checks.ts";
+import { buildServiceCheck } from "./checks.ts";
 
 function check(settings: Readonly<Record<string, string>>, compat: boolean) {
 	const values = new Map(Object.entries(settings).map(([key, value]) => [`check_${key}`, value]));
-	return checkOfService(
+	return buildServiceCheck(
 		{
-			metadata: { values, ofPort: new Set(), ofLabels: new Set() },
+			metadata: { values, portSpecificKeys: new Set(), labelKeys: new Set() },
 			endpoint: { address: "10.9.8.7", port: 8001 },
 			containerId: "0123456789abcdef0123",
 			innerPort: 80,

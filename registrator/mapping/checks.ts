@@ -78,7 +78,7 @@ const intervalDefault = "10s";
  * `SERVICE_CHECK_ADDRESS` replaces the service's address in the check. With `compat`, every value is passed on
  * unchanged, so one invalid value makes the registry reject the whole service.
  */
-export function checkOfService(service: CheckSubject, compat: boolean): CheckResult {
+export function buildServiceCheck(service: CheckSubject, compat: boolean): CheckResult {
 	const address = compat ? undefined : metadataValue(service.metadata, "check_address");
 	const subject = address === undefined ? service : { ...service, endpoint: { ...service.endpoint, address } };
 
@@ -90,7 +90,7 @@ export function checkOfService(service: CheckSubject, compat: boolean): CheckRes
 			`SERVICE_${key.toUpperCase()} is ignored, because a service can have only one check, and ${kind.key.toUpperCase()} takes precedence`,
 	);
 
-	const duration = (key: string): string | undefined => {
+	const readDuration = (key: string): string | undefined => {
 		const value = metadataValue(subject.metadata, key);
 		if (value === undefined || compat || (tryParseDurationMs(value) ?? 0) > 0) return value;
 		warnings.push(`SERVICE_${key.toUpperCase()}: "${value}" is not a duration such as 10s; ignored`);
@@ -98,16 +98,16 @@ export function checkOfService(service: CheckSubject, compat: boolean): CheckRes
 	};
 
 	const value = metadataValue(subject.metadata, kind.key) ?? "";
-	if (!kind.probes && duration(kind.key) === undefined) return { check: undefined, warnings };
+	if (!kind.probes && readDuration(kind.key) === undefined) return { check: undefined, warnings };
 
 	const supportsTimeout = kind.timeout || (kind.probes && !compat);
-	const timeout = supportsTimeout ? duration("check_timeout") : undefined;
+	const timeout = supportsTimeout ? readDuration("check_timeout") : undefined;
 	const status = initialStatus(subject.metadata, compat, warnings);
-	const deregisterAfter = duration("check_deregister_after");
+	const deregisterAfter = readDuration("check_deregister_after");
 
 	const check: AgentCheckRegistration = {
 		...kind.define(value, subject, compat),
-		...(kind.probes ? { Interval: duration("check_interval") ?? intervalDefault } : {}),
+		...(kind.probes ? { Interval: readDuration("check_interval") ?? intervalDefault } : {}),
 		...(timeout === undefined ? {} : { Timeout: timeout }),
 		...(status === undefined ? {} : { Status: status }),
 		...(deregisterAfter === undefined ? {} : { DeregisterCriticalServiceAfter: deregisterAfter }),

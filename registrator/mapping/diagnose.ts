@@ -1,7 +1,7 @@
 import type { BuiltService } from "./build-service.ts";
 import { metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
-import { problemsOf } from "./route-keys.ts";
+import { listRouteProblems } from "./route-keys.ts";
 import type { Candidate, PortSelection } from "./select-ports.ts";
 import { findOptOut, type Settings } from "./settings.ts";
 import { unusedSettings } from "./unused-settings.ts";
@@ -13,19 +13,19 @@ export function diagnose(
 	services: readonly BuiltService[],
 	options: MappingOptions,
 ): readonly string[] {
-	const ofServices = services.flatMap((service) => [
+	const serviceWarnings = services.flatMap((service) => [
 		...service.warnings,
 		...addressWarnings(service),
 		...declaredPortWarnings(service, ports, options),
 		...disabledRouteWarnings(service),
 	]);
 
-	const ofRoutes = settings.routes?.warnings ?? [];
-	return [...new Set([...ofRoutes, ...settingWarnings(settings, ports, options), ...ofServices])];
+	const routeWarnings = settings.routes?.warnings ?? [];
+	return [...new Set([...routeWarnings, ...settingWarnings(settings, ports, options), ...serviceWarnings])];
 }
 
 /** Explains why a container has no services. `refusals` lists the reasons why its usable ports were not registered. */
-export function explainAbsence({ all, usable }: PortSelection, refusals: readonly string[]): string {
+export function explainNoServices({ all, usable }: PortSelection, refusals: readonly string[]): string {
 	if (usable.length > 0) return [...new Set(refusals)].join("; ");
 	if (all.length === 0) return "it exposes no port; set SERVICE_REGISTER=ip to register it without a port";
 	return `it publishes none of its ports (${listPorts(all)}); publish one, or register its own address with -internal or -network`;
@@ -63,7 +63,7 @@ function declaredPortWarnings(
 	{ spelling }: MappingOptions,
 ): readonly string[] {
 	const exposed = all.filter((candidate) => !candidate.isDeclared);
-	const key = ["name", "register"].find((each) => metadata.ofPort.has(each));
+	const key = ["name", "register"].find((each) => metadata.portSpecificKeys.has(each));
 	if (!isDeclared || exposed.length === 0 || key === undefined) return [];
 
 	const variable = `${spelling.prefix}${port.innerPort}_${key.toUpperCase()}`;
@@ -73,7 +73,7 @@ function declaredPortWarnings(
 }
 
 function disabledRouteWarnings({ service, isRouted }: BuiltService): readonly string[] {
-	return isRouted ? problemsOf(service.meta).map((problem) => `its route is disabled: ${problem}`) : [];
+	return isRouted ? listRouteProblems(service.meta).map((problem) => `its route is disabled: ${problem}`) : [];
 }
 
 function listPorts(candidates: readonly Candidate[]): string {

@@ -30,7 +30,7 @@ export function serviceMeta(metadata: Metadata, compat: boolean): MetaResult {
 	for (const [key, value] of metadata.values) {
 		if (isSetting(key)) continue;
 		const refusal =
-			Object.keys(meta).length >= pairsMax ? `a service can have only ${pairsMax} keys` : refusalOf(key, value);
+			Object.keys(meta).length >= pairsMax ? `a service can have only ${pairsMax} keys` : validateMetaPair(key, value);
 		if (refusal === undefined) meta[key] = value;
 		else warnings.push(`SERVICE_${key.toUpperCase()} is not registered as Meta: ${refusal}`);
 	}
@@ -41,9 +41,9 @@ export function serviceMeta(metadata: Metadata, compat: boolean): MetaResult {
  * Returns the routes unchanged if all of their keys fit into Meta. Otherwise keeps only their addresses and disables
  * them with a problem, because the key that does not fit may be the one that protects a route.
  */
-export function fittingRoutes(routes: RouteMeta): RouteMeta {
+export function fitRoutesIntoMeta(routes: RouteMeta): RouteMeta {
 	const refusals = [...routes].flatMap(([key, value]) => {
-		const refusal = refusalOf(key, value);
+		const refusal = validateMetaPair(key, value);
 		return refusal === undefined ? [] : [`${key.toUpperCase().slice(0, keyBytesMax)} cannot be registered: ${refusal}`];
 	});
 	if (routes.size > pairsMax) refusals.push(`the routes of a port can have only ${pairsMax} keys`);
@@ -51,12 +51,12 @@ export function fittingRoutes(routes: RouteMeta): RouteMeta {
 	const [problem] = refusals;
 	if (problem === undefined) return routes;
 
-	const addresses = [...routes].filter(([key]) => isAddressKey(key) && refusalOf(key, "") === undefined);
-	return withProblem(new Map(addresses.slice(0, pairsMax / 2).map(([key, list]) => [key, fittingList(list)])), problem);
+	const addresses = [...routes].filter(([key]) => isAddressKey(key) && validateMetaPair(key, "") === undefined);
+	return withProblem(new Map(addresses.slice(0, pairsMax / 2).map(([key, list]) => [key, truncateAddressList(list)])), problem);
 }
 
 /** Truncates a list of addresses to those that fit into one Meta value. */
-function fittingList(list: string): string {
+function truncateAddressList(list: string): string {
 	if (Buffer.byteLength(list) <= valueBytesMax) return list;
 	const start = Buffer.from(list)
 		.subarray(0, valueBytesMax - 3)
@@ -65,7 +65,7 @@ function fittingList(list: string): string {
 }
 
 /** Returns why the registry would reject this Meta key or value, if it would. */
-function refusalOf(key: string, value: string): string | undefined {
+function validateMetaPair(key: string, value: string): string | undefined {
 	if (!/^[a-zA-Z0-9_-]+$/.test(key)) return "its key may contain only letters, digits, - and _";
 	if (key.length > keyBytesMax) return `its key is longer than ${keyBytesMax} characters`;
 	if (key.startsWith(reservedPrefix)) return `keys that begin with ${reservedPrefix} are reserved`;

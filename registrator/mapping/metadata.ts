@@ -6,11 +6,11 @@ import type { Container } from "../docker/container.ts";
  * The keys that control the registration rather than describe the service. Check settings are recognized by their
  * prefix instead.
  */
-const settings = new Set(["drain", "enable_tag_override", "id", "ignore", "name", "network", "register", "tags"]);
+const settingKeys = new Set(["drain", "enable_tag_override", "id", "ignore", "name", "network", "register", "tags"]);
 
 /** Returns whether a key controls the registration. All other keys become Meta. */
 export function isSetting(key: string): boolean {
-	return settings.has(key) || key.startsWith("check_");
+	return settingKeys.has(key) || key.startsWith("check_");
 }
 
 /**
@@ -19,9 +19,9 @@ export function isSetting(key: string): boolean {
 export interface Metadata {
 	readonly values: ReadonlyMap<string, string>;
 	/** The keys that were set for specific ports (`SERVICE_80_NAME`), which some rules treat differently. */
-	readonly ofPort: ReadonlySet<string>;
+	readonly portSpecificKeys: ReadonlySet<string>;
 	/** The keys whose values come from labels, which the application cannot read. */
-	readonly ofLabels: ReadonlySet<string>;
+	readonly labelKeys: ReadonlySet<string>;
 }
 
 /** How metadata is written in variables and labels. */
@@ -67,10 +67,10 @@ export function metadataSpelling(prefixes: readonly string[], compat: boolean): 
  * How specifically a key refers to a port. A more specific key overrides a less specific one, and on a tie the later
  * key wins.
  */
-type Closeness = 0 | 1 | 2 | 3 | 4;
+type Specificity = 0 | 1 | 2 | 3 | 4;
 
 /** A port to which metadata can refer. */
-interface NamedPort {
+interface PortReference {
 	readonly innerPort: number;
 	/** `tcp`, `udp` or `sctp`. */
 	readonly protocol: string;
@@ -129,8 +129,8 @@ export class ContainerMetadata {
 		return metadata;
 	}
 
-	appliesTo({ fullKey }: WrittenSetting, port: NamedPort): boolean {
-		return keyForPort(fullKey, port, this.spelling).name !== undefined;
+	appliesTo({ fullKey }: WrittenSetting, port: PortReference): boolean {
+		return matchKeyToPort(fullKey, port, this.spelling).name !== undefined;
 	}
 
 	/**
@@ -144,19 +144,19 @@ export class ContainerMetadata {
 		});
 	}
 
-	#merge(port: NamedPort): Metadata {
-		const winners = new Map<string, { readonly setting: WrittenSetting; readonly closeness: Closeness }>();
+	#merge(port: PortReference): Metadata {
+		const winners = new Map<string, { readonly setting: WrittenSetting; readonly specificity: Specificity }>();
 		for (const setting of this.written) {
-			const { name, closeness } = keyForPort(setting.fullKey, port, this.spelling);
-			if (name !== undefined && closeness >= (winners.get(name)?.closeness ?? 0))
-				winners.set(name, { setting, closeness });
+			const { name, specificity } = matchKeyToPort(setting.fullKey, port, this.spelling);
+			if (name !== undefined && specificity >= (winners.get(name)?.specificity ?? 0))
+				winners.set(name, { setting, specificity });
 		}
 
-		const metadata = { values: new Map<string, string>(), ofPort: new Set<string>(), ofLabels: new Set<string>() };
-		for (const [name, { setting, closeness }] of winners) {
-			metadata.values.set(name, this.spelling.portSets ? intended(name, setting.value) : setting.value);
-			if (closeness > 0) metadata.ofPort.add(name);
-			if (setting.isLabel) metadata.ofLabels.add(name);
+		const metadata = { values: new Map<string, string>(), portSpecificKeys: new Set<string>(), labelKeys: new Set<string>() };
+		for (const [name, { setting, specificity }] of winners) {
+			metadata.values.set(name, this.spelling.portSets ? cleanValue(name, setting.value) : setting.value);
+			if (specificity > 0) metadata.portSpecificKeys.add(name);
+			if (setting.isLabel) metadata.labelKeys.add(name);
 		}
 		return metadata;
 	}
@@ -196,7 +196,7 @@ function parseName(name: string, prefix: string): Omit<WrittenSetting, "value" |
  * lists in Compose files keep quotes too (`- SERVICE_NAME="web"`). Meta values lose only the carriage return, and
  * commands keep their quotes.
  */
-function intended(key: string, value: string): string {
+function cleanValue(key: string, value: string): string {
 	const text = value.replace(/\r$/, "");
 	if (!isSetting(key)) return text;
 
@@ -218,35 +218,35 @@ export function metadataValue(metadata: Metadata, key: string): string | undefin
  * Matches a key against a port. Returns the key without its port part (undefined if it is for another port), and how
  * specific the match is.
  */
-function keyForPort(
+function matchKeyToPort(
 	key: string,
-	{ innerPort, protocol }: NamedPort,
+	{ innerPort, protocol }: PortReference,
 	{ portSets }: MetadataSpelling,
-): { readonly name: string | undefined; readonly closeness: Closeness } {
+): { readonly name: string | undefined; readonly specificity: Specificity } {
 	if (!portSets) {
-		const match = referenceKey.exec(key);
-		if (match === null) return { name: key, closeness: 0 };
-		return { name: match[1] === String(innerPort) ? match[2] : undefined, closeness: 3 };
+		const match = compatPortKey.exec(key);
+		if (match === null) return { name: key, specificity: 0 };
+		return { name: match[1] === String(innerPort) ? match[2] : undefined, specificity: 3 };
 	}
 
 	const match = portsKey.exec(key);
-	if (match?.[1] === undefined) return { name: key, closeness: 0 };
+	if (match?.[1] === undefined) return { name: key, specificity: 0 };
 
-	const [, ports, ofProtocol, name] = match;
-	const holds = holdsPort(ports, innerPort) && (ofProtocol === undefined || ofProtocol === protocol);
-	const several = /\D/.test(ports);
-	const withoutProtocol = several ? 1 : 3;
-	const withProtocol = several ? 2 : 4;
-	const closeness = ofProtocol === undefined ? withoutProtocol : withProtocol;
-	return { name: holds ? name : undefined, closeness };
+	const [, ports, keyProtocol, name] = match;
+	const matchesPort = includesPort(ports, innerPort) && (keyProtocol === undefined || keyProtocol === protocol);
+	const hasSeveralPorts = /\D/.test(ports);
+	const withoutProtocol = hasSeveralPorts ? 1 : 3;
+	const withProtocol = hasSeveralPorts ? 2 : 4;
+	const specificity = keyProtocol === undefined ? withoutProtocol : withProtocol;
+	return { name: matchesPort ? name : undefined, specificity };
 }
 
 /** As in the original registrator, everything that Go's Atoi accepts as a number is a port, including a sign. */
-const referenceKey = /^([+-]?\d{1,18})_(.*)$/s;
+const compatPortKey = /^([+-]?\d{1,18})_(.*)$/s;
 /** Matches a key that starts with ports. The groups capture the ports, the protocol and the rest of the key. */
 const portsKey = /^(\d+(?:-\d+)?(?:,\d+(?:-\d+)?)*)_(?:(tcp|udp|sctp)_)?(.*)$/s;
 
-function holdsPort(set: string, port: number): boolean {
+function includesPort(set: string, port: number): boolean {
 	return set.split(",").some((part) => {
 		const [first, last = first] = part.split("-").map(Number);
 		return first !== undefined && last !== undefined && first <= port && port <= last;

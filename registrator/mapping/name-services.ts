@@ -1,6 +1,6 @@
 import type { Container } from "../docker/container.ts";
 import { metadataValue } from "./metadata.ts";
-import { nameFromImage, printable, serviceId } from "./names.ts";
+import { nameFromImage, replaceUnprintable, serviceId } from "./names.ts";
 import type { MappingOptions } from "./options.ts";
 import type { ResolvedPort } from "./resolve-addresses.ts";
 
@@ -32,10 +32,10 @@ function nameService(resolved: ResolvedPort, container: Container, { owner, comp
 	const id = metadataValue(metadata, "id") ?? serviceId(owner, container.name, port.innerPort, port.protocol);
 
 	// In the original registrator, even an empty name for the port counts as set, so the image's name gets no suffix.
-	const hasOwnName = (compat || givenName !== undefined) && metadata.ofPort.has("name");
+	const hasOwnName = (compat || givenName !== undefined) && metadata.portSpecificKeys.has("name");
 	const suffix = needsSuffix && !hasOwnName ? `-${port.innerPort}` : "";
 
-	const clean = (text: string) => (compat ? text : printable(text));
+	const clean = (text: string) => (compat ? text : replaceUnprintable(text));
 	const warnings = [name, id]
 		.filter((text) => clean(text) !== text)
 		.map(

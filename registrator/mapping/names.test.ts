@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { containerOfOwnId, nameFromImage, serviceId } from "./names.ts";
+import { parseOwnContainerName, nameFromImage, serviceId } from "./names.ts";
 
 test.each([
 	["redis", "redis"],
@@ -19,15 +19,15 @@ test.each([
 	["other:web:80", undefined],
 	["plain-id", undefined],
 ])("own id %s: %s", (id, container) => {
-	expect(containerOfOwnId("host", id, false)).toBe(container);
-	expect(containerOfOwnId("host", id, true)).toBe(container);
+	expect(parseOwnContainerName("host", id, false)).toBe(container);
+	expect(parseOwnContainerName("host", id, true)).toBe(container);
 });
 
 test.each(["apachet@8080", "x", "_x", "a/b"])("%s is not a name that Docker assigns", (name) => {
-	expect(containerOfOwnId("host", `host:${name}:80`, false)).toBe(name);
-	expect(containerOfOwnId("host", `host:${name}:80`, true)).toBeUndefined();
+	expect(parseOwnContainerName("host", `host:${name}:80`, false)).toBe(name);
+	expect(parseOwnContainerName("host", `host:${name}:80`, true)).toBeUndefined();
 });
 
 test("recognises every ID that it creates", () => {
-	expect(containerOfOwnId("h.x", serviceId("h.x", "web_1", 53, "udp"), true)).toBe("web_1");
+	expect(parseOwnContainerName("h.x", serviceId("h.x", "web_1", 53, "udp"), true)).toBe("web_1");
 });

@@ -21,7 +21,7 @@ export function serviceId(owner: string, container: string, innerPort: number, p
  * Extracts the container name from a service ID. Returns undefined unless the ID belongs to this owner. With `compat`,
  * the name must also be valid in Docker; other sources allow more names.
  */
-export function containerOfOwnId(owner: string, id: string, compat: boolean): string | undefined {
+export function parseOwnContainerName(owner: string, id: string, compat: boolean): string | undefined {
 	if (!id.startsWith(`${owner}:`)) return undefined;
 	const name = /^([^:]+):\d+(?::udp|:sctp)?$/.exec(id.slice(owner.length + 1))?.[1];
 	return name === undefined || (compat && !/^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/.test(name)) ? undefined : name;
@@ -31,6 +31,6 @@ export function containerOfOwnId(owner: string, id: string, compat: boolean): st
  * Replaces line breaks, other control characters and invisible characters with hyphens. They are not allowed in the
  * URLs of the registry's API, so a service that contained one could be registered but never removed.
  */
-export function printable(text: string): string {
+export function replaceUnprintable(text: string): string {
 	return text.replace(/[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, "-");
 }

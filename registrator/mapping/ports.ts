@@ -42,9 +42,9 @@ function parsePort(name: string, container: Container, compat: boolean): Service
 
 	// The original registrator treats every port that is not in Docker's list of bindings as a port of the host, whether
 	// it is published or not.
-	const ofHost = compat ? container.bindings[name] === undefined : isUnpublishable(container.networkMode);
+	const isHostPort = compat ? container.bindings[name] === undefined : isUnpublishable(container.networkMode);
 	const pickBinding = () => (compat ? bindings[0] : [...bindings].sort(byFamilyAndPort)[0]);
-	const binding = ofHost ? { hostAddress: "0.0.0.0", hostPort: innerPort } : pickBinding();
+	const binding = isHostPort ? { hostAddress: "0.0.0.0", hostPort: innerPort } : pickBinding();
 	return [{ innerPort, protocol: match[2] ?? "tcp", binding }];
 }
 

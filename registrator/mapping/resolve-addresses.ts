@@ -1,5 +1,5 @@
 import type { Container } from "../docker/container.ts";
-import { type Endpoint, endpointOfPort, fallbackBridge, isLoopback, networkWarnings } from "./addresses.ts";
+import { type Endpoint, resolveEndpoint, fallbackBridge, isLoopback, networkWarnings } from "./addresses.ts";
 import { metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
 import { publishingProblem } from "./routes.ts";
@@ -28,7 +28,7 @@ export function resolveAddresses(
 	peer: Container | undefined,
 	options: MappingOptions,
 ): { readonly resolved: readonly ResolvedPort[]; readonly refusals: readonly string[] } {
-	const results = ports.map((port) => refuseUnwanted(port, options) ?? resolveAddress(port, container, peer, options));
+	const results = ports.map((port) => rejectUnwanted(port, options) ?? resolveAddress(port, container, peer, options));
 	return {
 		resolved: results.flatMap((result) => ("refusal" in result ? [] : result)),
 		refusals: results.flatMap((result) => ("refusal" in result ? result.refusal : [])),
@@ -39,7 +39,7 @@ export function resolveAddresses(
  * Rejects a port that has opted out. With `-explicit`, also rejects a port that has no name, route or
  * `SERVICE_REGISTER`.
  */
-function refuseUnwanted(
+function rejectUnwanted(
 	{ metadata, isRouted }: SelectedPort,
 	{ compat, explicit }: MappingOptions,
 ): Refusal | undefined {
@@ -56,21 +56,21 @@ function resolveAddress(
 	selected: SelectedPort,
 	container: Container,
 	peer: Container | undefined,
-	given: MappingOptions,
+	baseOptions: MappingOptions,
 ): ResolvedPort | Refusal {
 	const { port, metadata, network, routes, isRouted } = selected;
-	const preferredNetwork = isRouted ? (routes?.network ?? fallbackBridge(peer ?? container, given)) : undefined;
-	const options = { ...given, preferredNetwork, internal: given.internal || needsOwnAddress(selected, given) };
+	const preferredNetwork = isRouted ? (routes?.network ?? fallbackBridge(peer ?? container, baseOptions)) : undefined;
+	const options = { ...baseOptions, preferredNetwork, internal: baseOptions.internal || needsOwnAddress(selected, baseOptions) };
 
-	const endpoint = endpointOfPort(container, port, peer, network, options);
+	const endpoint = resolveEndpoint(container, port, peer, network, options);
 	if (endpoint === undefined)
 		return { refusal: `port ${port.innerPort} has no address, because ${explainMissingNetwork(container)}` };
 
 	const highest = Math.max(endpoint.port, port.innerPort);
 	if (!options.compat && highest > portMax) return { refusal: `port ${highest} is greater than ${portMax}` };
 
-	const named = metadataValue(metadata, "network");
-	const warnings = options.compat ? [] : networkWarnings(container, named, { ...given, preferredNetwork });
+	const requestedNetwork = metadataValue(metadata, "network");
+	const warnings = options.compat ? [] : networkWarnings(container, requestedNetwork, { ...baseOptions, preferredNetwork });
 	const addressProblem = findAddressProblem(endpoint, selected, container, options);
 	return { ...selected, endpoint, addressProblem, warnings };
 }
@@ -91,9 +91,9 @@ function findAddressProblem(
 	const hasIp = options.ip !== "";
 	if (isLoopback(address) && !options.localOnly && !(isRouted && hasIp)) return "which other machines cannot reach";
 
-	const meansHost = networkMode === "host" || (!options.internal && network === undefined);
-	const isGuess = meansHost && !hasIp && address === options.hostAddress;
-	return isGuess ? options.hostAddressDoubt : undefined;
+	const usesHostAddress = networkMode === "host" || (!options.internal && network === undefined);
+	const isGuess = usesHostAddress && !hasIp && address === options.hostAddress;
+	return isGuess ? options.hostAddressWarning : undefined;
 }
 
 function explainMissingNetwork({ networkMode }: Container): string {

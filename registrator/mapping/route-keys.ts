@@ -19,7 +19,7 @@ export function hasAddress(meta: RouteMeta): boolean {
 }
 
 /** Strips the surrounding whitespace and quotes from a value. Lists in Compose files and `--env-file` leave them in. */
-export function unquoted(value: string): string {
+export function unquote(value: string): string {
 	return value.trim().replace(/^"([^"]*)"$|^'([^']*)'$/, "$1$2");
 }
 
@@ -44,7 +44,7 @@ export function problemText(problem: string): string {
 }
 
 /** Returns the distinct problems of the routes. */
-export function problemsOf(meta: Readonly<Record<string, string>>): readonly string[] {
+export function listRouteProblems(meta: Readonly<Record<string, string>>): readonly string[] {
 	const isProblem = (key: string) => key.endsWith(`_${problemOption}`) && isAddressKey(key.replace(/_[a-z]+$/, ""));
 	return [...new Set(Object.entries(meta).flatMap(([key, text]) => (isProblem(key) ? [text] : [])))];
 }

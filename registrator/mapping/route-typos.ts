@@ -1,7 +1,7 @@
 /** Finds typos that would otherwise silently leave a route unprotected. */
 import type { NearLabel } from "./labels/index.ts";
 import type { ContainerMetadata } from "./metadata.ts";
-import { unquoted } from "./route-keys.ts";
+import { unquote } from "./route-keys.ts";
 
 /**
  * Matches a route variable that has no value. The groups capture the ports, the route number, the option, and any text
@@ -12,7 +12,7 @@ const bareVariable = /^(?:(\d[\d,-]*)_(?:tcp_)?)?route(?![a-z0-9])(?:_(\d+))?([\
  * Matches the options that may lack a value. A Compose file may pass them through from a shell that does not always set
  * them, and a route is just as safe without them.
  */
-const harmless =
+const harmlessOption =
 	/^_(?:balance|compress|cors|failover|header_.+|hold|prefer|protocol|redirect_from|secure_headers|sticky|timeout|weight)$/i;
 
 /**
@@ -24,12 +24,12 @@ const shortKey = /^(?:(\d[\d,-]*)_(?:tcp_)?)?((?:(\d+)_)?([a-z_]+))$/;
  * These patterns distinguish the value of a protecting option from that of an application's own variable, such as
  * `SERVICE_AUTH=http://auth:8080`.
  */
-const names = /^(?!(?:true|false|none|on|off|yes|no|\d+)$)[\w., /-]+$/i;
+const nameList = /^(?!(?:true|false|none|on|off|yes|no|\d+)$)[\w., /-]+$/i;
 const protectingValues = new Map([
 	["allow", /^(?:lan\b|tailscale|cloudflare|\d+\.\d|[\da-f]*:)/i],
-	["auth", names],
-	["callers", names],
-	["use", names],
+	["auth", nameList],
+	["callers", nameList],
+	["use", nameList],
 	["forward_auth", /./],
 	["except", /^\//],
 	["exact", /^\//],
@@ -37,13 +37,13 @@ const protectingValues = new Map([
 	["body_max", /^\d/],
 ]);
 
-export function routeSlips(metadata: ContainerMetadata): readonly NearLabel[] {
+export function findRouteTypos(metadata: ContainerMetadata): readonly NearLabel[] {
 	return [...variablesWithoutValue(metadata), ...optionsWithoutRoute(metadata)];
 }
 
 /** Returns whether a variable or label for a route's addresses is empty, as happens when `${DOMAIN}` is not set. */
 export function hasEmptyRoute(metadata: ContainerMetadata): boolean {
-	const emptyKeys = metadata.written.flatMap(({ fullKey, value }) => (unquoted(value) === "" ? fullKey : []));
+	const emptyKeys = metadata.written.flatMap(({ fullKey, value }) => (unquote(value) === "" ? fullKey : []));
 	return [...emptyKeys, ...metadata.withoutValue].some((key) => /^(?:\d+_)?route(?:_\d+)?$/i.test(key));
 }
 
@@ -51,18 +51,18 @@ function variablesWithoutValue(metadata: ContainerMetadata): readonly NearLabel[
 	return metadata.withoutValue.flatMap((text) => {
 		const [, ports, number, option, tail = ""] = bareVariable.exec(text) ?? [];
 		if (option === undefined) return [];
-		if (tail === "" && (option === "" || harmless.test(option))) return [];
+		if (tail === "" && (option === "" || harmlessOption.test(option))) return [];
 
 		// A label may supply the missing value.
 		const port = Number(ports) || undefined;
 		const route = number === undefined ? "route" : `route_${number}`;
-		const given = port ? metadata.forPort(port).ofPort : metadata.generalKeys;
-		if (tail === "" && given.has(route + option.toLowerCase())) return [];
+		const keysWithValue = port ? metadata.forPort(port).portSpecificKeys : metadata.generalKeys;
+		if (tail === "" && keysWithValue.has(route + option.toLowerCase())) return [];
 
 		// The message omits the text after the name, because it may be a secret.
 		const name = metadata.spelling.prefix + text.slice(0, text.length - tail.length);
 		const problem = `${name} has no value; use ${name}=VALUE`;
-		const addresses = option === "" ? unquoted(tail.replace(/^[:\s]+/, "")) : undefined;
+		const addresses = option === "" ? unquote(tail.replace(/^[:\s]+/, "")) : undefined;
 		return { problem, metaKey: undefined, port, route: number === undefined ? undefined : route, addresses };
 	});
 }
@@ -70,10 +70,10 @@ function variablesWithoutValue(metadata: ContainerMetadata): readonly NearLabel[
 function optionsWithoutRoute(metadata: ContainerMetadata): readonly NearLabel[] {
 	return metadata.written.flatMap(({ variable, fullKey, value }) => {
 		const [, ports, metaKey, number, option = ""] = shortKey.exec(fullKey) ?? [];
-		if (!protectingValues.get(option)?.test(unquoted(value))) return [];
+		if (!protectingValues.get(option)?.test(unquote(value))) return [];
 
-		const meant = [ports, "route", metaKey].filter((part) => part !== undefined).join("_");
-		const problem = `${variable} is not a route label; use ${metadata.spelling.prefix}${meant.toUpperCase()}`;
+		const suggestion = [ports, "route", metaKey].filter((part) => part !== undefined).join("_");
+		const problem = `${variable} is not a route label; use ${metadata.spelling.prefix}${suggestion.toUpperCase()}`;
 		return {
 			problem,
 			metaKey,

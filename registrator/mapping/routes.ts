@@ -5,7 +5,7 @@ import {
 	metaByPort,
 	type NearLabel,
 	type Neighbours,
-	nearLabels,
+	findNearLabels,
 	type TraefikSettings,
 	type TranslatedCheck,
 	translateLabels,
@@ -21,12 +21,12 @@ import {
 	problemOption,
 	problemText,
 	type RouteMeta,
-	unquoted,
+	unquote,
 	withProblem,
 } from "./route-keys.ts";
-import { hasEmptyRoute, routeSlips } from "./route-typos.ts";
+import { hasEmptyRoute, findRouteTypos } from "./route-typos.ts";
 
-const emptyRoute =
+const emptyRouteWarning =
 	"ROUTE is empty, so the container has no route; does the Compose file use a variable that is not set?";
 
 export interface RouteOptions {
@@ -85,22 +85,22 @@ export function containerRoutes(
 
 	const routed = new Map(own);
 	for (const [port, { meta }] of translated) {
-		if (hasAddress(meta)) routed.set(port, withOptions(meta, routeMetaOfPort(metadata, port)));
+		if (hasAddress(meta)) routed.set(port, withOptions(meta, readRouteMeta(metadata, port)));
 	}
 
-	const near = [...nearLabels(container, metadata.spelling), ...routeSlips(metadata)];
+	const nearMisses = [...findNearLabels(container, metadata.spelling), ...findRouteTypos(metadata)];
 	if (routed.size === 0) {
 		const isEmpty = hasEmptyRoute(metadata);
-		if (isEmpty) warnings.push(emptyRoute);
+		if (isEmpty) warnings.push(emptyRouteWarning);
 
-		const misspelt = near.find(({ addresses }) => addresses !== undefined);
-		const mistake = misspelt ?? (isEmpty && options.hasLink ? { problem: emptyRoute, port: undefined } : undefined);
+		const misspelt = nearMisses.find(({ addresses }) => addresses !== undefined);
+		const mistake = misspelt ?? (isEmpty && options.hasLink ? { problem: emptyRouteWarning, port: undefined } : undefined);
 		const ports = translated.size > 0 ? translated : mistake && problemWithoutAddress(container, mistake);
 		return { ports, name: undefined, replaces: () => false, warnings };
 	}
 
-	const stray = strayOption(metadata, new Set(routed.keys()));
-	const ports = [...withNearLabels(routed, near)].map(([port, meta]): [number, PortRoutes] => [
+	const stray = findStrayOption(metadata, new Set(routed.keys()));
+	const ports = [...withNearLabels(routed, nearMisses)].map(([port, meta]): [number, PortRoutes] => [
 		port,
 		{
 			...translated.get(port),
@@ -109,13 +109,13 @@ export function containerRoutes(
 		},
 	]);
 
-	const nearKeys = new Set(near.map(({ metaKey }) => metaKey));
+	const nearKeys = new Set(nearMisses.map(({ metaKey }) => metaKey));
 	return {
 		ports: new Map(ports),
 		name: translation.name ?? stableName(container),
 		network: translation.network,
 		replaces: (key) => isRouteKey(key) || nearKeys.has(key),
-		warnings: [...warnings, ...near.map(({ problem }) => problem)],
+		warnings: [...warnings, ...nearMisses.map(({ problem }) => problem)],
 	};
 }
 
@@ -136,28 +136,28 @@ function problemWithoutAddress(
  */
 function ownRoutes(container: Container, metadata: ContainerMetadata): ReadonlyMap<number, RouteMeta> {
 	const exposed = tcpPorts(container);
-	const main = (exposed.length === 1 ? exposed[0] : undefined) ?? 80;
+	const mainPort = (exposed.length === 1 ? exposed[0] : undefined) ?? 80;
 	const hasGeneral = [...metadata.generalKeys].some(isAddressKey);
-	const ports = new Set([...exposed, ...metadata.namedPorts(isRouteKey), ...(hasGeneral ? [main] : [])]);
+	const ports = new Set([...exposed, ...metadata.namedPorts(isRouteKey), ...(hasGeneral ? [mainPort] : [])]);
 
 	return new Map(
 		[...ports].map((port) => {
-			const { ofPort } = metadata.forPort(port);
-			const applies = (key: string) => port === main || ofPort.has(key) || !isAddressKey(key);
-			return [port, new Map([...routeMetaOfPort(metadata, port)].filter(([key]) => applies(key)))];
+			const { portSpecificKeys } = metadata.forPort(port);
+			const applies = (key: string) => port === mainPort || portSpecificKeys.has(key) || !isAddressKey(key);
+			return [port, new Map([...readRouteMeta(metadata, port)].filter(([key]) => applies(key)))];
 		}),
 	);
 }
 
-function routeMetaOfPort(metadata: ContainerMetadata, innerPort: number): RouteMeta {
+function readRouteMeta(metadata: ContainerMetadata, innerPort: number): RouteMeta {
 	const { values } = metadata.forPort(innerPort);
 	// Only a header value may need its quotes. Empty quotes are still stripped, because they are meant to remove the
 	// header.
-	const intended = (key: string, value: string) =>
-		key.includes("_header_") && unquoted(value) !== "" ? value : unquoted(value);
+	const cleanValue = (key: string, value: string) =>
+		key.includes("_header_") && unquote(value) !== "" ? value : unquote(value);
 
 	return new Map(
-		[...values].flatMap(([key, value]) => (isRouteKey(key) ? [[key, intended(key, value)] as const] : [])),
+		[...values].flatMap(([key, value]) => (isRouteKey(key) ? [[key, cleanValue(key, value)] as const] : [])),
 	);
 }
 
@@ -182,10 +182,10 @@ function withOptions(translated: RouteMeta, own: RouteMeta): RouteMeta {
  * Returns a problem if an option is set for a port that has no route, because it was probably meant to protect another
  * port.
  */
-function strayOption(metadata: ContainerMetadata, routed: ReadonlySet<number>): string | undefined {
+function findStrayOption(metadata: ContainerMetadata, routed: ReadonlySet<number>): string | undefined {
 	const isOption = (key: string) => isRouteKey(key) && !isAddressKey(key);
-	const hasEmptyAddress = new Set(metadata.namedPorts(isAddressKey));
-	const port = metadata.namedPorts(isOption).find((each) => !routed.has(each) && !hasEmptyAddress.has(each));
+	const portsWithAddressKey = new Set(metadata.namedPorts(isAddressKey));
+	const port = metadata.namedPorts(isOption).find((each) => !routed.has(each) && !portsWithAddressKey.has(each));
 	return port === undefined
 		? undefined
 		: `port ${port} has route options but no route; the routed ports are ${[...routed].join(", ")}`;
@@ -207,8 +207,8 @@ function stableName({ labels, image }: Container): string {
 /** Returns why load balancers cannot reach a port that must be published at `address`, or undefined if they can. */
 export function publishingProblem({ innerPort, binding }: ServicePort, address: string): string | undefined {
 	const bracketed = address.includes(":") ? `[${address}]` : address;
-	const at = address === "" || isLoopback(address) ? "ADDRESS" : bracketed;
-	const advice = `publish it with -p ${at}::${innerPort}, or in Compose with ports: ["${at}::${innerPort}"]`;
+	const host = address === "" || isLoopback(address) ? "ADDRESS" : bracketed;
+	const advice = `publish it with -p ${host}::${innerPort}, or in Compose with ports: ["${host}::${innerPort}"]`;
 
 	if (binding === undefined) return `port ${innerPort} is not published, so other machines cannot reach it; ${advice}`;
 	return ["", "0.0.0.0", "::", address].includes(binding.hostAddress)

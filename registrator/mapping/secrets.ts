@@ -17,10 +17,10 @@ const likelySecretWord =
 /** Kinds of keys that are not secret. */
 const harmlessKey = /(?<=^|_)(?:public|routing|partition|shard|sort|cache|idempotency|foreign)_keys?(?=_|$)/g;
 /** Suffixes of names that describe a secret rather than contain it. */
-const describingEnd =
+const descriptiveSuffix =
 	/_(?:file|path|dir|url|uri|endpoint|name|ttl|length|enabled|required|policy|algorithm|rotation|expiry|expiration|lifetime|timeout)$/;
 /** Names in which a word such as `key` or `token` only describes something, as in `key_prefix` and `max_tokens`. */
-const describingName =
+const descriptiveName =
 	/_(?:id|alg|audience|bits|count|days|field|format|header|host|hours|interval|issuer|limit|method|minutes|mode|ms|port|prefix|provider|rate|scopes?|seconds|server|service|size|store|type|version)$|(?:^|_)(?:max|min|num)_/;
 
 /** Names whose value is a secret if it has the form `user:password`. `AUTH=oidc` only names a method. */
@@ -54,10 +54,10 @@ const secretValues = [
  */
 export function withoutSecrets(
 	pairs: readonly Pair[],
-	ofLabels: ReadonlySet<string>,
+	labelKeys: ReadonlySet<string>,
 	prefix: string,
 ): { readonly kept: readonly Pair[]; readonly warnings: readonly string[] } {
-	const secrets = new Set(pairs.filter(([key, value]) => !ofLabels.has(key) && isSecret(key, value)));
+	const secrets = new Set(pairs.filter(([key, value]) => !labelKeys.has(key) && isSecret(key, value)));
 
 	const warnings = [...secrets].map(
 		([key]) =>
@@ -80,11 +80,11 @@ function isSecretPair(name: string, value: string): boolean {
 	if (/^(?:true|false|)$/i.test(value)) return false;
 
 	const words = name.replaceAll(/[^a-z0-9]/g, "_").replaceAll(harmlessKey, "");
-	if (describingEnd.test(words)) return false;
+	if (descriptiveSuffix.test(words)) return false;
 	if (secretWord.test(words) || generatedName.test(words)) return true;
 
 	const isLogin = loginName.test(words) && userAndPassword.test(value);
-	return (isLogin || likelySecretWord.test(words)) && !describingName.test(words);
+	return (isLogin || likelySecretWord.test(words)) && !descriptiveName.test(words);
 }
 
 /** Returns whether a command line passes a secret as the argument of an option, as in `--password hunter2`. */

@@ -1,5 +1,5 @@
 import type { Container } from "../docker/container.ts";
-import { networkOfPort } from "./addresses.ts";
+import { selectNetwork } from "./addresses.ts";
 import { type ContainerMetadata, isOff, type Metadata, metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
 import { type ServicePort, servicePorts } from "./ports.ts";
@@ -69,7 +69,7 @@ function toCandidate(port: ServicePort, container: Container, settings: Settings
 	const { innerPort, protocol } = port;
 	const { routes, exposedPorts } = settings;
 	const metadata = settings.metadata.forPort(innerPort, protocol);
-	const network = options.compat ? undefined : networkOfPort(container, metadataValue(metadata, "network"), options);
+	const network = options.compat ? undefined : selectNetwork(container, metadataValue(metadata, "network"), options);
 
 	const isKnown = (name: string) => exposedPorts.includes(name) || container.bindings[name] !== undefined;
 	const isDeclared = !isKnown(`${innerPort}/${protocol}`) && !isKnown(String(innerPort));
@@ -87,9 +87,9 @@ function impliedPorts(metadata: ContainerMetadata, known: readonly ServicePort[]
 
 	return named.filter((innerPort) => {
 		const merged = metadata.forPort(innerPort);
-		const own = (key: string) => (merged.ofPort.has(key) ? metadataValue(merged, key) : undefined);
+		const own = (key: string) => (merged.portSpecificKeys.has(key) ? metadataValue(merged, key) : undefined);
 		const isWanted = own("name") !== undefined || !isOff(own("register") ?? "false");
-		return isWanted && !taken.has(innerPort) && !repeatsOnlyPort(own("name"), metadata, known);
+		return isWanted && !taken.has(innerPort) && !duplicatesOnlyPortName(own("name"), metadata, known);
 	});
 }
 
@@ -97,7 +97,7 @@ function impliedPorts(metadata: ContainerMetadata, known: readonly ServicePort[]
  * Returns whether `SERVICE_NAME` already gives this name to the container's only port. If so, the same name on another
  * port is left over from a previous image, and would add a dead instance to a healthy service.
  */
-function repeatsOnlyPort(
+function duplicatesOnlyPortName(
 	name: string | undefined,
 	metadata: ContainerMetadata,
 	known: readonly ServicePort[],
@@ -106,7 +106,7 @@ function repeatsOnlyPort(
 	if (name === undefined || only?.protocol !== "tcp" || known.length > 1) return false;
 
 	const other = metadata.forPort(only.innerPort);
-	return !other.ofPort.has("name") && metadataValue(other, "name") === name && findOptOut(other, false) === undefined;
+	return !other.portSpecificKeys.has("name") && metadataValue(other, "name") === name && findOptOut(other, false) === undefined;
 }
 
 /** Implements `SERVICE_REGISTER=ip`, which gives a container without a usable port a service with port 0. */
@@ -122,5 +122,5 @@ function portlessCandidates(container: Container, settings: Settings, options: M
  */
 function linkedCandidates(all: readonly Candidate[], direct: readonly Candidate[]): readonly Candidate[] {
 	if (direct.length === 0) return all;
-	return all.filter((candidate) => !direct.includes(candidate) && candidate.metadata.ofPort.has("name"));
+	return all.filter((candidate) => !direct.includes(candidate) && candidate.metadata.portSpecificKeys.has("name"));
 }

@@ -42,9 +42,9 @@ export function isSelected(
 	only: readonly ContainerPattern[],
 	exclude: readonly ContainerPattern[],
 ): boolean {
-	const fits = ({ subject, label, value }: ContainerPattern) => {
+	const matches = ({ subject, label, value }: ContainerPattern) => {
 		const text = subject === "label" ? container.labels[label] : container[subject];
 		return text !== undefined && value.test(text);
 	};
-	return (only.length === 0 || only.some(fits)) && !exclude.some(fits);
+	return (only.length === 0 || only.some(matches)) && !exclude.some(matches);
 }

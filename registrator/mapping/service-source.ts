@@ -1,7 +1,7 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Container } from "../docker/container.ts";
-import { type Balancer, withUnconnected } from "./balancers.ts";
+import { type Balancer, flagUnconnectedServices } from "./balancers.ts";
 import type { Neighbourhood, Neighbours } from "./labels/index.ts";
 import { isSelected } from "./selection.ts";
 import { type MappingOptions, type MappingResult, servicesFromContainer } from "./services-from-container.ts";
@@ -32,7 +32,7 @@ const containersMax = 10_000;
  * rendered for it, if any. If the cause is a document that could not be fetched, the result is marked `incomplete`.
  * With `compat`, the function throws `TAGS_FAILED` instead, because the original registrator exits.
  */
-export function serviceSource(tags: ForcedTags, options: MappingOptions): ServiceSource {
+export function createServiceSource(tags: ForcedTags, options: MappingOptions): ServiceSource {
 	const rendered = new BoundedMap<string, string>({ entriesMax: containersMax });
 
 	return async (container, peer, balancers = [], neighbourhood = undefined) => {
@@ -55,7 +55,7 @@ export function serviceSource(tags: ForcedTags, options: MappingOptions): Servic
 		const isNeighbour = options.dialects.includes("traefik") && isSelected(container, options.only, options.exclude);
 		const found = isNeighbour && neighbourhood !== undefined ? neighbourhood.visit(container, map) : map();
 
-		const mapped = options.compat ? found : withUnconnected(found, peer ?? container, balancers);
+		const mapped = options.compat ? found : flagUnconnectedServices(found, peer ?? container, balancers);
 		return { ...mapped, warnings: [...warnings, ...mapped.warnings], ...(incomplete ? { incomplete } : {}) };
 	};
 }

@@ -1,6 +1,6 @@
 import type { Container } from "../docker/container.ts";
 import { buildService } from "./build-service.ts";
-import { diagnose, explainAbsence } from "./diagnose.ts";
+import { diagnose, explainNoServices } from "./diagnose.ts";
 import { nameServices } from "./name-services.ts";
 import { type MappingOptions, optionsForContainer } from "./options.ts";
 import type { WantedService } from "./registration.ts";
@@ -33,9 +33,9 @@ export function servicesFromContainer(
 	container: Container,
 	peer: Container | undefined,
 	forcedTags: string,
-	given: MappingOptions,
+	baseOptions: MappingOptions,
 ): MappingResult {
-	const options = optionsForContainer(container, given);
+	const options = optionsForContainer(container, baseOptions);
 	if (!isSelected(container, options.only, options.exclude))
 		return { ...skip(container, "-only or -exclude does not select it"), isExcluded: true };
 	if (isOneOffTask(container) && !options.compat)
@@ -48,7 +48,7 @@ export function servicesFromContainer(
 	const built = named.map((each) => buildService(each, container, forcedTags, options));
 
 	const warnings = diagnose(settings, ports, built, options).map((text) => `container ${container.name}: ${text}`);
-	if (built.length === 0) return { ...skip(container, explainAbsence(ports, refusals)), warnings };
+	if (built.length === 0) return { ...skip(container, explainNoServices(ports, refusals)), warnings };
 	return { services: built.map(({ service }) => service), warnings };
 }
 

@@ -116,7 +116,7 @@ it("ignores a named port that is not exposed, if the only exposed one has the sa
 
 it("warns about each service that has a doubtful address of the host", () => {
 	const warnings = (draft: ContainerDraft, options: Partial<MappingOptions> = {}) =>
-		map(draft, { hostAddressDoubt: "which is doubtful", ...options }).warnings;
+		map(draft, { hostAddressWarning: "which is doubtful", ...options }).warnings;
 	const guessed = ["container web: foobar is registered at 192.0.2.1, which is doubtful; specify an address with -ip"];
 
 	expect(warnings({ published })).toEqual(guessed);

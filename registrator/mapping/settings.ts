@@ -1,5 +1,5 @@
 import type { Container } from "../docker/container.ts";
-import { withLoginNames } from "./labels/index.ts";
+import { withForwardAuthNames } from "./labels/index.ts";
 import { ContainerMetadata, isOff, type Metadata, metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
 import { type ContainerRoutes, containerRoutes } from "./routes.ts";
@@ -14,7 +14,7 @@ export interface Settings {
 }
 
 export function parseSettings(container: Container, options: MappingOptions): Settings {
-	const completed = withLoginNames(container, options.traefik);
+	const completed = withForwardAuthNames(container, options.traefik);
 	const metadata = new ContainerMetadata(completed, options.spelling);
 
 	// Routes use the original container, because a route without a port goes to the only exposed port, and an added

@@ -3,12 +3,12 @@ import { parseContainer } from "../docker/container.ts";
 import { Callers } from "../sync/callers.ts";
 import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
-import { serviceSource } from "./service-source.ts";
+import { createServiceSource } from "./service-source.ts";
 import { withHiddenAddresses } from "./unpublished.ts";
 
 const ip = "203.0.113.11";
 const isBridged = (address: string) => address.startsWith("172.");
-const plain = serviceSource({ render: async () => "" }, { ...plainMapping, ip, explicit: true, hasLink: true });
+const plain = createServiceSource({ render: async () => "" }, { ...plainMapping, ip, explicit: true, hasLink: true });
 const source = withHiddenAddresses(plain, ip, isBridged);
 const containerOf = (draft: ContainerDraft) => parseContainer(inspectResponse(draft));
 const environment = { SERVICE_NAME: "a", SERVICE_80_ROUTE: "a.test" };

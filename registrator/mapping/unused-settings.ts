@@ -14,12 +14,12 @@ export function unusedSettings(metadata: ContainerMetadata, selection: PortSelec
 		if (setting.value === "" || isRouteKey(setting.key) || setting.key === "ignore") return [];
 
 		const applies = ({ port }: Candidate) => metadata.appliesTo(setting, port);
-		const problem = portProblem(setting, applies, selection) ?? checkProblem(setting, selection.usable.filter(applies));
+		const problem = findPortProblem(setting, applies, selection) ?? findCheckProblem(setting, selection.usable.filter(applies));
 		return problem === undefined ? [] : [`${setting.variable} ${problem}`];
 	});
 }
 
-function portProblem(
+function findPortProblem(
 	{ ports, variable, key }: WrittenSetting,
 	applies: (candidate: Candidate) => boolean,
 	{ all, usable }: PortSelection,
@@ -32,26 +32,26 @@ function portProblem(
 		return `is ignored, because port ${ports} is not published; publish it, or use -internal or -network`;
 	}
 
-	const inner = all.find(({ port }) => port.binding?.hostPort === Number(ports) && port.innerPort !== Number(ports));
-	if (inner === undefined) return `is ignored, because the container has no such port; expose or publish ${ports}`;
+	const publishedThere = all.find(({ port }) => port.binding?.hostPort === Number(ports) && port.innerPort !== Number(ports));
+	if (publishedThere === undefined) return `is ignored, because the container has no such port; expose or publish ${ports}`;
 
-	const meant = variable.replace(`_${ports}_`, `_${inner.port.innerPort}_`);
-	return `is ignored, because ${ports} is the host's port; use the container's port instead: ${meant}`;
+	const suggestion = variable.replace(`_${ports}_`, `_${publishedThere.port.innerPort}_`);
+	return `is ignored, because ${ports} is the host's port; use the container's port instead: ${suggestion}`;
 }
 
-function checkProblem({ key }: WrittenSetting, concerned: readonly Candidate[]): string | undefined {
+function findCheckProblem({ key }: WrittenSetting, affected: readonly Candidate[]): string | undefined {
 	if (!checkKeys.includes(key)) {
-		const meant = nearest(key, checkKeys);
-		if (meant !== undefined) return `is not a check setting; did you mean ${meant.toUpperCase()}?`;
+		const suggestion = nearest(key, checkKeys);
+		if (suggestion !== undefined) return `is not a check setting; did you mean ${suggestion.toUpperCase()}?`;
 		const isCheckKey = key.startsWith("check_");
 		return isCheckKey ? "is not a check setting; see docs/reference/registrator.md#health-checks" : undefined;
 	}
 
 	const needed = checkOptions.get(key);
-	if (needed === undefined || concerned.length === 0) return undefined;
+	if (needed === undefined || affected.length === 0) return undefined;
 
 	const hasNeededCheck = ({ metadata, portRoutes }: Candidate) =>
 		needed.some((kind) => metadata.values.has(kind) || Object.hasOwn(portRoutes?.check?.settings ?? {}, kind));
-	if (concerned.some(hasNeededCheck)) return undefined;
+	if (affected.some(hasNeededCheck)) return undefined;
 	return `is ignored, because it needs a check such as ${needed[0]?.toUpperCase()}`;
 }

@@ -48,8 +48,8 @@ function forwardingEntries(bridge: string): (readonly [mac: string, port: string
 	const directory = `${interfacesDirectory}/${bridge}`;
 
 	try {
-		const numberOf = (port: string) => Number(readFileSync(`${directory}/brif/${port}/port_no`, "utf8"));
-		const ports = new Map(readdirSync(`${directory}/brif`).map((port) => [numberOf(port), port]));
+		const readPortNumber = (port: string) => Number(readFileSync(`${directory}/brif/${port}/port_no`, "utf8"));
+		const ports = new Map(readdirSync(`${directory}/brif`).map((port) => [readPortNumber(port), port]));
 		return parseForwardingTable(readFileSync(`${directory}/brforward`), ports);
 	} catch (error) {
 		if (["ENOENT", "ENOTDIR", "ENODEV", "EINVAL"].includes(errorCode(error) ?? "")) return [];
@@ -60,9 +60,9 @@ function forwardingEntries(bridge: string): (readonly [mac: string, port: string
 export function parseForwardingTable(table: Buffer, ports: ReadonlyMap<number, string>) {
 	const entries: (readonly [mac: string, port: string])[] = [];
 
-	for (let at = 0; at + entryBytes <= table.length; at += entryBytes) {
-		const mac = table.toString("hex", at, at + 6).replace(/..(?!$)/g, "$&:");
-		const port = ports.get(table.readUInt8(at + 6) + 256 * table.readUInt8(at + 12));
+	for (let offset = 0; offset + entryBytes <= table.length; offset += entryBytes) {
+		const mac = table.toString("hex", offset, offset + 6).replace(/..(?!$)/g, "$&:");
+		const port = ports.get(table.readUInt8(offset + 6) + 256 * table.readUInt8(offset + 12));
 		if (port !== undefined) entries.push([mac, port]);
 	}
 	return entries;

@@ -70,12 +70,12 @@ export class OutageGuard {
 	recording(servicesOf: ServiceSource): ServiceSource {
 		return async (container, peer, ...others) => {
 			const mapped = await servicesOf(container, peer, ...others);
-			this.#footprints.set(container.id, this.#footprintOf(container.name, peer ?? container, mapped.services));
+			this.#footprints.set(container.id, this.#buildFootprint(container.name, peer ?? container, mapped.services));
 			return mapped;
 		};
 	}
 
-	#footprintOf(name: string, owner: Container, services: readonly WantedService[]): Footprint {
+	#buildFootprint(name: string, owner: Container, services: readonly WantedService[]): Footprint {
 		const endpoints = Object.entries(owner.addresses)
 			.filter(([, address]) => this.#options.network.isBridged(address))
 			.map(([network, address]) => ({ address, mac: macAddress(owner, network) }));
@@ -85,13 +85,13 @@ export class OutageGuard {
 	}
 
 	async #follow({ signal, onOpen, onEvent }: Parameters<Docker["follow"]>[0]): Promise<void> {
-		const opened = () => {
+		const handleOpen = () => {
 			this.#isFollowing = true;
 			onOpen();
 		};
 
 		try {
-			await this.#docker.follow({ signal, onOpen: opened, onEvent });
+			await this.#docker.follow({ signal, onOpen: handleOpen, onEvent });
 		} finally {
 			if (this.#isFollowing) this.#startPolling(onEvent);
 			this.#isFollowing = false;

@@ -4,7 +4,7 @@ import type { Docker } from "../docker/docker.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
 import { hostNetwork } from "./host-network.ts";
 import { OutageGuard } from "./outage-guard.ts";
-import { type LastContact, noContact, ReplacedSocket, type SelfRestart } from "./replaced-socket.ts";
+import { type LastContact, emptyLastContact, ReplacedSocket, type SelfRestart } from "./replaced-socket.ts";
 import { findSocketMount } from "./socket-mount.ts";
 
 interface ProtectionOptions {
@@ -32,11 +32,11 @@ const reloadSignals = ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
  */
 const contacts = new Map<string | undefined, LastContact>();
 
-function contactWith(socketPath: string | undefined): LastContact {
+function getLastContact(socketPath: string | undefined): LastContact {
 	const known = contacts.get(socketPath);
 	if (known !== undefined) return known;
 
-	const contact = noContact();
+	const contact = emptyLastContact();
 	contacts.set(socketPath, contact);
 
 	// While the socket is dead, the event for `docker kill` is missed, so listen for the signals directly. This changes
@@ -55,7 +55,7 @@ export function protectFromOutages(plain: Docker, options: ProtectionOptions): P
 	const docker =
 		mount === undefined
 			? plain
-			: new ReplacedSocket(plain, { ...options, mount, lastContact: contactWith(options.socketPath) }).docker;
+			: new ReplacedSocket(plain, { ...options, mount, lastContact: getLastContact(options.socketPath) }).docker;
 	if (!options.isLocal) return { docker, recording: (servicesOf) => servicesOf };
 
 	const guard = new OutageGuard(docker, { ...options, network: hostNetwork });

@@ -4,8 +4,8 @@ import { DiscoError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import type { Docker, DockerEvent } from "../docker/docker.ts";
 import { fakeDocker } from "../testing/fake-docker.ts";
-import { noContact, ReplacedSocket } from "./replaced-socket.ts";
-import { type DaemonListeners, daemonListeners } from "./socket-mount.ts";
+import { emptyLastContact, ReplacedSocket } from "./replaced-socket.ts";
+import { type DaemonListeners, parseDaemonListeners } from "./socket-mount.ts";
 
 const path = "/run/docker.sock";
 
@@ -29,7 +29,7 @@ function container(policy: object, { hasController = true } = {}) {
 			return daemon.follow(options);
 		},
 	};
-	const lastContact = noContact();
+	const lastContact = emptyLastContact();
 	const open = () =>
 		new ReplacedSocket(plain, {
 			mount: { containerId: "own", isDeleted: () => host.isDeleted, listeners: () => host.listeners },
@@ -200,7 +200,7 @@ test("only the listening sockets of the daemon are found in the kernel's table",
 0000000000000000: 00000002 00000000 00010000 0001 01 20816 /run/docker/libnetwork/0c5e.sock
 `;
 
-	expect(daemonListeners("docker.sock", table)).toEqual({
+	expect(parseDaemonListeners("docker.sock", table)).toEqual({
 		api: [{ path, inode: "812" }],
 		controller: [{ path: "/run/docker/libnetwork/0c5e.sock", inode: "20816" }],
 	});

@@ -11,7 +11,7 @@ import type { DaemonListeners, SocketMount } from "./socket-mount.ts";
  */
 const settleMs = 10_000;
 /** Replaces `settleMs` for an engine that has no socket to signal that it has finished starting. */
-const blindSettleMs = 15_000;
+const fallbackSettleMs = 15_000;
 
 /** Makes the container in which this process runs exit with an error. */
 export type SelfRestart = (reason: DiscoError) => void;
@@ -24,7 +24,7 @@ export interface LastContact {
 	wasSignalled: boolean;
 }
 
-export function noContact(): LastContact {
+export function emptyLastContact(): LastContact {
 	return { listeners: { api: [], controller: [] }, hasRestartPolicy: false, wasSignalled: false };
 }
 
@@ -47,7 +47,7 @@ export class ReplacedSocket {
 	readonly #docker: Docker;
 	readonly #options: ReplacedSocketOptions;
 	#name: string;
-	#successor: { readonly inodes: string; readonly sinceMs: number } | undefined;
+	#newDaemon: { readonly inodes: string; readonly sinceMs: number } | undefined;
 	#isRestarting = false;
 
 	constructor(docker: Docker, options: ReplacedSocketOptions) {
@@ -64,7 +64,7 @@ export class ReplacedSocket {
 		const docker = this.#docker;
 		const explain = (error: unknown): never => {
 			this.#restartIfItHelps();
-			throw this.#explained(error);
+			throw this.#explainError(error);
 		};
 
 		return {
@@ -136,11 +136,11 @@ export class ReplacedSocket {
 
 		// A daemon that keeps failing at startup gets new sockets each time, which restarts the wait.
 		const inodes = `${api.inode} ${controller?.inode}`;
-		if (this.#successor?.inodes !== inodes) this.#successor = { inodes, sinceMs: clock.monotonicMs() };
-		return clock.monotonicMs() - this.#successor.sinceMs >= (needsController ? settleMs : blindSettleMs);
+		if (this.#newDaemon?.inodes !== inodes) this.#newDaemon = { inodes, sinceMs: clock.monotonicMs() };
+		return clock.monotonicMs() - this.#newDaemon.sinceMs >= (needsController ? settleMs : fallbackSettleMs);
 	}
 
-	#explained(error: unknown): unknown {
+	#explainError(error: unknown): unknown {
 		if (errorCode(error) !== "DOCKER_UNREACHABLE" || !this.#options.mount.isDeleted()) return error;
 
 		const cause = "the daemon has stopped or restarted, and this container still has its previous socket";

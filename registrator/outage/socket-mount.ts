@@ -44,11 +44,11 @@ export function findSocketMount(path: string): SocketMount | undefined {
 	return {
 		containerId,
 		isDeleted: () => statSync(path).nlink === 0,
-		listeners: () => daemonListeners(name, readFileSync("/proc/net/unix", "utf8")),
+		listeners: () => parseDaemonListeners(name, readFileSync("/proc/net/unix", "utf8")),
 	};
 }
 
-export function daemonListeners(name: string, table: string): DaemonListeners {
+export function parseDaemonListeners(name: string, table: string): DaemonListeners {
 	const all = table.split("\n").flatMap((row) => {
 		const { 3: flags, 6: inode = "", 7: path = "" } = row.split(/ +/);
 		return flags === acceptsConnections ? [{ path, inode }] : [];

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { ServiceHealth } from "../mapping/health.ts";
-import { entryOf, reconcilerOfHost, registration } from "./testing/registrations.ts";
+import { entryOf, createHostReconciler, registration } from "./testing/registrations.ts";
 import type { ConditionChange, Outcome, Reconciler } from "./types.ts";
 
 const term = 15;
@@ -25,7 +25,7 @@ function response(startedAtMs: number, health?: ServiceHealth, drainMs = 10_000)
 }
 
 function running(health?: ServiceHealth, drainMs?: number): Reconciler {
-	const reconciler = reconcilerOfHost(true, true);
+	const reconciler = createHostReconciler(true, true);
 	reconciler.inspected(reconciler.started("a", "a", 1000), response(1000, health, drainMs));
 	settle(reconciler);
 	return reconciler;
@@ -67,7 +67,7 @@ describe("draining", () => {
 	});
 
 	test("does not begin if the registry has no maintenance mode", () => {
-		const reconciler = reconcilerOfHost(true, false);
+		const reconciler = createHostReconciler(true, false);
 		reconciler.inspected(reconciler.started("a", "a", 1000), response(1000, passing));
 		reconciler.signalled("a", term, 2000);
 		expect(settle(reconciler)).toEqual(["+"]);
@@ -149,7 +149,7 @@ describe("health", () => {
 	};
 
 	test("is written with the registration and after changes, without registering again", () => {
-		const reconciler = reconcilerOfHost(true, true);
+		const reconciler = createHostReconciler(true, true);
 		reconciler.inspected(reconciler.started("a", "a", 1000), response(1000, critical));
 		expect(settle(reconciler)).toEqual(["+", { health: critical }]);
 		inspected(reconciler, passing);

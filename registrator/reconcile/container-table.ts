@@ -125,20 +125,20 @@ export class ContainerTable {
 	}
 
 	started(containerId: string, name: string, timeMs: number): Inspection {
-		const before = this.#containers.get(containerId);
-		const isDraining = before?.drainingSinceMs !== undefined && timeMs <= before.drainingSinceMs;
+		const previous = this.#containers.get(containerId);
+		const isDraining = previous?.drainingSinceMs !== undefined && timeMs <= previous.drainingSinceMs;
 
 		const epoch = ++this.#epoch;
 		return this.#inspect(containerId, {
 			name,
-			startedAtMs: Math.max(timeMs, before?.startedAtMs ?? 0),
-			epoch: before?.epoch ?? epoch,
+			startedAtMs: Math.max(timeMs, previous?.startedAtMs ?? 0),
+			epoch: previous?.epoch ?? epoch,
 			nextEpoch: epoch,
-			claims: before?.claims ?? [],
+			claims: previous?.claims ?? [],
 			digest: undefined,
-			stopSignal: before?.stopSignal,
+			stopSignal: previous?.stopSignal,
 			// A restart ends the drain, but a delayed or duplicate event from the same run does not.
-			drainingSinceMs: isDraining ? before.drainingSinceMs : undefined,
+			drainingSinceMs: isDraining ? previous.drainingSinceMs : undefined,
 		});
 	}
 
@@ -195,9 +195,9 @@ export class ContainerTable {
 		this.#put(containerId, { ...record, drainingSinceMs: timeMs });
 	}
 
-	replacing(idStart: string, timeMs: number): void {
+	replacing(idPrefix: string, timeMs: number): void {
 		for (const [id, { claims, stopSignal }] of this.#containers) {
-			if (!id.startsWith(idStart) || stopSignal === undefined) continue;
+			if (!id.startsWith(idPrefix) || stopSignal === undefined) continue;
 			const isRouted = claims.some(({ service }) => Object.keys(service.meta).some(isAddressKey));
 			if (isRouted) this.signalled(id, stopSignal, timeMs);
 		}

@@ -18,7 +18,7 @@ const foundRemovalsMax = 2;
 const foundEntriesMax = 10_000;
 
 /** An entry that is, or may be, in the registry. */
-interface Standing {
+interface KnownEntry {
 	readonly entry: RegistryEntry;
 	/**
 	 * The epoch of the claim that we registered. It is 0 if the entry was merely found in the registry, and -1 if the
@@ -30,15 +30,15 @@ interface Standing {
 
 const noCondition: WrittenCondition = { draining: false, health: "", due: false };
 
-interface Options extends Pick<ReconcilerOptions, "containerOfOwn" | "repair" | "conditions"> {
+interface Options extends Pick<ReconcilerOptions, "ownContainerName" | "repair" | "conditions"> {
 	readonly generations: Generations;
 }
 
 /** The entries that the registry has, as far as we know, and the operations that change them. */
 export class EntryTable {
 	readonly #options: Options;
-	readonly #standing = new Map<string, Standing>();
-	readonly #underWay = new Map<string, Operation>();
+	readonly #known = new Map<string, KnownEntry>();
+	readonly #inProgress = new Map<string, Operation>();
 	/**
 	 * The last written condition, by entry key. An entry without one is not draining, and we have not reported its
 	 * health.
@@ -65,23 +65,23 @@ export class EntryTable {
 	): readonly RegistryEntry[] {
 		// Forget the entries that have disappeared from the registry.
 		const present = new Set(entries.map(({ key }) => key));
-		for (const [key, { generation: touchedAt }] of this.#standing) {
-			if (present.has(key) || this.#underWay.has(key) || touchedAt >= listedAt) continue;
-			this.#standing.delete(key);
+		for (const [key, { generation: touchedAt }] of this.#known) {
+			if (present.has(key) || this.#inProgress.has(key) || touchedAt >= listedAt) continue;
+			this.#known.delete(key);
 			this.#conditions.delete(key);
 		}
 
 		const contested: RegistryEntry[] = [];
 		for (const entry of entries) {
 			const { key } = entry;
-			const known = this.#standing.get(key);
-			if (this.#underWay.has(key) || (known !== undefined && known.generation > listedAt)) continue;
+			const known = this.#known.get(key);
+			if (this.#inProgress.has(key) || (known !== undefined && known.generation > listedAt)) continue;
 
 			if (known !== undefined || wanted.has(key)) {
-				this.#standing.set(key, { entry, epoch: known?.epoch ?? 0, generation: known?.generation ?? 0 });
+				this.#known.set(key, { entry, epoch: known?.epoch ?? 0, generation: known?.generation ?? 0 });
 				const condition = this.#conditions.get(key) ?? noCondition;
 				if (draining !== undefined) this.#conditions.set(key, { ...condition, draining: draining.has(key) });
-			} else if (this.#options.containerOfOwn(entry) !== undefined && this.#isContested(entry)) contested.push(entry);
+			} else if (this.#options.ownContainerName(entry) !== undefined && this.#recordUnclaimed(entry)) contested.push(entry);
 		}
 		return contested;
 	}
@@ -90,9 +90,9 @@ export class EntryTable {
 	 * Records an entry that no container claims, so that it gets removed. If the entry has come back after every removal,
 	 * returns true, but only the first time. The entry is then left alone.
 	 */
-	#isContested(entry: RegistryEntry): boolean {
+	#recordUnclaimed(entry: RegistryEntry): boolean {
 		const removals = this.#foundRemovals.get(entry.key) ?? 0;
-		if (removals < foundRemovalsMax) this.#standing.set(entry.key, { entry, epoch: 0, generation: 0 });
+		if (removals < foundRemovalsMax) this.#known.set(entry.key, { entry, epoch: 0, generation: 0 });
 		if (removals !== foundRemovalsMax) return false;
 		this.#foundRemovals.set(entry.key, removals + 1);
 		return true;
@@ -102,13 +102,13 @@ export class EntryTable {
 	found(entries: readonly RegistryEntry[]): void {
 		const generation = this.#options.generations.current();
 		for (const entry of entries) {
-			if (!this.#standing.has(entry.key)) this.#standing.set(entry.key, { entry, epoch: 0, generation });
+			if (!this.#known.has(entry.key)) this.#known.set(entry.key, { entry, epoch: 0, generation });
 		}
 	}
 
 	/** Forgets entries, so that they stay in the registry. */
 	abandon(entries: readonly RegistryEntry[]): void {
-		for (const { key } of entries) this.#standing.delete(key);
+		for (const { key } of entries) this.#known.delete(key);
 	}
 
 	forgetRefusals(): void {
@@ -116,10 +116,10 @@ export class EntryTable {
 	}
 
 	refreshConditions(): void {
-		for (const key of this.#conditions.keys()) this.#makeDue(key);
+		for (const key of this.#conditions.keys()) this.#markConditionDue(key);
 	}
 
-	#makeDue(key: string): void {
+	#markConditionDue(key: string): void {
 		const known = this.#conditions.get(key);
 		if (known !== undefined) this.#conditions.set(key, { ...known, due: true });
 	}
@@ -133,22 +133,22 @@ export class EntryTable {
 		const operations: Operation[] = [];
 		for (const winner of wanted.values()) {
 			if (operations.length >= operationsMax) break;
-			const operation = this.#correction(winner);
+			const operation = this.#planCorrection(winner);
 			if (operation !== undefined) operations.push(operation);
 		}
 
 		const undecided = containers.undecidedNames();
-		for (const [key, { entry, epoch }] of this.#standing) {
+		for (const [key, { entry, epoch }] of this.#known) {
 			if (operations.length >= operationsMax) break;
-			if (wanted.has(key) || this.#underWay.has(key) || this.#refused.get(key) === 0) continue;
+			if (wanted.has(key) || this.#inProgress.has(key) || this.#refused.get(key) === 0) continue;
 			// Entries from previous runs are removed only after Docker's containers have been listed.
 			if (epoch === 0 && !containers.isListed) continue;
-			const container = this.#options.containerOfOwn(entry);
+			const container = this.#options.ownContainerName(entry);
 			if (container !== undefined && (undecided.has(container) || undecided.has(unknownName))) continue;
 			operations.push({ kind: "deregister", entry });
 		}
 
-		for (const operation of operations) this.#underWay.set(operation.entry.key, operation);
+		for (const operation of operations) this.#inProgress.set(operation.entry.key, operation);
 		return operations;
 	}
 
@@ -156,26 +156,26 @@ export class EntryTable {
 	 * Returns the operation that a claimed entry needs, or undefined if the entry is up to date, was rejected, or is
 	 * already being changed.
 	 */
-	#correction(winner: Winner): Operation | undefined {
+	#planCorrection(winner: Winner): Operation | undefined {
 		const { entry, service, epoch } = winner;
-		if (this.#underWay.has(entry.key)) return undefined;
-		const found = this.#standing.get(entry.key);
+		if (this.#inProgress.has(entry.key)) return undefined;
+		const found = this.#known.get(entry.key);
 		const again = found !== undefined && found.entry.fingerprint === entry.fingerprint;
-		if (again && found.epoch >= epoch) return this.#conditionOperation(winner);
+		if (again && found.epoch >= epoch) return this.#planConditionWrite(winner);
 		if (this.#refused.get(entry.key) === epoch) return undefined;
 		return { kind: "register", entry, service, epoch, again };
 	}
 
-	#conditionOperation({ entry, service, drainingUntilMs }: Winner): Operation | undefined {
+	#planConditionWrite({ entry, service, drainingUntilMs }: Winner): Operation | undefined {
 		if (!this.#options.conditions) return undefined;
-		const before = this.#conditions.get(entry.key) ?? noCondition;
+		const previous = this.#conditions.get(entry.key) ?? noCondition;
 
 		const draining = drainingUntilMs !== undefined;
 		const health = service.health === undefined ? "" : JSON.stringify(service.health);
-		const again = draining === before.draining && health === before.health;
-		if (again && !before.due) return undefined;
+		const again = draining === previous.draining && health === previous.health;
+		if (again && !previous.due) return undefined;
 
-		const drainEnd: ConditionChange = before.draining ? { drain: "ended" } : {};
+		const drainEnd: ConditionChange = previous.draining ? { drain: "ended" } : {};
 		const change: ConditionChange = {
 			...(draining ? { drain: { untilMs: drainingUntilMs } } : drainEnd),
 			...(service.health === undefined ? {} : { health: service.health }),
@@ -188,45 +188,45 @@ export class EntryTable {
 	finished(operation: Operation, outcome: Outcome): void {
 		const { key } = operation.entry;
 		const generation = this.#options.generations.next();
-		this.#underWay.delete(key);
+		this.#inProgress.delete(key);
 
 		switch (operation.kind) {
 			case "condition": {
 				// A rejected condition is not retried until the entry is registered again or its conditions are refreshed.
 				if (outcome !== "unreachable") this.#conditions.set(key, operation.written);
-				const known = this.#standing.get(key);
-				if (known !== undefined) this.#standing.set(key, { ...known, generation });
+				const known = this.#known.get(key);
+				if (known !== undefined) this.#known.set(key, { ...known, generation });
 				return;
 			}
 			case "register":
-				this.#registered(operation, outcome, generation);
+				this.#finishRegistration(operation, outcome, generation);
 				return;
 			case "deregister":
-				this.#removed(key, outcome);
+				this.#finishRemoval(key, outcome);
 		}
 	}
 
-	#registered({ entry, epoch }: Operation & { kind: "register" }, outcome: Outcome, generation: number): void {
+	#finishRegistration({ entry, epoch }: Operation & { kind: "register" }, outcome: Outcome, generation: number): void {
 		const { key } = entry;
 		this.#refused.delete(key);
 		this.#foundRemovals.delete(key);
 		// The registry may now have the check status from an earlier registration, or the initial status from this one, so
 		// the current condition must be written again.
-		this.#makeDue(key);
+		this.#markConditionDue(key);
 
-		if (outcome === "done") this.#standing.set(key, { entry, epoch, generation });
+		if (outcome === "done") this.#known.set(key, { entry, epoch, generation });
 		else if (outcome === "unreachable" && this.#options.repair) {
-			this.#standing.set(key, { entry, epoch: -1, generation });
+			this.#known.set(key, { entry, epoch: -1, generation });
 		} else this.#refused.set(key, epoch);
 	}
 
-	#removed(key: string, outcome: Outcome): void {
+	#finishRemoval(key: string, outcome: Outcome): void {
 		this.#refused.delete(key);
 		if (outcome === "done") this.#conditions.delete(key);
 		if (outcome === "done" || !this.#options.repair) {
-			const wasFound = this.#standing.get(key)?.epoch === 0;
+			const wasFound = this.#known.get(key)?.epoch === 0;
 			if (wasFound) this.#foundRemovals.set(key, (this.#foundRemovals.get(key) ?? 0) + 1);
-			this.#standing.delete(key);
+			this.#known.delete(key);
 		} else if (outcome === "refused") this.#refused.set(key, 0);
 	}
 
@@ -234,7 +234,7 @@ export class EntryTable {
 		return [...wanted.values()]
 			.map(({ service, entry, epoch, drainingUntilMs }) => {
 				const { id, name, address, port, health } = service;
-				const found = this.#standing.get(entry.key);
+				const found = this.#known.get(entry.key);
 
 				const isRegistered = found?.entry.fingerprint === entry.fingerprint && found.epoch >= epoch;
 				const unregisteredState = this.#refused.get(entry.key) === epoch ? "refused" : "pending";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
 import type { ServiceHealth } from "../mapping/health.ts";
-import { entryOf, reconcilerOfHost, registration } from "./testing/registrations.ts";
+import { entryOf, createHostReconciler, registration } from "./testing/registrations.ts";
 import type { Inspection, ListedContainer, Operation, RegistryEntry } from "./types.ts";
 
 /**
@@ -39,7 +39,7 @@ function simulate(seed: number) {
 	const { next: random } = fakeRandom(seed);
 	const below = (limit: number) => Math.floor(random() * limit);
 	const chance = (probability: number) => random() < probability;
-	const reconciler = reconcilerOfHost(true, true);
+	const reconciler = createHostReconciler(true, true);
 	const docker = new Map<string, SimulatedContainer>();
 	const registry = new Map<string, RegistryEntry>(
 		[...others, entryOf(registration("left", 80))].map((e) => [e.key, e]),

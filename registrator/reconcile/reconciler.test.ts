@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { entryOf, reconcilerOfHost, registration } from "./testing/registrations.ts";
+import { entryOf, createHostReconciler, registration } from "./testing/registrations.ts";
 import type { Operation, Reconciler } from "./types.ts";
 
 /** Returns `+id@port` for a registration and `-id` for a removal. */
@@ -30,7 +30,7 @@ const running = (name: string, digest = "") => ({ id: name, name, state: "runnin
 
 describe.each([true, false])("repair %s", (repair) => {
 	test("a start registers, and a die event removes", () => {
-		const reconciler = reconcilerOfHost(repair);
+		const reconciler = createHostReconciler(repair);
 		start(reconciler, "a", 1, 8001);
 		expect(settle(reconciler)).toEqual(["+host:a:80@8001"]);
 		expect(settle(reconciler)).toEqual([]);
@@ -39,7 +39,7 @@ describe.each([true, false])("repair %s", (repair) => {
 	});
 
 	test("a restart registers again, also if nothing has changed", () => {
-		const reconciler = reconcilerOfHost(repair);
+		const reconciler = createHostReconciler(repair);
 		start(reconciler, "a", 1, 8001);
 		settle(reconciler);
 		reconciler.died("a", 2, false);
@@ -48,7 +48,7 @@ describe.each([true, false])("repair %s", (repair) => {
 	});
 
 	test("ignores the result of an inspection after a newer event", () => {
-		const reconciler = reconcilerOfHost(repair);
+		const reconciler = createHostReconciler(repair);
 		const inspection = reconciler.started("a", "a", 1);
 		reconciler.died("a", 2, false);
 		reconciler.inspected(inspection, { name: "a", startedAtMs: 1, services: [registration("a", 8001)] });
@@ -56,7 +56,7 @@ describe.each([true, false])("repair %s", (repair) => {
 	});
 
 	test("ignores a delayed die event of the previous run", () => {
-		const reconciler = reconcilerOfHost(repair);
+		const reconciler = createHostReconciler(repair);
 		start(reconciler, "a", 5, 8001);
 		settle(reconciler);
 		reconciler.died("a", 4, false);
@@ -64,7 +64,7 @@ describe.each([true, false])("repair %s", (repair) => {
 	});
 
 	test("each entry has at most one operation in progress", () => {
-		const reconciler = reconcilerOfHost(repair);
+		const reconciler = createHostReconciler(repair);
 		start(reconciler, "a", 1, 8001);
 		const [register] = reconciler.plan(100);
 		reconciler.died("a", 2, false);
@@ -74,7 +74,7 @@ describe.each([true, false])("repair %s", (repair) => {
 	});
 
 	test("repeats refused operations only after forgetRefusals", () => {
-		const reconciler = reconcilerOfHost(repair);
+		const reconciler = createHostReconciler(repair);
 		start(reconciler, "a", 1, 8001);
 		reconciler.finished(reconciler.plan(1)[0] as Operation, "refused");
 		expect(reconciler.plan(1)).toEqual([]);
@@ -83,7 +83,7 @@ describe.each([true, false])("repair %s", (repair) => {
 	});
 
 	test("of two containers with the same ID the last one is registered, and the other one replaces it", () => {
-		const reconciler = reconcilerOfHost(repair);
+		const reconciler = createHostReconciler(repair);
 		start(reconciler, "a", 1, 8001, "x");
 		start(reconciler, "b", 2, 8002, "x");
 		expect(settle(reconciler)).toEqual(["+x@8002"]);
@@ -92,14 +92,14 @@ describe.each([true, false])("repair %s", (repair) => {
 	});
 
 	test("a plan has at most the requested number of operations", () => {
-		const reconciler = reconcilerOfHost(repair);
+		const reconciler = createHostReconciler(repair);
 		for (const name of ["a", "b", "c"]) start(reconciler, name, 1, 8001);
 		expect(reconciler.plan(2)).toHaveLength(2);
 		expect(reconciler.plan(2)).toHaveLength(1);
 	});
 
 	test("registerAgain", () => {
-		const reconciler = reconcilerOfHost(repair);
+		const reconciler = createHostReconciler(repair);
 		start(reconciler, "a", 1, 8001);
 		settle(reconciler);
 		reconciler.registerAgain();
@@ -109,7 +109,7 @@ describe.each([true, false])("repair %s", (repair) => {
 
 describe("with repair", () => {
 	test("a listing finds lost events", () => {
-		const reconciler = reconcilerOfHost(true);
+		const reconciler = createHostReconciler(true);
 		start(reconciler, "a", 1, 8001);
 		settle(reconciler);
 		const inspections = reconciler.dockerListed(reconciler.listingBegins(), [running("b")], { missedEvents: true });
@@ -121,7 +121,7 @@ describe("with repair", () => {
 	});
 
 	test("ignores a listing for containers with a newer event", () => {
-		const reconciler = reconcilerOfHost(true);
+		const reconciler = createHostReconciler(true);
 		start(reconciler, "gone", 1, 8001);
 		settle(reconciler);
 		const generation = reconciler.listingBegins();
@@ -136,7 +136,7 @@ describe("with repair", () => {
 	});
 
 	test("a changed digest causes an inspection", () => {
-		const reconciler = reconcilerOfHost(true);
+		const reconciler = createHostReconciler(true);
 		const list = (digest: string) =>
 			reconciler.dockerListed(reconciler.listingBegins(), [running("a", digest)], { missedEvents: false });
 		for (const inspection of list("1")) {
@@ -147,7 +147,7 @@ describe("with repair", () => {
 	});
 
 	test("corrects the registry, and keeps entries of others", () => {
-		const reconciler = reconcilerOfHost(true);
+		const reconciler = createHostReconciler(true);
 		start(reconciler, "a", 1, 8001);
 		start(reconciler, "b", 1, 8002);
 		settle(reconciler);
@@ -162,7 +162,7 @@ describe("with repair", () => {
 	});
 
 	test("removes nothing before Docker was listed, or while the container is being inspected", () => {
-		const reconciler = reconcilerOfHost(true);
+		const reconciler = createHostReconciler(true);
 		const list = () => reconciler.registryListed(reconciler.listingBegins(), [entryOf(registration("a", 8001))]);
 		list();
 		expect(settle(reconciler)).toEqual([]);
@@ -174,7 +174,7 @@ describe("with repair", () => {
 	});
 
 	test("leaves an entry alone that returns after each removal, because it belongs to another registrator", () => {
-		const reconciler = reconcilerOfHost(true);
+		const reconciler = createHostReconciler(true);
 		reconciler.dockerListed(reconciler.listingBegins(), [], { missedEvents: true });
 		const list = () => reconciler.registryListed(reconciler.listingBegins(), [entryOf(registration("a", 1))]);
 		for (let round = 0; round < 2; round++) {
@@ -189,7 +189,7 @@ describe("with repair", () => {
 	});
 
 	test("removes entries that may have been registered", () => {
-		const reconciler = reconcilerOfHost(true);
+		const reconciler = createHostReconciler(true);
 		start(reconciler, "a", 1, 8001);
 		reconciler.finished(reconciler.plan(1)[0] as Operation, "unreachable");
 		reconciler.died("a", 2, false);
@@ -197,7 +197,7 @@ describe("with repair", () => {
 	});
 
 	test("a failed container keeps its services until Docker removes it", () => {
-		const reconciler = reconcilerOfHost(true);
+		const reconciler = createHostReconciler(true);
 		start(reconciler, "a", 1, 8001);
 		settle(reconciler);
 		reconciler.died("a", 2, true);
@@ -207,7 +207,7 @@ describe("with repair", () => {
 	});
 
 	test("also after a restart of the registrator", () => {
-		const reconciler = reconcilerOfHost(true);
+		const reconciler = createHostReconciler(true);
 		const kept = { id: "a", name: "a", state: "kept" as const, digest: "" };
 		reconciler.dockerListed(reconciler.listingBegins(), [kept], { missedEvents: true });
 		reconciler.registryListed(reconciler.listingBegins(), [entryOf(registration("a", 8001))]);
@@ -219,7 +219,7 @@ describe("with repair", () => {
 
 describe("without repair", () => {
 	test("forgets the services of a failed container", () => {
-		const reconciler = reconcilerOfHost(false);
+		const reconciler = createHostReconciler(false);
 		start(reconciler, "a", 1, 8001);
 		settle(reconciler);
 		reconciler.died("a", 2, true);
@@ -230,7 +230,7 @@ describe("without repair", () => {
 	});
 
 	test("cleanup removes our entries without a container of this name that has the service", () => {
-		const reconciler = reconcilerOfHost(false);
+		const reconciler = createHostReconciler(false);
 		start(reconciler, "a", 1, 8001);
 		reconciler.dockerListed(reconciler.listingBegins(), [running("a")], { missedEvents: false });
 		settle(reconciler);

@@ -32,7 +32,7 @@ export function createReconciler(options: ReconcilerOptions): Reconciler {
 		removeDangling(listed) {
 			const hasService = containers.serviceNames();
 			const dangling = listed.filter((entry) => {
-				const container = options.containerOfOwn(entry);
+				const container = options.ownContainerName(entry);
 				return container !== undefined && !hasService(container, entry.name);
 			});
 			entries.found(dangling);

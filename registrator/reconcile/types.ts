@@ -89,7 +89,7 @@ export interface ReconcilerOptions {
 	 * Returns the name of the container that an entry belongs to, if this registrator wrote the entry in this run or a
 	 * previous one. Returns undefined for other programs' entries.
 	 */
-	readonly containerOfOwn: (entry: RegistryEntry) => string | undefined;
+	readonly ownContainerName: (entry: RegistryEntry) => string | undefined;
 	/**
 	 * If true, every difference between Docker and the registry is corrected. If false, only events are followed, as in
 	 * the original registrator: failed writes are not retried, and the services that a failed container keeps are
@@ -139,7 +139,7 @@ export interface Reconciler {
 	 * draining now. Otherwise it might close its connections on the stop signal before the balancer has been updated, and
 	 * requests would be lost.
 	 */
-	replacing(idStart: string, timeMs: number): void;
+	replacing(idPrefix: string, timeMs: number): void;
 	/**
 	 * Ends the drain of containers that are still running `graceMs` after their drain time, because the signal did not
 	 * stop them. Returns their names.

@@ -23,8 +23,8 @@ export function announcedState(sources: readonly AnnouncedSource[]): ReturnType<
 	const pending = missing.length - refusals.length;
 
 	const parts = [
-		counted(containers.length, "container"),
-		counted(services.length, "service"),
+		formatCount(containers.length, "container"),
+		formatCount(services.length, "service"),
 		...(pending === 0 ? [] : [`${pending} not registered yet`]),
 		...(refusals.length === 0 ? [] : [`${refusals.length} rejected by the registry`]),
 	];
@@ -71,6 +71,6 @@ function refusalProblems([first, ...others]: readonly string[]): readonly ToolPr
 	];
 }
 
-function counted(count: number, noun: string): string {
+function formatCount(count: number, noun: string): string {
 	return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

@@ -41,7 +41,7 @@ export class ContainerTimes {
 	event(containerId: string): void {
 		const nowMs = this.#clock.monotonicMs();
 		this.#events.set(containerId, nowMs);
-		for (const [service, container] of this.#containers) if (container === containerId) this.#cause(service, nowMs);
+		for (const [service, container] of this.#containers) if (container === containerId) this.#recordCause(service, nowMs);
 	}
 
 	/** Records the services of a container once it has been inspected. */
@@ -53,7 +53,7 @@ export class ContainerTimes {
 			// A new container that reuses an old one's name does not inherit its events.
 			if (this.#containers.get(id) !== containerId) this.#causes.delete(id);
 			this.#containers.set(id, containerId);
-			if (eventMs !== undefined) this.#cause(id, eventMs);
+			if (eventMs !== undefined) this.#recordCause(id, eventMs);
 		}
 	}
 
@@ -75,7 +75,7 @@ export class ContainerTimes {
 		};
 	}
 
-	#cause(service: string, eventMs: number): void {
+	#recordCause(service: string, eventMs: number): void {
 		if (this.#causes.get(service)?.isTried !== true) this.#causes.set(service, { eventMs, isTried: false });
 	}
 }

@@ -11,7 +11,7 @@ interface Line {
 }
 
 /** A log for loops that repeatedly find the same problem. */
-export interface NewsLog {
+export interface DeduplicatedLog {
 	/**
 	 * Logs the lines unless they are the same as the last ones for this subject. An empty list means that the subject's
 	 * problem is resolved.
@@ -19,7 +19,7 @@ export interface NewsLog {
 	say(subject: string, lines: readonly Line[]): void;
 }
 
-export function createNewsLog(logger: Logger): NewsLog {
+export function createDeduplicatedLog(logger: Logger): DeduplicatedLog {
 	const last = new BoundedMap<string, string>({ entriesMax: subjectsMax });
 
 	return {

@@ -1,12 +1,12 @@
 import {
-	familiesOf,
+	buildMetricFamilies,
 	type MetricFamily,
 	type MetricTable,
 	processMetrics,
 	processReadings,
 } from "../../lib/metrics/index.ts";
 import type { Overview } from "../reconcile/types.ts";
-import { type CountName, countNames, type SyncStatus } from "./status.ts";
+import { type CountName, countDescriptions, type SyncStatus } from "./status.ts";
 
 const gauges = {
 	disco_registrator_containers: { type: "gauge", help: "Known containers." },
@@ -21,11 +21,11 @@ const gauges = {
 export const registratorMetrics: MetricTable = {
 	...gauges,
 	...Object.fromEntries(
-		Object.entries(countNames).map(([name, help]) => [metricOf(name), { type: "counter", help: `${help}.` }]),
+		Object.entries(countDescriptions).map(([name, help]) => [counterMetricName(name), { type: "counter", help: `${help}.` }]),
 	),
 };
 
-function metricOf(countName: string): string {
+function counterMetricName(countName: string): string {
 	return `disco_registrator_${countName.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)}_total`;
 }
 
@@ -35,20 +35,20 @@ export function registratorFamilies(
 	{ containers, services }: Overview,
 	counts: Readonly<Record<CountName, number>>,
 ): readonly MetricFamily[] {
-	const all = (holds: (status: SyncStatus) => boolean) => Number(statuses.every(holds));
-	const inState = (isCounted: (state: string) => boolean) => services.filter(({ state }) => isCounted(state)).length;
-	const counters = Object.entries(counts).map(([name, value]) => [metricOf(name), value] as const);
+	const allSources = (predicate: (status: SyncStatus) => boolean) => Number(statuses.every(predicate));
+	const countServices = (isCounted: (state: string) => boolean) => services.filter(({ state }) => isCounted(state)).length;
+	const counters = Object.entries(counts).map(([name, value]) => [counterMetricName(name), value] as const);
 
 	return [
-		...familiesOf(registratorMetrics, {
+		...buildMetricFamilies(registratorMetrics, {
 			disco_registrator_containers: containers.length,
-			disco_registrator_registry_reachable: all((status) => status.registryReachable),
+			disco_registrator_registry_reachable: allSources((status) => status.registryReachable),
 			disco_registrator_services: services.length,
-			disco_registrator_services_pending: inState((state) => state !== "registered"),
-			disco_registrator_services_refused: inState((state) => state === "refused"),
-			disco_registrator_source_connected: all((status) => status.dockerConnected),
+			disco_registrator_services_pending: countServices((state) => state !== "registered"),
+			disco_registrator_services_refused: countServices((state) => state === "refused"),
+			disco_registrator_source_connected: allSources((status) => status.dockerConnected),
 			...Object.fromEntries(counters),
 		}),
-		...familiesOf(processMetrics, processReadings()),
+		...buildMetricFamilies(processMetrics, processReadings()),
 	];
 }

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
 import type { StatusServer } from "../../lib/tools/status-server.ts";
 import { parseStatusAddress } from "../options.ts";
-import { reconcilerOfHost, registration } from "../reconcile/testing/registrations.ts";
+import { createHostReconciler, registration } from "../reconcile/testing/registrations.ts";
 import { createStatus } from "./status.ts";
 import { startStatusServer } from "./status-server.ts";
 
@@ -14,7 +14,7 @@ afterEach(async () => {
 
 async function setUp() {
 	const status = createStatus();
-	const reconciler = reconcilerOfHost(true);
+	const reconciler = createHostReconciler(true);
 	const source = { answers: async () => true };
 	const inspection = reconciler.started("c1", "a", 1);
 	reconciler.inspected(inspection, { name: "a", startedAtMs: 1, services: [registration("a", 8001)] });

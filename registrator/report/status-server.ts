@@ -5,10 +5,10 @@ import { type Page, plainPage, type StatusServer, serveStatus } from "../../lib/
 import { parseStatusAddress } from "../options.ts";
 import type { Overview } from "../reconcile/types.ts";
 import { registratorFamilies } from "./metrics.ts";
-import { type CountName, countNames, type SyncStatus } from "./status.ts";
+import { type CountName, countDescriptions, type SyncStatus } from "./status.ts";
 
 /** Everything that the status server reports on. */
-export interface StatusSubject {
+export interface StatusServerOptions {
 	readonly logger: Logger;
 	readonly version: string;
 	/** Address of the registry, without secrets. */
@@ -36,36 +36,36 @@ export interface StatusSource {
  * - `/metrics`: Prometheus metrics.
  * - `/state`: containers and services as JSON.
  */
-export async function startStatusServer(address: string, subject: StatusSubject): Promise<StatusServer> {
+export async function startStatusServer(address: string, options: StatusServerOptions): Promise<StatusServer> {
 	const { host, port } = parseStatusAddress(address);
 
 	return serveStatus({
 		host,
 		port,
-		logger: subject.logger,
-		page: (path) => pageOf(path, subject),
-		metrics: () => familiesOfSources(subject.sources),
+		logger: options.logger,
+		page: (path) => renderPage(path, options),
+		metrics: () => collectSourceMetrics(options.sources),
 		listenError: (error) =>
 			new DiscoError("HTTP_LISTEN", `-http: cannot listen on ${host}:${port}: ${errorMessage(error)}`),
 	});
 }
 
-async function pageOf(path: string, subject: StatusSubject): Promise<Page> {
+async function renderPage(path: string, options: StatusServerOptions): Promise<Page> {
 	switch (path) {
 		case "/health":
 			return plainPage(200, "ok\n");
 		case "/ready": {
-			const missing = [...new Set((await Promise.all(subject.sources.map(notReady))).flat())];
-			return missing.length === 0 ? plainPage(200, "ready\n") : plainPage(503, `${missing.join("\n")}\n`);
+			const reasons = [...new Set((await Promise.all(options.sources.map(notReadyReasons))).flat())];
+			return reasons.length === 0 ? plainPage(200, "ready\n") : plainPage(503, `${reasons.join("\n")}\n`);
 		}
 		case "/state":
-			return { status: 200, type: "application/json", body: `${JSON.stringify(state(subject), undefined, 2)}\n` };
+			return { status: 200, type: "application/json", body: `${JSON.stringify(describeState(options), undefined, 2)}\n` };
 		default:
 			return plainPage(404, "not found; use /health, /ready, /metrics or /state\n");
 	}
 }
 
-async function notReady({ status, answers, address }: StatusSource): Promise<string[]> {
+async function notReadyReasons({ status, answers, address }: StatusSource): Promise<string[]> {
 	const { dockerConnected, dockerListed, registryReachable } = status;
 	return [
 		...(dockerConnected ? [] : [`not connected to ${address}`]),
@@ -75,7 +75,7 @@ async function notReady({ status, answers, address }: StatusSource): Promise<str
 	];
 }
 
-function state({ version, registry, sources }: StatusSubject) {
+function describeState({ version, registry, sources }: StatusServerOptions) {
 	return {
 		version,
 		sources: sources.map(({ owner, address, status }) => ({
@@ -85,12 +85,12 @@ function state({ version, registry, sources }: StatusSubject) {
 			listed: status.dockerListed,
 		})),
 		registry: { address: registry, reachable: sources.every(({ status }) => status.registryReachable) },
-		...pictureOf(sources),
-		counts: countsOf(sources),
+		...mergeOverviews(sources),
+		counts: sumCounts(sources),
 	};
 }
 
-function pictureOf(sources: StatusSubject["sources"]): Overview {
+function mergeOverviews(sources: StatusServerOptions["sources"]): Overview {
 	const overviews = sources.flatMap(({ overview }) => overview() ?? []);
 	return {
 		containers: overviews.flatMap(({ containers }) => containers),
@@ -98,19 +98,19 @@ function pictureOf(sources: StatusSubject["sources"]): Overview {
 	};
 }
 
-function countsOf(sources: StatusSubject["sources"]): Record<CountName, number> {
+function sumCounts(sources: StatusServerOptions["sources"]): Record<CountName, number> {
 	const sum = (name: CountName) => sources.reduce((total, { status }) => total + status.counts[name], 0);
-	return Object.fromEntries(Object.keys(countNames).map((name) => [name, sum(name as CountName)])) as Record<
+	return Object.fromEntries(Object.keys(countDescriptions).map((name) => [name, sum(name as CountName)])) as Record<
 		CountName,
 		number
 	>;
 }
 
 /** Returns the current metrics of all sources. */
-export function familiesOfSources(sources: StatusSubject["sources"]): readonly MetricFamily[] {
+export function collectSourceMetrics(sources: StatusServerOptions["sources"]): readonly MetricFamily[] {
 	return registratorFamilies(
 		sources.map(({ status }) => status),
-		pictureOf(sources),
-		countsOf(sources),
+		mergeOverviews(sources),
+		sumCounts(sources),
 	);
 }

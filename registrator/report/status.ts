@@ -22,7 +22,7 @@ export interface SyncStatus {
 }
 
 /** Descriptions of the counters. All of them count from the start of the program. */
-export const countNames = {
+export const countDescriptions = {
 	dockerEvents: "Docker events received",
 	dockerConnections: "Connections to Docker's event stream",
 	dockerListings: "Listings of Docker's containers",
@@ -33,7 +33,7 @@ export const countNames = {
 	writeFailures: "Registry writes that were rejected or got no response",
 } as const;
 
-export type CountName = keyof typeof countNames;
+export type CountName = keyof typeof countDescriptions;
 
 export function createStatus(): SyncStatus {
 	return {

@@ -2,17 +2,17 @@ import { DiscoError } from "../../lib/errors.ts";
 import { plainYaml, readYamlDocuments } from "../../lib/yaml/index.ts";
 import { withTagsInKeys } from "./compose/merge-tags.ts";
 import { readProject } from "./compose/project.ts";
-import { brokenDeclaration, type Declaration, declarationOf } from "./declaration.ts";
-import { optional, readText, versionOf } from "./read-file.ts";
+import { brokenDeclaration, type Declaration, parseDeclaration } from "./declaration.ts";
+import { ignoreMissingFile, readText, fileVersion } from "./read-file.ts";
 
 /** The files of a Compose project, and the environment variables to interpolate into them. */
-export interface ComposeQuestion {
+export interface ComposeRequest {
 	readonly paths: readonly string[];
 	readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
 /** A `DiscoError` as plain data, so that it can be passed between threads. */
-export interface SentError {
+export interface SerializedError {
 	readonly code: string;
 	readonly message: string;
 }
@@ -22,48 +22,48 @@ export interface ComposeOutcome {
 	/** The version of each file that was read (see `fileVersion`), by path. */
 	readonly versions: ReadonlyMap<string, string>;
 	readonly result:
-		| SentError
+		| SerializedError
 		| readonly (
 				| Exclude<Declaration, { readonly problem: DiscoError }>
-				| { readonly id: string; readonly name: string; readonly problem: SentError }
+				| { readonly id: string; readonly name: string; readonly problem: SerializedError }
 		  )[];
 }
 
 /** Reads a project. This can block the thread for seconds. */
-export async function composeOutcome(question: ComposeQuestion): Promise<ComposeOutcome> {
+export async function readComposeOutcome(request: ComposeRequest): Promise<ComposeOutcome> {
 	const versions = new Map<string, string>();
 	// Read each file only once, so that the recorded version matches the text that was parsed.
 	const texts = new Map<string, Promise<string>>();
 	const read = async (path: string) => {
 		const text = texts.get(path) ?? readText(path);
 		texts.set(path, text);
-		versions.set(path, await versionOf(text));
+		versions.set(path, await fileVersion(text));
 		return text;
 	};
 
 	try {
-		const declared = await declarations(question, read);
+		const declared = await readDeclarations(request, read);
 		return {
 			versions,
-			result: declared.map((each) => ("problem" in each ? { ...each, problem: sent(each.problem) } : each)),
+			result: declared.map((each) => ("problem" in each ? { ...each, problem: serializeError(each.problem) } : each)),
 		};
 	} catch (error) {
 		if (!(error instanceof DiscoError)) throw error;
-		return { versions, result: sent(error) };
+		return { versions, result: serializeError(error) };
 	}
 }
 
-function sent({ code, message }: DiscoError): SentError {
+function serializeError({ code, message }: DiscoError): SerializedError {
 	return { code, message };
 }
 
-async function declarations(
-	{ paths, environment }: ComposeQuestion,
+async function readDeclarations(
+	{ paths, environment }: ComposeRequest,
 	read: (path: string) => Promise<string>,
 ): Promise<Declaration[]> {
 	const { name: project, services } = await readProject(paths, environment, {
 		readText: read,
-		readOptionalText: (path) => optional(read(path)),
+		readOptionalText: (path) => ignoreMissingFile(read(path)),
 		parse: (text, path) => readYamlDocuments(withTagsInKeys(text), { name: path }).map(plainYaml),
 	});
 
@@ -71,7 +71,7 @@ async function declarations(
 		const container = `${project}-${name}-1`;
 		// This is the name that Compose gives to an image that it builds.
 		const image = declared["image"] ?? `${project}-${name}`;
-		if (problem === undefined) return declarationOf(container, { ...declared, image }, `${path}: services: ${name}`);
+		if (problem === undefined) return parseDeclaration(container, { ...declared, image }, `${path}: services: ${name}`);
 		const containerName = declared["container_name"];
 		return brokenDeclaration(container, typeof containerName === "string" ? containerName : undefined, path, problem);
 	});

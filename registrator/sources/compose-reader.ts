@@ -1,8 +1,8 @@
 import { DiscoError, errorCode } from "../../lib/errors.ts";
-import { answerOfThread } from "../../lib/node/one-answer-thread.ts";
-import type { ComposeOutcome, ComposeQuestion, SentError } from "./compose-outcome.ts";
+import { runOneShotThread } from "../../lib/node/one-answer-thread.ts";
+import type { ComposeOutcome, ComposeRequest, SerializedError } from "./compose-outcome.ts";
 import type { Declaration } from "./declaration.ts";
-import { readText, versionOf } from "./read-file.ts";
+import { readText, fileVersion } from "./read-file.ts";
 
 /** Maximum memory for parsing a project. */
 const heapMiB = 512;
@@ -12,44 +12,44 @@ const heapMiB = 512;
  * in a worker thread, so that large files do not delay check heartbeats.
  */
 export function composeReader(
-	pathsOf: () => readonly string[],
-	environment: ComposeQuestion["environment"],
+	getPaths: () => readonly string[],
+	environment: ComposeRequest["environment"],
 ): () => Promise<readonly Declaration[]> {
 	let last: { readonly paths: readonly string[]; readonly outcome: ComposeOutcome } | undefined;
 	return async () => {
-		const paths = pathsOf();
+		const paths = getPaths();
 		let cached = last;
 		if (cached === undefined || cached.paths.length !== paths.length || (await hasChanged(cached.outcome))) {
-			cached = { paths, outcome: await parsed({ paths, environment: { ...environment } }) };
+			cached = { paths, outcome: await parseInWorker({ paths, environment: { ...environment } }) };
 			last = cached;
 		}
 
 		const { result } = cached.outcome;
-		if ("message" in result) throw errorOf(result);
-		return result.map((each) => ("problem" in each ? { ...each, problem: errorOf(each.problem) } : each));
+		if ("message" in result) throw deserializeError(result);
+		return result.map((each) => ("problem" in each ? { ...each, problem: deserializeError(each.problem) } : each));
 	};
 }
 
 async function hasChanged({ versions }: ComposeOutcome): Promise<boolean> {
-	for (const [path, version] of versions) if ((await versionOf(readText(path))) !== version) return true;
+	for (const [path, version] of versions) if ((await fileVersion(readText(path))) !== version) return true;
 	return false;
 }
 
-function errorOf({ code, message }: SentError): DiscoError {
+function deserializeError({ code, message }: SerializedError): DiscoError {
 	return new DiscoError(code, message, { retryable: true });
 }
 
-async function parsed(question: ComposeQuestion): Promise<ComposeOutcome> {
+async function parseInWorker(request: ComposeRequest): Promise<ComposeOutcome> {
 	// The worker's script exists only in a build, so parse in this thread when running from source.
-	if (import.meta.url.endsWith(".ts")) return (await import("./compose-outcome.ts")).composeOutcome(question);
+	if (import.meta.url.endsWith(".ts")) return (await import("./compose-outcome.ts")).readComposeOutcome(request);
 
 	const program = new URL("disco-registrator.compose-thread.mjs", import.meta.url);
-	const options = { workerData: question, resourceLimits: { maxOldGenerationSizeMb: heapMiB } };
+	const options = { workerData: request, resourceLimits: { maxOldGenerationSizeMb: heapMiB } };
 	try {
-		return await answerOfThread<ComposeOutcome>(program, options);
+		return await runOneShotThread<ComposeOutcome>(program, options);
 	} catch (error) {
 		if (errorCode(error) !== "ERR_WORKER_OUT_OF_MEMORY") throw error;
-		const message = `${question.paths.join(", ")}: reading the project needs more than ${heapMiB} MiB of memory`;
-		throw errorOf({ code: "SOURCE_INVALID", message });
+		const message = `${request.paths.join(", ")}: reading the project needs more than ${heapMiB} MiB of memory`;
+		throw deserializeError({ code: "SOURCE_INVALID", message });
 	}
 }

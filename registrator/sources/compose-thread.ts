@@ -1,4 +1,4 @@
 import { parentPort, workerData } from "node:worker_threads";
-import { type ComposeQuestion, composeOutcome } from "./compose-outcome.ts";
+import { type ComposeRequest, readComposeOutcome } from "./compose-outcome.ts";
 
-parentPort?.postMessage(await composeOutcome(workerData as ComposeQuestion));
+parentPort?.postMessage(await readComposeOutcome(workerData as ComposeRequest));

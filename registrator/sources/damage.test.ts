@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { createLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { serviceSource } from "../mapping/service-source.ts";
+import { createServiceSource } from "../mapping/service-source.ts";
 import { createStatus } from "../report/status.ts";
 import { runOnce } from "../sync/once.ts";
 import { runSync, type SyncOptions } from "../sync/sync.ts";
 import { fakeBackend } from "../testing/fake-backend.ts";
 import { plainMapping } from "../testing/mapping.ts";
-import { parseSource, polledSource, readerOf } from "./index.ts";
+import { parseSource, polledSource, createSourceReader } from "./index.ts";
 
 // A source that fails or returns invalid data never causes a deregistration, and a damaged part affects only its own
 // service.
@@ -30,11 +30,11 @@ function optionsFor(text: string, reconcileMs = 10_000) {
 	const lines: string[] = [];
 	const backend = fakeBackend();
 	const options: SyncOptions = {
-		docker: polledSource("test", readerOf(source, { PATH: `${dir}:/usr/bin:/bin` }), nodeClock),
+		docker: polledSource("test", createSourceReader(source, { PATH: `${dir}:/usr/bin:/bin` }), nodeClock),
 		backend,
 		clock: nodeClock,
 		logger: createLogger({ level: "info", clock: nodeClock, write: (line) => void lines.push(line) }),
-		servicesOf: serviceSource({ render: async () => "" }, plainMapping),
+		servicesOf: createServiceSource({ render: async () => "" }, plainMapping),
 		owner: "host",
 		deregistration: "always",
 		resyncMs: 0,

@@ -1,7 +1,7 @@
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import { printable } from "../mapping/names.ts";
+import { replaceUnprintable } from "../mapping/names.ts";
 import { unknownName } from "../reconcile/types.ts";
-import { inspectOfDeclared } from "./declared.ts";
+import { toInspectResponse } from "./declared.ts";
 
 /**
  * A container declared by a source. It holds either the equivalent of Docker's inspect response, or the reason why the
@@ -13,13 +13,13 @@ export type Declaration = {
 } & ({ readonly inspect: Readonly<Record<string, unknown>> } | { readonly problem: DiscoError });
 
 /** Parses one declared service. An error becomes that service's `problem` and does not affect other services. */
-export function declarationOf(name: string, declared: unknown, where: string): Declaration {
+export function parseDeclaration(name: string, declared: unknown, where: string): Declaration {
 	try {
-		const inspect = inspectOfDeclared(name, declared, where);
+		const inspect = toInspectResponse(name, declared, where);
 		const id = String(inspect["Id"]);
 		return { id, name: id, inspect };
 	} catch (error) {
-		return brokenDeclaration(name, containerNameOf(declared), where, error);
+		return brokenDeclaration(name, declaredContainerName(declared), where, error);
 	}
 }
 
@@ -42,12 +42,12 @@ export function brokenDeclaration(
 		return brokenDeclaration(name, containerName, where, problem);
 	}
 
-	const container = printable(containerName ?? name);
+	const container = replaceUnprintable(containerName ?? name);
 	const id = container === unknownName ? `${unknownName}${name}` : container;
 	return { id, name: container, problem: error as DiscoError };
 }
 
-function containerNameOf(declared: unknown): string | undefined {
+function declaredContainerName(declared: unknown): string | undefined {
 	if (typeof declared !== "object" || declared === null) return undefined;
 	const { container_name: name } = declared as Readonly<Record<string, unknown>>;
 	if (name === undefined || name === null || name === "") return undefined;

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { printable } from "../mapping/names.ts";
-import { mistypedKey } from "./keys.ts";
+import { replaceUnprintable } from "../mapping/names.ts";
+import { findMistypedKey } from "./keys.ts";
 import { type DeclaredPort, exposedPorts, publishedPorts } from "./ports.ts";
 
 /** Maximum number of ports. Each port becomes a service, so a range of all ports is treated as a mistake. */
@@ -16,19 +16,19 @@ type Fields = Readonly<Record<string, unknown>>;
  * `networks` with `ipv4_address` and `ipv6_address`. `name` is the container's name unless `container_name` is set.
  * `where` is the prefix for error messages. Error: `SOURCE_INVALID`, which names the field.
  */
-export function inspectOfDeclared(name: string, declared: unknown, where: string): Fields {
-	const service = fields(declared, where, "a service must be an object");
-	const mistyped = mistypedKey(Object.keys(service));
+export function toInspectResponse(name: string, declared: unknown, where: string): Fields {
+	const service = expectObject(declared, where, "a service must be an object");
+	const mistyped = findMistypedKey(Object.keys(service));
 	if (mistyped !== undefined)
 		throw invalid(`${where}: unknown key "${mistyped.key}"; did you mean "${mistyped.meant}"?`);
 
-	const containerName = printable(text(service["container_name"], `${where}: container_name`) || name);
-	const networks = Object.entries(Array.isArray(service["networks"]) ? {} : optionalFields(service, "networks", where));
-	const published = list(service["ports"], `${where}: ports`).flatMap((port) =>
+	const containerName = replaceUnprintable(expectText(service["container_name"], `${where}: container_name`) || name);
+	const networks = Object.entries(Array.isArray(service["networks"]) ? {} : optionalObject(service, "networks", where));
+	const published = expectList(service["ports"], `${where}: ports`).flatMap((port) =>
 		publishedPorts(port, `${where}: ports`),
 	);
-	const exposed = list(service["expose"], `${where}: expose`).flatMap((port) => exposedPorts(port, `${where}: expose`));
-	const mode = text(service["network_mode"], `${where}: network_mode`) || networks[0]?.[0] || "default";
+	const exposed = expectList(service["expose"], `${where}: expose`).flatMap((port) => exposedPorts(port, `${where}: expose`));
+	const mode = expectText(service["network_mode"], `${where}: network_mode`) || networks[0]?.[0] || "default";
 	// Engines also list ports without a binding if the container has its own network.
 	const unbound = mode === "host" || mode === "none" ? [] : exposed;
 	if (published.length + exposed.length > portsMax) throw invalid(`${where}: more than ${portsMax} ports`);
@@ -41,10 +41,10 @@ export function inspectOfDeclared(name: string, declared: unknown, where: string
 		Name: `/${containerName}`,
 		State: { Running: true },
 		Config: {
-			Hostname: text(service["hostname"], `${where}: hostname`) || containerName,
-			Image: text(service["image"], `${where}: image`) || name,
-			Env: variables(service["environment"], `${where}: environment`),
-			Labels: Object.fromEntries(pairs(service["labels"], `${where}: labels`)),
+			Hostname: expectText(service["hostname"], `${where}: hostname`) || containerName,
+			Image: expectText(service["image"], `${where}: image`) || name,
+			Env: parseVariables(service["environment"], `${where}: environment`),
+			Labels: Object.fromEntries(parsePairs(service["labels"], `${where}: labels`)),
 			ExposedPorts: Object.fromEntries([...exposed, ...ports.keys()].map((port) => [port, {}])),
 		},
 		HostConfig: { NetworkMode: mode },
@@ -59,10 +59,10 @@ export function inspectOfDeclared(name: string, declared: unknown, where: string
 			Networks: Object.fromEntries(
 				networks.map(([network, settings]) => {
 					const at = `${where}: networks: ${network}`;
-					const address = settings === null ? {} : fields(settings, at, "must be an object or empty");
+					const address = settings === null ? {} : expectObject(settings, at, "must be an object or empty");
 					return [
 						network,
-						{ IPAddress: text(address["ipv4_address"], at), GlobalIPv6Address: text(address["ipv6_address"], at) },
+						{ IPAddress: expectText(address["ipv4_address"], at), GlobalIPv6Address: expectText(address["ipv6_address"], at) },
 					];
 				}),
 			),
@@ -74,55 +74,55 @@ export function inspectOfDeclared(name: string, declared: unknown, where: string
  * Returns the variables as `KEY=value`. Rejects `KEY = value` in a list, because the space would become part of the
  * name.
  */
-function variables(value: unknown, where: string): string[] {
-	return pairs(value, where).map(([key, entry]) => {
+function parseVariables(value: unknown, where: string): string[] {
+	return parsePairs(value, where).map(([key, entry]) => {
 		if (/\s$/.test(key)) throw invalid(`${where}: "${key}=" has a space before the equals sign; use ${key.trim()}=`);
 		return `${key}=${entry}`;
 	});
 }
 
 /** Returns the pairs of a map or of a list of `KEY=value`. Values can also be numbers, booleans or empty. */
-function pairs(value: unknown, where: string): [string, string][] {
+function parsePairs(value: unknown, where: string): [string, string][] {
 	if (Array.isArray(value)) {
 		return value.map((element: unknown) => {
-			const [key = "", ...rest] = text(element, where).split("=");
+			const [key = "", ...rest] = expectText(element, where).split("=");
 			return [key, rest.join("=")];
 		});
 	}
 
 	if (value === undefined || value === null) return [];
-	return Object.entries(fields(value, where, "must be a map or a list")).map(([key, entry]) => [
+	return Object.entries(expectObject(value, where, "must be a map or a list")).map(([key, entry]) => [
 		key,
-		text(entry, where),
+		expectText(entry, where),
 	]);
 }
 
-function text(value: unknown, where: string): string {
+function expectText(value: unknown, where: string): string {
 	if (value === undefined || value === null) return "";
 	if (typeof value !== "object") return String(value);
-	throw invalid(`${where}: must be text, not ${kindOf(value)}`);
+	throw invalid(`${where}: must be text, not ${describeKind(value)}`);
 }
 
-function kindOf(value: unknown): string {
+function describeKind(value: unknown): string {
 	if (Array.isArray(value)) return "a list";
 	return typeof value === "object" ? "a map" : String(value);
 }
 
-function list(value: unknown, where: string): readonly unknown[] {
+function expectList(value: unknown, where: string): readonly unknown[] {
 	if (value === undefined || value === null) return [];
 	if (Array.isArray(value)) return value;
-	throw invalid(`${where}: must be a list, not ${kindOf(value)}`);
+	throw invalid(`${where}: must be a list, not ${describeKind(value)}`);
 }
 
-function optionalFields(service: Fields, name: string, where: string): Fields {
+function optionalObject(service: Fields, name: string, where: string): Fields {
 	const value = service[name];
-	return value === undefined || value === null ? {} : fields(value, `${where}: ${name}`, "must be a map or a list");
+	return value === undefined || value === null ? {} : expectObject(value, `${where}: ${name}`, "must be a map or a list");
 }
 
 /** Returns `value` as an object. Error: `SOURCE_INVALID`. */
-export function fields(value: unknown, where: string, wanted: string): Fields {
+export function expectObject(value: unknown, where: string, message: string): Fields {
 	if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Fields;
-	throw invalid(`${where}: ${wanted}`);
+	throw invalid(`${where}: ${message}`);
 }
 
 function invalid(message: string): DiscoError {

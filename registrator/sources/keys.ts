@@ -1,7 +1,7 @@
 import { nearest } from "../../lib/text/nearest.ts";
 
 /** The service keys that affect registration. */
-const readKeys = [
+const relevantKeys = [
 	"container_name",
 	"env_file",
 	"environment",
@@ -18,17 +18,17 @@ const readKeys = [
 ];
 
 /** Valid service keys that would otherwise be mistaken for typos of the keys above. */
-const otherKeys = new Set(["links", "models"]);
+const lookalikeKeys = new Set(["links", "models"]);
 
 /**
  * Returns the first key that looks like a typo, together with the key that was probably meant, or undefined if there is
  * no such key. Other unknown keys are ignored, because they come from newer versions of Compose or do not affect
  * registration.
  */
-export function mistypedKey(keys: readonly string[]): { readonly key: string; readonly meant: string } | undefined {
+export function findMistypedKey(keys: readonly string[]): { readonly key: string; readonly meant: string } | undefined {
 	for (const key of keys) {
-		if (readKeys.includes(key) || otherKeys.has(key) || key.startsWith("x-")) continue;
-		const meant = nearest(key, readKeys);
+		if (relevantKeys.includes(key) || lookalikeKeys.has(key) || key.startsWith("x-")) continue;
+		const meant = nearest(key, relevantKeys);
 		if (meant !== undefined) return { key, meant };
 	}
 	return undefined;

@@ -3,7 +3,7 @@ import type { Docker, DockerEvent } from "../docker/docker.ts";
 import type { Declaration } from "./declaration.ts";
 import type { Reader } from "./readers.ts";
 
-const readMs = 2_000;
+const pollIntervalMs = 2_000;
 
 /**
  * Polls a reader and presents its containers as if Docker were running them. A container that appears or changes emits
@@ -17,7 +17,7 @@ export function polledSource(address: string, read: Reader, clock: Clock): Docke
 		last = new Map((await read()).map((declaration) => [declaration.id, declaration]));
 		return last;
 	};
-	const digestOf = (declaration: Declaration) =>
+	const computeDigest = (declaration: Declaration) =>
 		"problem" in declaration ? declaration.problem.message : JSON.stringify(declaration.inspect);
 
 	return {
@@ -31,7 +31,7 @@ export function polledSource(address: string, read: Reader, clock: Clock): Docke
 				name: declaration.name,
 				running: true,
 				exitCode: undefined,
-				digest: digestOf(declaration),
+				digest: computeDigest(declaration),
 			})),
 		async inspect(containerId) {
 			const declaration = (last ?? (await readAll())).get(containerId);
@@ -44,11 +44,11 @@ export function polledSource(address: string, read: Reader, clock: Clock): Docke
 			onOpen();
 
 			for (;;) {
-				await pause(readMs, clock, signal);
+				await pause(pollIntervalMs, clock, signal);
 				if (signal.aborted) return;
 
 				const now = await readAll();
-				const tell = (kind: DockerEvent["kind"], { id, name }: Declaration) =>
+				const emit = (kind: DockerEvent["kind"], { id, name }: Declaration) =>
 					onEvent({
 						kind,
 						containerId: id,
@@ -58,10 +58,10 @@ export function polledSource(address: string, read: Reader, clock: Clock): Docke
 						signal: undefined,
 					});
 
-				for (const [id, declaration] of before) if (!now.has(id)) tell("die", declaration);
+				for (const [id, declaration] of before) if (!now.has(id)) emit("die", declaration);
 				for (const [id, declaration] of now) {
 					const known = before.get(id);
-					if (known === undefined || digestOf(known) !== digestOf(declaration)) tell("start", declaration);
+					if (known === undefined || computeDigest(known) !== computeDigest(declaration)) emit("start", declaration);
 				}
 				before = now;
 			}

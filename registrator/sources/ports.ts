@@ -26,8 +26,8 @@ export function publishedPorts(port: unknown, where: string): DeclaredPort[] {
 	if (typeof port === "object" && port !== null) {
 		const { target, published, protocol, host_ip: hostIp } = port as Readonly<Record<string, unknown>>;
 		if (target === undefined || target === null) throw invalid(`${where}: a port has no target`);
-		const inner = rangeOf(String(target), where);
-		return bound(inner, published ?? "", protocolOf(protocol ?? "tcp", where), hostIp ?? "", where);
+		const inner = parseRange(String(target), where);
+		return pairPorts(inner, published ?? "", parseProtocol(protocol ?? "tcp", where), hostIp ?? "", where);
 	}
 
 	const match = /^(?:(?:(\[[^\]]+\]|[^:]*):)?([^:]*):)?([^:/]+)(?:\/(\w+))?$/.exec(String(port));
@@ -36,23 +36,23 @@ export function publishedPorts(port: unknown, where: string): DeclaredPort[] {
 	}
 
 	const [, hostIp = "", host = "", inner, protocol = "tcp"] = match;
-	return bound(rangeOf(inner, where), host, protocolOf(protocol, where), hostIp.replace(/^\[|\]$/g, ""), where);
+	return pairPorts(parseRange(inner, where), host, parseProtocol(protocol, where), hostIp.replace(/^\[|\]$/g, ""), where);
 }
 
 /** Parses an element of `expose`: `80`, `53/udp` or `8000-8005`. Error: `SOURCE_INVALID`. */
 export function exposedPorts(port: unknown, where: string): string[] {
 	const [numbers = "", protocol = "tcp"] = String(port).split("/", 2);
-	return portsOf(rangeOf(numbers, where)).map((number) => `${number}/${protocolOf(protocol, where)}`);
+	return expandRange(parseRange(numbers, where)).map((number) => `${number}/${parseProtocol(protocol, where)}`);
 }
 
 /** Pairs each container port in `inner` with its published host port. */
-function bound(inner: Range, published: unknown, protocol: string, hostIp: unknown, where: string): DeclaredPort[] {
+function pairPorts(inner: Range, published: unknown, protocol: string, hostIp: unknown, where: string): DeclaredPort[] {
 	const HostIp = hostIp === "" ? allAddresses : String(hostIp);
-	const names = portsOf(inner).map((number) => `${number}/${protocol}`);
+	const names = expandRange(inner).map((number) => `${number}/${protocol}`);
 	if (published === "" || String(published) === "0")
 		return names.map((name) => ({ inner: name, HostIp, HostPort: "" }));
 
-	const hosts = portsOf(rangeOf(String(published), where));
+	const hosts = expandRange(parseRange(String(published), where));
 	if (hosts.length === names.length) {
 		return names.map((name, index) => ({ inner: name, HostIp, HostPort: String(hosts[index]) }));
 	}
@@ -64,7 +64,7 @@ function bound(inner: Range, published: unknown, protocol: string, hostIp: unkno
 	);
 }
 
-function rangeOf(text: string, where: string): Range {
+function parseRange(text: string, where: string): Range {
 	const match = /^(\d+)(?:-(\d+))?$/.exec(text);
 	const first = Number(match?.[1]);
 	const last = Number(match?.[2] ?? first);
@@ -74,11 +74,11 @@ function rangeOf(text: string, where: string): Range {
 	return { first, last };
 }
 
-function portsOf({ first, last }: Range): number[] {
+function expandRange({ first, last }: Range): number[] {
 	return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 }
 
-function protocolOf(protocol: unknown, where: string): string {
+function parseProtocol(protocol: unknown, where: string): string {
 	const name = String(protocol).toLowerCase();
 	if (name === "tcp" || name === "udp" || name === "sctp") return name;
 	throw invalid(`${where}: "${name}" is not a protocol; use tcp, udp or sctp`);

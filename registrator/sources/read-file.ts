@@ -7,12 +7,12 @@ const fileBytesMax = 4 * 1024 * 1024;
 /** Reads a text file of up to `fileBytesMax` bytes. Error: `SOURCE_UNREADABLE`. */
 export async function readText(path: string): Promise<string> {
 	return readTextFile(path, { maxBytes: fileBytesMax }).catch((error: unknown) => {
-		throw unreadable(path, error);
+		throw unreadableError(path, error);
 	});
 }
 
 /** Returns the result of `readText`, or undefined if the file does not exist. */
-export async function optional(text: Promise<string>): Promise<string | undefined> {
+export async function ignoreMissingFile(text: Promise<string>): Promise<string | undefined> {
 	return text.catch((error: unknown) => {
 		if (errorCode((error as DiscoError).cause) === "ENOENT") return undefined;
 		throw error;
@@ -20,7 +20,7 @@ export async function optional(text: Promise<string>): Promise<string | undefine
 }
 
 /** Returns the error for a file, directory or command that cannot be read. */
-export function unreadable(where: string, error: unknown): DiscoError {
+export function unreadableError(where: string, error: unknown): DiscoError {
 	// Our own errors already begin with the file's name.
 	const text = errorMessage(error).startsWith(where) ? firstLine(error) : `${where}: ${firstLine(error)}`;
 	return new DiscoError("SOURCE_UNREADABLE", text, { cause: error, retryable: true });
@@ -37,6 +37,6 @@ export function firstLine(error: unknown): string {
  * Returns a string that changes whenever the result of reading the file changes: the file's text, or the error message.
  * An error is prefixed with a NUL byte, which no text file contains.
  */
-export function versionOf(text: Promise<string>): Promise<string> {
+export function fileVersion(text: Promise<string>): Promise<string> {
 	return text.catch((error: unknown) => `\0${errorMessage(error)}`);
 }

@@ -9,11 +9,11 @@ import { type Json, parseFirstJson } from "../../lib/json/index.ts";
 import { decodeText } from "../../lib/text/index.ts";
 import { unknownName } from "../reconcile/types.ts";
 import { composeReader } from "./compose-reader.ts";
-import { brokenDeclaration, type Declaration, declarationOf } from "./declaration.ts";
-import { fields } from "./declared.ts";
-import { firstLine, readText, unreadable } from "./read-file.ts";
+import { brokenDeclaration, type Declaration, parseDeclaration } from "./declaration.ts";
+import { expectObject } from "./declared.ts";
+import { firstLine, readText, unreadableError } from "./read-file.ts";
 import type { SourceOption } from "./source-option.ts";
-import { declarationsOfUnits, shownProperties } from "./systemd.ts";
+import { parseSystemdDeclarations, unitProperties } from "./systemd.ts";
 
 /**
  * Returns everything that a source currently declares. Errors: `SOURCE_INVALID` and `SOURCE_UNREADABLE`, which name the
@@ -28,7 +28,7 @@ const commandMsMax = 10_000;
 const outputBytesMax = 4 * 1024 * 1024;
 
 /** Creates the reader for a source other than Docker. */
-export function readerOf(source: Exclude<SourceOption, { readonly kind: "docker" }>, environment: Environment): Reader {
+export function createSourceReader(source: Exclude<SourceOption, { readonly kind: "docker" }>, environment: Environment): Reader {
 	switch (source.kind) {
 		case "compose":
 			return composeReader(() => composePaths(source.path), environment);
@@ -62,7 +62,7 @@ function dirReader(dir: string): Reader {
 		let text = "";
 		try {
 			text = await readText(path);
-			const declaration = declarationOf(name, await parsedJson(path, text), path);
+			const declaration = parseDeclaration(name, await parseSourceJson(path, text), path);
 			if (!("problem" in declaration)) containers.set(path, declaration.id);
 			return declaration;
 		} catch (error) {
@@ -73,7 +73,7 @@ function dirReader(dir: string): Reader {
 
 	return async () => {
 		const names = await readdir(dir).catch((error: unknown) => {
-			throw unreadable(dir, error);
+			throw unreadableError(dir, error);
 		});
 		const files = names.filter((name) => name.endsWith(".json") && !name.startsWith(".")).sort();
 		return Promise.all(files.map((name) => readOne(join(dir, name))));
@@ -83,20 +83,20 @@ function dirReader(dir: string): Reader {
 /** Reads the output of a command, which must be a JSON object that maps names to services. */
 async function readCommand(command: string): Promise<Declaration[]> {
 	const where = `-source exec=${command}`;
-	const output = await printed("/bin/sh", ["-c", command], where);
-	const services = fields(await parsedJson(where, output), where, "must print a JSON object");
-	return Object.entries(services).map(([name, service]) => declarationOf(name, service, `${where}: ${name}`));
+	const output = await captureOutput("/bin/sh", ["-c", command], where);
+	const services = expectObject(await parseSourceJson(where, output), where, "must print a JSON object");
+	return Object.entries(services).map(([name, service]) => parseDeclaration(name, service, `${where}: ${name}`));
 }
 
 /** Reads all active units that `systemctl` (found in PATH) lists for the pattern. */
 async function readSystemd(pattern: string, environment: Environment): Promise<Declaration[]> {
 	const where = "-source systemd";
-	const words = ["show", `--property=${shownProperties.join(",")}`, "--", pattern];
-	return declarationsOfUnits(await printed("systemctl", words, where, { ...environment, SYSTEMD_COLORS: "0" }), where);
+	const args = ["show", `--property=${unitProperties.join(",")}`, "--", pattern];
+	return parseSystemdDeclarations(await captureOutput("systemctl", args, where, { ...environment, SYSTEMD_COLORS: "0" }), where);
 }
 
 /** Messages for programs that a source needs but that are not installed. */
-const missing: Readonly<Record<string, string>> = {
+const missingProgramMessages: Readonly<Record<string, string>> = {
 	"/bin/sh": "/bin/sh was not found; on Windows, run disco-registrator in WSL",
 	systemctl: "systemctl was not found; this source needs systemd",
 };
@@ -105,31 +105,31 @@ const missing: Readonly<Record<string, string>> = {
  * Returns a clearer error for a failed command. Node's own message is just the command line, followed by the command's
  * output on the next lines.
  */
-function commandProblem(program: string, error: unknown): unknown {
+function explainCommandError(program: string, error: unknown): unknown {
 	const { code, killed, stderr } = error as {
 		readonly code?: unknown;
 		readonly killed?: boolean;
 		readonly stderr?: Buffer;
 	};
 
-	if (code === "ENOENT") return new Error(missing[program] ?? `${program} was not found`);
+	if (code === "ENOENT") return new Error(missingProgramMessages[program] ?? `${program} was not found`);
 	if (code === "ERR_CHILD_PROCESS_STDIO_MAXBUFFER") return new Error(`printed more than ${outputBytesMax} bytes`);
 	if (killed === true) return new Error(`timed out after ${commandMsMax / 1000} s`);
 	if (typeof code !== "number") return error;
 
-	const said = stderr?.toString("utf8").trim().split("\n").at(-1)?.trim() ?? "";
-	return new Error(`failed with exit code ${code}${said && `: ${said}`}`);
+	const lastStderrLine = stderr?.toString("utf8").trim().split("\n").at(-1)?.trim() ?? "";
+	return new Error(`failed with exit code ${code}${lastStderrLine && `: ${lastStderrLine}`}`);
 }
 
 /** Runs a program and returns its standard output. Error: `SOURCE_UNREADABLE`. */
-async function printed(
+async function captureOutput(
 	program: string,
-	words: readonly string[],
+	args: readonly string[],
 	where: string,
 	environment?: Environment,
 ): Promise<string> {
 	try {
-		const { stdout } = await promisify(execFile)(program, words, {
+		const { stdout } = await promisify(execFile)(program, args, {
 			timeout: commandMsMax,
 			maxBuffer: outputBytesMax,
 			encoding: "buffer",
@@ -137,22 +137,22 @@ async function printed(
 		});
 		return decodeText(stdout, where);
 	} catch (error) {
-		throw unreadable(where, commandProblem(program, error));
+		throw unreadableError(where, explainCommandError(program, error));
 	}
 }
 
-async function parsedJson(where: string, text: string): Promise<unknown> {
+async function parseSourceJson(where: string, text: string): Promise<unknown> {
 	try {
 		const value = JSON.parse(text) as unknown;
 		return /\d{16}/.test(text) ? withAllDigits(parseFirstJson(text)) : value;
 	} catch (error) {
-		const message = (await mistakeIn(text, where)) ?? `${where}: ${firstLine(error)}`;
+		const message = (await describeSyntaxError(text, where)) ?? `${where}: ${firstLine(error)}`;
 		throw new DiscoError("SOURCE_INVALID", message, { cause: error, retryable: true });
 	}
 }
 
 /** Describes a syntax error in a JSON object with its line, cause and remedy, which Node's own message lacks. */
-async function mistakeIn(text: string, where: string): Promise<string | undefined> {
+async function describeSyntaxError(text: string, where: string): Promise<string | undefined> {
 	if (!text.trimStart().startsWith("{")) return undefined;
 	const { readConfig } = await import("../../lib/hcl/index.ts");
 	try {

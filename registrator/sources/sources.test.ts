@@ -8,8 +8,8 @@ import type { DockerEvent } from "../docker/docker.ts";
 import { servicesFromContainer } from "../mapping/services-from-container.ts";
 import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
-import { type Declaration, parseSource, polledSource, readerOf, type SourceOption } from "./index.ts";
-import { declarationsOfUnits } from "./systemd.ts";
+import { type Declaration, parseSource, polledSource, createSourceReader, type SourceOption } from "./index.ts";
+import { parseSystemdDeclarations } from "./systemd.ts";
 
 // Runs the same tests for every source: with Docker's response for a container, and with the same container declared in
 // each of the other formats.
@@ -46,7 +46,7 @@ const sources: Readonly<Record<string, (declared: Declared) => Promise<SourceOpt
 
 function read(source: SourceOption, environment: Readonly<Record<string, string>> = {}) {
 	if (source.kind === "docker") throw new Error("Docker has no reader");
-	return readerOf(source, environment)();
+	return createSourceReader(source, environment)();
 }
 
 /** Returns the errors of the services that have one, keyed by container name. */
@@ -177,7 +177,7 @@ describe("systemd", () => {
 			unit("plain.service", "LANG=C"),
 			unit("worker.service", "SERVICE_REGISTER=ip", "reloading"),
 		].join("\n");
-		const found = services(declarationsOfUnits(shown, "test"), false);
+		const found = services(parseSystemdDeclarations(shown, "test"), false);
 		expect(found.map(({ id, name, address, port }) => `${id} ${name} ${address}:${port}`)).toEqual([
 			"host:apachet@8080:8080 apachet 192.0.2.1:8080",
 			"host:worker:0 worker 192.0.2.1:0",

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { controlEscapes } from "../../lib/text/escapes.ts";
-import { brokenDeclaration, type Declaration, declarationOf } from "./declaration.ts";
+import { brokenDeclaration, type Declaration, parseDeclaration } from "./declaration.ts";
 
 /** A unit in the output of `systemctl show`. */
 interface Unit {
@@ -12,7 +12,7 @@ interface Unit {
 }
 
 /** Properties to request for each unit. */
-export const shownProperties = ["Id", "ActiveState", "Environment"] as const;
+export const unitProperties = ["Id", "ActiveState", "Environment"] as const;
 
 /**
  * Converts the active units in the output of `systemctl show --property=Id,ActiveState,Environment` to declarations of
@@ -22,26 +22,26 @@ export const shownProperties = ["Id", "ActiveState", "Environment"] as const;
  * ports of their own, so the ports are taken from the variable names. By default, a service is named after its unit, or
  * after the template if the unit is a template instance.
  */
-export function declarationsOfUnits(shown: string, where: string): Declaration[] {
-	return unitsOf(shown, where)
+export function parseSystemdDeclarations(output: string, where: string): Declaration[] {
+	return parseUnits(output, where)
 		.filter(({ active }) => active)
-		.flatMap(({ id, environment: shownEnvironment }) => {
+		.flatMap(({ id, environment: rawEnvironment }) => {
 			const name = id.replace(/\.service$/, "");
-			const environment = variablesOf(shownEnvironment);
+			const environment = splitWords(rawEnvironment);
 			if (environment === undefined) {
 				const problem = invalid(`${where}: ${id}: Environment: a value is not valid UTF-8`);
 				return [brokenDeclaration(name, undefined, where, problem)];
 			}
 
-			const expose = portsOf(environment);
+			const expose = portsFromVariables(environment);
 			if (expose.length === 0 && !environment.some((each) => /^SERVICE_REGISTER=/.test(each))) return [];
 
 			const image = name.replace(/@.*$/, "");
-			return [declarationOf(name, { image, environment, expose, network_mode: "host" }, `${where}: ${id}`)];
+			return [parseDeclaration(name, { image, environment, expose, network_mode: "host" }, `${where}: ${id}`)];
 		});
 }
 
-function portsOf(environment: readonly string[]): string[] {
+function portsFromVariables(environment: readonly string[]): string[] {
 	const ports = environment.flatMap((variable) => {
 		const match = /^SERVICE_(\d+)_(?:(TCP|UDP|SCTP)_)?/.exec(variable);
 		return match === null ? [] : [`${match[1]}/${(match[2] ?? "tcp").toLowerCase()}`];
@@ -53,7 +53,7 @@ function portsOf(environment: readonly string[]): string[] {
  * Parses the output into units, which are separated by empty lines. Empty lines inside quoted values are not
  * separators; they come from versions of systemd that do not escape line breaks.
  */
-function unitsOf(shown: string, where: string): Unit[] {
+function parseUnits(output: string, where: string): Unit[] {
 	const units: Unit[] = [];
 	let properties = new Map<string, string>();
 	const flush = () => {
@@ -71,11 +71,11 @@ function unitsOf(shown: string, where: string): Unit[] {
 	};
 
 	let line = "";
-	let isOpen = false;
-	for (const part of shown.split("\n")) {
-		line = isOpen ? `${line}\n${part}` : part;
-		if (hasOddQuotes(part)) isOpen = !isOpen;
-		if (isOpen) continue;
+	let isInQuotes = false;
+	for (const part of output.split("\n")) {
+		line = isInQuotes ? `${line}\n${part}` : part;
+		if (hasOddQuotes(part)) isInQuotes = !isInQuotes;
+		if (isInQuotes) continue;
 
 		const equals = line.indexOf("=");
 		if (line === "") flush();
@@ -83,7 +83,7 @@ function unitsOf(shown: string, where: string): Unit[] {
 		else throw invalid(`${where}: systemctl printed "${line.slice(0, 100)}" instead of a property`);
 	}
 
-	if (isOpen) throw invalid(`${where}: a quoted value is missing its closing quote`);
+	if (isInQuotes) throw invalid(`${where}: a quoted value is missing its closing quote`);
 	flush();
 	return units;
 }
@@ -98,14 +98,14 @@ function hasOddQuotes(line: string): boolean {
  * A word that needs quoting is wrapped in `"`. Inside the quotes, `" \ $` and the backtick are escaped with a
  * backslash, control characters are written as in C (`\n`), and other non-text bytes are written as three octal digits.
  */
-function variablesOf(text: string): string[] | undefined {
+function splitWords(text: string): string[] | undefined {
 	const words = (text.match(/"(?:[^"\\]|\\.)*"|\S+/gs) ?? []).map((word) =>
-		/^"(?:[^"\\]|\\.)*"$/s.test(word) ? unescaped(word.slice(1, -1)) : word,
+		/^"(?:[^"\\]|\\.)*"$/s.test(word) ? decodeEscapes(word.slice(1, -1)) : word,
 	);
 	return words.some((word) => word.includes("\ufffd")) ? undefined : words;
 }
 
-function unescaped(text: string): string {
+function decodeEscapes(text: string): string {
 	if (!text.includes("\\")) return text;
 	// Work on bytes (as latin1), because several escapes can form one UTF-8 character.
 	const bytes = Buffer.from(text)

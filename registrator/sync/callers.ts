@@ -22,7 +22,7 @@ export class Callers {
 	recording(servicesOf: ServiceSource): ServiceSource {
 		return async (container, ...others) => {
 			const mapped = await servicesOf(container, ...others);
-			const caller = this.#callerOf(container, mapped.services);
+			const caller = this.#toCaller(container, mapped.services);
 			this.#byId.delete(container.id);
 			this.#byId.set(container.id, caller);
 			return { ...mapped, services: mapped.services.map((service) => withProject(service, caller.project)) };
@@ -43,7 +43,7 @@ export class Callers {
 		}));
 	}
 
-	#callerOf({ name, labels, addresses, addresses6 }: Container, registered: readonly WantedService[]): Caller {
+	#toCaller({ name, labels, addresses, addresses6 }: Container, registered: readonly WantedService[]): Caller {
 		const { "com.docker.compose.project": project = "", "com.docker.compose.service": service = name } = labels;
 		const services = project === "" ? [name, ...registered.map((each) => each.name)] : [service];
 		return {
@@ -63,7 +63,7 @@ export class Callers {
  */
 function withProject(service: WantedService, project: string): WantedService {
 	const pairs = Object.entries(service.meta).filter(([key]) => key !== projectKey);
-	const isInside = pairs.some(([key, value]) => isAddressKey(key) && /\.internal\b/i.test(value));
-	if (isInside && project !== "" && pairs.length < pairsMax) pairs.push([projectKey, project]);
+	const hasInternalName = pairs.some(([key, value]) => isAddressKey(key) && /\.internal\b/i.test(value));
+	if (hasInternalName && project !== "" && pairs.length < pairsMax) pairs.push([projectKey, project]);
 	return { ...service, meta: Object.fromEntries(pairs) };
 }

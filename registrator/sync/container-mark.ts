@@ -1,6 +1,6 @@
 import { containerKey } from "../../lib/catalog/container-instances.ts";
 import { pairsMax } from "../mapping/meta.ts";
-import { containerOfOwnId } from "../mapping/names.ts";
+import { parseOwnContainerName } from "../mapping/names.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
 
@@ -32,5 +32,5 @@ export function withContainerMark(servicesOf: ServiceSource, owner: string): Ser
 export function containerOfOwn(owner: string, { id, mark = "" }: RegistryEntry, compat: boolean): string | undefined {
 	const at = mark.lastIndexOf(":");
 	const hasOwnMark = !compat && at > 0 && mark.slice(0, at) === owner;
-	return hasOwnMark ? mark.slice(at + 1) : containerOfOwnId(owner, id, compat);
+	return hasOwnMark ? mark.slice(at + 1) : parseOwnContainerName(owner, id, compat);
 }

@@ -6,12 +6,12 @@ import { CrashLoops } from "../docker/crash-loops.ts";
 import { Crashes } from "../docker/crashes.ts";
 import type { Docker, DockerEvent, DockerListing } from "../docker/docker.ts";
 import { SharedNetworks } from "../docker/shared-networks.ts";
-import { type Balancer, balancersOf } from "../mapping/balancers.ts";
+import { type Balancer, listRunningBalancers } from "../mapping/balancers.ts";
 import { Neighbourhood } from "../mapping/labels/index.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
 import type { ListedContainer, Reconciler } from "../reconcile/types.ts";
 import type { ContainerTimes } from "../report/container-times.ts";
-import { createNewsLog } from "../report/deduplicated-log.ts";
+import { createDeduplicatedLog } from "../report/deduplicated-log.ts";
 import type { SyncStatus } from "../report/status.ts";
 import { type DeregistrationPolicy, keepsServices } from "./deregistration.ts";
 import { guarded } from "./guarded.ts";
@@ -65,7 +65,7 @@ interface ContainerWatch {
 export function createContainerWatch(options: ContainerWatchOptions): ContainerWatch {
 	const { docker, reconciler, clock, logger, repair, conditions, status } = options;
 	/** Logs a message only when it changes. The subject is a container ID, or `stream` for the event stream. */
-	const news = createNewsLog(logger);
+	const news = createDeduplicatedLog(logger);
 	/** Ends the current event stream. */
 	let endStream: ((reason: unknown) => void) | undefined;
 
@@ -96,26 +96,26 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	 * Records the load balancers in a listing. If they or their networks have changed, returns the containers to
 	 * reinspect.
 	 */
-	const takeBalancers = (listing: readonly DockerListing[]): readonly string[] => {
+	const updateBalancers = (listing: readonly DockerListing[]): readonly string[] => {
 		const before = balancers;
-		balancers = repair ? balancersOf(listing) : [];
+		balancers = repair ? listRunningBalancers(listing) : [];
 		return JSON.stringify(before) === JSON.stringify(balancers) ? [] : listing.map(({ id }) => id);
 	};
 
-	let settling = false;
+	let isListingScheduled = false;
 	const listSoon = () => {
-		if (settling) return;
-		settling = true;
+		if (isListingScheduled) return;
+		isListingScheduled = true;
 		clock.after(settleMs, () => {
-			settling = false;
+			isListingScheduled = false;
 			if (status.dockerConnected) list({ missedEvents: false }).catch((error) => logger.debug(errorMessage(error)));
 		});
 	};
 
 	const onEvent = (event: DockerEvent) =>
-		guarded(logger, `event ${event.kind} of container ${event.containerName}`, () => takeEvent(event));
+		guarded(logger, `event ${event.kind} of container ${event.containerName}`, () => handleEvent(event));
 
-	const takeEvent = (event: DockerEvent) => {
+	const handleEvent = (event: DockerEvent) => {
 		if (event.kind === "update") return;
 		options.activity?.notify();
 		if (repair) listSoon();
@@ -169,8 +169,8 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	const listDocker = async () => {
 		try {
 			const keepsFailed = repair && options.deregistration === "on-success";
-			const needsEnded = keepsFailed || options.onExisting !== undefined || status.crashes !== undefined;
-			const all = await docker.list({ ended: needsEnded });
+			const needsExited = keepsFailed || options.onExisting !== undefined || status.crashes !== undefined;
+			const all = await docker.list({ ended: needsExited });
 			options.onExisting?.(all.map(({ name }) => name).sort());
 
 			const failed = status.crashes?.listed(all) ?? [];
@@ -201,10 +201,10 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		options.onNews();
 
 		const sharing = repair ? sharedNetworks.outdated(listing) : [];
-		const again = [...inspections.takeUnfinished(), ...sharing, ...takeBalancers(listing)].flatMap(
+		const reinspections = [...inspections.takeUnfinished(), ...sharing, ...updateBalancers(listing)].flatMap(
 			(id) => reconciler.changed(id) ?? [],
 		);
-		await Promise.all([...necessary, ...again].map(inspections.add));
+		await Promise.all([...necessary, ...reinspections].map(inspections.add));
 
 		const outdated = neighbourhood.outdated().flatMap((id) => reconciler.changed(id) ?? []);
 		if (outdated.length > 0) await Promise.all(outdated.map(inspections.add));
@@ -213,16 +213,16 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 
 	const follow = async (signal: AbortSignal, onOpen: () => void) => {
 		// A failed listing also ends the stream, so that both are retried together.
-		const both = new AbortController();
+		const abortOnFailure = new AbortController();
 		let failure: unknown;
 		const onFailed = (error: unknown) => {
 			failure ??= error;
-			both.abort();
+			abortOnFailure.abort();
 		};
 		endStream = repair ? onFailed : undefined;
 
 		await docker.follow({
-			signal: AbortSignal.any([signal, both.signal]),
+			signal: AbortSignal.any([signal, abortOnFailure.signal]),
 			onOpen: () => {
 				status.dockerConnected = true;
 				status.counts.dockerConnections++;

@@ -11,7 +11,7 @@ import type { ServiceSource } from "../mapping/service-source.ts";
 import type { MappingResult } from "../mapping/services-from-container.ts";
 import type { Inspection, Reconciler } from "../reconcile/types.ts";
 import type { ContainerTimes } from "../report/container-times.ts";
-import type { NewsLog } from "../report/deduplicated-log.ts";
+import type { DeduplicatedLog } from "../report/deduplicated-log.ts";
 import { guarded } from "./guarded.ts";
 
 /** Maximum number of concurrent inspections. Others wait in a queue, which holds at most one per container. */
@@ -38,7 +38,7 @@ export function createInspections(options: {
 	readonly crashLoops: CrashLoops | undefined;
 	readonly crashes: Crashes | undefined;
 	/** Receives log messages. Their subject is the container ID. */
-	readonly news: NewsLog;
+	readonly news: DeduplicatedLog;
 	/** Measures how long changes take. Absent if nothing reads the measurements. */
 	readonly times?: ContainerTimes;
 	readonly logger: Logger;
@@ -58,13 +58,13 @@ export function createInspections(options: {
 	const ended = new Set<string>();
 	const inspectEnded = async (containerId: string) => {
 		try {
-			const container = await existing(docker, containerId);
+			const container = await fetchContainer(docker, containerId);
 			if (container === undefined || container.running) return;
 
 			const presumed = await options.servicesOf(withPlaceholders(container), undefined);
 			options.crashes?.ended(container, listInstances(presumed));
 		} catch (error) {
-			const text = `${problemOf(containerId, error)}; cannot tell whether it crashed until the next listing`;
+			const text = `${describeFailure(containerId, error)}; cannot tell whether it crashed until the next listing`;
 			news.say(containerId, [{ level: "warn", text }]);
 		} finally {
 			ended.delete(containerId);
@@ -74,7 +74,7 @@ export function createInspections(options: {
 	const inspect = async (inspection: Inspection) => {
 		const { containerId } = inspection;
 		try {
-			const container = await existing(docker, containerId);
+			const container = await fetchContainer(docker, containerId);
 			if (!container?.running) {
 				reconciler.inspected(inspection, undefined);
 				// A container that crashes on startup is never seen running.
@@ -83,7 +83,7 @@ export function createInspections(options: {
 				return;
 			}
 
-			const peer = await options.sharedNetworks.findOwner(container, (id) => running(docker, id));
+			const peer = await options.sharedNetworks.findOwner(container, (id) => fetchRunningContainer(docker, id));
 			const mapped = await options.servicesOf(container, peer, options.balancers(), options.neighbourhood);
 			const { services, warnings, skipped, incomplete } = mapped;
 
@@ -107,12 +107,12 @@ export function createInspections(options: {
 				return;
 			}
 			// The reconciler keeps the container's services unchanged, and the next listing requests another inspection.
-			const text = `${problemOf(containerId, error)}; leaving its registration unchanged`;
+			const text = `${describeFailure(containerId, error)}; leaving its registration unchanged`;
 			news.say(containerId, [{ level: "warn", text }]);
 		}
 	};
 
-	const problemOf = (containerId: string, error: unknown): string => {
+	const describeFailure = (containerId: string, error: unknown): string => {
 		// These messages already contain the file and the service.
 		if (errorCode(error)?.startsWith("SOURCE_") === true) return errorMessage(error);
 		const known = reconciler.overview().containers.find(({ id }) => id === containerId);
@@ -138,14 +138,14 @@ function listInstances({ services }: MappingResult) {
 	return services.map(({ id, name }) => ({ Service: name, ID: id }));
 }
 
-async function existing(docker: Docker, containerId: string): Promise<Container | undefined> {
+async function fetchContainer(docker: Docker, containerId: string): Promise<Container | undefined> {
 	const response = await docker.inspect(containerId);
 	return response === undefined ? undefined : parseContainer(response);
 }
 
 /** Returns the container if it is running. */
-async function running(docker: Docker, containerId: string): Promise<Container | undefined> {
-	const container = await existing(docker, containerId);
+async function fetchRunningContainer(docker: Docker, containerId: string): Promise<Container | undefined> {
+	const container = await fetchContainer(docker, containerId);
 	return container?.running === true ? container : undefined;
 }
 
@@ -167,20 +167,20 @@ function createInspectionQueue(options: {
 	 * Containers that are being inspected. Inspections of the same container never overlap, so an older response cannot
 	 * arrive after a newer one.
 	 */
-	const underWay = new Set<string>();
+	const inProgress = new Set<string>();
 
-	const start = () => {
+	const startQueued = () => {
 		for (const [containerId, { inspection, done }] of queue) {
-			if (underWay.size >= inspectionsMax) return;
-			if (underWay.has(containerId)) continue;
+			if (inProgress.size >= inspectionsMax) return;
+			if (inProgress.has(containerId)) continue;
 
 			queue.delete(containerId);
-			underWay.add(containerId);
+			inProgress.add(containerId);
 			guarded(options.logger, `following container ${containerId}`, () =>
 				options.inspect(inspection).finally(() => {
-					underWay.delete(containerId);
+					inProgress.delete(containerId);
 					for (const resolve of done) resolve();
-					start();
+					startQueued();
 					options.onDone();
 				}),
 			);
@@ -192,7 +192,7 @@ function createInspectionQueue(options: {
 			new Promise((resolve) => {
 				const done = queue.get(inspection.containerId)?.done ?? [];
 				queue.set(inspection.containerId, { inspection, done: [...done, resolve] });
-				start();
+				startQueued();
 			}),
 	};
 }

@@ -110,18 +110,18 @@ export class JoinedNetworks {
 		return this.#changes.run(async () => {
 			const wanted = new Set(this.#isClosed ? [] : [...this.#wanted.values()].flat());
 			const failures = new Map<string, string>();
-			const failed = (network: string, error: unknown) =>
+			const recordFailure = (network: string, error: unknown) =>
 				failures.set(network, `failed to join the network ${network}: ${errorMessage(error)}`);
 
 			try {
 				const balancer = parseContainer(await this.#docker.inspect(this.#balancerId));
 				for (const network of wanted) {
-					if (!(network in balancer.addresses)) await this.#join(network).catch((error) => failed(network, error));
+					if (!(network in balancer.addresses)) await this.#join(network).catch((error) => recordFailure(network, error));
 				}
 				await this.#leaveOthers(balancer, wanted);
 			} catch (error) {
 				this.#logger.warn(`failed to update the networks of the load balancer: ${errorMessage(error)}`);
-				for (const network of wanted) failed(network, error);
+				for (const network of wanted) recordFailure(network, error);
 			}
 			return failures;
 		});

@@ -1,14 +1,14 @@
 import { describe, expect, test } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { dryBackend } from "../backends/dry.ts";
-import { serviceSource } from "../mapping/service-source.ts";
+import { createDryRunBackend } from "../backends/dry.ts";
+import { createServiceSource } from "../mapping/service-source.ts";
 import { entryOf, registration } from "../reconcile/testing/registrations.ts";
 import { createStatus } from "../report/status.ts";
 import { fakeBackend } from "../testing/fake-backend.ts";
 import { fakeDocker } from "../testing/fake-docker.ts";
 import { plainMapping as mapping } from "../testing/mapping.ts";
-import { difference, runOnce } from "./once.ts";
+import { computeDifference, runOnce } from "./once.ts";
 import type { SyncOptions } from "./sync.ts";
 
 const { signal } = new AbortController();
@@ -21,7 +21,7 @@ function setUp() {
 		backend,
 		clock: new FakeClock(),
 		logger: silentLogger,
-		servicesOf: serviceSource({ render: async () => "x" }, mapping),
+		servicesOf: createServiceSource({ render: async () => "x" }, mapping),
 		owner: "host",
 		deregistration: "always",
 		resyncMs: 0,
@@ -52,7 +52,7 @@ const asDocker = ["host:moved:80@8002", "host:new:80@8003", "host:same:80@8001",
 describe("diff", () => {
 	test("lists what is missing, obsolete and changed, and writes nothing", async () => {
 		const { backend, options } = setUp();
-		expect(await difference(options, signal)).toEqual({
+		expect(await computeDifference(options, signal)).toEqual({
 			lines: [
 				"- host:left:80 api",
 				"~ host:moved:80 foobar 192.0.2.1:8002 [x]",
@@ -66,20 +66,20 @@ describe("diff", () => {
 	test("lists nothing after -once", async () => {
 		const { options } = setUp();
 		await runOnce(options, signal);
-		expect(await difference(options, signal)).toEqual({ lines: [], undecided: 0 });
+		expect(await computeDifference(options, signal)).toEqual({ lines: [], undecided: 0 });
 	});
 
 	test("reports the number of containers that could not be inspected", async () => {
 		const { docker, options } = setUp();
 		docker.failing = "inspections";
-		expect((await difference(options, signal)).undecided).toBe(3);
+		expect((await computeDifference(options, signal)).undecided).toBe(3);
 	});
 
 	test.each(["docker", "backend"] as const)("fails when the %s is away", async (which) => {
 		const { docker, backend, options } = setUp();
 		if (which === "docker") docker.failing = "everything";
 		else backend.mode = "away";
-		await expect(difference(options, signal)).rejects.toThrow(/cannot reach/);
+		await expect(computeDifference(options, signal)).rejects.toThrow(/cannot reach/);
 	});
 });
 
@@ -108,7 +108,7 @@ describe("-once", () => {
 describe("-dry", () => {
 	test("writes nothing, but prints the same as a real run", async () => {
 		const { backend, options } = setUp();
-		const dry = dryBackend(backend);
+		const dry = createDryRunBackend(backend);
 		expect(await runOnce({ ...options, backend: dry, dry: true }, signal)).toBe(0);
 		expect(backend.writes).toEqual([]);
 		expect((await dry.list()).map(({ id, fingerprint }) => `${id}@${fingerprint}`).sort()).toEqual(asDocker);

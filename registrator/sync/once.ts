@@ -12,17 +12,17 @@ import { reachRegistry, type SyncOptions } from "./sync.ts";
  */
 export async function runOnce(options: SyncOptions, signal: AbortSignal): Promise<number> {
 	await reachRegistry(options, signal);
-	const reconciler = await pictureOfDocker(options);
+	const reconciler = await loadDockerState(options);
 	const writer = createRegistryWriter({ ...options, reconciler, repair: true });
 
 	try {
 		await writer.compare();
-		await Promise.race([writer.idle(), aborted(signal)]);
+		await Promise.race([writer.idle(), waitForAbort(signal)]);
 	} finally {
 		writer.close();
 	}
 
-	return options.status.counts.writeFailures + undecided(reconciler);
+	return options.status.counts.writeFailures + countUndecided(reconciler);
 }
 
 /** The changes that `-once` would make. */
@@ -34,9 +34,9 @@ export interface Difference {
 }
 
 /** Returns the changes that would bring the registry in sync with Docker (`disco-registrator diff`). */
-export async function difference(options: SyncOptions, signal: AbortSignal): Promise<Difference> {
+export async function computeDifference(options: SyncOptions, signal: AbortSignal): Promise<Difference> {
 	await reachRegistry(options, signal);
-	const reconciler = await pictureOfDocker(options);
+	const reconciler = await loadDockerState(options);
 
 	const generation = reconciler.listingBegins();
 	const entries = await options.backend.list();
@@ -48,11 +48,11 @@ export async function difference(options: SyncOptions, signal: AbortSignal): Pro
 		.filter((change) => change.kind === "deregister" || (change.kind === "register" && !change.again));
 	const lines = changes
 		.sort((a, b) => (a.entry.id < b.entry.id ? -1 : 1))
-		.map((change) => lineOf(change, present.has(change.entry.key)));
-	return { lines, undecided: undecided(reconciler) };
+		.map((change) => formatChange(change, present.has(change.entry.key)));
+	return { lines, undecided: countUndecided(reconciler) };
 }
 
-function lineOf(change: Operation, present: boolean): string {
+function formatChange(change: Operation, present: boolean): string {
 	const { id, name } = change.entry;
 	if (change.kind !== "register") return `- ${id} ${name}`;
 	const { address, port, tags } = change.service;
@@ -60,13 +60,13 @@ function lineOf(change: Operation, present: boolean): string {
 }
 
 /** Lists and inspects all containers, and returns a reconciler that holds the results. */
-async function pictureOfDocker(options: SyncOptions): Promise<Reconciler> {
+async function loadDockerState(options: SyncOptions): Promise<Reconciler> {
 	const { backend, owner, docker, logger } = options;
 	await docker.ping();
 
 	const reconciler = createReconciler({
 		entryOf: backend.entryOf,
-		containerOfOwn: (entry) => containerOfOwn(owner, entry, false),
+		ownContainerName: (entry) => containerOfOwn(owner, entry, false),
 		repair: true,
 		conditions: backend.conditions !== undefined,
 	});
@@ -84,11 +84,11 @@ async function pictureOfDocker(options: SyncOptions): Promise<Reconciler> {
 	return reconciler;
 }
 
-function undecided(reconciler: Reconciler): number {
+function countUndecided(reconciler: Reconciler): number {
 	return reconciler.overview().containers.filter(({ phase }) => phase === "inspecting").length;
 }
 
-function aborted(signal: AbortSignal): Promise<void> {
+function waitForAbort(signal: AbortSignal): Promise<void> {
 	return new Promise((resolve) => {
 		if (signal.aborted) resolve();
 		signal.addEventListener("abort", () => resolve(), { once: true });

@@ -5,7 +5,7 @@ import type { Fields, Logger } from "../../lib/log/index.ts";
 import type { Backend } from "../backends/backend.ts";
 import type { Operation, Outcome, Reconciler } from "../reconcile/types.ts";
 import type { ContainerTimes } from "../report/container-times.ts";
-import { createNewsLog } from "../report/deduplicated-log.ts";
+import { createDeduplicatedLog } from "../report/deduplicated-log.ts";
 import type { SyncStatus } from "../report/status.ts";
 import { guarded } from "./guarded.ts";
 
@@ -16,9 +16,9 @@ const pauseMsFirst = 250;
 const pauseMsMax = 1_000;
 
 /** The log wording and the counter for each kind of operation. */
-const done = { register: "registered", condition: "health updated", deregister: "deregistered" } as const;
+const successMessages = { register: "registered", condition: "health updated", deregister: "deregistered" } as const;
 const verbs = { register: "register", condition: "update health", deregister: "deregister" } as const;
-const counts = { register: "registrations", condition: "conditions", deregister: "deregistrations" } as const;
+const counterNames = { register: "registrations", condition: "conditions", deregister: "deregistrations" } as const;
 
 interface RegistryWriterOptions {
 	readonly backend: Backend;
@@ -53,49 +53,49 @@ export interface RegistryWriter {
 
 export function createRegistryWriter(options: RegistryWriterOptions): RegistryWriter {
 	const { backend, reconciler, clock, logger, repair, status, dry } = options;
-	const news = createNewsLog(logger);
-	let underWay = 0;
+	const news = createDeduplicatedLog(logger);
+	let inProgress = 0;
 	let closed = false;
 	/** Set while the registry is unreachable. Nothing is written until a probe succeeds. */
 	let probe: Timer | undefined;
 	let waiting: (() => void)[] = [];
 
 	const wake = () => {
-		if (!closed && probe === undefined && underWay < operationsMax) {
-			for (const operation of reconciler.plan(operationsMax - underWay)) {
-				underWay++;
+		if (!closed && probe === undefined && inProgress < operationsMax) {
+			for (const operation of reconciler.plan(operationsMax - inProgress)) {
+				inProgress++;
 				guarded(logger, `writing ${operation.entry.id}`, () => perform(operation));
 			}
 		}
 
-		if (underWay > 0) return;
+		if (inProgress > 0) return;
 		for (const resolve of waiting) resolve();
 		waiting = [];
 	};
 
 	const perform = async (operation: Operation) => {
 		const outcome = await attempt(operation);
-		underWay--;
+		inProgress--;
 		reconciler.finished(operation, outcome);
-		if (outcome === "unreachable" && repair) goAway();
+		if (outcome === "unreachable" && repair) suspendWrites();
 		wake();
 	};
 
 	const attempt = async (operation: Operation): Promise<Outcome> => {
 		const { id, name } = operation.entry;
-		const what = `${dry ? "would be " : ""}${done[operation.kind]}`;
+		const message = `${dry ? "would be " : ""}${successMessages[operation.kind]}`;
 		const isRepeated = operation.kind !== "deregister" && operation.again;
-		const written = isRepeated ? undefined : options.times?.writing(operation.entry, operation.kind === "deregister");
+		const recordWriteTime = isRepeated ? undefined : options.times?.writing(operation.entry, operation.kind === "deregister");
 
 		try {
 			if (operation.kind === "register") await backend.register(operation.service);
 			else if (operation.kind === "condition") await backend.conditions?.write(operation.entry, operation.change);
 			else await backend.deregister(operation.entry);
 
-			written?.();
-			status.counts[counts[operation.kind]]++;
+			recordWriteTime?.();
+			status.counts[counterNames[operation.kind]]++;
 			const level = isRepeated ? "debug" : "info";
-			logger[level](what, { id, service: name, ...fieldsOf(operation) });
+			logger[level](message, { id, service: name, ...logFields(operation) });
 			news.say(id, []);
 			if (operation.kind !== "condition") status.refusals.delete(id);
 			return "done";
@@ -117,7 +117,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 	};
 
 	// Suspends writes, and probes the registry with backoff until it is reachable again.
-	const goAway = () => {
+	const suspendWrites = () => {
 		if (probe !== undefined || closed) return;
 		status.registryReachable = false;
 		logger.warn(`cannot reach ${backend.name}; retrying`);
@@ -126,9 +126,9 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 		const schedule = () => {
 			probe = clock.after(backoff.nextMs(), () => {
 				guarded(logger, "reconnecting to the registry", async () => {
-					const back = await comeBack();
+					const isReachable = await tryReconnect();
 					if (closed) return;
-					if (back) {
+					if (isReachable) {
 						probe = undefined;
 						status.registryReachable = true;
 						logger.info(`reached ${backend.name} again`);
@@ -147,7 +147,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 	 * Returns whether the registry is reachable again. It also lists the registry before any write, because the registry
 	 * may have lost its data (an agent in development mode does, for example).
 	 */
-	const comeBack = async (): Promise<boolean> => {
+	const tryReconnect = async (): Promise<boolean> => {
 		try {
 			await backend.ping();
 			await listRegistry();
@@ -185,7 +185,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 				news.say("", []);
 			} catch (error) {
 				news.say("", [{ level: "error", text: errorMessage(error) }]);
-				if (isUnreachable(error)) goAway();
+				if (isUnreachable(error)) suspendWrites();
 			}
 			wake();
 		},
@@ -206,7 +206,7 @@ function isUnreachable(error: unknown): boolean {
 	return error instanceof DiscoError && error.retryable && error.code !== "HTTP_STATUS";
 }
 
-function fieldsOf(operation: Operation): Fields {
+function logFields(operation: Operation): Fields {
 	switch (operation.kind) {
 		case "register":
 			return { address: operation.service.address, port: operation.service.port };

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { serviceSource } from "../mapping/service-source.ts";
+import { createServiceSource } from "../mapping/service-source.ts";
 import { tagsTemplate } from "../mapping/tags/template.ts";
 import { entryOf, registration } from "../reconcile/testing/registrations.ts";
 import type { Overview } from "../reconcile/types.ts";
@@ -31,7 +31,7 @@ function setUp(options: Partial<SyncOptions> = {}) {
 				backend,
 				clock,
 				logger: silentLogger,
-				servicesOf: serviceSource(noTags, mapping),
+				servicesOf: createServiceSource(noTags, mapping),
 				owner: "host",
 				deregistration: "always",
 				resyncMs: 0,
@@ -383,7 +383,7 @@ describe("following only", () => {
 		const fails = { render: () => Promise.reject(new Error("no such field")) };
 		const { docker, start, state } = setUp({
 			...followOnly,
-			servicesOf: serviceSource(fails, { ...mapping, compat: true }),
+			servicesOf: createServiceSource(fails, { ...mapping, compat: true }),
 		});
 		docker.start("a");
 		await start();
@@ -393,7 +393,7 @@ describe("following only", () => {
 
 test("by default a failing -tags template is a warning", async () => {
 	const fails = { render: () => Promise.reject(new Error("no such field")) };
-	const { docker, start, entries } = setUp({ servicesOf: serviceSource(fails, mapping) });
+	const { docker, start, entries } = setUp({ servicesOf: createServiceSource(fails, mapping) });
 	docker.start("a");
 	await start();
 	expect(entries()).toHaveLength(1);
@@ -405,7 +405,7 @@ test("if a document for -tags cannot be fetched, known tags stay and missing one
 		if (document === undefined) throw new DiscoError("TAGS_DOCUMENT_FAILED", "no answer");
 		return Buffer.from(document);
 	};
-	const source = serviceSource(tagsTemplate('{{jsonParse (httpGet "http://x") "tag"}}', get), mapping);
+	const source = createServiceSource(tagsTemplate('{{jsonParse (httpGet "http://x") "tag"}}', get), mapping);
 	const tags: (readonly string[])[] = [];
 	const servicesOf: SyncOptions["servicesOf"] = async (container, peer) => {
 		const result = await source(container, peer);
@@ -486,7 +486,7 @@ test("announces that Docker is missing, also at the start, and that the registry
 
 describe("a container in the network of another one", () => {
 	async function startBehindVpn() {
-		const world = setUp({ servicesOf: serviceSource(noTags, { ...mapping, internal: true }) });
+		const world = setUp({ servicesOf: createServiceSource(noTags, { ...mapping, internal: true }) });
 		world.docker.start("vpn");
 		world.docker.start("app", { draft: { networkMode: "container:vpn" } });
 		world.docker.start("sidecar", { draft: { networkMode: "container:app" } });

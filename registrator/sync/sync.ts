@@ -8,7 +8,7 @@ import type { SelfRestart } from "../outage/index.ts";
 import { createReconciler } from "../reconcile/reconciler.ts";
 import type { Overview, Reconciler } from "../reconcile/types.ts";
 import type { ContainerTimes } from "../report/container-times.ts";
-import { createNewsLog } from "../report/deduplicated-log.ts";
+import { createDeduplicatedLog } from "../report/deduplicated-log.ts";
 import type { SyncStatus } from "../report/status.ts";
 import { containerOfOwn } from "./container-mark.ts";
 import { createContainerWatch } from "./container-watch.ts";
@@ -114,7 +114,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 	const conditions = repair && backend.conditions !== undefined;
 	const reconciler = createReconciler({
 		entryOf: backend.entryOf,
-		containerOfOwn: (entry) => containerOfOwn(options.owner, entry, !repair),
+		ownContainerName: (entry) => containerOfOwn(options.owner, entry, !repair),
 		repair,
 		conditions,
 	});
@@ -133,10 +133,10 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 	};
 
 	const stop = new AbortController();
-	const both = AbortSignal.any([signal, stop.signal]);
-	const fatal: unknown[] = [];
+	const stopSignal = AbortSignal.any([signal, stop.signal]);
+	const fatalErrors: unknown[] = [];
 	const onFatal = (error: unknown) => {
-		fatal.push(error);
+		fatalErrors.push(error);
 		stop.abort();
 	};
 
@@ -156,12 +156,12 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 	});
 
 	const startWriting = async () => {
-		if (embedding !== undefined) await embedding.registryReady.then(() => reachRegistry(options, both));
-		if (both.aborted) return;
+		if (embedding !== undefined) await embedding.registryReady.then(() => reachRegistry(options, stopSignal));
+		if (stopSignal.aborted) return;
 		options.status.registryReachable = true;
 		writer = createRegistryWriter({ ...options, reconciler, repair });
 		if (embedding !== undefined) await compare();
-		if (repair) await watchRegistry(options, reconciler, compare, both);
+		if (repair) await watchRegistry(options, reconciler, compare, stopSignal);
 	};
 
 	const resync = async () => {
@@ -193,14 +193,14 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 
 	const loops = [
 		startWriting().catch(onFatal),
-		every(options.resyncMs, resync, options, both),
-		every(options.refreshMs, refresh, options, both),
-		every(options.reconcileMs, reconcile, options, both),
-		every(conditions ? conditionsMs : 0, refreshConditions, options, both),
+		every(options.resyncMs, resync, options, stopSignal),
+		every(options.refreshMs, refresh, options, stopSignal),
+		every(options.reconcileMs, reconcile, options, stopSignal),
+		every(conditions ? conditionsMs : 0, refreshConditions, options, stopSignal),
 	];
 
 	try {
-		await watch.run(both);
+		await watch.run(stopSignal);
 	} finally {
 		stop.abort();
 		writer?.close();
@@ -209,7 +209,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		closed.abort();
 	}
 
-	if (fatal.length > 0) throw fatal[0];
+	if (fatalErrors.length > 0) throw fatalErrors[0];
 }
 
 /**
@@ -241,7 +241,7 @@ export async function reachDocker(
 	{ docker, clock, logger, retry, waitsForDocker, status }: SyncOptions,
 	signal: AbortSignal,
 ): Promise<void> {
-	const news = createNewsLog(logger);
+	const news = createDeduplicatedLog(logger);
 
 	while (!signal.aborted) {
 		try {
@@ -261,7 +261,7 @@ export async function reachRegistry(
 	{ backend, clock, logger, retry }: SyncOptions,
 	signal: AbortSignal,
 ): Promise<void> {
-	const news = createNewsLog(logger);
+	const news = createDeduplicatedLog(logger);
 
 	for (let attempt = 0; !signal.aborted; attempt++) {
 		try {
@@ -269,8 +269,8 @@ export async function reachRegistry(
 			return;
 		} catch (error) {
 			// With unlimited attempts, permanent errors (such as a wrong certificate) are not retried.
-			const again = retry.attempts < 0 ? error instanceof DiscoError && error.retryable : attempt < retry.attempts;
-			if (!again) throw error;
+			const shouldRetry = retry.attempts < 0 ? error instanceof DiscoError && error.retryable : attempt < retry.attempts;
+			if (!shouldRetry) throw error;
 			news.say("", [{ level: "warn", text: `${errorMessage(error)}; retrying every ${retry.intervalMs} ms` }]);
 			await pause(retry.intervalMs, clock, signal);
 		}
@@ -289,7 +289,7 @@ async function every(
 ): Promise<void> {
 	if (intervalMs === 0) return;
 
-	const news = createNewsLog(logger);
+	const news = createDeduplicatedLog(logger);
 	for (;;) {
 		await pause(intervalMs, clock, signal);
 		if (signal.aborted) return;

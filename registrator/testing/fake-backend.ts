@@ -19,14 +19,14 @@ export function fakeBackend(): FakeBackend {
 	const writes: string[] = [];
 	const drained = new Set<string>();
 
-	const reachable = () => {
+	const assertReachable = () => {
 		if (backend.mode === "away")
 			throw new DiscoError("AGENT_UNREACHABLE", "cannot reach the agent", { retryable: true });
 	};
 
 	const write = async (text: string, change: () => void) => {
 		writes.push(text);
-		reachable();
+		assertReachable();
 		if (backend.mode === "hanging") await new Promise(() => {});
 		if (backend.mode === "refusing") throw new DiscoError("HTTP_STATUS", "400");
 		change();
@@ -38,7 +38,7 @@ export function fakeBackend(): FakeBackend {
 		mode: "up",
 		writes,
 		drained,
-		ping: async () => reachable(),
+		ping: async () => assertReachable(),
 		register: (service) => write(`+${service.id}@${service.port}`, () => entries.set(service.id, entryOf(service))),
 		deregister: (entry) =>
 			write(`-${entry.id}`, () => {
@@ -46,7 +46,7 @@ export function fakeBackend(): FakeBackend {
 				drained.delete(entry.key);
 			}),
 		async list() {
-			reachable();
+			assertReachable();
 			return [...entries.values()];
 		},
 		conditions: {
@@ -56,7 +56,7 @@ export function fakeBackend(): FakeBackend {
 				if (health !== undefined) await write(`${id} ${health.status}`, () => {});
 			},
 			async draining() {
-				reachable();
+				assertReachable();
 				return drained;
 			},
 		},

@@ -47,7 +47,7 @@ export function fakeDocker(): FakeDocker {
 		timeMs++;
 		listener?.({ kind, containerId: name, containerName: name, timeMs, exitCode, signal });
 	};
-	const away = () => new DiscoError("DOCKER_UNREACHABLE", "cannot reach Docker", { retryable: true });
+	const unreachableError = () => new DiscoError("DOCKER_UNREACHABLE", "cannot reach Docker", { retryable: true });
 
 	const docker: FakeDocker = {
 		address: "fake",
@@ -76,10 +76,10 @@ export function fakeDocker(): FakeDocker {
 		},
 		endStream: () => end(),
 		async ping() {
-			if (docker.failing === "everything") throw away();
+			if (docker.failing === "everything") throw unreachableError();
 		},
 		async list({ ended }) {
-			if (docker.failing === "everything") throw away();
+			if (docker.failing === "everything") throw unreachableError();
 			return [...containers]
 				.filter(([, { running }]) => running || ended)
 				.map(([name, { hostPort, health, running, exitCode }]) => ({
@@ -91,7 +91,7 @@ export function fakeDocker(): FakeDocker {
 				}));
 		},
 		async inspect(containerId) {
-			if (docker.failing !== "nothing") throw away();
+			if (docker.failing !== "nothing") throw unreachableError();
 			const container = containers.get(containerId);
 			if (container === undefined) return undefined;
 
@@ -105,7 +105,7 @@ export function fakeDocker(): FakeDocker {
 			});
 		},
 		async follow({ signal, onOpen, onEvent }) {
-			if (docker.failing === "everything") throw away();
+			if (docker.failing === "everything") throw unreachableError();
 			streamsOpened++;
 			listener = onEvent;
 			onOpen();

@@ -8,7 +8,7 @@ import { optionSpecs, type RoutesConfig, type RoutesLayer, routeSettings, routes
 import { builtIns, builtInTemplate } from "./proxy/built-in.ts";
 import { RouteFiles } from "./proxy/files.ts";
 
-const own = {
+const balancerFlags = {
 	...routeSettings,
 	source: { kind: "string", placeholder: "path", usage: "Template to use instead of the built-in one" },
 	destination: {
@@ -27,7 +27,7 @@ const own = {
  * Options whose environment variables begin with `DISCO_BALANCER_`, because the shorter name could refer to the agent
  * or the container.
  */
-const ambiguous = new Set([
+const ambiguousFlags = new Set([
 	"data-dir",
 	"kind",
 	"bind",
@@ -44,10 +44,10 @@ const help = `Usage: disco-template balancer [options]
   Run HAProxy or nginx, and serve each service over HTTPS at the addresses in its Meta key "route".
 
 Options:
-${flagsHelp(own)}
+${flagsHelp(balancerFlags)}
 
 Each option has an environment variable, such as DISCO_ACME_EMAIL. The prefix is DISCO_BALANCER_ for
-${[...ambiguous].map((name) => `-${name}`).join(", ")}.
+${[...ambiguousFlags].map((name) => `-${name}`).join(", ")}.
 The options of disco-template, such as -consul-addr and -http, also work.
 Credentials can only be set in variables, such as CF_DNS_API_TOKEN, or DISCO_ACME_EAB_KID and DISCO_ACME_EAB_HMAC.
 `;
@@ -67,7 +67,7 @@ export async function balancerCommand(
 	args: readonly string[],
 	{ variables, print, render }: Dependencies,
 ): Promise<number> {
-	const { values: given, inOrder, rest, help: wantsHelp } = parseFlags(args, { ...optionSpecs, ...own });
+	const { values: given, inOrder, rest, help: wantsHelp } = parseFlags(args, { ...optionSpecs, ...balancerFlags });
 	if (wantsHelp) {
 		print(help);
 		return 0;
@@ -75,19 +75,19 @@ export async function balancerCommand(
 	if (rest.length > 0)
 		throw new DiscoError("FLAG_ARGUMENT", `extra argument "${rest[0]}"; options are written as -name value`);
 
-	const values = { ...parseFlags(variableFlags(variables), own).values, ...given };
+	const values = { ...parseFlags(flagsFromVariables(variables), balancerFlags).values, ...given };
 	const keys = routesKeys(values);
-	const config = checked(keys);
+	const config = validateSettings(keys);
 	const { kind, partialsFolder } = config;
 	const builtIn = builtIns[kind];
 
 	const files = new RouteFiles(config);
 	const dir = values.eject === undefined ? files.paths.run : resolve(values.eject);
-	const [written, configuration] = [join(dir, `${kind}.ctmpl`), join(dir, "balancer.hcl")];
-	const source = resolve(values.source ?? written);
+	const [templatePath, configPath] = [join(dir, `${kind}.ctmpl`), join(dir, "balancer.hcl")];
+	const source = resolve(values.source ?? templatePath);
 	const file = resolve(values.destination ?? join(files.paths.run, builtIn.file));
 
-	const program = values.program ?? programOf(kind);
+	const program = values.program ?? findProgram(kind);
 	const blocks = builtIn.blocks({ program, file, master: files.paths.master });
 	const partials = partialsFolder === undefined ? undefined : [join(partialsFolder, "*.tpl")];
 	const text = [
@@ -99,31 +99,31 @@ export async function balancerCommand(
 	].join("\n");
 
 	if (values.eject !== undefined) {
-		const present = [written, configuration].find((path) => existsSync(path));
-		if (present !== undefined)
-			throw new DiscoError("FILE_EXISTS", `${present} already exists; move it, or choose another directory`);
+		const existingPath = [templatePath, configPath].find((path) => existsSync(path));
+		if (existingPath !== undefined)
+			throw new DiscoError("FILE_EXISTS", `${existingPath} already exists; move it, or choose another directory`);
 		makeDirs(dir);
 	}
 
 	files.prepare();
 	for (const [name, content] of Object.entries(builtIn.others)) writeFileSync(join(files.paths.run, name), content);
 	if (values.source === undefined) writeFileSync(source, builtInTemplate(config));
-	writeFileSync(configuration, `${text.trimEnd()}\n`, { mode: 0o600 });
+	writeFileSync(configPath, `${text.trimEnd()}\n`, { mode: 0o600 });
 
 	if (values.eject !== undefined) {
-		print(`Wrote ${source}. Run it with:\n\n  disco-template -config ${configuration}\n`);
+		print(`Wrote ${source}. Run it with:\n\n  disco-template -config ${configPath}\n`);
 		return 0;
 	}
 
-	const others = inOrder
-		.filter(({ name }) => !Object.hasOwn(own, name))
+	const forwardedFlags = inOrder
+		.filter(({ name }) => !Object.hasOwn(balancerFlags, name))
 		.map(({ name, alias = name, text }) => `-${alias}=${text}`);
-	return render(["-config", configuration, ...others]);
+	return render(["-config", configPath, ...forwardedFlags]);
 }
 
-function variableFlags(variables: Dependencies["variables"]): readonly string[] {
-	return Object.keys(own).flatMap((name) => {
-		const prefix = ambiguous.has(name) ? "DISCO_BALANCER_" : "DISCO_";
+function flagsFromVariables(variables: Dependencies["variables"]): readonly string[] {
+	return Object.keys(balancerFlags).flatMap((name) => {
+		const prefix = ambiguousFlags.has(name) ? "DISCO_BALANCER_" : "DISCO_";
 		const value = variables[`${prefix}${name.toUpperCase().replaceAll("-", "_")}`]?.trim();
 		return value && name !== "eject" ? `-${name}=${value}` : [];
 	});
@@ -150,7 +150,7 @@ function routesKeys(values: Readonly<Record<string, unknown>>): RoutesLayer {
 }
 
 /** Validates the settings. Error: `FLAG_VALUE_INVALID`, which names the option instead of its configuration key. */
-function checked(settings: RoutesLayer): RoutesConfig {
+function validateSettings(settings: RoutesLayer): RoutesConfig {
 	try {
 		return routesConfig({ ...settings, config: "unused" });
 	} catch (error) {
@@ -162,7 +162,7 @@ function checked(settings: RoutesLayer): RoutesConfig {
 /**
  * Finds the HAProxy or nginx executable. Packages install them in directories that are not on an ordinary user's PATH.
  */
-function programOf(kind: string): string {
+function findProgram(kind: string): string {
 	const dirs = [...(process.env["PATH"] ?? "").split(":"), "/usr/local/sbin", "/usr/sbin"];
 	return dirs.map((dir) => resolve(dir, kind)).find((path) => existsSync(path)) ?? kind;
 }

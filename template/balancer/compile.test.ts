@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Compiled, compile } from "./compile.ts";
-import { claimsOf } from "./routes/labels.ts";
+import { parseClaims } from "./routes/labels.ts";
 
 const records = { users: new Map(), reserved: new Map(), owners: new Map() };
 
@@ -9,7 +9,7 @@ function inputOf(instances: readonly Record<string, string>[], defaults?: string
 	const common = { Node: "n", Name: "web", Address: "10.0.0.1", Port: 80, CreateIndex: 1, ModifyIndex: 1 };
 	const state = { Status: "passing", Failing: "", Tags: [], Weights: { Passing: 1, Warning: 1 } } as const;
 	return {
-		claims: instances.flatMap((Meta, at) => claimsOf({ ...common, ...state, ID: `i${at}`, Meta }, false)),
+		claims: instances.flatMap((Meta, at) => parseClaims({ ...common, ...state, ID: `i${at}`, Meta }, false)),
 		records: { ...records, sets: new Map(defaults === undefined ? [] : [["default", defaults]]) },
 		settings: { kind: "haproxy", tcpPorts: [], partials: new Set<string>() } as const,
 		nginxProxyFiles: { paths: {}, hasDirs: false, problem: undefined },

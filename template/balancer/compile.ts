@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { groupBy } from "../../lib/collections/group-by.ts";
 import { withScope } from "./inside/claims.ts";
-import { forTemplate } from "./proxy/older-template.ts";
+import { adaptClaimsToTemplate } from "./proxy/older-template.ts";
 import type { Claim } from "./routes/labels.ts";
 import { withSchemes } from "./routes/schemes.ts";
 import { type TableState, type UpdateInput, updateTable } from "./routes/table-updates.ts";
@@ -54,7 +54,7 @@ export function compile(input: CompileInput, previous: Compiled | undefined): Co
 	for (const [name, declared] of groupBy(input.claims, ({ address }) => address?.host)) {
 		const routers = routersAt(name ?? "");
 		const cached = cache?.get(name);
-		const isCurrent = cached !== undefined && isSame(cached.declared, declared) && isSame(cached.routers, routers);
+		const isCurrent = cached !== undefined && haveEqualItems(cached.declared, declared) && haveEqualItems(cached.routers, routers);
 		const compiled = isCurrent ? cached.claims : compileHost(declared, routers, rules);
 
 		hosts.set(name, { declared, routers, claims: compiled });
@@ -88,10 +88,10 @@ function prepareRules(input: CompileInput, previous: Rules | undefined): Rules {
 		source,
 		applyNginxProxyFiles: (claim) => withNginxProxyFiles(claim, nginxProxyFiles),
 		applyOptionSets: withSets(records.sets, settings.partials),
-		fitToTemplate: forTemplate(template.text, template.builtIn),
+		fitToTemplate: adaptClaimsToTemplate(template.text, template.builtIn),
 	};
 }
 
-function isSame<Item>(before: readonly Item[], now: readonly Item[]): boolean {
-	return before.length === now.length && before.every((item, at) => isDeepStrictEqual(item, now[at]));
+function haveEqualItems<Item>(before: readonly Item[], now: readonly Item[]): boolean {
+	return before.length === now.length && before.every((item, index) => isDeepStrictEqual(item, now[index]));
 }

@@ -6,8 +6,8 @@ import type { PartDependencies } from "./dependencies.ts";
 import { haproxyCommand } from "./proxy/built-in.ts";
 import { routePaths } from "./proxy/files.ts";
 import type { ProxyProcess } from "./proxy/managed-proxy.ts";
-import type { PartialFault } from "./proxy/partial-check.ts";
-import { portsText, routeLines } from "./report/start-lines.ts";
+import type { PartialFailure } from "./proxy/partial-check.ts";
+import { describePorts, routeLines } from "./report/start-lines.ts";
 
 const routesPoll = { activeMs: 1_000, idleMs: 60_000 };
 
@@ -18,19 +18,19 @@ export class EdgeParent implements ProxyProcess {
 	readonly #start: EdgeStart;
 	readonly #config: RoutesConfig;
 	readonly #dependencies: PartDependencies;
-	readonly #partialFaults: () => readonly PartialFault[];
+	readonly #partialErrors: () => readonly PartialFailure[];
 	#isStarted = false;
 
 	constructor(
 		start: EdgeStart,
 		config: RoutesConfig,
 		dependencies: PartDependencies,
-		partialFaults: () => readonly PartialFault[],
+		partialErrors: () => readonly PartialFailure[],
 	) {
 		this.#start = start;
 		this.#config = config;
 		this.#dependencies = dependencies;
-		this.#partialFaults = partialFaults;
+		this.#partialErrors = partialErrors;
 		this.exitRequest = messageFromParent("exit", dependencies.signal).then((message) => message?.reason);
 	}
 
@@ -47,12 +47,12 @@ export class EdgeParent implements ProxyProcess {
 		const { environment: env, signal } = this.#dependencies;
 
 		// A new container must not replace working routes with disabled ones.
-		const [fault] = this.#partialFaults();
-		if (this.#start === "upgrade" && fault !== undefined)
-			throw new DiscoError("PARTIAL_INVALID", `the partial ${fault.name} is invalid: ${fault.reason}`);
+		const [partialError] = this.#partialErrors();
+		if (this.#start === "upgrade" && partialError !== undefined)
+			throw new DiscoError("PARTIAL_INVALID", `the partial ${partialError.name} is invalid: ${partialError.reason}`);
 
 		const argv = haproxyCommand({ program, file, master: routePaths(dataDir).master });
-		sendToParent({ kind: "start-haproxy", command: { argv, env }, ports: portsText(this.#config) });
+		sendToParent({ kind: "start-haproxy", command: { argv, env }, ports: describePorts(this.#config) });
 		await Promise.race([messageFromParent("haproxy-started", signal), this.exitRequest]);
 		this.#isStarted = true;
 		return undefined;

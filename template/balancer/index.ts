@@ -4,16 +4,16 @@
  */
 
 export { isLocalName } from "./certificates/local-names.ts";
-export { timeText } from "./certificates/pair.ts";
+export { formatUtcTime } from "./certificates/pair.ts";
 export { renewHost } from "./certificates/renewal-requests.ts";
 export { type Rotation, rotateRouteKeys } from "./certificates/rotation.ts";
 export { storeImport } from "./certificates/store-import.ts";
 export { readTraefikStore } from "./certificates/traefik-store.ts";
 export { parseUsers } from "./options/auth-users.ts";
 export { optionNamed, parseOptions } from "./options/parse.ts";
-export { defaultSet, parseSet, readAssignments, setLines, setText } from "./options/sets.ts";
+export { defaultSet, parseSet, readAssignments, optionSetLines, formatOptionSet } from "./options/sets.ts";
 export { lookupPath, matchRoute } from "./routes/match.ts";
-export { placeOf } from "./routes/ownership.ts";
+export { placeName } from "./routes/ownership.ts";
 export { asPrimary } from "./routes/primary.ts";
-export { keyOf as routeKey } from "./routes/table.ts";
+export { routeMapKey as routeKey } from "./routes/table.ts";
 export { ownerKey, readOwners } from "./sources/owner-records.ts";

@@ -2,12 +2,12 @@ import type { RoutesConfig } from "../config/index.ts";
 import { type Certificates, createCertificates } from "./certificates/index.ts";
 import { type Compiled, compile } from "./compile.ts";
 import type { PartDependencies } from "./dependencies.ts";
-import { Inside } from "./inside/inside.ts";
+import { InternalNames } from "./inside/inside.ts";
 import { linkPemPaths } from "./link/files.ts";
 import { Link } from "./link/link.ts";
 import type { DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
-import { hostsOf, type Snapshot, type SnapshotInput, snapshotOf } from "./proxy/snapshot.ts";
-import { numbersOf } from "./routes/table.ts";
+import { httpsHosts, type Snapshot, type SnapshotInput, buildSnapshot } from "./proxy/snapshot.ts";
+import { backendNumbersByKey } from "./routes/table.ts";
 import type { RouteTable } from "./routes/types.ts";
 import { Machine } from "./sources/machine.ts";
 import { usablePartials } from "./sources/partials.ts";
@@ -30,7 +30,7 @@ export class Inputs {
 	readonly link: Link | undefined;
 	/** Supplies the ejected servers. It runs as a side job, because routing works without it. */
 	readonly traffic: TrafficWatch;
-	readonly #inside: Inside | undefined;
+	readonly #inside: InternalNames | undefined;
 	readonly #config: RoutesConfig;
 	readonly #dependencies: PartDependencies & { readonly onChange: () => void };
 	readonly #proxy: ManagedProxy;
@@ -38,8 +38,8 @@ export class Inputs {
 	#snapshot: Snapshot | undefined;
 
 	/** Creates the inputs without starting them. Error: `CONFIG_UNREADABLE`. */
-	constructor(config: RoutesConfig, proxy: ManagedProxy, given: PartDependencies, onChange: () => void) {
-		const dependencies = { ...given, onChange };
+	constructor(config: RoutesConfig, proxy: ManagedProxy, baseDependencies: PartDependencies, onChange: () => void) {
+		const dependencies = { ...baseDependencies, onChange };
 		const { driver, files } = proxy;
 		this.#config = config;
 		this.#dependencies = dependencies;
@@ -47,7 +47,7 @@ export class Inputs {
 
 		this.sources = new RouteSources(config, files.paths.saved, {
 			...dependencies,
-			wayTo: (instance) => this.link?.wayTo(instance),
+			linkTo: (instance) => this.link?.linkTo(instance),
 		});
 		this.machine = new Machine(config, config.waitsForPorts && !dependencies.passive, {
 			...dependencies,
@@ -61,14 +61,14 @@ export class Inputs {
 		this.certificates = createCertificates({ dataDir, keyFile, dir, acme, waitsForHosts }, dependencies);
 
 		this.traffic = new TrafficWatch({
-			...given,
+			...baseDependencies,
 			driver,
 			sendProbe: (request, signal) => sendProbe(request, signal, linkPemPaths(files.paths.run)),
 			snapshot: () => this.#snapshot,
 			onEjections: onChange,
 		});
 
-		this.#inside = driver && new Inside(driver);
+		this.#inside = driver && new InternalNames(driver);
 		if (driver === undefined || config.linkPort === 0) return;
 		this.link = new Link(config, {
 			...dependencies,
@@ -76,7 +76,7 @@ export class Inputs {
 			masterSocket: files.paths.master,
 			proxy: driver,
 			node: () => this.sources.local?.node,
-			onChange: () => this.sources.waysChanged(),
+			onChange: () => this.sources.reachabilityChanged(),
 		});
 	}
 
@@ -121,7 +121,7 @@ export class Inputs {
 		const { passive } = this.#dependencies;
 
 		// A CA cannot reach us until we have our ports.
-		if (!passive && this.machine.hasPorts) this.certificates.want(hostsOf(table));
+		if (!passive && this.machine.hasPorts) this.certificates.want(httpsHosts(table));
 
 		const inside = this.#inside?.stateOf(table, this.sources.local);
 		// The first rendered file must include all ports, or it would close ports that the previous HAProxy serves.
@@ -137,13 +137,13 @@ export class Inputs {
 		const { records, instancesOf } = input;
 
 		const ejectedOf = (key: string) => this.traffic.ejected(key);
-		const snapshot = snapshotOf({ table, users: records.users, instancesOf, ejectedOf, ...needs }, this.#snapshot);
+		const snapshot = buildSnapshot({ table, users: records.users, instancesOf, ejectedOf, ...needs }, this.#snapshot);
 		this.#snapshot = snapshot;
 
 		const saved = () => ({
 			instances: input.instances(),
 			records: { ...records, owners: table.owners },
-			numbers: numbersOf(table),
+			numbers: backendNumbersByKey(table),
 			backendCount: table.backendCount,
 			gates: this.sources.gates(),
 		});

@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import type { ToolProblem } from "../../lib/api/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { edgeStartOf } from "../../lib/process/edge-start.ts";
+import { readEdgeStart } from "../../lib/process/edge-start.ts";
 import type { RoutesConfig, TemplateConfig } from "../config/index.ts";
 import type { FunctionContext } from "../functions/index.ts";
 import type { BalancerStatus } from "../report/status.ts";
@@ -19,7 +19,7 @@ import { Reconciler } from "./reconcile.ts";
 import type { RecordKeeper } from "./records/keeper.ts";
 import { keepLocalView } from "./report/local-view.ts";
 import { RouteObserver } from "./report/observer.ts";
-import { ownService } from "./report/own-service.ts";
+import { createSelfRegistration } from "./report/own-service.ts";
 import { RequestLog } from "./requests/request-log.ts";
 import { type SideJob, SideJobs } from "./side-jobs.ts";
 import { balancerStatus } from "./status.ts";
@@ -48,17 +48,17 @@ export class Balancer {
 	#loops: readonly Promise<void>[] = [];
 
 	/** Wires the components together without starting them. Error: `CONFIG_UNREADABLE`. */
-	constructor(config: RoutesConfig, given: BalancerDependencies) {
-		const { clock, activity, log, passive, environment } = given;
-		const dependencies = { ...given, signal: this.#closing.signal };
+	constructor(config: RoutesConfig, baseDependencies: BalancerDependencies) {
+		const { clock, activity, log, passive, environment } = baseDependencies;
+		const dependencies = { ...baseDependencies, signal: this.#closing.signal };
 		// Every loop listens to this signal, and Node warns about more than ten listeners.
 		setMaxListeners(0, dependencies.signal);
 		this.#config = config;
 		this.#dependencies = dependencies;
 
-		const register = config.byName && !passive ? ownService(config, dependencies) : undefined;
+		const register = config.byName && !passive ? createSelfRegistration(config, dependencies) : undefined;
 		const onLoaded = (file: string) => {
-			given.onLoaded(file);
+			baseDependencies.onLoaded(file);
 			register?.();
 		};
 		this.#proxy = new ManagedProxy(config, nodeProxyDependencies(config, { ...dependencies, onLoaded }));
@@ -86,14 +86,14 @@ export class Balancer {
 			driver: this.#proxy.driver,
 			traffic: this.#inputs.traffic,
 			outage: () => this.#outage()?.Text,
-			partialFaults: () => this.#proxy.partialFaults,
+			partialFailures: () => this.#proxy.partialFailures,
 			clock,
 			activity,
 			log,
 		});
 
-		const start = passive ? undefined : edgeStartOf(environment);
-		this.#edge = start && new EdgeParent(start, config, dependencies, () => this.#proxy.partialFaults);
+		const start = passive ? undefined : readEdgeStart(environment);
+		this.#edge = start && new EdgeParent(start, config, dependencies, () => this.#proxy.partialFailures);
 	}
 
 	#desiredState(): DesiredState | undefined {
@@ -132,8 +132,8 @@ export class Balancer {
 				cause,
 			});
 		});
-		const end = await Promise.race([running, this.#edge?.exitRequest ?? running]);
-		if (end === "stop") await this.leaveDns();
+		const exitReason = await Promise.race([running, this.#edge?.exitRequest ?? running]);
+		if (exitReason === "stop") await this.leaveDns();
 	}
 
 	#sideJobs(): ReadonlyMap<string, SideJob> {
@@ -142,13 +142,13 @@ export class Balancer {
 		const { driver, files } = this.#proxy;
 		const { sources, certificates, link, traffic } = this.#inputs;
 		const { reachability } = this.#observer;
-		const using = (signal: AbortSignal) => ({ ...this.#dependencies, signal, driver, snapshot: this.#snapshot });
+		const jobDependencies = (signal: AbortSignal) => ({ ...this.#dependencies, signal, driver, snapshot: this.#snapshot });
 
 		const jobs = new Map<string, SideJob>([["route reports", (signal) => this.#observer.run(signal)]]);
 		if (this.#dependencies.passive) return jobs;
 
-		const localStatus = () => (sources.lacksMajority ? this.status() : undefined);
-		if (link) jobs.set("local status", (signal) => keepLocalView(config.dataDir, localStatus, using(signal)));
+		const localStatus = () => (sources.lacksQuorum ? this.status() : undefined);
+		if (link) jobs.set("local status", (signal) => keepLocalView(config.dataDir, localStatus, jobDependencies(signal)));
 		if (edge) jobs.set("route log", (signal) => edge.reportRoutes(() => this.#observer.reports(), signal));
 		jobs.set("DNS records", (signal) => this.#keepDnsRecords(signal));
 		if (config.namesOnly) return jobs;
@@ -159,16 +159,16 @@ export class Balancer {
 		});
 		jobs.set("certificates", (signal) => certificates.run(signal));
 		jobs.set("request log", (signal) =>
-			new RequestLog(config, { ...using(signal), abilities, traffic, reachability }).run(),
+			new RequestLog(config, { ...jobDependencies(signal), abilities, traffic, reachability }).run(),
 		);
 		if (driver === undefined) return jobs;
 
 		const containers = { table: () => this.#snapshot()?.table, local: () => sources.local };
-		jobs.set("internal names", (signal) => releaseRemovedPrimaries({ ...using(signal), ...containers }));
+		jobs.set("internal names", (signal) => releaseRemovedPrimaries({ ...jobDependencies(signal), ...containers }));
 		jobs.set("traffic", (signal) => traffic.run(signal));
-		jobs.set("passwords", (signal) => new PasswordService({ ...using(signal), jail: files.paths.jail }).run(signal));
+		jobs.set("passwords", (signal) => new PasswordService({ ...jobDependencies(signal), jail: files.paths.jail }).run(signal));
 		jobs.set("bans", (signal) => {
-			this.#bans = new BanKeeper(files.paths.bans, { ...using(signal), driver });
+			this.#bans = new BanKeeper(files.paths.bans, { ...jobDependencies(signal), driver });
 			return this.#bans.run();
 		});
 		return jobs;

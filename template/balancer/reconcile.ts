@@ -3,7 +3,7 @@ import { type Clock, pause } from "../../lib/env/index.ts";
 const firstRetryMs = 2_000;
 const retryMaxMs = 30_000;
 /** A reload may wait 15 s for held requests, so a difference counts as a problem only if it lasts longer than this. */
-const patienceMs = 20_000;
+const lagToleranceMs = 20_000;
 
 /**
  * The steps of the reconcile loop. If one of them throws, the loop stops, because the routes would otherwise go stale.
@@ -92,7 +92,7 @@ export class Reconciler<State extends { readonly expiresAtMs: number }> {
 
 	/** The difference between the desired and the loaded state, if it has lasted longer than `lagToleranceMs`. */
 	get lastingDifference(): string | undefined {
-		const hasLasted = this.#lag !== undefined && this.#clock.monotonicMs() - this.#lag.sinceMs > patienceMs;
+		const hasLasted = this.#lag !== undefined && this.#clock.monotonicMs() - this.#lag.sinceMs > lagToleranceMs;
 		return hasLasted && this.#desired !== undefined ? this.#steps.difference(this.#desired) : undefined;
 	}
 }

@@ -49,7 +49,7 @@ export class SideJobs {
 		const recovery = { afterMs: recoveredMs, onRecovered: () => this.#failures.delete(name) };
 		const backoff = new Backoff(restartDelay);
 
-		const run = () => attempt(job, signal);
+		const run = () => runJobOnce(job, signal);
 		await keepRunning({ run, onFailure, backoff, stableMs: recoveredMs, recovery }, clock, signal);
 		this.#failures.delete(name);
 	}
@@ -63,19 +63,19 @@ export class SideJobs {
  * Runs a job once and returns its failure, if any. The job gets its own signal, so that when one of its loops fails,
  * the others stop too.
  */
-async function attempt(job: SideJob, signal: AbortSignal): Promise<Failure | undefined> {
-	const own = new AbortController();
-	const end = () => own.abort();
-	setMaxListeners(0, own.signal);
-	signal.addEventListener("abort", end);
+async function runJobOnce(job: SideJob, signal: AbortSignal): Promise<Failure | undefined> {
+	const controller = new AbortController();
+	const abort = () => controller.abort();
+	setMaxListeners(0, controller.signal);
+	signal.addEventListener("abort", abort);
 
 	try {
-		await job(own.signal);
+		await job(controller.signal);
 		return undefined;
 	} catch (error) {
 		return { error };
 	} finally {
-		signal.removeEventListener("abort", end);
-		end();
+		signal.removeEventListener("abort", abort);
+		abort();
 	}
 }

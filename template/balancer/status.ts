@@ -5,7 +5,7 @@ import type { DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
 import type { Reconciler } from "./reconcile.ts";
 import { sharedPartialProblems } from "./report/report.ts";
 
-interface Observed {
+interface StatusInputs {
 	readonly inputs: Inputs;
 	readonly proxy: ManagedProxy;
 	readonly reconciler: Reconciler<DesiredState>;
@@ -16,23 +16,23 @@ interface Observed {
 }
 
 /** Builds the balancer's status from the problems of its components. */
-export function balancerStatus({ inputs, proxy, reconciler, outage, jobProblems, routes }: Observed): BalancerStatus {
+export function balancerStatus({ inputs, proxy, reconciler, outage, jobProblems, routes }: StatusInputs): BalancerStatus {
 	const { machine, sources, link } = inputs;
 	const haproxy = proxy.driver?.status();
 	const refusal = haproxy?.error && proxy.driver?.refuses ? `HAProxy: ${haproxy.error}` : undefined;
 
 	const blocking = [
 		machine.problem,
-		problem("routes-stale", sources.problems()[0] ?? link?.readProblems()[0]),
+		toProblem("routes-stale", sources.problems()[0] ?? link?.readProblems()[0]),
 		outage === machine.problem ? undefined : outage,
-		problem("reload-failed", proxy.reloadError),
-		problem("reload-failed", refusal),
+		toProblem("reload-failed", proxy.reloadError),
+		toProblem("reload-failed", refusal),
 		machine.quicProblem,
-		...sharedPartialProblems(proxy.partialFaults),
+		...sharedPartialProblems(proxy.partialFailures),
 	].filter((each) => each !== undefined);
 
 	// The remaining problems do not affect readiness.
-	const lag = proxy.reloadError === undefined ? problem("reload-failed", reconciler.lastingDifference) : undefined;
+	const lag = proxy.reloadError === undefined ? toProblem("reload-failed", reconciler.lastingDifference) : undefined;
 	const causes = [blocking, lag ?? [], link?.problems() ?? [], jobProblems].flat();
 
 	return {
@@ -44,6 +44,6 @@ export function balancerStatus({ inputs, proxy, reconciler, outage, jobProblems,
 	};
 }
 
-function problem(Code: ToolProblem["Code"], Text: string | undefined): ToolProblem | undefined {
+function toProblem(Code: ToolProblem["Code"], Text: string | undefined): ToolProblem | undefined {
 	return Text === undefined ? undefined : { Code, Text };
 }

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { parseUsers } from "./options/auth-users.ts";
-import { backendOf, previousBackend } from "./proxy/backends.ts";
+import { buildBackend, previousBackend } from "./proxy/backends.ts";
 import { mapEntries } from "./proxy/map-entries.ts";
-import { snapshotOf } from "./proxy/snapshot.ts";
+import { buildSnapshot } from "./proxy/snapshot.ts";
 import { bypassWarnings } from "./report/bypasses.ts";
 import { inUse } from "./routes/in-use.ts";
 import type { RouteInstance } from "./routes/instance.ts";
-import { claimsOf } from "./routes/labels.ts";
-import { buildTable, numbersOf } from "./routes/table.ts";
+import { parseClaims } from "./routes/labels.ts";
+import { buildTable, backendNumbersByKey } from "./routes/table.ts";
 import type { Route, RouteRecords, RouteTable } from "./routes/types.ts";
 
 let index = 0;
@@ -31,18 +31,18 @@ function instance(name: string, Meta: Record<string, string>, more: Partial<Rout
 const users = new Map([["staff", parseUsers(`ada:$6$salt$${"a".repeat(86)}`)]]);
 
 /** Builds the table that follows `previous`, with the owners recorded in `previous`. */
-function tableOf(
+function buildTestTable(
 	instances: readonly RouteInstance[],
 	previous?: RouteTable,
 	nowMs = 0,
 	records: Partial<RouteRecords> = {},
 ): RouteTable {
 	return buildTable({
-		claims: instances.flatMap((one) => claimsOf(one, true)),
+		claims: instances.flatMap((one) => parseClaims(one, true)),
 		records: { users, reserved: new Map(), owners: previous?.owners ?? new Map(), ...records },
 		settings: { kind: "haproxy", tcpPorts: [5432], partials: new Set(["cors"]) },
 		previous: previous?.routes ?? new Map(),
-		numbers: previous === undefined ? new Map() : numbersOf(previous),
+		numbers: previous === undefined ? new Map() : backendNumbersByKey(previous),
 		backendCount: previous?.backendCount ?? 0,
 		nowMs,
 	});
@@ -58,43 +58,43 @@ describe("owners", () => {
 	const [blue, green] = [instance("blue", { route: "a.test" }), instance("green", { route: "http://a.test" })];
 
 	test("the oldest claim wins all schemes, unless another service is recorded", () => {
-		expect(summary(tableOf([green, blue]))).toEqual(["https://a.test/ blue 1"]);
+		expect(summary(buildTestTable([green, blue]))).toEqual(["https://a.test/ blue 1"]);
 		const owners = new Map([["a.test", { Service: "green", Address: "http://a.test" }]]);
-		expect(summary(tableOf([green, blue], undefined, 0, { owners }))).toEqual(["http://a.test/ green 1"]);
+		expect(summary(buildTestTable([green, blue], undefined, 0, { owners }))).toEqual(["http://a.test/ green 1"]);
 	});
 
 	test("a route without instances holds requests, then returns 503, and is gone after ten minutes", () => {
-		const vacant = tableOf([], tableOf([blue]), 1_000);
+		const vacant = buildTestTable([], buildTestTable([blue]), 1_000);
 		expect([summary(vacant), vacant.expiresAtMs]).toEqual([["https://a.test/ blue 0"], 16_000]);
-		const failing = tableOf([], vacant, 16_000);
+		const failing = buildTestTable([], vacant, 16_000);
 		expect([summary(failing), failing.expiresAtMs]).toEqual([["https://a.test/ blue 503"], 601_000]);
-		const gone = tableOf([], failing, 601_000);
+		const gone = buildTestTable([], failing, 601_000);
 		expect([summary(gone), gone.owners.size]).toEqual([[], 0]);
 	});
 
 	test("another service takes it only after the hold time, and keeps it until that is recorded", () => {
-		const vacant = tableOf([green], tableOf([blue, green]), 1_000);
-		expect(summary(tableOf([green], vacant, 15_999))).toEqual(["https://a.test/ blue 0"]);
-		const taken = tableOf([green], vacant, 16_000);
+		const vacant = buildTestTable([green], buildTestTable([blue, green]), 1_000);
+		expect(summary(buildTestTable([green], vacant, 15_999))).toEqual(["https://a.test/ blue 0"]);
+		const taken = buildTestTable([green], vacant, 16_000);
 		expect(taken.owners.get("a.test")?.Service).toBe("green");
-		expect(summary(tableOf([green], taken, 16_001, { owners: vacant.owners }))).toEqual(["http://a.test/ green 1"]);
+		expect(summary(buildTestTable([green], taken, 16_001, { owners: vacant.owners }))).toEqual(["http://a.test/ green 1"]);
 	});
 
 	test("a container whose service was renamed takes over immediately, and a new service before the held requests fail", () => {
-		const before = tableOf([instance("old", { route: "a.test", disco_container: "n1:web" })]);
-		const vacant = tableOf([], before, 1_000);
+		const before = buildTestTable([instance("old", { route: "a.test", disco_container: "n1:web" })]);
+		const vacant = buildTestTable([], before, 1_000);
 		const renamed = instance("new", { route: "a.test", disco_container: "n1:web" });
 		for (const previous of [before, vacant])
-			expect(only(tableOf([green, renamed], previous, 2_000)).service).toBe("new");
-		expect(only(tableOf([{ ...renamed, Node: "n2" }], vacant, 2_000)).service).toBe("old");
+			expect(only(buildTestTable([green, renamed], previous, 2_000)).service).toBe("new");
+		expect(only(buildTestTable([{ ...renamed, Node: "n2" }], vacant, 2_000)).service).toBe("old");
 
-		const waiting = tableOf([blue], vacant, 2_000);
+		const waiting = buildTestTable([blue], vacant, 2_000);
 		expect([only(waiting).service, waiting.expiresAtMs]).toEqual(["old", 13_000]);
-		expect(only(tableOf([blue], waiting, 13_000))).toMatchObject({ service: "blue", number: only(before).number });
+		expect(only(buildTestTable([blue], waiting, 13_000))).toMatchObject({ service: "blue", number: only(before).number });
 	});
 
 	test("a service that waits for an address is warned that it may take it", () => {
-		expect(tableOf([blue, green]).refused[0]?.problem).toContain(
+		expect(buildTestTable([blue, green]).refused[0]?.problem).toContain(
 			'takes it over if blue stops for 15 s; "disco routes reserve a.test blue"',
 		);
 	});
@@ -105,14 +105,14 @@ describe("owners", () => {
 			["*.x.test", []],
 			["b.x.test", ["eve"]],
 		]);
-		const table = tableOf(claims, undefined, 0, { reserved });
+		const table = buildTestTable(claims, undefined, 0, { reserved });
 		expect(summary(table)).toEqual(["https://b.x.test/ eve 1"]);
 		expect(table.refused.map(({ problem }) => problem)).toEqual(Array(2).fill("*.x.test is reserved for no service"));
 	});
 
 	test("a service that changes its scheme leaves no route behind", () => {
-		const before = tableOf([instance("web", { route: "http://a.test" })]);
-		expect(summary(tableOf([instance("web", { route: "a.test" })], before))).toEqual(["https://a.test/ web 1"]);
+		const before = buildTestTable([instance("web", { route: "http://a.test" })]);
+		expect(summary(buildTestTable([instance("web", { route: "a.test" })], before))).toEqual(["https://a.test/ web 1"]);
 	});
 });
 
@@ -125,16 +125,16 @@ describe("the primary of an internal TCP name", () => {
 	test.each(["db", "other"])(
 		"keeps it while it is stopped, also after its route has expired, against a stray %s",
 		(service) => {
-			const stopped = tableOf([], tableOf([database("real")]));
-			const expired = tableOf([], tableOf([], stopped, 700_000), 800_000);
+			const stopped = buildTestTable([], buildTestTable([database("real")]));
+			const expired = buildTestTable([], buildTestTable([], stopped, 700_000), 800_000);
 			expect(expired.routes.size).toBe(0);
 
 			const stray = database("empty", { route_allow: "192.0.2.1" }, service);
-			const waiting = tableOf([stray], tableOf([stray], expired, 900_000), 1_000_000);
+			const waiting = buildTestTable([stray], buildTestTable([stray], expired, 900_000), 1_000_000);
 			expect(used(waiting)).toEqual([]);
 
 			const updated = database("real");
-			const back = tableOf([stray, updated], waiting, 1_100_000);
+			const back = buildTestTable([stray, updated], waiting, 1_100_000);
 			expect([used(back), only(back).options]).toEqual([[updated], {}]);
 		},
 	);
@@ -142,16 +142,16 @@ describe("the primary of an internal TCP name", () => {
 	test("with ROUTE_FAILOVER, the next instance takes over and stays", () => {
 		const labels = { route_failover: "true" };
 		const [first, second] = [database("first", labels), database("second", labels)];
-		const failed = tableOf([second], tableOf([first, second]));
-		expect([used(failed), used(tableOf([database("first", labels), second], failed))]).toEqual([[second], [second]]);
+		const failed = buildTestTable([second], buildTestTable([first, second]));
+		expect([used(failed), used(buildTestTable([database("first", labels), second], failed))]).toEqual([[second], [second]]);
 	});
 
 	test("gives it up with the weight 0, or outside Docker by leaving the catalog", () => {
 		const second = database("second");
-		expect(used(tableOf([database("real", { route_weight: "0" }), second], tableOf([database("real")])))).toEqual([
+		expect(used(buildTestTable([database("real", { route_weight: "0" }), second], buildTestTable([database("real")])))).toEqual([
 			second,
 		]);
-		expect(used(tableOf([second], tableOf([instance("db", { route: "tcp://db.internal:5432" })])))).toEqual([second]);
+		expect(used(buildTestTable([second], buildTestTable([instance("db", { route: "tcp://db.internal:5432" })])))).toEqual([second]);
 	});
 });
 
@@ -180,7 +180,7 @@ describe("wrong labels", () => {
 		[{ route_2_auth: "staff" }, "ROUTE_2 is missing"],
 		[{ route_2: "a.test", route_2_auth: "staff" }, "twice, with different options"],
 	])("%j disables the route", (labels, reason) => {
-		const table = tableOf([instance("web", { route: "a.test", ...labels }), instance("other", { route: "b.test" })]);
+		const table = buildTestTable([instance("web", { route: "a.test", ...labels }), instance("other", { route: "b.test" })]);
 		expect(summary(table)).toEqual(["https://a.test/ web 503", "https://b.test/ other 1"]);
 		expect(only(table).claims[0]?.problem).toContain(reason);
 	});
@@ -191,23 +191,23 @@ describe("wrong labels", () => {
 		[{ route: "a.test,www.a.test", route_except: "/admin" }, []],
 		[{ route: "a.test,a.internal,b.test/shop", route_redirect_from: "www.a.test" }, []],
 	])("a protected path gets a warning only if another host leaves it open: %j", (labels, warnings) => {
-		const table = tableOf([instance("web", { route_2: "a.test/admin", route_2_allow: "lan", ...labels })]);
+		const table = buildTestTable([instance("web", { route_2: "a.test/admin", route_2_allow: "lan", ...labels })]);
 		expect([...bypassWarnings(table).values()]).toEqual(warnings);
 	});
 
 	test("a wrong address without protection costs only itself", () => {
-		expect(summary(tableOf([instance("web", { route: "a.test,b_.test:80" })]))).toEqual(["https://a.test/ web 1"]);
+		expect(summary(buildTestTable([instance("web", { route: "a.test,b_.test:80" })]))).toEqual(["https://a.test/ web 1"]);
 	});
 
 	test("a number without its underscore closes that address, and other keys are no labels", () => {
 		const others = { router: "r", route53_zone: "z", route53: "true", routes: "many" };
 		const labels = { route: "a.test", route2: "a.test/admin", route2_allow: "10.0.0.0/8", ...others };
-		const table = tableOf([instance("web", labels)]);
+		const table = buildTestTable([instance("web", labels)]);
 		expect([summary(table), table.refused]).toEqual([["https://a.test/ web 1", "https://a.test/admin/ web 503"], []]);
 	});
 
 	test("a warning of the registrator belongs to its route, and closes nothing", () => {
-		const claims = claimsOf(
+		const claims = parseClaims(
 			instance("web", { route: "a.test", route_2: "b.test", warning_route_2: "no retry" }),
 			false,
 		);
@@ -243,9 +243,9 @@ describe("backends", () => {
 	const closed = instance("web", { route: "a.test", route_auth: "staff" });
 
 	test("the newest healthy instance decides, and previous rules get only the instances that ask for them", () => {
-		expect(only(tableOf([open, { ...closed, Status: "critical" }])).options).toEqual({});
-		const route = only(tableOf([open, closed]));
-		expect(backendOf(route, context).name).toMatch(/^route_1_a[0-9a-f]{16}$/);
+		expect(only(buildTestTable([open, { ...closed, Status: "critical" }])).options).toEqual({});
+		const route = only(buildTestTable([open, closed]));
+		expect(buildBackend(route, context).name).toMatch(/^route_1_a[0-9a-f]{16}$/);
 		expect(previousBackend("route_1", route, context).servers.map(({ port }) => port)).toEqual([open.Port]);
 	});
 
@@ -261,39 +261,39 @@ describe("backends", () => {
 		const replicas = Object.entries({ old: older, new: newer }).map(([ID, labels]) =>
 			instance("web", { route: address, ...labels }, { ID }),
 		);
-		const route = only(tableOf(replicas));
-		const ports = backendOf(route, context).servers.map(({ port }) => port);
+		const route = only(buildTestTable(replicas));
+		const ports = buildBackend(route, context).servers.map(({ port }) => port);
 
 		expect(route.options).toEqual(options);
 		expect(replicas.filter(({ Port }) => ports.includes(Port)).map(({ ID }) => ID)).toEqual(serving);
 	});
 
 	test("an instance serves behind stricter rules until HAProxy has loaded its own", () => {
-		const before = tableOf([closed]);
-		const loaded = backendOf(only(before), context).name;
-		expect(previousBackend(loaded, only(tableOf([open], before)), context).servers).toMatchObject([
+		const before = buildTestTable([closed]);
+		const loaded = buildBackend(only(before), context).name;
+		expect(previousBackend(loaded, only(buildTestTable([open], before)), context).servers).toMatchObject([
 			{ port: open.Port },
 		]);
 	});
 
 	test("a route keeps its number, and the count changes only when the spare ones run out", () => {
 		const many = Array.from({ length: 34 }, (_, at) => instance("web", { route: `h${at}.test` }));
-		const first = tableOf(many.slice(33));
-		const full = tableOf(many.slice(1), first);
-		expect([first.backendCount, full.backendCount, tableOf(many, full).backendCount]).toEqual([33, 33, 66]);
+		const first = buildTestTable(many.slice(33));
+		const full = buildTestTable(many.slice(1), first);
+		expect([first.backendCount, full.backendCount, buildTestTable(many, full).backendCount]).toEqual([33, 33, 66]);
 		expect(full.routes.get("https://h33.test/")?.number).toBe(1);
 	});
 
 	test("until its rules are loaded, a new route is unavailable if it is protected, and otherwise absent", () => {
 		const labels = { route: "a.test/admin", route_auth: "staff", route_2: "a.test/api", route_2_compress: "on" };
-		const table = tableOf([instance("web", labels)]);
+		const table = buildTestTable([instance("web", labels)]);
 		const certificates = {
 			certificates: new Map(),
 			problems: new Map(),
 			thumbprint: "T",
 			tokens: new Map([["a.test", ["Pending"]]]),
 		};
-		const snapshot = snapshotOf({ table, users, instancesOf: () => [], certificates }, undefined);
+		const snapshot = buildSnapshot({ table, users, instancesOf: () => [], certificates }, undefined);
 		const backends = new Map([1, 2].map((number) => [number, `route_${number}`]));
 		expect(
 			Object.fromEntries(mapEntries(snapshot, { backends, entries: new Map() }, { httpPort: 80, httpsPort: 443 })),

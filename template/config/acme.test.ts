@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { acmeOf } from "./acme.ts";
+import { acmeConfig } from "./acme.ts";
 
 const base = { "acme-email": "me@example.com", "dns-provider": "Cloudflare" };
 
 test("reads the staging CA, and domains as people write them", () => {
 	const domains = ["*.Example.com", "example.com.", "bücher.de"];
-	expect(acmeOf({ ...base, "acme-directory": "staging", "acme-wildcards": domains }, 80)).toMatchObject({
+	expect(acmeConfig({ ...base, "acme-directory": "staging", "acme-wildcards": domains }, 80)).toMatchObject({
 		directory: "https://acme-staging-v02.api.letsencrypt.org/directory",
 		dnsProvider: "cloudflare",
 		wildcards: ["example.com", "xn--bcher-kva.de"],
@@ -21,4 +21,4 @@ test.each([
 	[{ "acme-wildcards": ["home.internal"] }, "is not a public domain"],
 	[{ "acme-wildcards": ["https://example.com"] }, "is not valid"],
 	[{ "dns-wait": -1 }, "must be from 0"],
-])("refuses %j", (layer, reason) => expect(() => acmeOf({ ...base, ...layer }, 80)).toThrow(reason));
+])("refuses %j", (layer, reason) => expect(() => acmeConfig({ ...base, ...layer }, 80)).toThrow(reason));

@@ -22,49 +22,49 @@ export type AcmeLayer = { readonly [Key in TextKey]?: string | undefined } & {
  * Returns the ACME settings of a `routes` block, or undefined if it orders no certificates. Error:
  * `CONFIG_VALUE_INVALID`.
  */
-export function acmeOf(layer: AcmeLayer, httpPort: number) {
+export function acmeConfig(layer: AcmeLayer, httpPort: number) {
 	const { "acme-email": email, "acme-directory": given, "acme-ca-file": caFile, "acme-profile": profile } = layer;
-	const dns = dnsOf(layer);
+	const dns = dnsChallengeConfig(layer);
 
 	if (email === undefined) {
 		const isForRecords = (layer["dns-records"] ?? []).length > 0 && layer["acme-wildcards"] === undefined;
 		const provider = isForRecords ? undefined : dns.dnsProvider;
 		const hasAcmeSettings = (given ?? caFile ?? profile ?? dns.dnsCommand ?? provider) !== undefined;
 		if (!hasAcmeSettings) return undefined;
-		throw invalid("acme_email", "is missing, so no certificate would be ordered");
+		throw invalidRoutesSetting("acme_email", "is missing, so no certificate would be ordered");
 	}
-	if (!/^[^\s@,<>]+@[^\s@,<>]+$/.test(email)) throw invalid("acme_email", `"${email}" is not an email address`);
+	if (!/^[^\s@,<>]+@[^\s@,<>]+$/.test(email)) throw invalidRoutesSetting("acme_email", `"${email}" is not an email address`);
 
 	const directory =
 		given === undefined || given === "production" || given === "staging"
 			? acmeDirectories[given ?? "production"]
 			: given;
 	if (!directory.startsWith("https://") || !URL.canParse(directory))
-		throw invalid("acme_directory", `"${directory}" is not valid; use an https:// URL, staging or production`);
+		throw invalidRoutesSetting("acme_directory", `"${directory}" is not valid; use an https:// URL, staging or production`);
 
 	return { email, directory, caFile, profile, httpPort, ...dns };
 }
 
-function dnsOf(layer: AcmeLayer) {
+function dnsChallengeConfig(layer: AcmeLayer) {
 	const { "acme-dns-command": dnsCommand, "dns-wait": seconds } = layer;
-	const dnsProvider = dnsProviderOf(layer);
+	const dnsProvider = parseDnsProvider(layer);
 	if (dnsProvider === "command" && dnsCommand === undefined)
-		throw invalid("acme_dns_command", 'is missing, but the DNS provider "command" requires it');
+		throw invalidRoutesSetting("acme_dns_command", 'is missing, but the DNS provider "command" requires it');
 	if (seconds !== undefined && (seconds < 0 || seconds > waitSecondsMax))
-		throw invalid("dns_wait", `must be from 0 to ${waitSecondsMax} seconds`);
+		throw invalidRoutesSetting("dns_wait", `must be from 0 to ${waitSecondsMax} seconds`);
 
-	const wildcards = wildcardsOf(layer);
-	if (wildcards.length > wildcardsMax) throw invalid("acme_wildcards", `the limit is ${wildcardsMax} domains`);
+	const wildcards = wildcardDomains(layer);
+	if (wildcards.length > wildcardsMax) throw invalidRoutesSetting("acme_wildcards", `the limit is ${wildcardsMax} domains`);
 	if (wildcards.length > 0 && (dnsProvider ?? dnsCommand) === undefined)
-		throw invalid("dns_provider", "is missing, but wildcard certificates require the DNS-01 challenge");
+		throw invalidRoutesSetting("dns_provider", "is missing, but wildcard certificates require the DNS-01 challenge");
 
 	return { dnsProvider, dnsCommand, wildcards, dnsWaitMs: seconds === undefined ? undefined : seconds * 1_000 };
 }
 
-export function dnsProviderOf({ "dns-provider": given }: AcmeLayer) {
+export function parseDnsProvider({ "dns-provider": given }: AcmeLayer) {
 	const provider = dnsProviders.find((name) => name === given?.toLowerCase());
 	if (given !== undefined && provider === undefined)
-		throw invalid("dns_provider", `"${given}" is not one of ${dnsProviders.join(", ")}`);
+		throw invalidRoutesSetting("dns_provider", `"${given}" is not one of ${dnsProviders.join(", ")}`);
 	return provider;
 }
 
@@ -72,24 +72,24 @@ export function dnsProviderOf({ "dns-provider": given }: AcmeLayer) {
  * Returns the domains that get a wildcard certificate. Hosts that share a wildcard record also share a certificate,
  * because a challenge record for a single host would hide the wildcard record.
  */
-export function wildcardsOf({ "acme-wildcards": given = [], "dns-records": records = [] }: AcmeLayer): string[] {
-	const implied = records.filter((each) => each.startsWith("*.")).map((each) => domainOf(each, "dns_records"));
-	return [...new Set([...given.map((each) => domainOf(each, "acme_wildcards")), ...implied])];
+export function wildcardDomains({ "acme-wildcards": given = [], "dns-records": records = [] }: AcmeLayer): string[] {
+	const implied = records.filter((each) => each.startsWith("*.")).map((each) => parsePublicDomain(each, "dns_records"));
+	return [...new Set([...given.map((each) => parsePublicDomain(each, "acme_wildcards")), ...implied])];
 }
 
-export function domainOf(given: string, key: string): string {
+export function parsePublicDomain(given: string, key: string): string {
 	let domain: string;
 	try {
 		domain = parseRouteHost(given).replace("*.", "");
 	} catch (error) {
-		throw invalid(key, errorMessage(error));
+		throw invalidRoutesSetting(key, errorMessage(error));
 	}
 
 	if (!domain.includes(".") || /_|\.(?:\d+|localhost|test|internal)$/.test(domain))
-		throw invalid(key, `"${given}" is not a public domain, such as example.com`);
+		throw invalidRoutesSetting(key, `"${given}" is not a public domain, such as example.com`);
 	return domain;
 }
 
-export function invalid(key: string, text: string): DiscoError {
+export function invalidRoutesSetting(key: string, text: string): DiscoError {
 	return new DiscoError("CONFIG_VALUE_INVALID", `routes.${key}: ${text}`);
 }

@@ -1,17 +1,17 @@
 import type { Command } from "../../lib/process/command.ts";
 
 /** Matches `{{.Src}}`, with or without spaces. */
-const source = /\{\{\s*\.Src\s*\}\}/g;
+const sourcePlaceholder = /\{\{\s*\.Src\s*\}\}/g;
 
 /** Returns whether the command contains `{{.Src}}`, the placeholder for the path of the new file. */
-export function namesSource(command: Command): boolean {
+export function usesSourcePlaceholder(command: Command): boolean {
 	const words = "argv" in command ? command.argv : [command.text];
-	return words.some((word) => word.search(source) >= 0);
+	return words.some((word) => word.search(sourcePlaceholder) >= 0);
 }
 
 /** Returns the command with `path` in place of `{{.Src}}`, quoted if a shell reads the command. */
 export function withSource(command: Command, path: string): Command {
-	if ("argv" in command) return { argv: command.argv.map((word) => word.replace(source, () => path)) };
-	const plain = /^[\w@%+=:,./-]+$/.test(path);
-	return { text: command.text.replace(source, () => (plain ? path : `'${path.replaceAll("'", `'\\''`)}'`)) };
+	if ("argv" in command) return { argv: command.argv.map((word) => word.replace(sourcePlaceholder, () => path)) };
+	const needsNoQuotes = /^[\w@%+=:,./-]+$/.test(path);
+	return { text: command.text.replace(sourcePlaceholder, () => (needsNoQuotes ? path : `'${path.replaceAll("'", `'\\''`)}'`)) };
 }

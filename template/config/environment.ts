@@ -7,36 +7,36 @@ type Variables = Readonly<Record<string, string | undefined>>;
 /** Returns the settings from environment variables. Flags and files override them (RUNNER.md "Configuration"). */
 export function environmentLayer(variables: Variables): ConfigLayer {
 	const first = (...names: readonly string[]) => names.map((name) => variables[name]).find((value) => value);
-	const set = <Name extends string>(name: Name, value: string | undefined) =>
+	const setting = <Name extends string>(name: Name, value: string | undefined) =>
 		value === undefined ? {} : ({ [name]: value } as Record<Name, string>);
 
 	const ssl: SslLayer = {
-		...flagOf("enabled", variables["CONSUL_HTTP_SSL"]),
-		...flagOf("verify", variables["CONSUL_HTTP_SSL_VERIFY"]),
-		...set("caCert", first("CONSUL_CACERT")),
-		...set("caPath", first("CONSUL_CAPATH")),
-		...set("cert", first("CONSUL_CLIENT_CERT")),
-		...set("key", first("CONSUL_CLIENT_KEY")),
-		...set("serverName", first("CONSUL_TLS_SERVER_NAME")),
+		...booleanSetting("enabled", variables["CONSUL_HTTP_SSL"]),
+		...booleanSetting("verify", variables["CONSUL_HTTP_SSL_VERIFY"]),
+		...setting("caCert", first("CONSUL_CACERT")),
+		...setting("caPath", first("CONSUL_CAPATH")),
+		...setting("cert", first("CONSUL_CLIENT_CERT")),
+		...setting("key", first("CONSUL_CLIENT_KEY")),
+		...setting("serverName", first("CONSUL_TLS_SERVER_NAME")),
 	};
 
 	const auth = first("CONSUL_HTTP_AUTH");
 	const consul: ConsulLayer = {
-		...set("address", first("CONSUL_HTTP_ADDR")),
-		...set("token", first("CONSUL_TOKEN", "CONSUL_HTTP_TOKEN")),
-		...set("tokenFile", first("CONSUL_TOKEN_FILE", "CONSUL_HTTP_TOKEN_FILE")),
-		...set("namespace", first("CONSUL_NAMESPACE")),
+		...setting("address", first("CONSUL_HTTP_ADDR")),
+		...setting("token", first("CONSUL_TOKEN", "CONSUL_HTTP_TOKEN")),
+		...setting("tokenFile", first("CONSUL_TOKEN_FILE", "CONSUL_HTTP_TOKEN_FILE")),
+		...setting("namespace", first("CONSUL_NAMESPACE")),
 		...(auth === undefined ? {} : { auth: parseAuth(auth) }),
 		...(Object.keys(ssl).length === 0 ? {} : { ssl }),
 	};
 
 	return {
 		...(Object.keys(consul).length === 0 ? {} : { consul }),
-		...set("logLevel", first("CT_LOG", "CONSUL_TEMPLATE_LOG", "CONSUL_TEMPLATE_LOG_LEVEL")),
+		...setting("logLevel", first("CT_LOG", "CONSUL_TEMPLATE_LOG", "CONSUL_TEMPLATE_LOG_LEVEL")),
 	};
 }
 
-function flagOf<Name extends string>(name: Name, text: string | undefined): { readonly [Key in Name]?: boolean } {
+function booleanSetting<Name extends string>(name: Name, text: string | undefined): { readonly [Key in Name]?: boolean } {
 	const value = text === undefined ? undefined : parseBool(text);
 	return value === undefined ? {} : ({ [name]: value } as { readonly [Key in Name]?: boolean });
 }

@@ -9,7 +9,7 @@ const reload = /(?<![a-z])reload(?![a-z])/i;
  * Returns how to run the `-exec` command: in the `given` mode, or else in the mode that the command's words suggest.
  * `mayGuess` is false if other settings already imply a supervised program. Error: `CONFIG_VALUE_INVALID`.
  */
-export function execModeOf(given: string | undefined, command: Command, mayGuess: boolean): ExecMode {
+export function resolveExecMode(given: string | undefined, command: Command, mayGuess: boolean): ExecMode {
 	if (given === "supervise" || given === "command") return given;
 	if (given !== undefined && given !== "auto") {
 		throw new DiscoError("CONFIG_VALUE_INVALID", `exec.mode: "${given}" is not auto, supervise or command`);

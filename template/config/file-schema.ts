@@ -28,7 +28,7 @@ import type {
 	WaitLayer,
 } from "./layer.ts";
 import { routesBlock } from "./routes.ts";
-import { block, fieldsOf, layerOf, type Rows, to } from "./rows.ts";
+import { block, toFields, toLayer, type Rows, to } from "./rows.ts";
 import { parseWait } from "./values.ts";
 
 const { bool, durationMs, int, text, textOr, texts } = field;
@@ -177,9 +177,9 @@ const template: Rows<TemplateLayer> = {
 const templates: Field<readonly TemplateLayer[]> = {
 	decode: (entries, path) =>
 		field
-			.blocks(fieldsOf(template))
+			.blocks(toFields(template))
 			.decode(entries, path)
-			.map((each) => layerOf(template, each)),
+			.map((each) => toLayer(template, each)),
 };
 
 const group: Rows<GroupLayer> = {
@@ -200,12 +200,12 @@ const group: Rows<GroupLayer> = {
 const groups: Field<readonly GroupLayer[]> = {
 	decode: (entries, path) =>
 		field
-			.labelled(fieldsOf(group))
+			.labelled(toFields(group))
 			.decode(entries, path)
-			.map(({ label, content }) => ({ ...layerOf(group, content), name: label })),
+			.map(({ label, content }) => ({ ...toLayer(group, content), name: label })),
 };
 
-const top: Rows<ConfigLayer> = {
+const topLevel: Rows<ConfigLayer> = {
 	consul: to(
 		"consul",
 		textOr((address) => ({ address }), consulBlock),
@@ -251,7 +251,7 @@ const top: Rows<ConfigLayer> = {
 };
 
 /** Top-level keys from other programs or older versions, and what to do instead. */
-const elsewhere: Readonly<Record<string, string>> = {
+const misplacedKeys: Readonly<Record<string, string>> = {
 	token: "belongs in the consul { } block",
 	auth: "belongs in the consul { } block",
 	retry: "belongs in the consul { } block",
@@ -276,9 +276,9 @@ const ignored = new Map([
 	...ignoredTransportKeys("nomad"),
 ]);
 
-function refuseElsewhere({ entries }: ConfigObject): void {
+function rejectMisplacedKeys({ entries }: ConfigObject): void {
 	const lines = entries.flatMap(({ key, at }) =>
-		Object.hasOwn(elsewhere, key) ? [`${at.file}:${at.line}:${at.column}: ${key} ${elsewhere[key]}`] : [],
+		Object.hasOwn(misplacedKeys, key) ? [`${at.file}:${at.line}:${at.column}: ${key} ${misplacedKeys[key]}`] : [],
 	);
 	if (lines.length > 0) throw new DiscoError("CONFIG_UNSUPPORTED", lines.join("\n"));
 }
@@ -291,8 +291,8 @@ function refuseElsewhere({ entries }: ConfigObject): void {
 export function parseConfigLayer(source: string, file: string, warnings: string[] = []): ConfigLayer {
 	const warn = (message: string) => warnings.push(message);
 	const config = normalizeToolFile(withoutPause(readLenientConfig(source, file)), { ignored, warn });
-	refuseElsewhere(config);
+	rejectMisplacedKeys(config);
 
 	const entries = config.entries.filter(({ key }) => key !== "once");
-	return layerOf(top, decodeObject({ ...config, entries }, fieldsOf(top)));
+	return toLayer(topLevel, decodeObject({ ...config, entries }, toFields(topLevel)));
 }

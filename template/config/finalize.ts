@@ -4,8 +4,8 @@ import { syslogConfig } from "../../lib/log/syslog.ts";
 import { expandHome } from "../../lib/node/home-path.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
-import { namesSource } from "./commands.ts";
-import { execModeOf } from "./exec-mode.ts";
+import { usesSourcePlaceholder } from "./commands.ts";
+import { resolveExecMode } from "./exec-mode.ts";
 import type { CommandLine } from "./flags.ts";
 import { haproxyConfigs, withReloads } from "./haproxy.ts";
 import type {
@@ -66,7 +66,7 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 	const logFile = isPreview ? undefined : logFileConfig(layer.logFile);
 	const dedup = mode.once || isPreview ? undefined : dedupConfig(layer.dedup);
 
-	const etcdAddress = etcdAddressOf(layer.source);
+	const etcdAddress = parseEtcdSource(layer.source);
 	if (etcdAddress !== undefined && dedup !== undefined) {
 		throw new DiscoError(
 			"CONFIG_UNSUPPORTED",
@@ -111,7 +111,7 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 		...(layer.http === undefined || layer.http === "" || isOneOffPreview
 			? {}
 			: { http: parseListenAddress(layer.http) }),
-		announce: announceOf(layer.announce),
+		announce: parseAnnounce(layer.announce),
 		retriesCommands: layer.retriesCommands ?? true,
 		watchTemplates: layer.watchTemplates ?? false,
 		parseOnly: mode.parseOnly,
@@ -132,13 +132,13 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 	});
 }
 
-function announceOf(text = "state"): RuntimeConfig["announce"] {
+function parseAnnounce(text = "state"): RuntimeConfig["announce"] {
 	if (text === "off" || text === "state" || text === "changes") return text;
 	throw new DiscoError("CONFIG_VALUE_INVALID", `announce: "${text}" is not off, state or changes`);
 }
 
 /** Reads `etcd=ADDRESS`; returns undefined if no source is set, which means the agent. */
-function etcdAddressOf(source: string | undefined): string | undefined {
+function parseEtcdSource(source: string | undefined): string | undefined {
 	if (source === undefined) return undefined;
 	const address = /^etcd=(?<address>.+)$/s.exec(source)?.groups?.["address"];
 	if (address === undefined) {
@@ -176,9 +176,9 @@ function consulConfig(layer: ConsulLayer, mode: Mode): ConsulConfig {
  */
 function retryConfig(layer: RetryLayer | undefined, mode: Mode): RetryConfig | undefined {
 	if (layer?.enabled === false) return undefined;
-	const forEver = !mode.compat && !mode.once && !mode.parseOnly;
+	const retriesForever = !mode.compat && !mode.once && !mode.parseOnly;
 	return {
-		attempts: layer?.attempts ?? (forEver ? 0 : 12),
+		attempts: layer?.attempts ?? (retriesForever ? 0 : 12),
 		backoffMs: layer?.backoffMs ?? 250,
 		maxBackoffMs: layer?.maxBackoffMs ?? 60_000,
 	};
@@ -213,18 +213,18 @@ function environmentConfig(layer: EnvironmentLayer = {}): EnvironmentFilter {
 }
 
 /** Returns undefined for a blank command, because `command = ""` means no command. */
-function commandOf(command: Command | undefined): Command | undefined {
+function nonEmptyCommand(command: Command | undefined): Command | undefined {
 	if (command === undefined) return undefined;
 	const words = "argv" in command ? command.argv : [command.text];
 	return words.some((word) => word.trim() !== "") ? command : undefined;
 }
 
 function execConfig(layer: ExecLayer | undefined, { once, compat }: Mode): ExecConfig | undefined {
-	const command = commandOf(layer?.command);
+	const command = nonEmptyCommand(layer?.command);
 	if (layer === undefined || command === undefined || layer.enabled === false) return undefined;
 
 	const reloadSignal = parseSignal(layer.reloadSignal ?? "", "exec.reload_signal");
-	const mode = execModeOf(layer.mode, command, !once && !compat && reloadSignal === undefined);
+	const mode = resolveExecMode(layer.mode, command, !once && !compat && reloadSignal === undefined);
 	if (mode === "command" && reloadSignal !== undefined) {
 		throw new DiscoError(
 			"CONFIG_UNSUPPORTED",
@@ -263,7 +263,7 @@ function dedupConfig(layer: DedupLayer | undefined): DedupConfig | undefined {
 }
 
 function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): TemplateConfig {
-	const command = commandOf(layer.exec?.enabled === false ? undefined : (layer.exec?.command ?? layer.command));
+	const command = nonEmptyCommand(layer.exec?.enabled === false ? undefined : (layer.exec?.command ?? layer.command));
 	const wait = mode.once ? undefined : waitConfig(layer.wait);
 	// `-template-error-fatal` overrides the setting of every template. In consul-template errors are fatal by default
 	// (RUNNER.md).
@@ -281,7 +281,7 @@ function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): Tem
 		...optional("source", layer.source && expand(layer.source)),
 		...optional("contents", layer.source && layer.contents === "" ? undefined : layer.contents),
 		destination: expand(layer.destination ?? ""),
-		engine: engineOf(layer),
+		engine: resolveEngine(layer),
 		...optional("command", command),
 		commandTimeoutMs: layer.exec?.timeoutMs ?? layer.commandTimeoutMs ?? 30_000,
 		commandEnvironment: environmentConfig(layer.exec?.environment),
@@ -300,7 +300,7 @@ function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): Tem
 		functionDenylist: layer.functionDenylist ?? [],
 		partials: [...(top.partials ?? []), ...(layer.partials ?? [])],
 		limits: limitsConfig(layer),
-		...optional("verify", commandOf(layer.verify)),
+		...optional("verify", nonEmptyCommand(layer.verify)),
 		verifyTimeoutMs: layer.verifyTimeoutMs ?? 30_000,
 		onFail: onFail(layer, "template"),
 		...optional("maxAgeMs", layer.maxAgeMs),
@@ -312,11 +312,11 @@ function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): Tem
 
 function limitsConfig(layer: TemplateLayer): LimitsConfig {
 	const { check } = layer;
-	if (check !== undefined && !namesSource(check)) {
-		const shown = "argv" in check ? check.argv.join(" ") : check.text;
+	if (check !== undefined && !usesSourcePlaceholder(check)) {
+		const commandText = "argv" in check ? check.argv.join(" ") : check.text;
 		throw new DiscoError(
 			"CHECK_WITHOUT_SOURCE",
-			`template.check: "${shown}" does not use the new file; put {{.Src}} where the file's path should go`,
+			`template.check: "${commandText}" does not use the new file; put {{.Src}} where the file's path should go`,
 		);
 	}
 
@@ -350,7 +350,7 @@ function onFail(layer: Pick<TemplateLayer, "onFail" | "verify">, path: string): 
  * Returns what to do with data that is too old. `multiFileKind` is set for a group or a template that writes several
  * files. These cannot use `empty`, because the number of files also depends on the data.
  */
-function onStale(layer: Pick<TemplateLayer, "onStale" | "maxAgeMs">, several: string | undefined): OnStale {
+function onStale(layer: Pick<TemplateLayer, "onStale" | "maxAgeMs">, multiFileKind: string | undefined): OnStale {
 	const given = layer.onStale ?? "keep";
 	if (given !== "keep" && given !== "empty" && given !== "fail") {
 		throw new DiscoError("CONFIG_VALUE_INVALID", `on_stale: unknown value "${given}"; use "keep", "empty" or "fail"`);
@@ -358,8 +358,8 @@ function onStale(layer: Pick<TemplateLayer, "onStale" | "maxAgeMs">, several: st
 	if (layer.onStale !== undefined && layer.maxAgeMs === undefined) {
 		throw new DiscoError("CONFIG_VALUE_INVALID", 'on_stale needs max_age, as in max_age = "5m"');
 	}
-	if (given === "empty" && several !== undefined) {
-		throw new DiscoError("CONFIG_UNSUPPORTED", `on_stale = "empty" is not supported for a ${several}`);
+	if (given === "empty" && multiFileKind !== undefined) {
+		throw new DiscoError("CONFIG_UNSUPPORTED", `on_stale = "empty" is not supported for a ${multiFileKind}`);
 	}
 	return given;
 }
@@ -382,7 +382,7 @@ function groupConfig(layer: GroupLayer, top: ConfigLayer, mode: Mode): GroupConf
 
 	// A group's actions have the same keys and defaults as those of a template.
 	const { command, commandTimeoutMs, commandEnvironment, verify, verifyTimeoutMs, onFail, errorFatal, maxAgeMs, wait } =
-		templateConfig(defined({ ...layer, templates: undefined, name: undefined }), top, mode);
+		templateConfig(withoutUndefined({ ...layer, templates: undefined, name: undefined }), top, mode);
 
 	return {
 		name,
@@ -403,7 +403,7 @@ function groupConfig(layer: GroupLayer, top: ConfigLayer, mode: Mode): GroupConf
 }
 
 /** Returns the object without keys whose value is undefined. */
-function defined(layer: Readonly<Record<string, unknown>>): TemplateLayer {
+function withoutUndefined(layer: Readonly<Record<string, unknown>>): TemplateLayer {
 	return Object.fromEntries(Object.entries(layer).filter(([, value]) => value !== undefined));
 }
 
@@ -411,7 +411,7 @@ function defined(layer: Readonly<Record<string, unknown>>): TemplateLayer {
  * Returns the template language: `engine` if it is set, or else the one that the source's file extension implies
  * (HANDLEBARS.md).
  */
-function engineOf(layer: TemplateLayer): TemplateConfig["engine"] {
+function resolveEngine(layer: TemplateLayer): TemplateConfig["engine"] {
 	if (layer.engine === undefined) return /\.(?:hbs|handlebars)$/.test(layer.source ?? "") ? "handlebars" : "go";
 	if (layer.engine === "go" || layer.engine === "handlebars") return layer.engine;
 	throw new DiscoError("ENGINE_UNKNOWN", `template.engine: unknown engine "${layer.engine}"; use "go" or "handlebars"`);

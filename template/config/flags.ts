@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, parseFlags } from "../../lib/options/flags.ts";
 import { ignoredOptions, noEffect } from "../../lib/options/ignored-options.ts";
 import { withQuotingAdvice } from "../../lib/options/quoting-advice.ts";
-import { vaultFlags, vaultLayerOf } from "../../lib/secrets/flags.ts";
+import { vaultFlags, vaultFlagsToLayer } from "../../lib/secrets/flags.ts";
 import { nearest } from "../../lib/text/nearest.ts";
 import { parseAuth } from "./file-schema.ts";
 import type { ConfigLayer, ConsulLayer, EnvironmentLayer, ExecLayer, SslLayer, TemplateLayer } from "./layer.ts";
@@ -140,18 +140,18 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 
 	const authText = values["consul-auth"];
 	const auth = authText === undefined ? undefined : { enabled: true, ...parseAuth(authText) };
-	const consul: ConsulLayer = defined({
+	const consul: ConsulLayer = withoutUndefined({
 		address: values["consul-addr"],
 		token: values["consul-token"],
 		tokenFile: values["consul-token-file"],
 		auth,
-		retry: definedOrNothing({
+		retry: optionalLayer({
 			enabled: values["consul-retry"],
 			attempts: values["consul-retry-attempts"],
 			backoffMs: values["consul-retry-backoff"] ?? values.retry,
 			maxBackoffMs: values["consul-retry-max-backoff"],
 		}),
-		ssl: definedOrNothing<SslLayer>({
+		ssl: optionalLayer<SslLayer>({
 			enabled: values["consul-ssl"],
 			verify: values["consul-ssl-verify"],
 			cert: values["consul-ssl-cert"],
@@ -162,9 +162,9 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 		}),
 	});
 
-	const exec: ExecLayer = defined({
+	const exec: ExecLayer = withoutUndefined({
 		command: values.exec === undefined ? undefined : { text: values.exec },
-		environment: definedOrNothing<EnvironmentLayer>({
+		environment: optionalLayer<EnvironmentLayer>({
 			pristine: values["exec-env-pristine"],
 			custom: values["exec-env-custom"],
 			allowlist: values["exec-env-allowlist"],
@@ -177,9 +177,9 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 		splayMs: values["exec-splay"],
 	});
 
-	const layer: ConfigLayer = defined({
+	const layer: ConfigLayer = withoutUndefined({
 		consul: nonEmpty(consul),
-		vault: vaultLayerOf(values),
+		vault: vaultFlagsToLayer(values),
 		exec: nonEmpty(exec),
 		templates: values.template === undefined ? undefined : templateLayers(inOrder),
 		source: values.source,
@@ -188,18 +188,18 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 		watchTemplates: values["watch-templates"],
 		wait: values.wait === undefined ? undefined : parseWait(values.wait, "option -wait"),
 		dedup: values.dedup === undefined ? undefined : { enabled: values.dedup },
-		syslog: definedOrNothing({
+		syslog: optionalLayer({
 			enabled: values.syslog,
 			facility: values["syslog-facility"],
 			name: values["syslog-name"],
 		}),
-		logFile: definedOrNothing({
+		logFile: optionalLayer({
 			path: values["log-file"],
 			rotateBytes: values["log-rotate-bytes"],
 			rotateMs: values["log-rotate-duration"],
 			maxFiles: values["log-rotate-max-files"],
 		}),
-		delimiters: definedOrNothing({
+		delimiters: optionalLayer({
 			left: values["default-left-delimiter"],
 			right: values["default-right-delimiter"],
 		}),
@@ -249,8 +249,8 @@ function parseOptions(args: readonly string[]) {
 		const [extra] = flags.rest;
 		if (extra === undefined) return flags;
 
-		const meant = extra === args[0] ? nearest(extra, commandNames) : undefined;
-		const advice = meant === undefined ? "options are written as -name value" : `did you mean ${meant}?`;
+		const suggestion = extra === args[0] ? nearest(extra, commandNames) : undefined;
+		const advice = suggestion === undefined ? "options are written as -name value" : `did you mean ${suggestion}?`;
 		throw new DiscoError("ARGUMENT_UNEXPECTED", `extra argument "${extra}"; ${advice}`);
 	} catch (error) {
 		throw withQuotingAdvice(error, args, optionSpecs);
@@ -309,13 +309,13 @@ export function helpText(): string {
 }
 
 /** Returns the object without keys whose value is undefined. */
-function defined<T extends object>(object: { readonly [Key in keyof T]?: T[Key] | undefined }): T {
+function withoutUndefined<T extends object>(object: { readonly [Key in keyof T]?: T[Key] | undefined }): T {
 	return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined)) as T;
 }
 
 /** Like `withoutUndefined`, but returns undefined if no key is left. */
-function definedOrNothing<T extends object>(object: { readonly [Key in keyof T]?: T[Key] | undefined }): T | undefined {
-	return nonEmpty(defined<T>(object));
+function optionalLayer<T extends object>(object: { readonly [Key in keyof T]?: T[Key] | undefined }): T | undefined {
+	return nonEmpty(withoutUndefined<T>(object));
 }
 
 function nonEmpty<T extends object>(object: T): T | undefined {

@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { type Field, field } from "../../lib/hcl/index.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { HaproxyBackendLayer, HaproxyLayer } from "./layer.ts";
-import { fieldsOf, layerOf, type Rows, to } from "./rows.ts";
+import { toFields, toLayer, type Rows, to } from "./rows.ts";
 import type { HaproxyBackendConfig, HaproxyConfig, SocketAddress, TemplateConfig } from "./types.ts";
 
 const { durationMs, int, text, texts } = field;
@@ -23,9 +23,9 @@ const backend: Rows<HaproxyBackendLayer> = {
 const backends: Field<readonly HaproxyBackendLayer[]> = {
 	decode: (entries, path) =>
 		field
-			.labelled(fieldsOf(backend))
+			.labelled(toFields(backend))
 			.decode(entries, path)
-			.map(({ label, content }) => ({ ...layerOf(backend, content), name: label })),
+			.map(({ label, content }) => ({ ...toLayer(backend, content), name: label })),
 };
 
 /** Reads any number of `haproxy { }` blocks. */
@@ -42,9 +42,9 @@ export function haproxyBlocks(command: Field<Command>): Field<readonly HaproxyLa
 	return {
 		decode: (entries, path) =>
 			field
-				.blocks(fieldsOf(block))
+				.blocks(toFields(block))
 				.decode(entries, path)
-				.map((each) => layerOf(block, each)),
+				.map((each) => toLayer(block, each)),
 	};
 }
 
@@ -52,10 +52,10 @@ export function haproxyBlocks(command: Field<Command>): Field<readonly HaproxyLa
 export function haproxyConfigs(layers: readonly HaproxyLayer[]): readonly HaproxyConfig[] {
 	const configs = layers.map(haproxyConfig);
 	const names = configs.flatMap((config) => config.backends.map(({ name }) => name));
-	const twice = names.find((name, position) => names.indexOf(name) < position);
-	if (twice !== undefined) {
+	const duplicate = names.find((name, position) => names.indexOf(name) < position);
+	if (duplicate !== undefined) {
 		throw invalid(
-			`haproxy.backend "${twice}": is defined twice; to give several HAProxy instances the same backends, use one block with socket = ["...", "..."]`,
+			`haproxy.backend "${duplicate}": is defined twice; to give several HAProxy instances the same backends, use one block with socket = ["...", "..."]`,
 		);
 	}
 	return configs;
@@ -99,17 +99,17 @@ export function withReloads(
 	templates: readonly TemplateConfig[],
 	configs: readonly HaproxyConfig[],
 ): readonly TemplateConfig[] {
-	return configs.reduce((given, { file, reload, reloadTimeoutMs }) => {
-		if (file === undefined || reload === undefined) return given;
+	return configs.reduce((current, { file, reload, reloadTimeoutMs }) => {
+		if (file === undefined || reload === undefined) return current;
 
-		const own = given.find(({ destination }) => destination === file);
-		if (own === undefined) throw invalid(`haproxy.config: no template outside a group has the destination "${file}"`);
-		if (own.command !== undefined) {
+		const writer = current.find(({ destination }) => destination === file);
+		if (writer === undefined) throw invalid(`haproxy.config: no template outside a group has the destination "${file}"`);
+		if (writer.command !== undefined) {
 			throw invalid(`haproxy.reload: the template for "${file}" already has a command; remove one of the two`);
 		}
 
-		const reloading = { ...own, command: reload, commandTimeoutMs: reloadTimeoutMs };
-		return given.map((one) => (one === own ? reloading : one));
+		const reloading = { ...writer, command: reload, commandTimeoutMs: reloadTimeoutMs };
+		return current.map((template) => (template === writer ? reloading : template));
 	}, templates);
 }
 
@@ -140,10 +140,10 @@ function backendConfig(layer: HaproxyBackendLayer): HaproxyBackendConfig {
 	if (slots < 1 || slots > slotsMax) throw invalid(`${path}.slots: ${slots} is not a number from 1 to ${slotsMax}`);
 
 	const line = (layer.serverLine ?? "").trim();
-	const wrong = /[;#\n\r]/.exec(line)?.[0];
-	if (wrong !== undefined) {
+	const forbidden = /[;#\n\r]/.exec(line)?.[0];
+	if (forbidden !== undefined) {
 		throw invalid(
-			`${path}.server_line: ${JSON.stringify(wrong)} is not allowed; specify only options, as on a server line`,
+			`${path}.server_line: ${JSON.stringify(forbidden)} is not allowed; specify only options, as on a server line`,
 		);
 	}
 	const word = /(?:^|\s)(weight|disabled|enabled)(?=\s|$)/.exec(line)?.[1];
@@ -163,8 +163,8 @@ function backendConfig(layer: HaproxyBackendLayer): HaproxyBackendConfig {
 	};
 }
 
-function atLeast(value: number, least: number, path: string): number {
-	if (value < least) throw invalid(`${path}: ${value}ms is too short; use at least ${least}ms`);
+function atLeast(value: number, minimum: number, path: string): number {
+	if (value < minimum) throw invalid(`${path}: ${value}ms is too short; use at least ${minimum}ms`);
 	return value;
 }
 

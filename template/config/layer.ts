@@ -189,20 +189,20 @@ export function mergeLayers(earlier: ConfigLayer, later: ConfigLayer): ConfigLay
 	return {
 		...earlier,
 		...later,
-		...merged("consul", earlier.consul, later.consul, mergeConsul),
-		...merged("vault", earlier.vault, later.vault, mergeServer),
-		...merged("nomad", earlier.nomad, later.nomad, mergeServer),
-		...merged("exec", earlier.exec, later.exec, mergeExec),
-		...merged("wait", earlier.wait, later.wait, spread),
-		...merged("dedup", earlier.dedup, later.dedup, spread),
-		...merged("routes", earlier.routes, later.routes, spread),
-		...merged("syslog", earlier.syslog, later.syslog, spread),
-		...merged("logFile", earlier.logFile, later.logFile, spread),
-		...merged("delimiters", earlier.delimiters, later.delimiters, spread),
-		...merged("templates", earlier.templates, later.templates, (a, b) => [...a, ...b]),
-		...merged("groups", earlier.groups, later.groups, (a, b) => [...a, ...b]),
-		...merged("partials", earlier.partials, later.partials, concatenated),
-		...merged("haproxy", earlier.haproxy, later.haproxy, (a, b) => [...a, ...b]),
+		...mergeSetting("consul", earlier.consul, later.consul, mergeConsul),
+		...mergeSetting("vault", earlier.vault, later.vault, mergeServer),
+		...mergeSetting("nomad", earlier.nomad, later.nomad, mergeServer),
+		...mergeSetting("exec", earlier.exec, later.exec, mergeExec),
+		...mergeSetting("wait", earlier.wait, later.wait, spread),
+		...mergeSetting("dedup", earlier.dedup, later.dedup, spread),
+		...mergeSetting("routes", earlier.routes, later.routes, spread),
+		...mergeSetting("syslog", earlier.syslog, later.syslog, spread),
+		...mergeSetting("logFile", earlier.logFile, later.logFile, spread),
+		...mergeSetting("delimiters", earlier.delimiters, later.delimiters, spread),
+		...mergeSetting("templates", earlier.templates, later.templates, (a, b) => [...a, ...b]),
+		...mergeSetting("groups", earlier.groups, later.groups, (a, b) => [...a, ...b]),
+		...mergeSetting("partials", earlier.partials, later.partials, concatenate),
+		...mergeSetting("haproxy", earlier.haproxy, later.haproxy, (a, b) => [...a, ...b]),
 	};
 }
 
@@ -210,9 +210,9 @@ function mergeConsul(earlier: ConsulLayer, later: ConsulLayer): ConsulLayer {
 	return {
 		...earlier,
 		...later,
-		...merged("auth", earlier.auth, later.auth, spread),
-		...merged("retry", earlier.retry, later.retry, spread),
-		...merged("ssl", earlier.ssl, later.ssl, spread),
+		...mergeSetting("auth", earlier.auth, later.auth, spread),
+		...mergeSetting("retry", earlier.retry, later.retry, spread),
+		...mergeSetting("ssl", earlier.ssl, later.ssl, spread),
 	};
 }
 
@@ -220,9 +220,9 @@ function mergeServer<T extends ServerLayer>(earlier: T, later: T): T {
 	return {
 		...earlier,
 		...later,
-		...merged("retry", earlier.retry, later.retry, spread),
-		...merged("ssl", earlier.ssl, later.ssl, spread),
-		...merged("transport", earlier.transport, later.transport, spread),
+		...mergeSetting("retry", earlier.retry, later.retry, spread),
+		...mergeSetting("ssl", earlier.ssl, later.ssl, spread),
+		...mergeSetting("transport", earlier.transport, later.transport, spread),
 	};
 }
 
@@ -230,17 +230,17 @@ function mergeExec(earlier: ExecLayer, later: ExecLayer): ExecLayer {
 	return {
 		...earlier,
 		...later,
-		...merged("environment", earlier.environment, later.environment, (a, b) => ({
+		...mergeSetting("environment", earlier.environment, later.environment, (a, b) => ({
 			...a,
 			...b,
-			...merged("custom", a.custom, b.custom, concatenated),
-			...merged("allowlist", a.allowlist, b.allowlist, concatenated),
-			...merged("denylist", a.denylist, b.denylist, concatenated),
+			...mergeSetting("custom", a.custom, b.custom, concatenate),
+			...mergeSetting("allowlist", a.allowlist, b.allowlist, concatenate),
+			...mergeSetting("denylist", a.denylist, b.denylist, concatenate),
 		})),
 	};
 }
 
-const concatenated = (a: readonly string[], b: readonly string[]) => [...a, ...b];
+const concatenate = (a: readonly string[], b: readonly string[]) => [...a, ...b];
 
 function spread<T extends object>(earlier: T, later: T): T {
 	return { ...earlier, ...later };
@@ -250,7 +250,7 @@ function spread<T extends object>(earlier: T, later: T): T {
  * Returns `{ [name]: merge(a, b) }` if both layers have the setting; otherwise `{}`, because the caller has already
  * copied the one that exists.
  */
-function merged<Name extends string, T>(
+function mergeSetting<Name extends string, T>(
 	name: Name,
 	earlier: T | undefined,
 	later: T | undefined,

@@ -8,7 +8,7 @@ import { parseConfigLayer } from "./file-schema.ts";
 import { finalizeConfig } from "./finalize.ts";
 import type { CommandLine } from "./flags.ts";
 import { type ConfigLayer, mergeLayers } from "./layer.ts";
-import { findMistakes, refuseOverwrittenSource } from "./mistakes.ts";
+import { findMistakes, rejectOverwrittenSource } from "./mistakes.ts";
 import type { RuntimeConfig } from "./types.ts";
 
 /** Larger files are rejected, because they are unlikely to be configuration files. */
@@ -28,7 +28,7 @@ export function loadConfig(
 	const warnings = [...(commandLine.warnings ?? [])];
 	const layers: ConfigLayer[] = [environmentLayer(variables)];
 	for (const path of commandLine.configPaths) {
-		for (const file of filesOf(path)) layers.push(parseConfigLayer(read(file), file, warnings));
+		for (const file of listConfigFiles(path)) layers.push(parseConfigLayer(readConfigFile(file), file, warnings));
 	}
 	const local = variables["CT_LOCAL_CONFIG"];
 	if (local !== undefined && local.trim() !== "") layers.push(parseConfigLayer(local, "$CT_LOCAL_CONFIG", warnings));
@@ -39,7 +39,7 @@ export function loadConfig(
 	const config = finalizeConfig(merged, { ...commandLine, compat });
 	if (compat) return config;
 
-	if (!config.dry) refuseOverwrittenSource(config);
+	if (!config.dry) rejectOverwrittenSource(config);
 	return Object.freeze({ ...config, warnings: [...warnings, ...findMistakes(merged, config)] });
 }
 
@@ -56,29 +56,29 @@ export function loadConfigText(text: string, name: string): RuntimeConfig {
  * Returns the file at `path` or, for a directory, all files in it and its subdirectories, sorted by name and regardless
  * of extension.
  */
-function filesOf(path: string): string[] {
-	let dir: boolean;
+function listConfigFiles(path: string): string[] {
+	let isDirectory: boolean;
 	try {
-		dir = statSync(path).isDirectory();
+		isDirectory = statSync(path).isDirectory();
 	} catch (error) {
-		throw new DiscoError("CONFIG_UNREADABLE", `config: ${path}: ${reason(error)}`, { cause: error });
+		throw new DiscoError("CONFIG_UNREADABLE", `config: ${path}: ${describeError(error)}`, { cause: error });
 	}
-	if (!dir) return [path];
-	return configNames(path).flatMap((name) => filesOf(join(path, name)));
+	if (!isDirectory) return [path];
+	return configNames(path).flatMap((name) => listConfigFiles(join(path, name)));
 }
 
-function read(file: string): string {
+function readConfigFile(file: string): string {
 	try {
 		return readTextFileSync(file, { maxBytes: fileBytesMax });
 	} catch (error) {
-		const text = reason(error);
+		const text = describeError(error);
 		throw new DiscoError("CONFIG_UNREADABLE", `config: ${text.startsWith(file) ? "" : `${file}: `}${text}`, {
 			cause: error,
 		});
 	}
 }
 
-function reason(error: unknown): string {
+function describeError(error: unknown): string {
 	const text = errorMessage(error);
 	return /^ENOENT/.test(text) ? "no such file or directory" : text;
 }

@@ -12,7 +12,7 @@ const decimalModes: ReadonlySet<number> = new Set([
 ]);
 
 /** Rejects a template that would overwrite itself. Error: `CONFIG_VALUE_INVALID`. */
-export function refuseOverwrittenSource(config: RuntimeConfig): void {
+export function rejectOverwrittenSource(config: RuntimeConfig): void {
 	for (const { source, destination } of allTemplates(config)) {
 		if (!source || canonicalPath(source) !== canonicalPath(destination)) continue;
 		throw new DiscoError(

@@ -5,8 +5,8 @@ import { parseIpAddress } from "../../lib/net/ip-address.ts";
 import { type FlagSpec, type ParsedFlags, parseBool } from "../../lib/options/flags.ts";
 import { namedNetworks, parseNetwork } from "../../lib/routes/index.ts";
 import { allCiphers, ciphersNamed, knownCiphers } from "../../lib/tls/index.ts";
-import { acmeOf } from "./acme.ts";
-import { dnsRecordsOf } from "./dns-records.ts";
+import { acmeConfig } from "./acme.ts";
+import { dnsRecordsConfig } from "./dns-records.ts";
 import { block, to } from "./rows.ts";
 
 /** The data directory contains sockets, and a socket path can be at most 107 bytes long. */
@@ -110,10 +110,10 @@ export function routesConfig(layer: RoutesLayer) {
 	if (layer.http3 && kind === "nginx") throw invalid("http3", "needs HAProxy, but the balancer is nginx");
 	if (byName && kind === "nginx") throw invalid("kind", "only HAProxy serves services by name");
 
-	const dataDir = dataDirOf(layer["data-dir"]);
-	const httpPort = portOf(layer["http-port"] ?? 80, "http_port");
-	const httpsPort = portOf(layer["https-port"] ?? 443, "https_port");
-	const tcpPorts = tcpPortsOf(layer["tcp-ports"] ?? []);
+	const dataDir = resolveDataDir(layer["data-dir"]);
+	const httpPort = validatePort(layer["http-port"] ?? 80, "http_port");
+	const httpsPort = validatePort(layer["https-port"] ?? 443, "https_port");
+	const tcpPorts = parseTcpPorts(layer["tcp-ports"] ?? []);
 	if (!namesOnly && new Set([httpPort, httpsPort, ...tcpPorts]).size < tcpPorts.length + 2) {
 		throw invalid("http_port", "http_port, https_port and tcp_ports must all differ");
 	}
@@ -144,7 +144,7 @@ export function routesConfig(layer: RoutesLayer) {
 			return ciphers;
 		}),
 		tcpPorts,
-		linkPort: layer["link-port"] ? portOf(layer["link-port"], "link_port") : 0,
+		linkPort: layer["link-port"] ? validatePort(layer["link-port"], "link_port") : 0,
 		trustedProxies: (layer["trusted-proxies"] ?? []).flatMap((given) => {
 			const network = namedNetworks.get(given.toLowerCase()) ?? parseNetwork(given);
 			if (network === undefined)
@@ -155,18 +155,18 @@ export function routesConfig(layer: RoutesLayer) {
 			return network;
 		}),
 		user: layer.user,
-		accessLog: accessLogOf(layer["access-log"] || "false", kind),
+		accessLog: parseAccessLogFormat(layer["access-log"] || "false", kind),
 		partialsFolder: layer.partials && resolve(layer.partials),
 		certificatesFolder: layer.certificates && resolve(layer.certificates),
 		keyFile: layer["key-file"] ?? join(dataDir, "routes.key"),
-		dnsRecords: namesOnly ? undefined : dnsRecordsOf(layer),
-		acme: acmeOf(layer, httpPort),
+		dnsRecords: namesOnly ? undefined : dnsRecordsConfig(layer),
+		acme: acmeConfig(layer, httpPort),
 		readsFabioTags: tags === "fabio",
 	} as const;
 }
 
 /** Returns the format of the access log; empty if it is off. */
-function accessLogOf(given: string, kind: string): "" | "short" | "json" | "haproxy" {
+function parseAccessLogFormat(given: string, kind: string): "" | "short" | "json" | "haproxy" {
 	const isOn = parseBool(given);
 	if (isOn !== undefined) return isOn ? "short" : "";
 
@@ -177,7 +177,7 @@ function accessLogOf(given: string, kind: string): "" | "short" | "json" | "hapr
 	return format;
 }
 
-function dataDirOf(given: string | undefined): string {
+function resolveDataDir(given: string | undefined): string {
 	if (given === undefined) throw invalid("data_dir", "is missing");
 	const dir = resolve(given);
 	// HAProxy's certificate lists and arguments do not support quoting.
@@ -190,21 +190,21 @@ function dataDirOf(given: string | undefined): string {
 	return dir;
 }
 
-function tcpPortsOf(ranges: readonly string[]): readonly number[] {
+function parseTcpPorts(ranges: readonly string[]): readonly number[] {
 	const ports = new Set<number>();
 	for (const range of ranges) {
 		const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(range) ?? [];
 		if (first === undefined || Number(last) < Number(first))
 			throw invalid("tcp_ports", `"${range}" is not a port or a range (FIRST-LAST)`);
 		for (let port = Number(first); port <= Number(last); port++) {
-			if (ports.add(portOf(port, "tcp_ports")).size > tcpPortsMax)
+			if (ports.add(validatePort(port, "tcp_ports")).size > tcpPortsMax)
 				throw invalid("tcp_ports", `the limit is ${tcpPortsMax} ports`);
 		}
 	}
 	return [...ports];
 }
 
-function portOf(port: number, key: string): number {
+function validatePort(port: number, key: string): number {
 	if (port < 1 || port > 65_535) throw invalid(key, `${port} is not a port`);
 	return port;
 }

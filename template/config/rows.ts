@@ -12,17 +12,17 @@ export function to<Layer, Name extends keyof Layer>(name: Name, as: Field<NonNul
 
 /** Reads a block with these keys; if it is repeated, the last one is used, as in consul-template. */
 export function block<Layer>(rows: Rows<Layer>): Field<Layer> {
-	const whole = field.object(fieldsOf(rows));
-	return { decode: (entries, path) => layerOf(rows, whole.decode(entries, path)) };
+	const whole = field.object(toFields(rows));
+	return { decode: (entries, path) => toLayer(rows, whole.decode(entries, path)) };
 }
 
 /** Returns the fields of the table, indexed by their keys in the file. */
-export function fieldsOf<Layer>(rows: Rows<Layer>): Fields {
+export function toFields<Layer>(rows: Rows<Layer>): Fields {
 	return Object.fromEntries(Object.entries(rows).map(([key, row]) => [key, row.field]));
 }
 
 /** Converts decoded values from the keys in the file to the names in the layer. */
-export function layerOf<Layer>(rows: Rows<Layer>, decoded: Decoded<Fields>): Layer {
+export function toLayer<Layer>(rows: Rows<Layer>, decoded: Decoded<Fields>): Layer {
 	const layer: Partial<Record<keyof Layer, unknown>> = {};
 	for (const [key, value] of Object.entries(decoded)) {
 		const row = rows[key];

@@ -41,6 +41,6 @@ export function waitConfig(layer: WaitLayer | undefined): WaitConfig | undefined
 	return { minMs, maxMs };
 }
 
-function invalid(what: string, text: string, wanted: string): DiscoError {
-	return new DiscoError("WAIT_INVALID", `${what}: "${text}": ${wanted}`);
+function invalid(what: string, text: string, reason: string): DiscoError {
+	return new DiscoError("WAIT_INVALID", `${what}: "${text}": ${reason}`);
 }

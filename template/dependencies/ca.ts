@@ -1,4 +1,4 @@
-import { answered, type Dependency } from "./dependency.ts";
+import { toFetched, type Dependency } from "./dependency.ts";
 
 /** Reads the root certificates of the datacenter's CA. */
 export const rootsDependency: Dependency = {
@@ -7,7 +7,7 @@ export const rootsDependency: Dependency = {
 	async fetch({ client }, options) {
 		const response = await client.authority.roots(options);
 		const roots = response.value.Roots.map((root) => ({ ...root, RootCertPEM: root.RootCert }));
-		return answered(response, roots);
+		return toFetched(response, roots);
 	},
 };
 
@@ -20,7 +20,7 @@ export function leafDependency(service: string): Dependency {
 		async fetch({ client }, options) {
 			// The agent holds the certificate itself, so the consistency mode for servers does not apply.
 			const response = await client.authority.serviceCertificate(service, { ...options, consistency: "default" });
-			return answered(response, response.value);
+			return toFetched(response, response.value);
 		},
 	};
 }

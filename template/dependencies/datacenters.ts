@@ -1,6 +1,6 @@
 import type { Client } from "../../client/index.ts";
 import type { Dependency } from "./dependency.ts";
-import { sortedTexts } from "./order.ts";
+import { sortedStrings } from "./order.ts";
 import { pollingFetch } from "./poll.ts";
 
 /** This endpoint does not support blocking queries, so it is polled. */
@@ -12,15 +12,15 @@ export function datacentersDependency(ignoreFailing: boolean): Dependency {
 	return {
 		id: ignoreFailing ? "catalog.datacenters(reachable)" : "catalog.datacenters",
 		fetch: ({ client, clock }, options) =>
-			pollingFetch(clock, options, pollMs, () => names(client, ignoreFailing, options.signal), previous),
+			pollingFetch(clock, options, pollMs, () => listDatacenters(client, ignoreFailing, options.signal), previous),
 	};
 }
 
-async function names(client: Client, ignoreFailing: boolean, signal: AbortSignal): Promise<readonly string[]> {
-	const all = sortedTexts(await client.catalog.datacenters({ signal }));
+async function listDatacenters(client: Client, ignoreFailing: boolean, signal: AbortSignal): Promise<readonly string[]> {
+	const all = sortedStrings(await client.catalog.datacenters({ signal }));
 	if (!ignoreFailing) return all;
 
-	const responses = await Promise.all(
+	const isReachable = await Promise.all(
 		all.map((datacenter) =>
 			client.catalog.services({ datacenter, signal, consistency: "stale" }).then(
 				() => true,
@@ -29,5 +29,5 @@ async function names(client: Client, ignoreFailing: boolean, signal: AbortSignal
 		),
 	);
 
-	return all.filter((_, position) => responses[position] === true);
+	return all.filter((_, position) => isReachable[position] === true);
 }

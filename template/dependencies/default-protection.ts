@@ -2,7 +2,7 @@ import { isHttpStatus, kvText } from "../../client/index.ts";
 import { pause } from "../../lib/env/index.ts";
 import { routeKeys } from "../../lib/routes/keys.ts";
 import { isProtectiveSet } from "../../lib/routes/protection.ts";
-import { answered, type Dependency } from "./dependency.ts";
+import { toFetched, type Dependency } from "./dependency.ts";
 
 /**
  * Whether the default option set protects all routes. `unknown` means that the token is not allowed to read the set.
@@ -12,7 +12,7 @@ export type DefaultProtection = "protects" | "open" | "unknown";
 export const defaultSetKey = `${routeKeys.options}default`;
 
 /** Granting a permission does not wake a blocking query, so a denied read is retried after this long. */
-const refusedPauseMs = 60_000;
+const deniedRetryMs = 60_000;
 
 /**
  * Reads whether the default option set protects all routes. A denied read yields a value rather than an error, because
@@ -24,11 +24,11 @@ export const defaultProtectionDependency: Dependency = {
 		try {
 			const response = await client.kv.get(defaultSetKey, options);
 			const protects = response.value !== undefined && isProtectiveSet(kvText(response.value));
-			return answered(response, protects ? "protects" : "open");
+			return toFetched(response, protects ? "protects" : "open");
 		} catch (error) {
 			if (!isHttpStatus(error, 403)) throw error;
 
-			if (options.index > 0) await pause(refusedPauseMs, clock, options.signal);
+			if (options.index > 0) await pause(deniedRetryMs, clock, options.signal);
 			return { value: "unknown", index: 1, lastContactMs: 0, filteredByAcls: true };
 		}
 	},

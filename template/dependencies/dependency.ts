@@ -76,7 +76,7 @@ export function withDatacenter(options: FetchOptions, datacenter: string | undef
 }
 
 /** Returns a `Fetched` with the given value and the metadata of the response. */
-export function answered(response: Omit<Fetched, "value">, value: unknown): Fetched {
+export function toFetched(response: Omit<Fetched, "value">, value: unknown): Fetched {
 	const { index, lastContactMs, filteredByAcls } = response;
 	return { value, index, lastContactMs, ...(filteredByAcls === undefined ? {} : { filteredByAcls }) };
 }

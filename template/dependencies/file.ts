@@ -17,21 +17,21 @@ const pollMs = 2_000;
 export function fileDependency(text: string, sandbox?: string): Dependency {
 	const path = normalize(text.trim());
 	const previous = {};
-	let seen: { readonly stamp: string; readonly content: string } | undefined;
+	let cached: { readonly stamp: string; readonly content: string } | undefined;
 
 	const read = async () => {
-		const place = sandbox === undefined ? path : placeInside(sandbox, path);
-		const info = await stat(place).catch((error: unknown) => fail("stat", path, error));
+		const resolvedPath = sandbox === undefined ? path : resolveInSandbox(sandbox, path);
+		const info = await stat(resolvedPath).catch((error: unknown) => fail("stat", path, error));
 		if (info.isDirectory()) throw new DiscoError("FILE_UNREADABLE", `read ${path}: is a directory`);
 
-		const stamp = `${place} ${info.mtimeMs} ${info.size} ${info.ino}`;
-		if (seen?.stamp !== stamp) {
-			const content = await readBytes(place)
+		const stamp = `${resolvedPath} ${info.mtimeMs} ${info.size} ${info.ino}`;
+		if (cached?.stamp !== stamp) {
+			const content = await readBytes(resolvedPath)
 				.then(textOfBytes)
 				.catch((error: unknown) => fail("open", path, error));
-			seen = { stamp, content };
+			cached = { stamp, content };
 		}
-		return seen.content;
+		return cached.content;
 	};
 
 	return {
@@ -43,7 +43,7 @@ export function fileDependency(text: string, sandbox?: string): Dependency {
 	};
 }
 
-function placeInside(sandbox: string, path: string): string {
+function resolveInSandbox(sandbox: string, path: string): string {
 	try {
 		return insideSandbox(sandbox, path);
 	} catch (error) {

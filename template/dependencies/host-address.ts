@@ -34,7 +34,7 @@ export function hostAddressReader(host: string): () => Promise<string> {
 	let latest = "";
 	return async () => {
 		try {
-			const found = (await limited(() => lookup(host, { all: true })))
+			const found = (await withLookupLimit(() => lookup(host, { all: true })))
 				.sort((a, b) => a.family - b.family || compareUtf8(a.address, b.address))
 				.map(({ address }) => address);
 			if (!found.includes(latest)) latest = found[0] ?? "";
@@ -45,7 +45,7 @@ export function hostAddressReader(host: string): () => Promise<string> {
 	};
 }
 
-async function limited<T>(run: () => Promise<T>): Promise<T> {
+async function withLookupLimit<T>(run: () => Promise<T>): Promise<T> {
 	if (running >= lookupsMax) await new Promise<void>((resolve) => waiting.push(resolve));
 	running++;
 	try {

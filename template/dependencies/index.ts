@@ -18,7 +18,7 @@ export type {
 export {
 	connectDependency,
 	isServiceText,
-	namedInList,
+	listedServiceDependency,
 	namedServiceDependency,
 	serviceDependency,
 	worstStatus,

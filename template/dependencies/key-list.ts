@@ -1,11 +1,11 @@
 import { kvBytes } from "../../client/index.ts";
 import type { KvPair } from "../../lib/api/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
-import { answered, type Dependency, withDatacenter } from "./dependency.ts";
-import { dependencyId, grammarOf, marked, matchArgument, pieces } from "./query-text.ts";
+import { toFetched, type Dependency, withDatacenter } from "./dependency.ts";
+import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
 import type { KeyPairRecord } from "./records.ts";
 
-const grammar = grammarOf(pieces.key, pieces.query, pieces.datacenter);
+const grammar = buildGrammar(pieces.key, pieces.query, pieces.datacenter);
 
 /**
  * Reads all pairs whose key starts with a prefix, for `ls` and `tree`. The prefix is matched as a plain string, not as
@@ -20,21 +20,21 @@ export function keyListDependency(text: string): Dependency {
  * `DEPENDENCY_FORMAT`.
  */
 export function safeKeyListDependency(text: string, part: "children" | "descendants"): Dependency {
-	const shown = part === "children" ? directChildren : descendants;
-	return keyList(`kv.list.${part}`, text, (pairs) => (shown(pairs).length === 0 ? undefined : pairs));
+	const selectVisible = part === "children" ? directChildren : descendants;
+	return keyList(`kv.list.${part}`, text, (pairs) => (selectVisible(pairs).length === 0 ? undefined : pairs));
 }
 
 function keyList(
 	kind: string,
 	text: string,
-	chosen: (pairs: readonly KeyPairRecord[]) => readonly KeyPairRecord[] | undefined,
+	toValue: (pairs: readonly KeyPairRecord[]) => readonly KeyPairRecord[] | undefined,
 ): Dependency {
 	const { key: prefix = "", datacenter } = matchArgument(grammar, text, "kv.list");
 	return {
-		id: dependencyId(kind, prefix, marked("@", datacenter)),
+		id: dependencyId(kind, prefix, withPrefix("@", datacenter)),
 		async fetch({ client }, options) {
 			const response = await client.kv.list(prefix, withDatacenter(options, datacenter));
-			return answered(response, chosen(response.value.map((pair) => keyPairRecord(pair, prefix))));
+			return toFetched(response, toValue(response.value.map((pair) => keyPairRecord(pair, prefix))));
 		},
 	};
 }
@@ -53,15 +53,15 @@ function keyPairRecord(pair: KvPair, prefix: string): KeyPairRecord {
 }
 
 /** Returns only direct children: keys that are not empty and have no slash. */
-export const directChildren = once((pairs) => pairs.filter(({ Key }) => Key !== "" && !Key.includes("/")));
+export const directChildren = memoize((pairs) => pairs.filter(({ Key }) => Key !== "" && !Key.includes("/")));
 
 /** Returns all keys below the prefix, except for directory keys and the prefix itself. */
-export const descendants = once((pairs) => pairs.filter(({ Key }) => Key !== "" && !Key.endsWith("/")));
+export const descendants = memoize((pairs) => pairs.filter(({ Key }) => Key !== "" && !Key.endsWith("/")));
 
 type Pairs = readonly KeyPairRecord[];
 
 /** Memoizes a function by the identity of its list, so that results derived from its return value can be reused. */
-function once(part: (pairs: Pairs) => Pairs): (pairs: Pairs) => Pairs {
+function memoize(part: (pairs: Pairs) => Pairs): (pairs: Pairs) => Pairs {
 	const parts = new WeakMap<Pairs, Pairs>();
 	return (pairs) => {
 		const known = parts.get(pairs) ?? part(pairs);

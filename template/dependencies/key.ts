@@ -1,9 +1,9 @@
 import { kvBytes } from "../../client/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
-import { answered, type Dependency, withDatacenter } from "./dependency.ts";
-import { dependencyId, grammarOf, marked, matchArgument, pieces } from "./query-text.ts";
+import { toFetched, type Dependency, withDatacenter } from "./dependency.ts";
+import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
 
-const grammar = grammarOf(pieces.key, pieces.query, pieces.datacenter);
+const grammar = buildGrammar(pieces.key, pieces.query, pieces.datacenter);
 
 /**
  * Reads the value of a key as text. It has no value while the key is missing, so that `key` waits. Error:
@@ -24,11 +24,11 @@ export function optionalKeyDependency(text: string): Dependency {
 function keyValue(kind: string, text: string, missing: null | undefined): Dependency {
 	const { key = "", datacenter } = matchArgument(grammar, text, "kv.get");
 	return {
-		id: dependencyId(kind, key, marked("@", datacenter)),
+		id: dependencyId(kind, key, withPrefix("@", datacenter)),
 		...(datacenter === undefined ? { key } : {}),
 		async fetch({ client }, options) {
 			const response = await client.kv.get(key, withDatacenter(options, datacenter));
-			return answered(response, response.value === undefined ? missing : textOfBytes(kvBytes(response.value)));
+			return toFetched(response, response.value === undefined ? missing : textOfBytes(kvBytes(response.value)));
 		},
 	};
 }

@@ -1,11 +1,11 @@
 import type { CatalogNode } from "../../client/index.ts";
-import { answered, type Dependency, withDatacenter } from "./dependency.ts";
+import { toFetched, type Dependency, withDatacenter } from "./dependency.ts";
 import { nodeRecord } from "./nodes.ts";
-import { byFields, sortedTexts } from "./order.ts";
-import { dependencyId, grammarOf, marked, matchArgument, pieces } from "./query-text.ts";
+import { byFields, sortedStrings } from "./order.ts";
+import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
 import type { NodeDetailRecord } from "./records.ts";
 
-const grammar = grammarOf("(?:", pieces.nodeName, pieces.query, pieces.datacenter, ")?");
+const grammar = buildGrammar("(?:", pieces.nodeName, pieces.query, pieces.datacenter, ")?");
 
 /**
  * Reads a node and its services, by default the agent's own node. For an unknown node, it returns a record without
@@ -14,11 +14,11 @@ const grammar = grammarOf("(?:", pieces.nodeName, pieces.query, pieces.datacente
 export function nodeDependency(text: string): Dependency {
 	const { name, datacenter } = matchArgument(grammar, text, "catalog.node");
 	return {
-		id: dependencyId("catalog.node", name, marked("@", datacenter)),
+		id: dependencyId("catalog.node", name, withPrefix("@", datacenter)),
 		async fetch({ client }, options) {
-			const wanted = name ?? (await client.agent.self({ signal: options.signal })).Config.NodeName;
-			const response = await client.catalog.node(wanted, withDatacenter(options, datacenter));
-			return answered(response, nodeDetail(response.value));
+			const nodeName = name ?? (await client.agent.self({ signal: options.signal })).Config.NodeName;
+			const response = await client.catalog.node(nodeName, withDatacenter(options, datacenter));
+			return toFetched(response, nodeDetail(response.value));
 		},
 	};
 }
@@ -29,7 +29,7 @@ function nodeDetail(node: CatalogNode | undefined): NodeDetailRecord {
 	const services = Object.values(node.Services).map((service) => ({
 		ID: service.ID,
 		Service: service.Service,
-		Tags: sortedTexts(service.Tags),
+		Tags: sortedStrings(service.Tags),
 		Meta: service.Meta ?? undefined,
 		Port: service.Port,
 		Address: service.Address,

@@ -1,16 +1,16 @@
 import type { NodeRecord } from "../../lib/api/index.ts";
-import { answered, type Dependency, withDatacenter } from "./dependency.ts";
+import { toFetched, type Dependency, withDatacenter } from "./dependency.ts";
 import { byFields } from "./order.ts";
-import { dependencyId, grammarOf, marked, matchArgument, pieces } from "./query-text.ts";
+import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
 import type { CatalogNodeRecord } from "./records.ts";
 
-const grammar = grammarOf(pieces.query, pieces.datacenter, pieces.near);
+const grammar = buildGrammar(pieces.query, pieces.datacenter, pieces.near);
 
 /** Reads all nodes, sorted by name and address, or by round-trip time with `~NEAR`. Error: `DEPENDENCY_FORMAT`. */
 export function nodesDependency(text: string): Dependency {
 	const { datacenter, near } = matchArgument(grammar, text, "catalog.nodes");
 	return {
-		id: dependencyId("catalog.nodes", marked("@", datacenter), marked("~", near)),
+		id: dependencyId("catalog.nodes", withPrefix("@", datacenter), withPrefix("~", near)),
 		async fetch({ client }, options) {
 			const response = await client.catalog.nodes({
 				...withDatacenter(options, datacenter),
@@ -27,7 +27,7 @@ export function nodesDependency(text: string): Dependency {
 				);
 			}
 
-			return answered(response, records);
+			return toFetched(response, records);
 		},
 	};
 }

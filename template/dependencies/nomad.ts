@@ -1,14 +1,14 @@
 import { encodePath } from "../../lib/secrets/connection.ts";
 import type { Dependency } from "./dependency.ts";
-import { sortedTexts } from "./order.ts";
-import { dependencyId, grammarOf, marked, matchArgument, pieces } from "./query-text.ts";
+import { sortedStrings } from "./order.ts";
+import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
 
-const place = String.raw`(?:@(?<namespace>[\w-]+|\*)(?:\.(?<region>[\w-]+))?)?`;
-const variableGrammar = grammarOf("/?(?<path>[^@]+)", place);
-const listGrammar = grammarOf("/?(?<path>[^@]*)", place);
+const namespaceAndRegion = String.raw`(?:@(?<namespace>[\w-]+|\*)(?:\.(?<region>[\w-]+))?)?`;
+const variableGrammar = buildGrammar("/?(?<path>[^@]+)", namespaceAndRegion);
+const listGrammar = buildGrammar("/?(?<path>[^@]*)", namespaceAndRegion);
 /** A region has the same syntax as a datacenter. */
-const servicesGrammar = grammarOf(pieces.datacenter);
-const serviceGrammar = grammarOf(pieces.tag, pieces.serviceName, pieces.datacenter);
+const servicesGrammar = buildGrammar(pieces.datacenter);
+const serviceGrammar = buildGrammar(pieces.tag, pieces.serviceName, pieces.datacenter);
 
 /** The fields of a variable that lists also include. Times are in nanoseconds. */
 export interface VariableMeta {
@@ -56,7 +56,7 @@ function query<Body>(
 
 function variableQuery(kind: string, text: string, convert: (variable: Variable | undefined) => unknown): Dependency {
 	const { path = "", namespace, region } = matchArgument(variableGrammar, text.trim().replace(/^\/+|\/+$/g, ""), kind);
-	const id = dependencyId(kind, path, marked("@", namespace), marked(".", region));
+	const id = dependencyId(kind, path, withPrefix("@", namespace), withPrefix(".", region));
 	return { ...query(id, `var/${path}`, { namespace, region }, convert), local: true };
 }
 
@@ -80,8 +80,8 @@ export function variableListDependency(text: string, waits: boolean): Dependency
 	const id = dependencyId(
 		waits ? "nomad.var.safelist" : "nomad.var.list",
 		prefix,
-		marked("@", namespace),
-		marked(".", region),
+		withPrefix("@", namespace),
+		withPrefix(".", region),
 	);
 
 	const convert = (list: readonly VariableMeta[] = []) => (waits && list.length === 0 ? undefined : list);
@@ -92,9 +92,9 @@ export function variableListDependency(text: string, waits: boolean): Dependency
 export function nomadServicesDependency(text: string): Dependency {
 	const { datacenter: region } = matchArgument(servicesGrammar, text, "nomad.services");
 	type Body = readonly { readonly Services: readonly Registration[] | null }[];
-	return query<Body>(dependencyId("nomad.services", marked("@", region)), "services", { region }, (namespaces) =>
+	return query<Body>(dependencyId("nomad.services", withPrefix("@", region)), "services", { region }, (namespaces) =>
 		(namespaces?.[0]?.Services ?? [])
-			.map(({ ServiceName, Tags }) => ({ Name: ServiceName, Tags: sortedTexts(Tags ?? []) }))
+			.map(({ ServiceName, Tags }) => ({ Name: ServiceName, Tags: sortedStrings(Tags ?? []) }))
 			.sort((a, b) => (a.Name < b.Name ? -1 : 1)),
 	);
 }
@@ -105,13 +105,13 @@ export function nomadServicesDependency(text: string): Dependency {
  */
 export function nomadServiceDependency(text: string, choose: string | undefined): Dependency {
 	const { tag, name, datacenter: region } = matchArgument(serviceGrammar, text, "nomad.service");
-	const id = dependencyId("nomad.service", text, marked(":", choose));
+	const id = dependencyId("nomad.service", text, withPrefix(":", choose));
 	return query<readonly Registration[]>(id, `service/${name}`, { region, choose }, (entries = []) =>
 		entries
 			.filter(({ Tags }) => tag === undefined || Tags?.includes(tag))
 			.map(({ ID, ServiceName: Name, NodeID: Node, Address, Port, Datacenter, Tags, JobID, AllocID }) => ({
 				...{ ID, Name, Node, Address, Port, Datacenter, JobID, AllocID },
-				Tags: sortedTexts(Tags ?? []),
+				Tags: sortedStrings(Tags ?? []),
 			})),
 	);
 }

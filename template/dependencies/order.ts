@@ -1,7 +1,7 @@
 import { compareUtf8 } from "../../lib/json/index.ts";
 
 /** Returns the strings in sorted order, without modifying the list. */
-export function sortedTexts(texts: readonly string[] | null | undefined): readonly string[] {
+export function sortedStrings(texts: readonly string[] | null | undefined): readonly string[] {
 	const list = texts ?? [];
 	// Most lists are short and already sorted, and each call to `sort` is expensive.
 	for (let at = 1; at < list.length; at++) {

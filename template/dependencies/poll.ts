@@ -8,14 +8,14 @@ import type { Fetched, FetchOptions } from "./dependency.ts";
 export async function pollingFetch(
 	clock: Clock,
 	options: FetchOptions,
-	everyMs: number,
+	intervalMs: number,
 	read: () => Promise<unknown>,
 	previous: { text?: string },
 ): Promise<Fetched> {
 	const deadlineMs = clock.monotonicMs() + options.waitMs;
 	for (;;) {
 		if (options.index > 0) {
-			await pause(everyMs, clock, options.signal);
+			await pause(intervalMs, clock, options.signal);
 			options.signal.throwIfAborted();
 		}
 

@@ -15,7 +15,7 @@ export const pieces = {
 const queryKeys = ["ns", "peer", "partition", "sameness-group"];
 
 /** Combines syntax pieces into a regular expression that matches a whole argument. */
-export function grammarOf(...parts: readonly string[]): RegExp {
+export function buildGrammar(...parts: readonly string[]): RegExp {
 	return new RegExp(`^${parts.join("")}$`, "s");
 }
 
@@ -34,11 +34,11 @@ export function matchArgument(
 	const groups = grammar.exec(text)?.groups;
 	if (groups === undefined)
 		throw new DiscoError("DEPENDENCY_FORMAT", `${kind}: invalid format: ${JSON.stringify(text)}`);
-	if (groups["query"] !== undefined) refuseParameters(groups["query"], kind);
+	if (groups["query"] !== undefined) rejectParameters(groups["query"], kind);
 	return groups;
 }
 
-function refuseParameters(query: string, kind: string): never {
+function rejectParameters(query: string, kind: string): never {
 	const keys = query.split("&").map((part) => part.split("=", 1)[0] ?? "");
 	const unknown = keys.find((key) => !queryKeys.includes(key));
 	if (unknown !== undefined) {
@@ -65,6 +65,6 @@ export function dependencyId(kind: string, ...parts: readonly (string | undefine
 }
 
 /** Returns `prefix + value`, or an empty string if there is no value. */
-export function marked(mark: string, value: string | undefined): string {
-	return value === undefined || value === "" ? "" : mark + value;
+export function withPrefix(prefix: string, value: string | undefined): string {
+	return value === undefined || value === "" ? "" : prefix + value;
 }

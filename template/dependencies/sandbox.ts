@@ -7,18 +7,18 @@ import { basename, dirname, join, resolve, sep } from "node:path";
  * path are resolved.
  */
 export function insideSandbox(sandbox: string, path: string): string {
-	const base = realPlace(resolve(sandbox));
-	const target = realPlace(resolve(path.trim()));
+	const base = resolveLinks(resolve(sandbox));
+	const target = resolveLinks(resolve(path.trim()));
 	const dir = base.endsWith(sep) ? base : base + sep;
 	if (target !== base && !target.startsWith(dir)) throw new Error(`'${path}' is outside of sandbox`);
 	return target;
 }
 
-function realPlace(path: string): string {
+function resolveLinks(path: string): string {
 	try {
 		return realpathSync(path);
 	} catch {
 		const dir = dirname(path);
-		return dir === path ? path : join(realPlace(dir), basename(path));
+		return dir === path ? path : join(resolveLinks(dir), basename(path));
 	}
 }

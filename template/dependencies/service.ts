@@ -2,12 +2,12 @@ import { isMaintenanceCheck, type ServiceEntry } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { compareUtf8 } from "../../lib/json/index.ts";
 import { checkRecord } from "./check.ts";
-import { answered, type Dependency, withDatacenter } from "./dependency.ts";
-import { sortedTexts } from "./order.ts";
-import { dependencyId, grammarOf, marked, matchArgument, pieces } from "./query-text.ts";
+import { toFetched, type Dependency, withDatacenter } from "./dependency.ts";
+import { sortedStrings } from "./order.ts";
+import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
 import type { ServiceInstanceRecord, ServiceStatus } from "./records.ts";
 
-const grammar = grammarOf(pieces.tag, pieces.serviceName, pieces.query, pieces.datacenter, pieces.near, pieces.filter);
+const grammar = buildGrammar(pieces.tag, pieces.serviceName, pieces.query, pieces.datacenter, pieces.near, pieces.filter);
 
 const statuses: readonly string[] = ["any", "passing", "warning", "critical", "maintenance"];
 
@@ -46,13 +46,13 @@ export function isServiceText(text: string): boolean {
  * name can contain any characters. If several names match, the longest is used. Returns undefined if the list has no
  * such service. Error: `DEPENDENCY_FORMAT`.
  */
-export function namedInList(
+export function listedServiceDependency(
 	text: string,
-	listOf: (datacenter: string | undefined) => readonly { readonly Name: string }[] | undefined,
+	servicesIn: (datacenter: string | undefined) => readonly { readonly Name: string }[] | undefined,
 ): Dependency | undefined {
-	const has = (datacenter: string | undefined, name: string) =>
-		listOf(datacenter)?.some(({ Name }) => Name === name) === true;
-	if (has(undefined, text)) return queryDependency("service", { name: text, wanted: ["passing"] });
+	const isListed = (datacenter: string | undefined, name: string) =>
+		servicesIn(datacenter)?.some(({ Name }) => Name === name) === true;
+	if (isListed(undefined, text)) return queryDependency("service", { name: text, wanted: ["passing"] });
 
 	const parts = /^(.*?)(?:@([\w.-]+))?(?:~([\w.-]+))?(?:\|([\w,]+))?$/s.exec(text);
 	if (parts === null) return undefined;
@@ -60,7 +60,7 @@ export function namedInList(
 
 	for (let start = 0; ; ) {
 		const name = whole.slice(start);
-		if (has(datacenter, name)) {
+		if (isListed(datacenter, name)) {
 			const tag = start === 0 ? undefined : whole.slice(0, start - 1);
 			return queryDependency("service", { tag, name, datacenter, near, wanted: parseFilter(filter, text) });
 		}
@@ -79,7 +79,7 @@ function queryDependency(kind: "service" | "connect", query: ServiceQuery): Depe
 		id: dependencyId(`health.${kind}`, queryText(query)),
 		...(query.datacenter === undefined ? { service: query.name } : {}),
 		async fetch({ client }, options) {
-			const how = {
+			const readOptions = {
 				// This is the only filter that the API can apply, because it treats maintenance as critical.
 				passing: query.wanted.length === 1 && query.wanted[0] === "passing",
 				...withDatacenter(options, query.datacenter),
@@ -89,9 +89,9 @@ function queryDependency(kind: "service" | "connect", query: ServiceQuery): Depe
 
 			// An agent without a service mesh does not have the connect endpoint, so there are no proxies.
 			const response = await (kind === "service"
-				? client.health.service(query.name, how)
-				: client.health.connect(query.name, how));
-			return answered(response, instancesOf(response.value ?? [], query));
+				? client.health.service(query.name, readOptions)
+				: client.health.connect(query.name, readOptions));
+			return toFetched(response, toInstanceRecords(response.value ?? [], query));
 		},
 	};
 }
@@ -125,12 +125,12 @@ function parseFilter(filter: string | undefined, text: string): readonly string[
 function queryText({ tag, name, datacenter, near, wanted }: ServiceQuery): string {
 	const before = tag === undefined ? "" : `${tag}.`;
 	// Quotes distinguish the service "shop.api" from the service `api` with the tag `shop`.
-	const shown = /^[\w-]+$/.test(name) ? name : JSON.stringify(name);
-	return `${before}${shown}${marked("@", datacenter)}${marked("~", near)}|${wanted.join(",")}`;
+	const displayName = /^[\w-]+$/.test(name) ? name : JSON.stringify(name);
+	return `${before}${displayName}${withPrefix("@", datacenter)}${withPrefix("~", near)}|${wanted.join(",")}`;
 }
 
 /** Converts the API's entries to filtered and sorted records. */
-function instancesOf(entries: readonly ServiceEntry[], query: Pick<ServiceQuery, "near" | "wanted">) {
+function toInstanceRecords(entries: readonly ServiceEntry[], query: Pick<ServiceQuery, "near" | "wanted">) {
 	const all = entries.map(instanceRecord);
 	const records = query.wanted.includes("any") ? all : all.filter(({ Status }) => query.wanted.includes(Status));
 	return query.near === undefined ? records.sort(byNodeAndId) : records;
@@ -152,7 +152,7 @@ function instanceRecord({ Node: node, Service: service, Checks: checks }: Servic
 		ServiceTaggedAddresses: service.TaggedAddresses ?? undefined,
 		ID: service.ID,
 		Name: service.Service,
-		Tags: sortedTexts(service.Tags),
+		Tags: sortedStrings(service.Tags),
 		Checks: checks.map(checkRecord),
 		Status: worstStatus(checks),
 		Port: service.Port,

@@ -1,9 +1,9 @@
-import { answered, type Dependency, withDatacenter } from "./dependency.ts";
-import { byFields, sortedTexts } from "./order.ts";
-import { dependencyId, grammarOf, marked, matchArgument, pieces } from "./query-text.ts";
+import { toFetched, type Dependency, withDatacenter } from "./dependency.ts";
+import { byFields, sortedStrings } from "./order.ts";
+import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
 import type { ServiceNameRecord } from "./records.ts";
 
-const grammar = grammarOf(pieces.query, pieces.datacenter);
+const grammar = buildGrammar(pieces.query, pieces.datacenter);
 
 /** Reads the names and tags of all services, sorted by name. Error: `DEPENDENCY_FORMAT`. */
 export function servicesDependency(text: string): Dependency {
@@ -14,11 +14,11 @@ export function servicesDependency(text: string): Dependency {
 	 */
 	let previous: readonly ServiceNameRecord[] = [];
 	return {
-		id: dependencyId("catalog.services", marked("@", datacenter)),
+		id: dependencyId("catalog.services", withPrefix("@", datacenter)),
 		async fetch({ client }, options) {
 			const response = await client.catalog.services(withDatacenter(options, datacenter));
 			previous = serviceRecords(response.value, previous);
-			return answered(response, previous);
+			return toFetched(response, previous);
 		},
 	};
 }
@@ -32,7 +32,7 @@ export function serviceRecords(
 	before: readonly ServiceNameRecord[],
 ): readonly ServiceNameRecord[] {
 	const kept = before.filter(
-		({ Name, Tags }) => Object.hasOwn(services, Name) && sameTags(Tags, sortedTexts(services[Name])),
+		({ Name, Tags }) => Object.hasOwn(services, Name) && sameTags(Tags, sortedStrings(services[Name])),
 	);
 	const names = Object.keys(services);
 	if (kept.length === before.length && kept.length === names.length) return before;
@@ -40,7 +40,7 @@ export function serviceRecords(
 	const keptNames = new Set(kept.map(({ Name }) => Name));
 	const added = names
 		.filter((name) => !keptNames.has(name))
-		.map((Name) => ({ Name, Tags: sortedTexts(services[Name]) }));
+		.map((Name) => ({ Name, Tags: sortedStrings(services[Name]) }));
 	return [...kept, ...added].sort(byFields(({ Name }) => Name));
 }
 

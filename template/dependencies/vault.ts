@@ -9,7 +9,7 @@ import {
 } from "../../lib/secrets/request.ts";
 import type { Dependency } from "./dependency.ts";
 
-function dependencyOf(request: SecretRequest, secret?: readonly string[]): Dependency {
+function vaultDependency(request: SecretRequest, secret?: readonly string[]): Dependency {
 	return {
 		id: request.id,
 		local: true,
@@ -21,18 +21,18 @@ function dependencyOf(request: SecretRequest, secret?: readonly string[]): Depen
 
 /** Reads a secret. If it is `optional`, a missing one has the value null. Error: `DEPENDENCY_FORMAT`. */
 export function secretDependency(text: string, optional: boolean): Dependency {
-	return dependencyOf(readRequest(text, optional), secretMembers);
+	return vaultDependency(readRequest(text, optional), secretMembers);
 }
 
 /** Lists the names in a Vault directory. Error: `DEPENDENCY_FORMAT`. */
 export function secretListDependency(text: string): Dependency {
 	const path = secretPath(text, "vault.list");
-	return dependencyOf({ id: `vault.list(${path})`, kind: "list", path });
+	return vaultDependency({ id: `vault.list(${path})`, kind: "list", path });
 }
 
 /** Writes `NAME=VALUE` arguments to a path. Error: `DEPENDENCY_FORMAT`. */
 export function secretWriteDependency(text: string, args: readonly string[]): Dependency {
-	return dependencyOf({ ...writeOf("vault.write", text, args), kind: "write" }, secretMembers);
+	return vaultDependency({ ...buildWriteRequest("vault.write", text, args), kind: "write" }, secretMembers);
 }
 
 /**
@@ -40,11 +40,11 @@ export function secretWriteDependency(text: string, args: readonly string[]): De
  * `DEPENDENCY_FORMAT`.
  */
 export function certificateDependency(text: string, args: readonly string[], file: CertificateFile): Dependency {
-	const request = writeOf("vault.pki", text.split("?")[0] ?? "", args);
-	return dependencyOf({ ...request, kind: "certificate", files: [file] }, ["Key"]);
+	const request = buildWriteRequest("vault.pki", text.split("?")[0] ?? "", args);
+	return vaultDependency({ ...request, kind: "certificate", files: [file] }, ["Key"]);
 }
 
-function writeOf(kind: string, text: string, args: readonly string[]): Pick<SecretRequest, "id" | "path" | "data"> {
+function buildWriteRequest(kind: string, text: string, args: readonly string[]): Pick<SecretRequest, "id" | "path" | "data"> {
 	const path = secretPath(text, kind);
 	const pairs = args.flatMap((argument, position) => {
 		if (argument === "") return [];

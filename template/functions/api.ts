@@ -1,5 +1,5 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
-import { quoteText, withoutMark } from "../../lib/text/index.ts";
+import { quoteText, stripByteOrderMark } from "../../lib/text/index.ts";
 import {
 	connectDependency,
 	type Dependency,
@@ -12,7 +12,7 @@ import {
 	keyDependency,
 	keyListDependency,
 	type NodeDetailRecord,
-	namedInList,
+	listedServiceDependency,
 	namedServiceDependency,
 	nodeDependency,
 	nodesDependency,
@@ -83,7 +83,7 @@ const plainService = /^[\w-]+(?:@[\w.-]+)?(?:~[\w.-]+)?(?:\|[\w,]+)?$/;
 function anyService(text: string, context: FunctionContext): Dependency {
 	if (plainService.test(text)) return byText.service(text);
 
-	const named = namedInList(text, (datacenter) => {
+	const named = listedServiceDependency(text, (datacenter) => {
 		const list = context.dataInUse(byText.services(datacenter === undefined ? "" : `@${datacenter}`));
 		return list as readonly { readonly Name: string }[] | undefined;
 	});
@@ -134,9 +134,9 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 			const value = context.data(byText.optionalKey(key));
 			return value !== undefined && value !== null;
 		}),
-		keyOrDefault: fn("func(string, string) (string, error)", (key: string, otherwise: string) => {
-			if (key === "") return otherwise;
-			return (context.data(byText.optionalKey(key)) as string | null | undefined) || otherwise;
+		keyOrDefault: fn("func(string, string) (string, error)", (key: string, fallback: string) => {
+			if (key === "") return fallback;
+			return (context.data(byText.optionalKey(key)) as string | null | undefined) || fallback;
 		}),
 		ls: fn("func(string) ([]*dependency.KeyPair, error)", (prefix: string) =>
 			directChildren(read(prefix, byText.keyList, noPairs)),
@@ -186,7 +186,7 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 			if (path === "") return "";
 			if (context.sandboxPath !== undefined) insideSandbox(context.sandboxPath, path);
 			const text = (context.data(fileDependency(path, context.sandboxPath)) as string | undefined) ?? "";
-			return context.compat ? text : withoutMark(text);
+			return context.compat ? text : stripByteOrderMark(text);
 		}),
 	};
 }

@@ -40,7 +40,7 @@ export interface FunctionContext {
 	 * Returns whether this pass has requested data that has not arrived, in which case arguments built from that data are
 	 * incomplete.
 	 */
-	readonly lacksReads?: () => boolean;
+	readonly hasMissingData?: () => boolean;
 	/**
 	 * Returns whether this text appears as a string literal in the template, which means that it comes from the author
 	 * and not from data.

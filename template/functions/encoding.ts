@@ -42,10 +42,10 @@ export function decodeBase64(text: string, alphabet: RegExp = standard): string 
 	let padding = 0;
 	for (const { character, at } of characters) {
 		if (character === "=") padding++;
-		else if (padding > 0 || !alphabet.test(character)) throw corrupt(at);
+		else if (padding > 0 || !alphabet.test(character)) throw corruptInputError(at);
 	}
-	if (characters.length % 4 !== 0) throw corrupt(Math.floor(characters.length / 4) * 4);
-	if (padding > 2) throw corrupt(text.indexOf("="));
+	if (characters.length % 4 !== 0) throw corruptInputError(Math.floor(characters.length / 4) * 4);
+	if (padding > 2) throw corruptInputError(text.indexOf("="));
 
 	const plain = characters.map(({ character }) => character).join("");
 	return textOfBytes(Buffer.from(plain.replaceAll("-", "+").replaceAll("_", "/"), "base64"));
@@ -59,6 +59,6 @@ function decode(name: string, alphabet: RegExp, text: string): string {
 	}
 }
 
-function corrupt(at: number): Error {
+function corruptInputError(at: number): Error {
 	return new Error(`illegal base64 data at input byte ${at}`);
 }

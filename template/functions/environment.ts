@@ -12,7 +12,7 @@ export function environmentFunctions({ environment }: FunctionContext): Function
 		}),
 		envOrDefault: goFunc(
 			"func(string, string) (string, error)",
-			(name: string, otherwise: string) => environment[name] ?? otherwise,
+			(name: string, fallback: string) => environment[name] ?? fallback,
 		),
 	};
 }

@@ -23,7 +23,7 @@ export function fileFunctions(context: FunctionContext): FunctionFamily {
 				return "";
 			}
 			// Data that has not arrived yet is empty in this pass, and must not wipe the file.
-			if (!context.compat && context.lacksReads?.() === true && existsSync(path)) return "";
+			if (!context.compat && context.hasMissingData?.() === true && existsSync(path)) return "";
 
 			writeToFile({ path, user, group, mode, append: flags.includes("append"), content: withNewline(content, flags) });
 			return "";
@@ -51,9 +51,9 @@ function writeToFile(file: {
 	const uid = file.user === "" ? undefined : userId(file.user);
 	const gid = file.group === "" ? undefined : groupId(file.group);
 
-	for (const place of [path, dirname(path)]) {
-		if (lstatSync(place, { throwIfNoEntry: false })?.isSymbolicLink() === true) {
-			throw new Error(`writeToFile: ${place} is a symbolic link`);
+	for (const checkedPath of [path, dirname(path)]) {
+		if (lstatSync(checkedPath, { throwIfNoEntry: false })?.isSymbolicLink() === true) {
+			throw new Error(`writeToFile: ${checkedPath} is a symbolic link`);
 		}
 	}
 

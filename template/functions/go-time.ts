@@ -21,7 +21,7 @@ const pieces =
 /** Formats a time in UTC with a layout of Go's `time` package (`2006-01-02 15:04:05`). */
 export function formatTime(timeMs: number, layout: string): string {
 	const time = new Date(timeMs);
-	const two = (value: number) => String(value).padStart(2, "0");
+	const twoDigits = (value: number) => String(value).padStart(2, "0");
 	const hour12 = time.getUTCHours() % 12 === 0 ? 12 : time.getUTCHours() % 12;
 	const month = months[time.getUTCMonth()] ?? "";
 	const day = days[time.getUTCDay()] ?? "";
@@ -35,20 +35,20 @@ export function formatTime(timeMs: number, layout: string): string {
 		MST: "UTC",
 		"2006": String(time.getUTCFullYear()).padStart(4, "0"),
 		_2006: `_${String(time.getUTCFullYear()).padStart(4, "0")}`,
-		"06": two(time.getUTCFullYear() % 100),
-		"01": two(time.getUTCMonth() + 1),
+		"06": twoDigits(time.getUTCFullYear() % 100),
+		"01": twoDigits(time.getUTCMonth() + 1),
 		"1": String(time.getUTCMonth() + 1),
-		"02": two(time.getUTCDate()),
+		"02": twoDigits(time.getUTCDate()),
 		_2: String(time.getUTCDate()).padStart(2, " "),
 		"2": String(time.getUTCDate()),
 		"002": String(yearDay).padStart(3, "0"),
 		__2: String(yearDay).padStart(3, " "),
-		"15": two(time.getUTCHours()),
-		"03": two(hour12),
+		"15": twoDigits(time.getUTCHours()),
+		"03": twoDigits(hour12),
 		"3": String(hour12),
-		"04": two(time.getUTCMinutes()),
+		"04": twoDigits(time.getUTCMinutes()),
 		"4": String(time.getUTCMinutes()),
-		"05": two(time.getUTCSeconds()),
+		"05": twoDigits(time.getUTCSeconds()),
 		"5": String(time.getUTCSeconds()),
 		PM: time.getUTCHours() < 12 ? "AM" : "PM",
 		pm: time.getUTCHours() < 12 ? "am" : "pm",
@@ -78,7 +78,7 @@ function fraction(piece: string, milliseconds: number): string {
 }
 
 /** The regular expression for the text that each element of a layout can match. */
-const readers: Readonly<Record<string, string>> = {
+const piecePatterns: Readonly<Record<string, string>> = {
 	January: `(?<monthName>${months.join("|")})`,
 	Jan: `(?<monthShort>${months.map((month) => month.slice(0, 3)).join("|")})`,
 	Monday: `(?:${days.join("|")})`,
@@ -114,39 +114,39 @@ export function parseTime(layout: string, text: string): number | undefined {
 	let pattern = "";
 	let at = 0;
 	for (const match of layout.matchAll(pieces)) {
-		const reader = readers[match[0]];
-		pattern += escaped(layout.slice(at, match.index)) + (reader ?? escaped(match[0]));
+		const piecePattern = piecePatterns[match[0]];
+		pattern += escapeRegex(layout.slice(at, match.index)) + (piecePattern ?? escapeRegex(match[0]));
 		at = match.index + match[0].length;
 	}
 
-	const match = new RegExp(`^${pattern}${escaped(layout.slice(at))}$`).exec(text);
+	const match = new RegExp(`^${pattern}${escapeRegex(layout.slice(at))}$`).exec(text);
 	return match === null ? undefined : epochMs(match.groups ?? {});
 }
 
-function escaped(literal: string): string {
+function escapeRegex(literal: string): string {
 	return literal.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
 }
 
-function epochMs(read: Readonly<Record<string, string | undefined>>): number | undefined {
-	const number = (name: string, otherwise: number) => Number(read[name] ?? otherwise);
-	const shortYear = read["shortYear"];
+function epochMs(groups: Readonly<Record<string, string | undefined>>): number | undefined {
+	const number = (name: string, fallback: number) => Number(groups[name] ?? fallback);
+	const shortYear = groups["shortYear"];
 	const year =
 		shortYear === undefined ? number("year", 0) : Number(shortYear) + (Number(shortYear) >= 69 ? 1900 : 2000);
 
-	const named =
-		read["monthName"] === undefined
-			? months.findIndex((month) => month.slice(0, 3) === read["monthShort"])
-			: months.indexOf(read["monthName"]);
-	const month = named >= 0 ? named : number("month", 1) - 1;
+	const namedMonth =
+		groups["monthName"] === undefined
+			? months.findIndex((month) => month.slice(0, 3) === groups["monthShort"])
+			: months.indexOf(groups["monthName"]);
+	const month = namedMonth >= 0 ? namedMonth : number("month", 1) - 1;
 
-	const half = read["half"]?.toLowerCase();
+	const half = groups["half"]?.toLowerCase();
 	const hour = half === undefined ? number("hour", 0) : (number("hour", 0) % 12) + (half === "pm" ? 12 : 0);
 
 	const time = new Date(0);
 	time.setUTCFullYear(year, month, number("day", 1));
 	if (time.getUTCMonth() !== month) return undefined;
 	time.setUTCHours(hour, number("minute", 0), number("second", 0), number("fraction", 0) * 1000);
-	return time.getTime() - zoneMs(read["zone"]);
+	return time.getTime() - zoneMs(groups["zone"]);
 }
 
 function zoneMs(zone: string | undefined): number {

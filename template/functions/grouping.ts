@@ -2,7 +2,7 @@ import type { KeyPairRecord, ServiceInstanceRecord } from "../dependencies/index
 import { anySliceType, type GoValue, goFunc, goMap, goSignature, intType } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { recordTypes } from "./record-types.ts";
-import { elementsOf, fieldOf, numberOf, textOf, typeName } from "./values.ts";
+import { sliceElements, fieldValue, numberValue, stringValue, typeName } from "./values.ts";
 
 const byMetaType = goSignature(
 	"func(string, []*dependency.HealthService) (map[string][]*dependency.HealthService, error)",
@@ -22,7 +22,7 @@ export const groupingFunctions: FunctionFamily = {
 				const slash = pair.Key.indexOf("/");
 				if (slash < 0) continue;
 				const rest = pair.Key.slice(slash + 1);
-				groupOf(groups, pair.Key.slice(0, slash), () => new Map()).set(rest, { ...pair, Key: rest });
+				getOrCreateGroup(groups, pair.Key.slice(0, slash), () => new Map()).set(rest, { ...pair, Key: rest });
 			}
 			return groups;
 		},
@@ -30,17 +30,17 @@ export const groupingFunctions: FunctionFamily = {
 	),
 	byTag: goFunc("func(any) (map[string][]any, error)", (list: GoValue) => {
 		const groups = new Map<string, GoValue[]>();
-		for (const item of itemsOf("byTag", list, ["[]*dependency.CatalogSnippet", "[]*dependency.HealthService"])) {
-			for (const tag of elementsOf(fieldOf(item, "Tags")) ?? []) {
-				groupOf(groups, textOf(tag) ?? "", () => []).push(item);
+		for (const item of checkedItems("byTag", list, ["[]*dependency.CatalogSnippet", "[]*dependency.HealthService"])) {
+			for (const tag of sliceElements(fieldValue(item, "Tags")) ?? []) {
+				getOrCreateGroup(groups, stringValue(tag) ?? "", () => []).push(item);
 			}
 		}
 		return groups;
 	}),
 	byPort: goFunc("func(any) (any, error)", (list: GoValue) => {
 		const groups = new Map<number, GoValue[]>();
-		for (const item of itemsOf("byPort", list, ["[]*dependency.HealthService"])) {
-			groupOf(groups, Number(numberOf(fieldOf(item, "Port")) ?? 0), () => []).push(item);
+		for (const item of checkedItems("byPort", list, ["[]*dependency.HealthService"])) {
+			getOrCreateGroup(groups, Number(numberValue(fieldValue(item, "Port")) ?? 0), () => []).push(item);
 		}
 		return goMap(intType, anySliceType, groups);
 	}),
@@ -52,21 +52,21 @@ export const groupingFunctions: FunctionFamily = {
 				.split(",")
 				.map((key) => metaPart(key, meta))
 				.join("_");
-			groupOf(groups, name, () => []).push(item);
+			getOrCreateGroup(groups, name, () => []).push(item);
 		}
 		return groups;
 	}),
 };
 
-function itemsOf(name: string, list: GoValue, types: readonly string[]): readonly GoValue[] {
+function checkedItems(name: string, list: GoValue, types: readonly string[]): readonly GoValue[] {
 	if (list === null || list === undefined) return [];
-	const items = elementsOf(list);
+	const items = sliceElements(list);
 	if (items === undefined || !types.includes(typeName(list)))
 		throw new Error(`${name}: wrong argument type ${typeName(list)}`);
 	return items;
 }
 
-function groupOf<Key, Group>(groups: Map<Key, Group>, key: Key, make: () => Group): Group {
+function getOrCreateGroup<Key, Group>(groups: Map<Key, Group>, key: Key, make: () => Group): Group {
 	let group = groups.get(key);
 	if (group === undefined) {
 		group = make();
@@ -87,7 +87,7 @@ function metaPart(key: string, meta: ReadonlyMap<string, string>): string {
 				`cannot parse ${value} as number : strconv.Atoi: parsing ${JSON.stringify(value)}: invalid syntax`,
 			);
 		}
-		return padded(Number(digits));
+		return zeroPad(Number(digits));
 	}
 
 	const text = meta.has(name) ? value : `_no_${name}_`;
@@ -95,6 +95,6 @@ function metaPart(key: string, meta: ReadonlyMap<string, string>): string {
 }
 
 /** Formats like Go's `%05d`, in which the sign counts as one of the five characters. */
-function padded(value: number): string {
+function zeroPad(value: number): string {
 	return value < 0 ? `-${String(-value).padStart(4, "0")}` : String(value).padStart(5, "0");
 }

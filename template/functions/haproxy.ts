@@ -1,6 +1,6 @@
 import { type GoValue, goFunc } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
-import { fieldOf, textOf } from "./values.ts";
+import { fieldValue, stringValue } from "./values.ts";
 
 /**
  * Returns the `haproxyServers` function, which renders the server lines of a backend or route. The backend's `haproxy`
@@ -9,9 +9,9 @@ import { fieldOf, textOf } from "./values.ts";
 export function haproxyFunctions({ data, haproxyServers }: FunctionContext): FunctionFamily {
 	return {
 		haproxyServers: goFunc("func(any) (string, error)", (given: GoValue) => {
-			const backend = textOf(given);
+			const backend = stringValue(given);
 			if (backend === undefined) {
-				const lines = textOf(fieldOf(given, "HaproxyServers"));
+				const lines = stringValue(fieldValue(given, "HaproxyServers"));
 				if (lines === undefined) throw new Error("haproxyServers: the argument must be a backend name or a route");
 				return lines;
 			}

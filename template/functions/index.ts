@@ -8,4 +8,4 @@ export type { FunctionContext } from "./context.ts";
 export { countMatches, loadRegex } from "./regex.ts";
 export { createFunctions, functionNames, isPure, preloadFunctions } from "./registry.ts";
 export { mapSet, mapValues } from "./scratch.ts";
-export { elementsOf, entriesOf, fieldOf, numberOf, structTypeOf, textMap, textOf } from "./values.ts";
+export { sliceElements, sortedMapEntries, fieldValue, numberValue, structTypeOf, textMap, stringValue } from "./values.ts";

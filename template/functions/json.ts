@@ -13,24 +13,24 @@ import {
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { jsonMembers } from "./record-types.ts";
-import { elementsOf, entriesOf, fieldOf, numberOf, sliceTypeOf, structTypeOf, textOf, typeName } from "./values.ts";
+import { sliceElements, sortedMapEntries, fieldValue, numberValue, sliceTypeOf, structTypeOf, stringValue, typeName } from "./values.ts";
 
 /** Functions that read and write JSON as Go's `encoding/json` does. */
 export const jsonFunctions: FunctionFamily = {
 	parseJSON: goFunc("func(string) (any, error)", (text: string) => (text === "" ? new Map() : parseJson(text))),
-	toJSON: goFunc("func(any) (string, error)", (value: GoValue) => named("toJSON", () => toJson(value))),
+	toJSON: goFunc("func(any) (string, error)", (value: GoValue) => withErrorPrefix("toJSON", () => toJson(value))),
 	toJSONPretty: goFunc("func(any) (string, error)", (value: GoValue) =>
-		named("toJSONPretty", () => toJson(value, { indent: "  " })),
+		withErrorPrefix("toJSONPretty", () => toJson(value, { indent: "  " })),
 	),
 	toUnescapedJSON: goFunc("func(any) (string, error)", (value: GoValue) =>
-		named("toUnescapedJSON", () => toJson(value, { html: false })),
+		withErrorPrefix("toUnescapedJSON", () => toJson(value, { html: false })),
 	),
 	toUnescapedJSONPretty: goFunc("func(any) (string, error)", (value: GoValue) =>
-		named("toUnescapedJSONPretty", () => toJson(value, { html: false, indent: "  " })),
+		withErrorPrefix("toUnescapedJSONPretty", () => toJson(value, { html: false, indent: "  " })),
 	),
 };
 
-function named(name: string, convert: () => string): string {
+function withErrorPrefix(name: string, convert: () => string): string {
 	try {
 		return convert();
 	} catch (error) {
@@ -69,21 +69,21 @@ export function toJson(value: GoValue, style: JsonStyle = {}, level = 0): string
 	if (value === undefined || value === null) return "null";
 	if (value instanceof Typed && value.type.kind === "pointer" && value.raw === undefined) return "null";
 
-	const own = value instanceof Typed ? value.type.methods.get("MarshalJSON") : undefined;
-	if (own !== undefined) return String((own.call as (raw: unknown) => unknown)(rawOf(value)));
+	const marshalMethod = value instanceof Typed ? value.type.methods.get("MarshalJSON") : undefined;
+	if (marshalMethod !== undefined) return String((marshalMethod.call as (raw: unknown) => unknown)(rawOf(value)));
 
-	const text = textOf(value);
+	const text = stringValue(value);
 	if (text !== undefined) return jsonString(text, style.html !== false);
 	if (kindOf(value) === "bool") return String(value instanceof Typed ? value.raw : value);
-	const number = numberOf(value);
+	const number = numberValue(value);
 	if (number !== undefined) return kindOf(value) === "float64" ? jsonFloat(Number(number)) : String(number);
 
 	const slice = sliceTypeOf(value);
 	if (slice?.elem === uint8Type) return `"${Buffer.from(rawBytes(value)).toString("base64")}"`;
-	const elements = elementsOf(value);
+	const elements = sliceElements(value);
 	if (elements !== undefined) {
 		if (value instanceof Typed && value.raw === undefined) return "null";
-		return laidOut(
+		return layOut(
 			"[",
 			"]",
 			elements.map((element) => toJson(element, style, level + 1)),
@@ -93,7 +93,7 @@ export function toJson(value: GoValue, style: JsonStyle = {}, level = 0): string
 	}
 
 	if (value instanceof Typed && value.type.kind === "map" && value.raw === undefined) return "null";
-	return laidOut("{", "}", members(value, style, level), style, level);
+	return layOut("{", "}", formatMembers(value, style, level), style, level);
 }
 
 function rawBytes(value: GoValue): Uint8Array {
@@ -101,7 +101,7 @@ function rawBytes(value: GoValue): Uint8Array {
 	return typeof raw === "string" ? bytesOfText(raw) : Uint8Array.from((raw ?? []) as number[]);
 }
 
-function members(value: GoValue, style: JsonStyle, level: number): string[] {
+function formatMembers(value: GoValue, style: JsonStyle, level: number): string[] {
 	const separator = style.indent === undefined ? ":" : ": ";
 	const member = (name: string, item: GoValue) =>
 		`${jsonString(name, style.html !== false)}${separator}${toJson(item, style, level + 1)}`;
@@ -111,24 +111,24 @@ function members(value: GoValue, style: JsonStyle, level: number): string[] {
 		return (jsonMembers.get(struct) ?? [...struct.fields.keys()]).flatMap((listed) => {
 			const name = listed.replace("?", "");
 			const omitIfEmpty = listed !== name;
-			const item = fieldOf(value, name);
+			const item = fieldValue(value, name);
 			return omitIfEmpty && item === "" ? [] : [member(name, item)];
 		});
 	}
 
 	const type = typeOf(value);
-	const entries = entriesOf(value);
+	const entries = sortedMapEntries(value);
 	if (entries === undefined || type?.kind !== "map" || type.key.kind === "interface") {
 		throw new Error(`json: unsupported type: ${typeName(value)}`);
 	}
 
 	return entries
-		.map(([key, item]): [string, GoValue] => [String(numberOf(key) ?? textOf(key)), item])
+		.map(([key, item]): [string, GoValue] => [String(numberValue(key) ?? stringValue(key)), item])
 		.sort(([a], [b]) => compareUtf8(a, b))
 		.map(([key, item]) => member(key, item));
 }
 
-function laidOut(open: string, close: string, pieces: readonly string[], style: JsonStyle, level: number): string {
+function layOut(open: string, close: string, pieces: readonly string[], style: JsonStyle, level: number): string {
 	if (style.indent === undefined || pieces.length === 0) return open + pieces.join(",") + close;
 	const outer = `\n${style.indent.repeat(level)}`;
 	return `${open}${outer}${style.indent}${pieces.join(`,${outer}${style.indent}`)}${outer}${close}`;

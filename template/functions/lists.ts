@@ -1,24 +1,24 @@
 import { type GoValue, goFunc, isInteger, typeOf } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
-import { elementsOf, numberOf, textOf, typeName } from "./values.ts";
+import { sliceElements, numberValue, stringValue, typeName } from "./values.ts";
 
 /** `contains` and related functions. */
 export const listFunctions: FunctionFamily = {
 	contains: goFunc("func(any, any) (bool, error)", (wanted: GoValue, list: GoValue) => isIn(list, wanted)),
 	in: goFunc("func(any, any) (bool, error)", (list: GoValue, wanted: GoValue) => isIn(list, wanted)),
 	containsAll: goFunc("func([]any, any) (bool, error)", (wanted: readonly GoValue[], list: GoValue) =>
-		(wanted ?? []).every((one) => isIn(list, one)),
+		(wanted ?? []).every((item) => isIn(list, item)),
 	),
 	containsAny: goFunc("func([]any, any) (bool, error)", (wanted: readonly GoValue[], list: GoValue) =>
-		(wanted ?? []).some((one) => isIn(list, one)),
+		(wanted ?? []).some((item) => isIn(list, item)),
 	),
 	containsNone: goFunc(
 		"func([]any, any) (bool, error)",
-		(wanted: readonly GoValue[], list: GoValue) => !(wanted ?? []).some((one) => isIn(list, one)),
+		(wanted: readonly GoValue[], list: GoValue) => !(wanted ?? []).some((item) => isIn(list, item)),
 	),
 	containsNotAll: goFunc(
 		"func([]any, any) (bool, error)",
-		(wanted: readonly GoValue[], list: GoValue) => !(wanted ?? []).every((one) => isIn(list, one)),
+		(wanted: readonly GoValue[], list: GoValue) => !(wanted ?? []).every((item) => isIn(list, item)),
 	),
 };
 
@@ -27,16 +27,16 @@ export const listFunctions: FunctionFamily = {
  * float.
  */
 function isIn(list: GoValue, wanted: GoValue): boolean {
-	const text = textOf(list);
+	const text = stringValue(list);
 	if (text !== undefined) {
 		if (wanted === null || wanted === undefined) {
 			throw new Error("reflect: call of reflect.Value.Type on zero Value");
 		}
-		const part = textOf(wanted);
+		const part = stringValue(wanted);
 		return part !== undefined && text.includes(part);
 	}
 
-	return (elementsOf(list) ?? []).some((element) => sameValue(element, wanted));
+	return (sliceElements(list) ?? []).some((element) => sameValue(element, wanted));
 }
 
 /**
@@ -44,10 +44,10 @@ function isIn(list: GoValue, wanted: GoValue): boolean {
  * the same kind.
  */
 function sameValue(a: GoValue, b: GoValue): boolean {
-	const texts = [textOf(a), textOf(b)] as const;
+	const texts = [stringValue(a), stringValue(b)] as const;
 	if (texts[0] !== undefined && texts[1] !== undefined) return texts[0] === texts[1];
 
-	const numbers = [numberOf(a), numberOf(b)] as const;
+	const numbers = [numberValue(a), numberValue(b)] as const;
 	if (numbers[0] !== undefined && numbers[1] !== undefined) {
 		// biome-ignore lint/suspicious/noDoubleEquals: 1n == 1
 		return numberClass(a) === numberClass(b) && numbers[0] == numbers[1];

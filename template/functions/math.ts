@@ -11,7 +11,7 @@ import {
 	uint64Type,
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
-import { numberOf, typeName } from "./values.ts";
+import { numberValue, typeName } from "./values.ts";
 
 /**
  * Arithmetic functions. They take their arguments as `b a` and compute `a op b`, so that `10 | subtract 3` is 7
@@ -41,10 +41,10 @@ function arithmetic(name: string, operation: Operation) {
 	return goFunc("func(any, any) (any, error)", (b: GoValue, a: GoValue) => {
 		const kinds = [operandKind(name, a, operation), operandKind(name, b, operation)];
 		if (kinds.includes("float")) {
-			return goFloat((operation.float as NonNullable<Operation["float"]>)(Number(numberOf(a)), Number(numberOf(b))));
+			return goFloat((operation.float as NonNullable<Operation["float"]>)(Number(numberValue(a)), Number(numberValue(b))));
 		}
 
-		const result = operation.integer(BigInt(numberOf(a) ?? 0), BigInt(numberOf(b) ?? 0));
+		const result = operation.integer(BigInt(numberValue(a) ?? 0), BigInt(numberValue(b) ?? 0));
 		return kinds.every((kind) => kind === "unsigned")
 			? goInteger(uint64Type, BigInt.asUintN(64, result))
 			: goInteger(int64Type, BigInt.asIntN(64, result));
@@ -61,7 +61,7 @@ function choice(name: string, takesFirst: (a: number | bigint, b: number | bigin
 		const kindA = operandKind(name, a, either);
 		const kindB = operandKind(name, b, either);
 
-		const [numberA, numberB] = [numberOf(a) ?? 0, numberOf(b) ?? 0];
+		const [numberA, numberB] = [numberValue(a) ?? 0, numberValue(b) ?? 0];
 		const [kind, chosen] = takesFirst(numberA, numberB) ? [kindA, numberA] : [kindB, numberB];
 		if (kind === "float") return goFloat(Number(chosen));
 		return goInteger(kind === "unsigned" ? uint64Type : int64Type, chosen);
@@ -73,11 +73,11 @@ function operandKind(name: string, value: GoValue, operation: Operation): "signe
 	if (kind !== undefined && isSigned(kind)) return "signed";
 	if (kind !== undefined && isUnsigned(kind)) return "unsigned";
 	if (kind === "float64" && operation.float !== undefined) return "float";
-	throw new Error(`${name}: unknown type for ${shownQuoted(value)} (${typeName(value)})`);
+	throw new Error(`${name}: unknown type for ${formatQuoted(value)} (${typeName(value)})`);
 }
 
 /** Formats a value with Go's `%q`. */
-function shownQuoted(value: GoValue): string {
+function formatQuoted(value: GoValue): string {
 	const printf = builtins.get("printf")?.raw as (format: string, ...values: GoValue[]) => string;
 	return printf("%q", value);
 }

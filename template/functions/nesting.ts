@@ -2,34 +2,34 @@ import type { KeyPairRecord } from "../dependencies/index.ts";
 import { type GoValue, goFunc } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { recordTypes } from "./record-types.ts";
-import { entriesOf, numberOf, textMap, textOf, typeName } from "./values.ts";
+import { sortedMapEntries, numberValue, textMap, stringValue, typeName } from "./values.ts";
 
 /** Functions that turn flat maps into nested ones, and merge nested ones. */
 export const nestingFunctions: FunctionFamily = {
 	explode: goFunc(
 		"func([]*dependency.KeyPair) (map[string]any, error)",
 		(pairs: readonly KeyPairRecord[]) =>
-			nested(
+			nestByPath(
 				"explode",
 				(pairs ?? []).map(({ Key, Value }) => [Key, Value]),
 			),
 		recordTypes,
 	),
 	explodeMap: goFunc("func(map[string]any) (map[string]any, error)", (map: ReadonlyMap<string, GoValue>) =>
-		nested(
+		nestByPath(
 			"explodeMap",
-			(entriesOf(map ?? new Map()) ?? []).map(([key, value]) => [String(key), value]),
+			(sortedMapEntries(map ?? new Map()) ?? []).map(([key, value]) => [String(key), value]),
 		),
 	),
 	mergeMap: goFunc(
 		"func(map[string]any, map[string]any) (map[string]any, error)",
 		(destination: ReadonlyMap<string, GoValue>, source: ReadonlyMap<string, GoValue>) =>
-			mergedMaps(asMap(destination), asMap(source), (kept) => kept),
+			mergeMaps(asMap(destination), asMap(source), (kept) => kept),
 	),
 	mergeMapWithOverride: goFunc(
 		"func(map[string]any, map[string]any) (map[string]any, error)",
 		(destination: ReadonlyMap<string, GoValue>, source: ReadonlyMap<string, GoValue>) =>
-			mergedMaps(asMap(destination), asMap(source), (_kept, taken) => taken),
+			mergeMaps(asMap(destination), asMap(source), (_kept, taken) => taken),
 	),
 };
 
@@ -37,7 +37,7 @@ function asMap(value: GoValue): ReadonlyMap<string, GoValue> {
 	return textMap(value) ?? new Map();
 }
 
-function nested(name: string, pairs: readonly (readonly [string, GoValue])[]): Map<string, GoValue> {
+function nestByPath(name: string, pairs: readonly (readonly [string, GoValue])[]): Map<string, GoValue> {
 	const root = new Map<string, GoValue>();
 	for (const [path, value] of pairs) {
 		const parts = path.split("/").filter((part) => part !== "");
@@ -60,15 +60,15 @@ function nested(name: string, pairs: readonly (readonly [string, GoValue])[]): M
 
 /** Formats a value like Go's `%q`. */
 function quoted(value: GoValue): string {
-	const text = textOf(value);
+	const text = stringValue(value);
 	if (text !== undefined) return JSON.stringify(text);
-	return `%!q(${typeName(value)}=${numberOf(value) ?? String(value)})`;
+	return `%!q(${typeName(value)}=${numberValue(value) ?? String(value)})`;
 }
 
 /**
  * Merges two maps recursively. If both have a key whose values are not both maps, `choose` returns the value to keep.
  */
-export function mergedMaps(
+export function mergeMaps(
 	destination: ReadonlyMap<string, GoValue>,
 	source: ReadonlyMap<string, GoValue>,
 	choose: (kept: GoValue, taken: GoValue) => GoValue,
@@ -84,7 +84,7 @@ export function mergedMaps(
 		const inner = [textMap(kept), textMap(value)] as const;
 		merged.set(
 			key,
-			inner[0] !== undefined && inner[1] !== undefined ? mergedMaps(inner[0], inner[1], choose) : choose(kept, value),
+			inner[0] !== undefined && inner[1] !== undefined ? mergeMaps(inner[0], inner[1], choose) : choose(kept, value),
 		);
 	}
 	return merged;

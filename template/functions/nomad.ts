@@ -58,7 +58,7 @@ function parentMethods<T>(parentOf: (value: T) => Variable | undefined) {
 		Metadata: goMethod("func() *Meta", parentOf, { Meta: metaType }),
 		Parent: goMethod("func() any", (value: T): GoValue => {
 			const parent = parentOf(value);
-			return goPointer(variableType, parent && { ...parent, Items: itemsOf(parent) });
+			return goPointer(variableType, parent && { ...parent, Items: toItems(parent) });
 		}),
 	};
 }
@@ -109,7 +109,7 @@ const types = {
 	}),
 };
 
-function itemsOf(parent: Variable): Items {
+function toItems(parent: Variable): Items {
 	const entries = Object.entries(parent.Items ?? {}).sort(([a], [b]) => compareUtf8(a, b));
 	return new Map(entries.map(([Key, Value]) => [Key, { Key, Value, parent }]));
 }
@@ -126,7 +126,7 @@ export function nomadFunctions(context: FunctionContext): FunctionFamily {
 	return {
 		nomadVar: fn("func(string) (Items, error)", (path: string) => {
 			const variable = path === "" ? undefined : (context.data(variableDependency(path)) as Variable | undefined);
-			return variable === undefined ? new Map() : itemsOf(variable);
+			return variable === undefined ? new Map() : toItems(variable);
 		}),
 		nomadVarExists: fn(
 			"func(string) (bool, error)",

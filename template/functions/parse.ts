@@ -12,19 +12,19 @@ const uint64Range = [0n, 2n ** 64n - 1n] as const;
 export const parseFunctions: FunctionFamily = {
 	parseBool: goFunc("func(string) (bool, error)", (text: string) => {
 		const value = text === "" ? false : parseBool(text);
-		if (value === undefined) throw syntax("parseBool", "ParseBool", text);
+		if (value === undefined) throw syntaxError("parseBool", "ParseBool", text);
 		return value;
 	}),
 	parseInt: goFunc("func(string) (int64, error)", (text: string) => parseInteger(text)),
 	parseUint: goFunc("func(string) (uint64, error)", (text: string) => {
 		if (text === "") return 0;
-		if (!/^\d+$/.test(text)) throw syntax("parseUint", "ParseUint", text);
-		return inRange("parseUint", "ParseUint", text, uint64Range);
+		if (!/^\d+$/.test(text)) throw syntaxError("parseUint", "ParseUint", text);
+		return parseInRange("parseUint", "ParseUint", text, uint64Range);
 	}),
 	parseFloat: goFunc("func(string) (float64, error)", (text: string) => {
 		if (text === "") return 0;
 		const value = parseFloat64(text);
-		if (value === undefined) throw syntax("parseFloat", "ParseFloat", text);
+		if (value === undefined) throw syntaxError("parseFloat", "ParseFloat", text);
 		return value;
 	}),
 };
@@ -32,8 +32,8 @@ export const parseFunctions: FunctionFamily = {
 /** Reads a decimal 64-bit integer; `""` is 0. Errors have consul-template's text. */
 export function parseInteger(text: string): number | bigint {
 	if (text === "") return 0;
-	if (!/^[+-]?\d+$/.test(text)) throw syntax("parseInt", "ParseInt", text);
-	return inRange("parseInt", "ParseInt", text, int64Range);
+	if (!/^[+-]?\d+$/.test(text)) throw syntaxError("parseInt", "ParseInt", text);
+	return parseInRange("parseInt", "ParseInt", text, int64Range);
 }
 
 /**
@@ -48,19 +48,19 @@ function parseFloat64(text: string): number | undefined {
 	return special[1] === "-" ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
 }
 
-function inRange(
+function parseInRange(
 	name: string,
 	goName: string,
 	text: string,
-	[least, most]: readonly [bigint, bigint],
+	[min, max]: readonly [bigint, bigint],
 ): number | bigint {
 	const value = BigInt(text.replace(/^\+/, ""));
-	if (value < least || value > most) {
+	if (value < min || value > max) {
 		throw new Error(`${name}: strconv.${goName}: parsing "${text}": value out of range`);
 	}
 	return Number.isSafeInteger(Number(value)) ? Number(value) : value;
 }
 
-function syntax(name: string, goName: string, text: string): Error {
+function syntaxError(name: string, goName: string, text: string): Error {
 	return new Error(`${name}: strconv.${goName}: parsing ${JSON.stringify(text)}: invalid syntax`);
 }

@@ -19,8 +19,8 @@ export function pluginFunctions({ environment, sandboxPath, sandboxesEffects }: 
 				);
 			}
 
-			const given = args.map((arg) => arg.trim()).filter((arg) => arg !== "");
-			const result = spawnSync(program, given, {
+			const trimmedArgs = args.map((arg) => arg.trim()).filter((arg) => arg !== "");
+			const result = spawnSync(program, trimmedArgs, {
 				env: environment as NodeJS.ProcessEnv,
 				encoding: "utf8",
 				timeout: timeLimitMs,
@@ -30,12 +30,12 @@ export function pluginFunctions({ environment, sandboxPath, sandboxesEffects }: 
 			});
 
 			if (result.error === undefined && result.status === 0) return result.stdout.trim();
-			throw new Error(`exec ${JSON.stringify(program)}: ${reason(program, result)}${outputs(result)}`);
+			throw new Error(`exec ${JSON.stringify(program)}: ${describeFailure(program, result)}${describeOutput(result)}`);
 		}),
 	};
 }
 
-function reason(program: string, result: ReturnType<typeof spawnSync>): string {
+function describeFailure(program: string, result: ReturnType<typeof spawnSync>): string {
 	if (errorCode(result.error) === "ENOENT") {
 		return `exec: ${JSON.stringify(program)}: executable file not found in $PATH`;
 	}
@@ -45,10 +45,10 @@ function reason(program: string, result: ReturnType<typeof spawnSync>): string {
 }
 
 /** Returns the program's output for an error message, on one line. */
-function outputs({ stdout, stderr }: ReturnType<typeof spawnSync>): string {
-	const shown = (label: string, text: unknown) => {
+function describeOutput({ stdout, stderr }: ReturnType<typeof spawnSync>): string {
+	const describe = (label: string, text: unknown) => {
 		const trimmed = String(text ?? "").trim();
 		return trimmed === "" ? "" : `; ${label}: ${JSON.stringify(trimmed.slice(0, 1000))}`;
 	};
-	return shown("stdout", stdout) + shown("stderr", stderr);
+	return describe("stdout", stdout) + describe("stderr", stderr);
 }

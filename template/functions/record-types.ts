@@ -19,7 +19,7 @@ import {
 	uint64Type,
 } from "../gotmpl/index.ts";
 
-const textsToTexts = mapOf(stringType, stringType);
+const stringMapType = mapOf(stringType, stringType);
 
 /** A list of tags with the method `Contains`. */
 export const serviceTagsType = namedType("dependency.ServiceTags", sliceOf(stringType), {
@@ -47,15 +47,15 @@ const nodeType = structType("dependency.Node", {
 	Node: stringType,
 	Address: stringType,
 	Datacenter: stringType,
-	TaggedAddresses: textsToTexts,
-	Meta: textsToTexts,
+	TaggedAddresses: stringMapType,
+	Meta: stringMapType,
 });
 
 const nodeServiceType = structType("dependency.CatalogNodeService", {
 	ID: stringType,
 	Service: stringType,
 	Tags: serviceTagsType,
-	Meta: textsToTexts,
+	Meta: stringMapType,
 	Port: intType,
 	Address: stringType,
 	EnableTagOverride: boolType,
@@ -68,10 +68,10 @@ export const catalogNodeType = structType("dependency.CatalogNode", {
 
 /** Formats nanoseconds as `10s`. */
 const durationText = (nanoseconds: number) => formatDuration(Number(nanoseconds ?? 0) / 1e6);
-const asText = goMethod("func() string", durationText);
-const durationType = namedType("time.Duration", int64Type, { String: asText });
+const durationStringMethod = goMethod("func() string", durationText);
+const durationType = namedType("time.Duration", int64Type, { String: durationStringMethod });
 const readableDurationType = namedType("api.ReadableDuration", int64Type, {
-	String: asText,
+	String: durationStringMethod,
 	MarshalJSON: goMethod("func() string", (nanoseconds: number) => JSON.stringify(durationText(nanoseconds))),
 });
 
@@ -141,9 +141,9 @@ const healthServiceType = structType("dependency.HealthService", {
 	Node: stringType,
 	NodeID: stringType,
 	NodeAddress: stringType,
-	NodeTaggedAddresses: textsToTexts,
-	NodeMeta: textsToTexts,
-	ServiceMeta: textsToTexts,
+	NodeTaggedAddresses: stringMapType,
+	NodeMeta: stringMapType,
+	ServiceMeta: stringMapType,
 	Address: stringType,
 	ServiceTaggedAddresses: mapOf(stringType, structType("api.ServiceAddress", { Address: stringType, Port: intType })),
 	ID: stringType,

@@ -35,16 +35,16 @@ export function compileRegex(expression: string): RE2JS {
 		throw new Error(`error parsing regexp: invalid UTF-8: \`${wellFormed(expression)}\``);
 	}
 
-	let made: RE2JS;
+	let regex: RE2JS;
 	try {
-		made = engine.compile(expression);
+		regex = engine.compile(expression);
 	} catch (error) {
 		const text = (error as Error).message.replace(/^error parsing regexp: /, "");
 		throw new Error(`error parsing regexp: ${text}`);
 	}
 
-	compiled.set(expression, made);
-	return made;
+	compiled.set(expression, regex);
+	return regex;
 }
 
 /** A match: its position and groups. A group that did not take part in the match is undefined. */
@@ -76,7 +76,7 @@ export function regexMatches(expression: string, text: string, limit = -1): read
 }
 
 /** The number of matches to count between two calls to `yieldToOthers`. */
-const countedInRow = 500;
+const matchesPerSlice = 500;
 
 /**
  * Counts the matches of the expression, up to `limit`; `^` and `$` match at line boundaries. `yieldToOthers` is called
@@ -86,7 +86,7 @@ export async function countMatches(
 	expression: string,
 	text: string,
 	limit: number,
-	rest: () => Promise<void>,
+	yieldToOthers: () => Promise<void>,
 ): Promise<number> {
 	const regex = compileRegex(`(?m)${expression}`);
 	let count = 0;
@@ -98,10 +98,10 @@ export async function countMatches(
 			// As in Go's `FindAll`, an empty match directly after another one does not count.
 			if (matcher.start() !== matcher.end() || matcher.start() !== previousEnd) count++;
 			previousEnd = matcher.end();
-			if (found % countedInRow === 0) await rest();
+			if (found % matchesPerSlice === 0) await yieldToOthers();
 		}
 		if (count >= limit) break;
-		await rest();
+		await yieldToOthers();
 	}
 
 	return count;

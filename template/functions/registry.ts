@@ -27,7 +27,7 @@ import { tomlFunctions } from "./toml.ts";
 import { loadYaml, yamlFunctions } from "./yaml.ts";
 
 /** The groups of functions that need no context, and are shared by all templates. */
-const pure: readonly FunctionFamily[] = [
+const contextFreeFamilies: readonly FunctionFamily[] = [
 	encodingFunctions,
 	groupingFunctions,
 	jsonFunctions,
@@ -46,7 +46,7 @@ const pure: readonly FunctionFamily[] = [
 ];
 
 /** The groups of functions that are created for each template from its context. */
-const bound: readonly ((context: FunctionContext) => FunctionFamily)[] = [
+const familyFactories: readonly ((context: FunctionContext) => FunctionFamily)[] = [
 	apiFunctions,
 	entryFunctions,
 	environmentFunctions,
@@ -102,7 +102,7 @@ const packages: readonly { readonly usedBy: RegExp; readonly load: () => Promise
  * The context-dependent groups whose functions are not pure. Sprig and the environment group are not included, because
  * most of their functions depend only on their arguments.
  */
-const impureFamilies = bound.filter((make) => make !== environmentFunctions);
+const impureFamilies = familyFactories.filter((make) => make !== environmentFunctions);
 
 /** Functions in the other groups that have side effects, depend on more than their arguments, or change an argument. */
 const impureNames = [
@@ -128,9 +128,9 @@ export function isPure(name: string): boolean {
 
 /** Returns the names of all functions. */
 export async function functionNames(): Promise<readonly string[]> {
-	const makers = [...bound, (await loadSprig()).functions];
+	const makers = [...familyFactories, (await loadSprig()).functions];
 	// None of these functions is called, so the context can be empty.
-	return [...pure, ...makers.map((make) => make({} as FunctionContext))].flatMap(Object.keys).concat(secretNames);
+	return [...contextFreeFamilies, ...makers.map((make) => make({} as FunctionContext))].flatMap(Object.keys).concat(secretNames);
 }
 
 /**
@@ -139,8 +139,8 @@ export async function functionNames(): Promise<readonly string[]> {
  */
 export function createFunctions(context: FunctionContext, denylist: readonly string[]): Map<string, GoFunction> {
 	const functions = new Map<string, GoFunction>();
-	const loaded = [...bound, sprigFunctions, secretFunctions].map((make) => make?.(context) ?? {});
-	for (const family of [...pure, ...loaded]) {
+	const loaded = [...familyFactories, sprigFunctions, secretFunctions].map((make) => make?.(context) ?? {});
+	for (const family of [...contextFreeFamilies, ...loaded]) {
 		for (const [name, call] of Object.entries(family)) functions.set(name, call);
 	}
 

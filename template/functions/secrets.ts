@@ -88,16 +88,16 @@ const leafType = structType("api.LeafCert", {
 /** Returns the functions for Vault, Nomad and service certificates. */
 export function secretFunctions(context: FunctionContext): FunctionFamily {
 	/** A write must wait for the reads before it, because it would otherwise send their empty placeholder values. */
-	const isEarly = () => !context.compat && context.lacksReads?.() === true;
+	const mustWaitForReads = () => !context.compat && context.hasMissingData?.() === true;
 
 	return {
 		...nomadFunctions(context),
 		secret: goFunc("func(...string) (any, error)", (path?: string, ...args: string[]) => {
-			if (path === undefined || (args.length > 0 && isEarly())) return null;
+			if (path === undefined || (args.length > 0 && mustWaitForReads())) return null;
 			const dependency = args.length === 0 ? secretDependency(path, false) : secretWriteDependency(path, args);
 			const secret = context.data(dependency) as Secret | null | undefined;
 			if (secret === undefined) return null;
-			return goPointer(secretType, secret && { ...secret, Data: dataOf(secret, dependency.id, context) });
+			return goPointer(secretType, secret && { ...secret, Data: secretData(secret, dependency.id, context) });
 		}),
 		secretExists: goFunc("func(string) (bool, error)", (path: string) =>
 			Boolean(path !== "" && context.data(secretDependency(path, true))),
@@ -108,8 +108,8 @@ export function secretFunctions(context: FunctionContext): FunctionFamily {
 			return names?.length === 0 ? undefined : names;
 		}),
 		pkiCert: goFunc("func(...string) (any, error)", (path?: string, ...args: string[]) => {
-			if (path === undefined || isEarly()) return null;
-			const pems = context.data(certificateDependency(path, args, fileOf(context)));
+			if (path === undefined || mustWaitForReads()) return null;
+			const pems = context.data(certificateDependency(path, args, certificateFile(context)));
 			return pems === undefined ? null : goValue(pemType, pems);
 		}),
 		caRoots: goFunc("func(...string) ([]*api.CARoot, error)", () => context.data(rootsDependency), {
@@ -128,31 +128,31 @@ export function secretFunctions(context: FunctionContext): FunctionFamily {
  * Returns the destination, and which parts a stored certificate must contain. Parts that the template passes to
  * `writeToFile` are stored in other files.
  */
-function fileOf({ template }: FunctionContext) {
+function certificateFile({ template }: FunctionContext) {
 	const { text = "", destination = "" } = template ?? {};
 	const needs = (member: RegExp) => member.test(text) && !text.includes("writeToFile");
-	return { path: destination, needsKey: needs(/[.{ ]Key\b/), needsAuthority: needs(/[.{ ]CA(?:Chain)?\b/) };
+	return { path: destination, needsKey: needs(/[.{ ]Key\b/), needsCa: needs(/[.{ ]CA(?:Chain)?\b/) };
 }
 
 /**
  * Returns the `Data` of a secret. For a versioned secret, the map logs a warning if a template forgets the second
  * `data` in `.Data.data`.
  */
-function dataOf(secret: Secret, id: string, context: FunctionContext): GoValue {
+function secretData(secret: Secret, id: string, context: FunctionContext): GoValue {
 	const data = templateValue(secret.Data);
 	const inner = versionedData(secret)?.data;
 	if (!(data instanceof Map) || inner === undefined || context.compat) return data;
 
 	const has = data.has.bind(data);
-	const warning = (name: string) => {
+	const hasWithWarning = (name: string) => {
 		if (!has(name) && Object.hasOwn(inner, name)) {
-			const right = /^\w+$/.test(name) ? `.Data.data.${name}` : `index .Data.data ${JSON.stringify(name)}`;
-			context.warnOnce(`${id}: .Data has no ${name}, because the secret is in a version 2 KV engine; use ${right}`);
+			const suggestion = /^\w+$/.test(name) ? `.Data.data.${name}` : `index .Data.data ${JSON.stringify(name)}`;
+			context.warnOnce(`${id}: .Data has no ${name}, because the secret is in a version 2 KV engine; use ${suggestion}`);
 		}
 		return has(name);
 	};
 
-	return Object.assign(data, { has: warning });
+	return Object.assign(data, { has: hasWithWarning });
 }
 
 function templateValue(value: unknown): GoValue {

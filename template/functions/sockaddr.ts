@@ -51,25 +51,25 @@ export const sockaddrFunctions: FunctionFamily = {
 
 const functions: ReadonlyMap<string, GoFunction> = new Map(
 	Object.entries(addressFunctions).map(([name, { words, isSource, run }]) => {
-		const given = isSource === true ? words : words + 1;
+		const argumentCount = isSource === true ? words : words + 1;
 		const call = (...raw: GoValue[]): GoValue => {
-			if (raw.length !== given) throw new Error(`wrong number of args for ${name}: want ${given} got ${raw.length}`);
-			const addresses = isSource === true ? interfaceAddresses() : addressesOf(name, raw.at(-1));
-			return recordsOf(run(raw.slice(0, words).map(plainText), addresses));
+			if (raw.length !== argumentCount) throw new Error(`wrong number of args for ${name}: want ${argumentCount} got ${raw.length}`);
+			const addresses = isSource === true ? interfaceAddresses() : toAddresses(name, raw.at(-1));
+			return toTemplateValue(run(raw.slice(0, words).map(plainText), addresses));
 		};
 		return [name, goFunc("func(...any) (any, error)", call)];
 	}),
 );
 
 /** Returns the list of addresses from a function's last argument; `attr` also accepts a single address. */
-function addressesOf(name: string, value: GoValue): readonly InterfaceAddress[] {
+function toAddresses(name: string, value: GoValue): readonly InterfaceAddress[] {
 	const type = typeOf(value);
 	if (type === addressListType) return (rawOf(value) ?? []) as readonly InterfaceAddress[];
 	if (type === addressType) return [rawOf(value) as InterfaceAddress];
 	throw new Error(`${name} needs addresses, for example: GetAllInterfaces | ${name} ...`);
 }
 
-function recordsOf(value: PipeValue): GoValue {
+function toTemplateValue(value: PipeValue): GoValue {
 	return typeof value === "string" ? value : goValue(addressListType, value.map(addressRecord));
 }
 

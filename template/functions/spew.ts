@@ -1,6 +1,6 @@
 import { builtins, bytesOfText, type GoValue, goFunc, kindOf, Typed } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
-import { elementsOf, entriesOf, fieldOf, numberOf, structTypeOf, textOf, typeName } from "./values.ts";
+import { sliceElements, sortedMapEntries, fieldValue, numberValue, structTypeOf, stringValue, typeName } from "./values.ts";
 
 /**
  * Functions that print values with their types, in the format of the go-spew library. Pointer addresses are omitted,
@@ -10,10 +10,10 @@ export const spewFunctions: FunctionFamily = {
 	spew_dump: goFunc("func(...any) string", (...values: GoValue[]) => print(dumpAll(values))),
 	spew_sdump: goFunc("func(...any) string", (...values: GoValue[]) => dumpAll(values)),
 	spew_printf: goFunc("func(string, ...any) string", (format: string, ...values: GoValue[]) =>
-		print(format_(format, values)),
+		print(sprintf(format, values)),
 	),
 	spew_sprintf: goFunc("func(string, ...any) string", (format: string, ...values: GoValue[]) =>
-		format_(format, values),
+		sprintf(format, values),
 	),
 };
 
@@ -25,7 +25,7 @@ function print(text: string): string {
 /**
  * Formats like Go's `printf`. go-spew's `%v` and `%+v` only differ from it for pointers, whose addresses they print.
  */
-function format_(format: string, values: readonly GoValue[]): string {
+function sprintf(format: string, values: readonly GoValue[]): string {
 	const printf = builtins.get("printf")?.raw as (format: string, ...values: GoValue[]) => string;
 	return printf(format, ...values);
 }
@@ -39,17 +39,17 @@ function dump(value: GoValue, indent: string): string {
 
 	const type = typeName(value);
 	const inner = `${indent} `;
-	const text = textOf(value);
+	const text = stringValue(value);
 	if (text !== undefined) return `${indent}(${type}) (len=${bytesOfText(text).length}) ${JSON.stringify(text)}`;
 
-	const elements = elementsOf(value);
+	const elements = sliceElements(value);
 	if (elements !== undefined) {
 		const size = elements.length;
 		const lines = elements.map((element) => dump(element, inner));
 		return `${indent}(${type}) (len=${size} cap=${size}) ${braced(lines, indent)}`;
 	}
 
-	const entries = entriesOf(value);
+	const entries = sortedMapEntries(value);
 	if (entries !== undefined) {
 		const lines = entries.map(([key, item]) => `${dump(key, inner)}: ${dump(item, inner).trimStart()}`);
 		return `${indent}(${type}) (len=${entries.length}) ${braced(lines, indent)}`;
@@ -59,12 +59,12 @@ function dump(value: GoValue, indent: string): string {
 	if (struct !== undefined) {
 		if (kindOf(value) === "pointer" && (value as Typed).raw === undefined) return `${indent}(${type})(<nil>)`;
 		const lines = [...struct.fields.keys()].map(
-			(name) => `${inner}${name}: ${dump(fieldOf(value, name), inner).trimStart()}`,
+			(name) => `${inner}${name}: ${dump(fieldValue(value, name), inner).trimStart()}`,
 		);
 		return `${indent}(${type}) ${braced(lines, indent)}`;
 	}
 
-	const number = numberOf(value);
+	const number = numberValue(value);
 	return `${indent}(${type}) ${number ?? String(value instanceof Typed ? value.raw : value)}`;
 }
 

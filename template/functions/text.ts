@@ -1,4 +1,4 @@
-import { withoutEnds } from "../../lib/text/index.ts";
+import { trimMatching } from "../../lib/text/index.ts";
 import { goFunc, wellFormed } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 
@@ -48,7 +48,7 @@ export const textFunctions: FunctionFamily = {
 
 /** Removes the characters for which Go's `unicode.IsSpace` is true from both ends. */
 export function trimSpace(text: string): string {
-	return withoutEnds(text, /[\t\n\v\f\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]/);
+	return trimMatching(text, /[\t\n\v\f\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]/);
 }
 
 /** Implements Go's `strings.Trim`: removes all characters in `cutset` from both ends. */

@@ -2,16 +2,16 @@ import { compareUtf8 } from "../../lib/json/index.ts";
 import { type GoValue, goFunc, kindOf, Typed } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { plainDecimal, withoutJsonNumber } from "./number-text.ts";
-import { elementsOf, entriesOf, fieldOf, numberOf, structTypeOf, textOf } from "./values.ts";
+import { sliceElements, sortedMapEntries, fieldValue, numberValue, structTypeOf, stringValue } from "./values.ts";
 
 /** The function `toTOML`, which writes the same text as consul-template's TOML library. */
 export const tomlFunctions: FunctionFamily = {
 	toTOML: goFunc("func(any) (string, error)", (value: GoValue) => {
-		const members = membersOf(value);
+		const members = tableMembers(value);
 		if (members === undefined && isTableList(value)) {
 			throw new Error("toTOML: toml: top-level values must be Go maps or structs");
 		}
-		return (members === undefined ? inline(value) : table(members, [], 0)).trim();
+		return (members === undefined ? formatInline(value) : formatTable(members, [], 0)).trim();
 	}),
 };
 
@@ -21,63 +21,63 @@ type Members = readonly (readonly [string, GoValue])[];
  * Writes a table: first the plain keys, then the tables inside it. Each level is indented by two spaces, and nil values
  * are left out.
  */
-function table(members: Members, path: readonly string[], level: number): string {
+function formatTable(members: Members, path: readonly string[], level: number): string {
 	const indent = "  ".repeat(level);
 	const plain = members.filter(([, value]) => !isTable(value) && !isTableList(value));
-	let text = plain.map(([key, value]) => `${indent}${keyText(key)} = ${inline(value)}\n`).join("");
+	let text = plain.map(([key, value]) => `${indent}${keyText(key)} = ${formatInline(value)}\n`).join("");
 
 	for (const [key, value] of members) {
 		const name = [...path, keyText(key)];
 		// An empty line precedes tables at the top level and each table in a list.
 		if (isTable(value)) {
-			text += `${level === 0 ? "\n" : ""}${indent}[${name.join(".")}]\n${table(membersOf(value) ?? [], name, level + 1)}`;
+			text += `${level === 0 ? "\n" : ""}${indent}[${name.join(".")}]\n${formatTable(tableMembers(value) ?? [], name, level + 1)}`;
 		}
-		for (const item of isTableList(value) ? (elementsOf(value) ?? []) : []) {
-			text += `\n${indent}[[${name.join(".")}]]\n${table(membersOf(item) ?? [], name, level + 1)}`;
+		for (const item of isTableList(value) ? (sliceElements(value) ?? []) : []) {
+			text += `\n${indent}[[${name.join(".")}]]\n${formatTable(tableMembers(item) ?? [], name, level + 1)}`;
 		}
 	}
 
 	return text;
 }
 
-function membersOf(value: GoValue): Members | undefined {
+function tableMembers(value: GoValue): Members | undefined {
 	const struct = structTypeOf(value);
-	if (struct !== undefined) return present([...struct.fields.keys()].map((name) => [name, fieldOf(value, name)]));
+	if (struct !== undefined) return withoutNil([...struct.fields.keys()].map((name) => [name, fieldValue(value, name)]));
 
-	const entries = entriesOf(value);
+	const entries = sortedMapEntries(value);
 	if (entries === undefined) return undefined;
-	return present(
+	return withoutNil(
 		entries
-			.map(([key, item]): readonly [string, GoValue] => [textOf(key) ?? String(numberOf(key)), item])
+			.map(([key, item]): readonly [string, GoValue] => [stringValue(key) ?? String(numberValue(key)), item])
 			.sort(([a], [b]) => compareUtf8(a, b)),
 	);
 }
 
-function present(members: Members): Members {
+function withoutNil(members: Members): Members {
 	return members.filter(([, value]) => value !== undefined && value !== null);
 }
 
 function isTable(value: GoValue): boolean {
-	return membersOf(value) !== undefined;
+	return tableMembers(value) !== undefined;
 }
 
 function isTableList(value: GoValue): boolean {
-	const elements = elementsOf(value);
+	const elements = sliceElements(value);
 	return elements !== undefined && elements.length > 0 && elements.every(isTable);
 }
 
-function inline(given: GoValue): string {
+function formatInline(given: GoValue): string {
 	const value = withoutJsonNumber(given);
 
-	const text = textOf(value);
+	const text = stringValue(value);
 	if (text !== undefined) return quoted(text);
-	const number = numberOf(value);
+	const number = numberValue(value);
 	if (number !== undefined) return kindOf(value) === "float64" ? floatText(Number(number)) : String(number);
 
-	const elements = elementsOf(value);
-	if (elements !== undefined) return `[${elements.map(inline).join(", ")}]`;
-	const members = membersOf(value);
-	if (members !== undefined) return `{${members.map(([key, item]) => `${keyText(key)} = ${inline(item)}`).join(", ")}}`;
+	const elements = sliceElements(value);
+	if (elements !== undefined) return `[${elements.map(formatInline).join(", ")}]`;
+	const members = tableMembers(value);
+	if (members !== undefined) return `{${members.map(([key, item]) => `${keyText(key)} = ${formatInline(item)}`).join(", ")}}`;
 
 	if (value === null || value === undefined) throw new Error("toml: cannot encode a nil value");
 	return String(value instanceof Typed ? value.raw : value);
@@ -94,7 +94,7 @@ function keyText(key: string): string {
 	return /^[A-Za-z0-9_-]+$/.test(key) ? key : quoted(key);
 }
 
-const letters: Readonly<Record<string, string>> = {
+const shortEscapes: Readonly<Record<string, string>> = {
 	'"': '\\"',
 	"\\": "\\\\",
 	"\b": "\\b",
@@ -108,7 +108,7 @@ function quoted(text: string): string {
 	const escaped = text.replace(
 		// biome-ignore lint/suspicious/noControlCharactersInRegex: TOML forbids exactly these
 		/["\\\u0000-\u001f\u007f]/g,
-		(character) => letters[character] ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+		(character) => shortEscapes[character] ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
 	);
 	return `"${escaped}"`;
 }

@@ -12,7 +12,7 @@ import {
 } from "../gotmpl/index.ts";
 
 /** Returns the elements of a slice; undefined for anything else. */
-export function elementsOf(value: GoValue): GoValue[] | undefined {
+export function sliceElements(value: GoValue): GoValue[] | undefined {
 	const type = sliceTypeOf(value);
 	if (type === undefined) return undefined;
 	return (rawArray(value) ?? []).map((raw) => goValue(type.elem, raw));
@@ -32,10 +32,10 @@ function rawArray(value: GoValue): readonly unknown[] | undefined {
  * Returns the entries of a map in the sorted order in which Go templates iterate over them; undefined for anything
  * else.
  */
-export function entriesOf(value: GoValue): Entry[] | undefined {
+export function sortedMapEntries(value: GoValue): Entry[] | undefined {
 	const type = typeOf(value);
 	if (type?.kind !== "map") return undefined;
-	return [...rawEntries(value)].map((raw) => entryOf(type, raw)).sort(compareEntries);
+	return [...rawEntries(value)].map((raw) => toEntry(type, raw)).sort(compareEntries);
 }
 
 type Entry = [key: GoValue, value: GoValue];
@@ -45,7 +45,7 @@ function rawEntries(map: GoValue): Iterable<[unknown, unknown]> {
 	return raw instanceof Map ? raw : Object.entries((raw ?? {}) as Readonly<Record<string, unknown>>);
 }
 
-function entryOf(type: MapType, [key, item]: [unknown, unknown]): Entry {
+function toEntry(type: MapType, [key, item]: [unknown, unknown]): Entry {
 	return [goValue(type.key, key), goValue(type.elem, item)];
 }
 
@@ -55,7 +55,7 @@ function compareEntries(a: Entry, b: Entry): number {
 
 /** Compares keys in Go's order: numbers by value, strings by bytes. */
 export function compareKeys(a: GoValue, b: GoValue): number {
-	const numbers = [numberOf(a), numberOf(b)] as const;
+	const numbers = [numberValue(a), numberValue(b)] as const;
 	if (numbers[0] !== undefined && numbers[1] !== undefined) return Number(numbers[0]) - Number(numbers[1]);
 	return compareUtf8(String(a), String(b));
 }
@@ -64,7 +64,7 @@ export function compareKeys(a: GoValue, b: GoValue): number {
 export function textMap(value: GoValue): Map<string, GoValue> | undefined {
 	const type = mapTypeOf(value);
 	if (type === undefined || (type.key.kind !== "string" && type.key.kind !== "interface")) return undefined;
-	return new Map((entriesOf(value) ?? []).map(([key, item]) => [String(key), item]));
+	return new Map((sortedMapEntries(value) ?? []).map(([key, item]) => [String(key), item]));
 }
 
 /** Returns the map type of a value; undefined for anything else. */
@@ -74,14 +74,14 @@ function mapTypeOf(value: GoValue): MapType | undefined {
 }
 
 /** Returns the value of an integer or float of any type; undefined for anything else. */
-export function numberOf(value: GoValue): number | bigint | undefined {
+export function numberValue(value: GoValue): number | bigint | undefined {
 	const kind = typeOf(value)?.kind;
 	if (kind === undefined || !(isInteger(kind) || kind === "float64")) return undefined;
 	return (value instanceof Typed ? value.raw : value) as number | bigint;
 }
 
 /** Returns the value of any string type; undefined for anything else. */
-export function textOf(value: GoValue): string | undefined {
+export function stringValue(value: GoValue): string | undefined {
 	if (typeof value === "string") return value;
 	return value instanceof Typed && value.type.kind === "string" ? String(value.raw) : undefined;
 }
@@ -90,7 +90,7 @@ export function textOf(value: GoValue): string | undefined {
  * Returns the field of a struct (or of the struct that a pointer points to), or the value of a key in a map; undefined
  * if it does not exist.
  */
-export function fieldOf(value: GoValue, name: string): GoValue {
+export function fieldValue(value: GoValue, name: string): GoValue {
 	const type = structTypeOf(value);
 	if (type === undefined) return textMap(value)?.get(name);
 	const field = type.fields.get(name);

@@ -10,7 +10,7 @@ import {
 	goFunc,
 	goInteger,
 	goMap,
-	integer,
+	normalizeInteger,
 	kindOf,
 	Typed,
 	uint64Type,
@@ -18,7 +18,7 @@ import {
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { floatText, withoutJsonNumber } from "./number-text.ts";
-import { elementsOf, entriesOf, fieldOf, numberOf, structTypeOf, textOf } from "./values.ts";
+import { sliceElements, sortedMapEntries, fieldValue, numberValue, structTypeOf, stringValue } from "./values.ts";
 
 /** The YAML parser; undefined until `loadYaml` has loaded it. */
 let yaml: typeof import("../../lib/yaml/index.ts") | undefined;
@@ -31,7 +31,7 @@ export async function loadYaml(): Promise<void> {
 /** Functions that read and write YAML like yaml.v2, the library that consul-template uses. */
 export const yamlFunctions: FunctionFamily = {
 	parseYAML: goFunc("func(string) (any, error)", (text: string) => (text === "" ? new Map() : parseYaml(text))),
-	toYAML: goFunc("func(any) (string, error)", (value: GoValue) => writeYaml(outputOf(value)).trim()),
+	toYAML: goFunc("func(any) (string, error)", (value: GoValue) => writeYaml(toYamlOutput(value)).trim()),
 };
 
 /**
@@ -41,58 +41,58 @@ export const yamlFunctions: FunctionFamily = {
 function parseYaml(text: string): GoValue {
 	if (yaml === undefined) throw new Error("the YAML parser was not loaded");
 	if (wellFormed(text) !== text) throw new Error("yaml: invalid leading UTF-8 octet");
-	return goValueOf(yaml.readYaml(text, { rules: "v2" }));
+	return yamlToGoValue(yaml.readYaml(text, { rules: "v2" }));
 }
 
-function goValueOf(value: YamlValue): GoValue {
-	if (typeof value === "bigint") return value < 2n ** 63n ? integer(value) : goInteger(uint64Type, value);
+function yamlToGoValue(value: YamlValue): GoValue {
+	if (typeof value === "bigint") return value < 2n ** 63n ? normalizeInteger(value) : goInteger(uint64Type, value);
 	if (typeof value === "number") return goFloat(value);
-	if (Array.isArray(value)) return value.map(goValueOf);
+	if (Array.isArray(value)) return value.map(yamlToGoValue);
 	if (!(value instanceof Map)) return value as string | boolean | null;
 
 	const entries = [...(value as ReadonlyMap<YamlValue, YamlValue>)];
-	return goMap(anyType, anyType, new Map(entries.map(([key, item]) => [goValueOf(key), goValueOf(item)])));
+	return goMap(anyType, anyType, new Map(entries.map(([key, item]) => [yamlToGoValue(key), yamlToGoValue(item)])));
 }
 
-function outputOf(value: GoValue): YamlOutput {
-	const elements = elementsOf(value);
-	if (elements !== undefined) return elements.map(outputOf);
+function toYamlOutput(value: GoValue): YamlOutput {
+	const elements = sliceElements(value);
+	if (elements !== undefined) return elements.map(toYamlOutput);
 
 	const struct = structTypeOf(value);
 	if (struct !== undefined && (value as Typed).raw !== undefined) {
 		// yaml.v2 writes the names of struct fields in lower case, and keeps their order.
-		return new Map([...struct.fields.keys()].map((name) => [name.toLowerCase(), outputOf(fieldOf(value, name))]));
+		return new Map([...struct.fields.keys()].map((name) => [name.toLowerCase(), toYamlOutput(fieldValue(value, name))]));
 	}
 
-	const entries = entriesOf(value);
-	if (entries === undefined) return scalarOf(withoutJsonNumber(value));
-	return new Map(entries.sort(([a], [b]) => compareKeys(a, b)).map(([key, item]) => [scalarOf(key), outputOf(item)]));
+	const entries = sortedMapEntries(value);
+	if (entries === undefined) return toYamlScalar(withoutJsonNumber(value));
+	return new Map(entries.sort(([a], [b]) => compareKeys(a, b)).map(([key, item]) => [toYamlScalar(key), toYamlOutput(item)]));
 }
 
 /** Compares keys: numbers and booleans (as 0 and 1) come first, then null, then strings. */
 function compareKeys(a: GoValue, b: GoValue): number {
-	const [left, right] = [textOf(a), textOf(b)];
+	const [left, right] = [stringValue(a), stringValue(b)];
 	if (left !== undefined && right !== undefined) return compareYamlKeys(left, right);
 	if (left !== undefined || right !== undefined) return left === undefined ? -1 : 1;
 
-	const [one, other] = [sizeOf(a), sizeOf(b)];
-	if (one !== other) return one < other ? -1 : 1;
+	const [leftNumber, rightNumber] = [numericSortKey(a), numericSortKey(b)];
+	if (leftNumber !== rightNumber) return leftNumber < rightNumber ? -1 : 1;
 	// A boolean sorts before the number with the same value.
 	return Number(kindOf(b) === "bool") - Number(kindOf(a) === "bool");
 }
 
-function sizeOf(value: GoValue): number {
+function numericSortKey(value: GoValue): number {
 	if (value === null || value === undefined) return Number.POSITIVE_INFINITY;
-	return Number(numberOf(value) ?? value);
+	return Number(numberValue(value) ?? value);
 }
 
-function scalarOf(value: GoValue): YamlOutput {
-	const text = textOf(value) ?? durationText(value);
+function toYamlScalar(value: GoValue): YamlOutput {
+	const text = stringValue(value) ?? durationText(value);
 	if (text !== undefined) return wellFormed(text) === text ? text : bytesOfText(text);
 
-	const number = numberOf(value);
+	const number = numberValue(value);
 	if (number !== undefined)
-		return new PlainWord(kindOf(value) === "float64" ? floatWord(Number(number)) : String(number));
+		return new PlainWord(kindOf(value) === "float64" ? formatYamlFloat(Number(number)) : String(number));
 
 	if (value === undefined || value === null) return null;
 	return new PlainWord(String(value instanceof Typed ? (value.raw ?? "null") : value));
@@ -104,7 +104,7 @@ function durationText(value: GoValue): string | undefined {
 	return isDuration ? formatDuration(Number(value.raw ?? 0) / 1e6) : undefined;
 }
 
-function floatWord(value: number): string {
+function formatYamlFloat(value: number): string {
 	if (Number.isNaN(value)) return ".nan";
 	if (!Number.isFinite(value)) return value > 0 ? ".inf" : "-.inf";
 	return floatText(value, 6);

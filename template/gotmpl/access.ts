@@ -66,8 +66,8 @@ export function mapElement(value: GoValue, key: GoValue): { readonly found: GoVa
 
 	if (raw.has(rawKey)) return { found: goValue(elementType(value), raw.get(rawKey)) };
 	if (!(rawKey instanceof Typed)) return undefined;
-	for (const [known, element] of raw) {
-		if (known instanceof Typed && known.type === rawKey.type && known.raw === rawKey.raw) {
+	for (const [candidate, element] of raw) {
+		if (candidate instanceof Typed && candidate.type === rawKey.type && candidate.raw === rawKey.raw) {
 			return { found: goValue(elementType(value), element) };
 		}
 	}
@@ -75,7 +75,7 @@ export function mapElement(value: GoValue, key: GoValue): { readonly found: GoVa
 }
 
 /** Returns the keys and elements of a map in the order in which Go prints and visits them. */
-export function entriesOf(value: GoValue): readonly (readonly [GoValue, GoValue])[] {
+export function sortedEntries(value: GoValue): readonly (readonly [GoValue, GoValue])[] {
 	const raw = rawMap(value);
 	const key = keyType(value);
 	const elem = elementType(value);
@@ -93,7 +93,7 @@ export function entriesOf(value: GoValue): readonly (readonly [GoValue, GoValue]
 }
 
 /** Returns the fields of a struct in declaration order. */
-export function fieldsOf(value: GoValue): readonly (readonly [string, GoValue])[] {
+export function structFields(value: GoValue): readonly (readonly [string, GoValue])[] {
 	if (!(value instanceof Typed) || value.type.kind !== "struct") return [];
 	const raw = value.raw as Readonly<Record<string, unknown>>;
 	return [...value.type.fields.values()].map(({ name, type }) => [name, goValue(type, raw[name])] as const);

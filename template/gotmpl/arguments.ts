@@ -4,7 +4,7 @@ import { describe, type NumberLiteral, type Operand } from "./nodes.ts";
 import { fail, type State } from "./state.ts";
 import {
 	anyType,
-	assignable,
+	isAssignable,
 	canBeNil,
 	complex128Type,
 	type GoType,
@@ -25,8 +25,8 @@ export function checkArgument(state: State, value: GoValue, type: GoType): GoVal
 	if (type === anyType) return value;
 
 	const from = typeOf(value) ?? anyType;
-	if (assignable(from, type)) return value;
-	if (from.kind === "pointer" && assignable(from.elem, type)) {
+	if (isAssignable(from, type)) return value;
+	if (from.kind === "pointer" && isAssignable(from.elem, type)) {
 		const target = pointee(value);
 		return target === undefined ? fail(state, `dereference of nil pointer of type ${type.text}`) : target;
 	}
@@ -50,11 +50,11 @@ export function literalArgument(
 	node: Extract<Operand, { readonly kind: "bool" | "number" | "string" }>,
 	type: GoType,
 ): GoValue {
-	if (type === anyType || type === valueType) return literal(state, node);
+	if (type === anyType || type === valueType) return literalValue(state, node);
 
 	const { kind } = type;
-	if (kind === "bool") return node.kind === "bool" ? goValue(type, node.value) : expected(state, "bool", node);
-	if (kind === "string") return node.kind === "string" ? goValue(type, node.value) : expected(state, "string", node);
+	if (kind === "bool") return node.kind === "bool" ? goValue(type, node.value) : failExpected(state, "bool", node);
+	if (kind === "string") return node.kind === "string" ? goValue(type, node.value) : failExpected(state, "string", node);
 
 	const forms = node.kind === "number" ? node.forms : undefined;
 	if (kind === "float64") return numberArgument(state, node, type, "float", forms?.float);
@@ -71,16 +71,16 @@ function numberArgument(
 	what: string,
 	form: bigint | number | readonly [number, number] | undefined,
 ): GoValue {
-	if (form === undefined) return expected(state, what, node);
+	if (form === undefined) return failExpected(state, what, node);
 	return goValue(type, form);
 }
 
-function expected(state: State, what: string, node: Operand): never {
+function failExpected(state: State, what: string, node: Operand): never {
 	return fail(state, `expected ${what}; found ${describe(node)}`);
 }
 
 /** Returns the value of a literal where no type is expected. */
-export function literal(
+export function literalValue(
 	state: State,
 	node: Extract<Operand, { readonly kind: "bool" | "number" | "string" }>,
 ): GoValue {

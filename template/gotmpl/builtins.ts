@@ -10,7 +10,7 @@ import { convertArgument, index, length, slice } from "./index-slice.ts";
 import { isTrue } from "./truth.ts";
 import { type GoFunction, type GoValue, goFunc, rawOf, Typed, typeText } from "./values.ts";
 
-const comparison = "func(reflect.Value, reflect.Value) bool";
+const comparisonSignature = "func(reflect.Value, reflect.Value) bool";
 
 /**
  * Go's built-in functions by name.
@@ -23,11 +23,11 @@ export const builtins: ReadonlyMap<string, GoFunction> = new Map<string, GoFunct
 	["or", goFunc("func(reflect.Value, ...reflect.Value) reflect.Value", (first: GoValue) => first)],
 	["not", goFunc("func(reflect.Value) bool", (value: GoValue) => !isTrue(value))],
 	["eq", goFunc("func(reflect.Value, ...reflect.Value) bool", (a: GoValue, ...b: GoValue[]) => equalsAny(a, b))],
-	["ne", goFunc(comparison, (a: GoValue, b: GoValue) => !equalsAny(a, [b]))],
-	["lt", goFunc(comparison, (a: GoValue, b: GoValue) => isLess(a, b))],
-	["le", goFunc(comparison, isLessOrEqual)],
-	["gt", goFunc(comparison, (a: GoValue, b: GoValue) => !isLessOrEqual(a, b))],
-	["ge", goFunc(comparison, (a: GoValue, b: GoValue) => !isLess(a, b))],
+	["ne", goFunc(comparisonSignature, (a: GoValue, b: GoValue) => !equalsAny(a, [b]))],
+	["lt", goFunc(comparisonSignature, (a: GoValue, b: GoValue) => isLess(a, b))],
+	["le", goFunc(comparisonSignature, isLessOrEqual)],
+	["gt", goFunc(comparisonSignature, (a: GoValue, b: GoValue) => !isLessOrEqual(a, b))],
+	["ge", goFunc(comparisonSignature, (a: GoValue, b: GoValue) => !isLess(a, b))],
 	["len", goFunc("func(reflect.Value) int", (value: GoValue) => length(value))],
 	[
 		"index",
@@ -69,10 +69,10 @@ export function callFunction(name: string, callee: GoValue, values: readonly GoV
 	}
 
 	const { type } = callee;
-	const wanted = type.parameters.length;
-	if (type.variadic ? values.length < wanted - 1 : values.length !== wanted) {
-		const least = type.variadic ? `at least ${wanted - 1}` : wanted;
-		throw new Error(`wrong number of args for ${name}: got ${values.length} want ${least}`);
+	const parameterCount = type.parameters.length;
+	if (type.variadic ? values.length < parameterCount - 1 : values.length !== parameterCount) {
+		const expectedCount = type.variadic ? `at least ${parameterCount - 1}` : parameterCount;
+		throw new Error(`wrong number of args for ${name}: got ${values.length} want ${expectedCount}`);
 	}
 
 	const converted = values.map((value, i) => {

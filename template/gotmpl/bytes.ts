@@ -18,7 +18,7 @@ export function byteLength(text: string): number {
 		if (unit < 0x80) continue;
 
 		if (unit < 0x800) bytes += 1;
-		else if (isHigh(unit) && isLow(text.charCodeAt(i + 1))) {
+		else if (isHighSurrogate(unit) && isLowSurrogate(text.charCodeAt(i + 1))) {
 			bytes += 2;
 			i++;
 		} else if (!isEscapedByte(unit)) bytes += 2;
@@ -67,15 +67,15 @@ function putRune(bytes: Uint8Array, start: number, code: number): number {
 /** Decodes UTF-8. Each byte that is not valid UTF-8 becomes an escaped byte. */
 export function textOfBytes(bytes: Uint8Array): string {
 	// An exception from the decoder costs as much as decoding a thousand bytes with our own loop.
-	if (bytes.length < decodedLengthMin) return escapedText(bytes);
+	if (bytes.length < decodedLengthMin) return decodeWithEscapes(bytes);
 	try {
 		return decoder.decode(bytes);
 	} catch {
-		return escapedText(bytes);
+		return decodeWithEscapes(bytes);
 	}
 }
 
-function escapedText(bytes: Uint8Array): string {
+function decodeWithEscapes(bytes: Uint8Array): string {
 	// Buffer keeps lone surrogates, unlike TextDecoder.
 	const units = Buffer.allocUnsafe(2 * bytes.length);
 	let end = 0;
@@ -166,11 +166,11 @@ function hasEscapedBytes(text: string): boolean {
 	return /[\udc80-\udcff]/.test(text) && /\p{Surrogate}/u.test(text);
 }
 
-function isHigh(unit: number): boolean {
+function isHighSurrogate(unit: number): boolean {
 	return unit >= 0xd800 && unit < 0xdc00;
 }
 
-function isLow(unit: number): boolean {
+function isLowSurrogate(unit: number): boolean {
 	return unit >= 0xdc00 && unit < 0xe000;
 }
 

@@ -1,5 +1,5 @@
 /** Implements `eq ne lt le gt ge` with Go's rules for which values can be compared. */
-import { fieldsOf, isNilValue } from "./access.ts";
+import { structFields, isNilValue } from "./access.ts";
 import { compareTexts } from "./bytes.ts";
 import { plainFlags } from "./format/flags.ts";
 import { formatValue, plainText } from "./format/value.ts";
@@ -7,9 +7,9 @@ import { type GoType, isSigned, isUnsigned } from "./types.ts";
 import { type GoValue, kindOf, rawOf, typeOf, typeText } from "./values.ts";
 
 /** Kinds that are compared by value. */
-type Basic = "bool" | "complex" | "float" | "int" | "string" | "uint";
+type ComparisonKind = "bool" | "complex" | "float" | "int" | "string" | "uint";
 
-function basicKind(value: GoValue): Basic | undefined {
+function basicKind(value: GoValue): ComparisonKind | undefined {
 	const kind = kindOf(value);
 	if (kind === "bool" || kind === "string") return kind;
 	if (kind === "float64") return "float";
@@ -19,7 +19,7 @@ function basicKind(value: GoValue): Basic | undefined {
 }
 
 /** Signed and unsigned integers can be compared with each other. */
-function areIntegers(left: Basic | undefined, right: Basic | undefined): boolean {
+function areIntegers(left: ComparisonKind | undefined, right: ComparisonKind | undefined): boolean {
 	return (left === "int" || left === "uint") && (right === "int" || right === "uint");
 }
 
@@ -27,9 +27,9 @@ function areIntegers(left: Basic | undefined, right: Basic | undefined): boolean
  * Returns whether `left` equals one of `candidates`. Throws an Error if two values cannot be compared. Candidates after
  * the first match are not checked.
  */
-export function equalsAny(left: GoValue, permissions: readonly GoValue[]): boolean {
-	if (permissions.length === 0) throw new Error("missing argument for comparison");
-	return permissions.some((right) => equals(left, right));
+export function equalsAny(left: GoValue, candidates: readonly GoValue[]): boolean {
+	if (candidates.length === 0) throw new Error("missing argument for comparison");
+	return candidates.some((right) => equals(left, right));
 }
 
 function equals(left: GoValue, right: GoValue): boolean {
@@ -39,7 +39,7 @@ function equals(left: GoValue, right: GoValue): boolean {
 
 	if (leftKind !== rightKind) {
 		if (isAbsent(left) || isAbsent(right)) return false;
-		throw incompatible(left, right);
+		throw incompatibleTypesError(left, right);
 	}
 
 	if (leftKind === undefined) return equalsOther(left, right);
@@ -53,11 +53,11 @@ function equals(left: GoValue, right: GoValue): boolean {
 /** Compares slices, maps, structs, pointers and nil. */
 function equalsOther(left: GoValue, right: GoValue): boolean {
 	if (kindOf(left) !== kindOf(right) && !isAbsent(left) && !isAbsent(right)) {
-		throw new Error(`non-comparable types ${shown(left)}: ${typeText(left)}, ${typeText(right)}: ${plainText(right)}`);
+		throw new Error(`non-comparable types ${formatForError(left)}: ${typeText(left)}, ${typeText(right)}: ${plainText(right)}`);
 	}
 
 	if (isNilValue(left) || isNilValue(right)) return isNilValue(left) === isNilValue(right);
-	if (!isComparable(typeOf(right))) throw new Error(`non-comparable type ${shown(right)}: ${typeText(right)}`);
+	if (!isComparable(typeOf(right))) throw new Error(`non-comparable type ${formatForError(right)}: ${typeText(right)}`);
 	return identical(left, right);
 }
 
@@ -78,11 +78,11 @@ function identical(left: GoValue, right: GoValue): boolean {
 	// Unnamed struct types with the same fields are the same type.
 	if (leftType !== rightType && (leftType.named || leftType.text !== rightType.text)) return false;
 
-	const others = fieldsOf(right);
-	return fieldsOf(left).every(([, field], i) => identical(field, others[i]?.[1]));
+	const others = structFields(right);
+	return structFields(left).every(([, field], i) => identical(field, others[i]?.[1]));
 }
 
-function shown(value: GoValue): string {
+function formatForError(value: GoValue): string {
 	return formatValue(value, "s", plainFlags);
 }
 
@@ -91,14 +91,14 @@ export function isLess(left: GoValue, right: GoValue): boolean {
 	const leftKind = orderedKind(left);
 	const rightKind = orderedKind(right);
 	if (areIntegers(leftKind, rightKind)) return (rawOf(left) as number) < (rawOf(right) as number);
-	if (leftKind !== rightKind) throw incompatible(left, right);
+	if (leftKind !== rightKind) throw incompatibleTypesError(left, right);
 
 	if (leftKind === "string") return compareTexts(rawOf(left) as string, rawOf(right) as string) < 0;
 	if (leftKind === "float") return (rawOf(left) as number) < (rawOf(right) as number);
 	throw new Error("invalid type for comparison");
 }
 
-function orderedKind(value: GoValue): Basic {
+function orderedKind(value: GoValue): ComparisonKind {
 	const kind = basicKind(value);
 	if (kind === undefined) throw new Error("invalid type for comparison");
 	return kind;
@@ -115,6 +115,6 @@ function isAbsent(value: GoValue): boolean {
 	return value === undefined || value === null;
 }
 
-function incompatible(left: GoValue, right: GoValue): Error {
+function incompatibleTypesError(left: GoValue, right: GoValue): Error {
 	return new Error(`incompatible types for comparison: ${typeText(left)} and ${typeText(right)}`);
 }

@@ -10,7 +10,7 @@ import {
 	goStruct,
 	goType,
 	goValue,
-	integer,
+	normalizeInteger,
 	rawOf,
 	type StructType,
 	structType,
@@ -30,12 +30,12 @@ export function engineData(json: unknown): GoValue {
 function typedData({ $go, v }: GoSpec): GoValue {
 	switch ($go) {
 		case "float64":
-			return goFloat(floatOf(v));
+			return goFloat(parseGoFloat(v));
 		case "int64":
 		case "uint64":
 		case "uint8":
 		case "rune":
-			return goValue(goType($go), integer(BigInt(String(v))));
+			return goValue(goType($go), normalizeInteger(BigInt(String(v))));
 		case "[]byte":
 			return goSlice(goType("byte"), [...new TextEncoder().encode(String(v))]);
 		case "map[int]string":
@@ -53,7 +53,7 @@ function typedData({ $go, v }: GoSpec): GoValue {
 	}
 }
 
-function floatOf(v: unknown): number {
+function parseGoFloat(v: unknown): number {
 	return Number(String(v).replace("Inf", "Infinity"));
 }
 

@@ -12,7 +12,7 @@ import {
 	typeText,
 } from "./index.ts";
 
-const pair = goFunc("func(int, int) int", (a: number, b: number) => a * 10 + b);
+const combineDigits = goFunc("func(int, int) int", (a: number, b: number) => a * 10 + b);
 
 export const engineFunctions: TemplateFunctions = new Map([
 	["t_const", goFunc("func() string", () => "K")],
@@ -33,7 +33,7 @@ export const engineFunctions: TemplateFunctions = new Map([
 	["t_dict", goFunc("func(...any) map[string]any", (...pairs: GoValue[]) => dictionary(pairs))],
 	["t_type", goFunc("func(any) string", (value: GoValue) => typeText(value))],
 	["t_nil", goFunc("func() any", () => null)],
-	["t_fn", goFunc("func() any", () => pair)],
+	["t_fn", goFunc("func() any", () => combineDigits)],
 	["t_chan", goFunc("func(int) any", (n: number) => goChannel(intType, numbersBelow(n)))],
 	["t_iter1", goFunc("func(int) any", (n: number) => goIterator(intType, () => numbersBelow(n).map((i) => i * i)))],
 	["t_iter2", goFunc("func(int) any", (n: number) => goPairIterator(stringType, intType, () => letters(n)))],

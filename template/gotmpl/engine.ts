@@ -20,7 +20,7 @@ export type EngineRequest = {
  * Returns `{ output }`, or `{ error }` with the fields that the test compares: `kind`, `line` and `message`, and for
  * execution errors also `template`, `col` and `at`.
  */
-export function response(request: EngineRequest): unknown {
+export function runCase(request: EngineRequest): unknown {
 	const { template, data, options = {} } = request;
 
 	try {

@@ -1,7 +1,7 @@
 /** Evaluates pipelines, commands and operands: the part of execution that computes values. */
 
 import { elementType, indirect, isNilValue, mapElement } from "./access.ts";
-import { checkArgument, literal, literalArgument, nilArgument } from "./arguments.ts";
+import { checkArgument, literalValue, literalArgument, nilArgument } from "./arguments.ts";
 import { builtins, callFunction } from "./builtins.ts";
 import { checkCount, invoke, parameterType } from "./call.ts";
 import { UnknownField } from "./error.ts";
@@ -18,15 +18,15 @@ import {
 } from "./nodes.ts";
 import { fail, findBinding, type State } from "./state.ts";
 import { isTrue } from "./truth.ts";
-import { anyType, assignable, type FuncType, type GoType, stringType } from "./types.ts";
+import { anyType, isAssignable, type FuncType, type GoType, stringType } from "./types.ts";
 import { type GoFunction, type GoValue, goValue, rawOf, Typed, typeOf, typeText } from "./values.ts";
 
 /**
  * Marks that no value was piped into a command. `undefined` cannot serve as this marker, because it is a valid
  * `GoValue`.
  */
-const nothing = Symbol("no value from the pipeline");
-type Piped = GoValue | typeof nothing;
+const notPiped = Symbol("no value from the pipeline");
+type Piped = GoValue | typeof notPiped;
 
 const noWords: readonly Operand[] = [];
 
@@ -36,7 +36,7 @@ const noWords: readonly Operand[] = [];
  */
 export function evaluatePipe(state: State, dot: GoValue, pipe: Pipe): GoValue {
 	state.node = pipe;
-	let value: Piped = nothing;
+	let value: Piped = notPiped;
 	for (const command of pipe.commands) {
 		value = evaluateCommand(state, dot, command, value);
 		if (value === null) value = undefined;
@@ -68,27 +68,27 @@ function evaluateCommand(state: State, dot: GoValue, command: Command, piped: Pi
 		case "chain":
 			return evaluateChain(state, dot, first, words, piped);
 		case "pipe":
-			refuseArguments(state, words, piped);
+			rejectArguments(state, words, piped);
 			return evaluatePipe(state, dot, first);
 		case "dot":
 			state.node = first;
-			refuseArguments(state, words, piped);
+			rejectArguments(state, words, piped);
 			return dot;
 		case "nil":
 			state.node = first;
-			refuseArguments(state, words, piped);
+			rejectArguments(state, words, piped);
 			return fail(state, "nil is not a command");
 		case "bool":
 		case "number":
 		case "string":
 			state.node = first;
-			refuseArguments(state, words, piped);
-			return literal(state, first);
+			rejectArguments(state, words, piped);
+			return literalValue(state, first);
 	}
 }
 
-function refuseArguments(state: State, words: readonly Operand[], piped: Piped): void {
-	if (words.length > 1 || piped !== nothing) {
+function rejectArguments(state: State, words: readonly Operand[], piped: Piped): void {
+	if (words.length > 1 || piped !== notPiped) {
 		fail(state, `can't give argument to non-function ${describe(words[0] as Operand)}`);
 	}
 }
@@ -105,7 +105,7 @@ function evaluateVariable(
 	state.node = node;
 	const { value, seenAs } = findBinding(state, node.name);
 	if (node.path.length > 0) return evaluatePath(state, value, seenAs, node, node.path, words, piped, dot);
-	refuseArguments(state, words, piped);
+	rejectArguments(state, words, piped);
 	return value;
 }
 
@@ -133,7 +133,7 @@ function evaluatePath(
 	const last = path.length - 1;
 	for (let i = 0; i < last; i++) {
 		const receiver = indirect(value);
-		value = evaluateField(state, dot, value, receiver, seenAs, node, path[i] as string, noWords, nothing);
+		value = evaluateField(state, dot, value, receiver, seenAs, node, path[i] as string, noWords, notPiped);
 		seenAs = declaredType(receiver, path[i] as string);
 	}
 
@@ -183,7 +183,7 @@ function evaluateField(
 		return invoke(state, { name, node, type: method.type, call: method.call }, [rawOf(receiver)], values);
 	}
 
-	const hasArguments = words.length > 1 || piped !== nothing;
+	const hasArguments = words.length > 1 || piped !== notPiped;
 	const type = typeOf(receiver);
 	if (type?.kind === "struct") {
 		const field = type.fields.get(name);
@@ -192,15 +192,15 @@ function evaluateField(
 			return goValue(field.type, (rawOf(receiver) as Readonly<Record<string, unknown>>)[name]);
 		}
 	} else if (type?.kind === "map") {
-		if (assignable(stringType, type.key)) {
+		if (isAssignable(stringType, type.key)) {
 			if (hasArguments) fail(state, `${name} is not a method but has arguments`);
 			return evaluateKey(state, receiver, name);
 		}
 	} else if (type?.kind === "pointer") {
 		// Only a nil pointer is still a pointer at this point. If its type has no such field, that error is reported
 		// instead.
-		const known = type.elem.kind !== "struct" || type.elem.fields.has(name) || method !== undefined;
-		if (known) fail(state, `nil pointer evaluating ${typeName}.${name}`);
+		const mayHaveField = type.elem.kind !== "struct" || type.elem.fields.has(name) || method !== undefined;
+		if (mayHaveField) fail(state, `nil pointer evaluating ${typeName}.${name}`);
 	}
 
 	const cause = type?.kind === "struct" ? new UnknownField(name, [...type.fields.keys()]) : undefined;
@@ -268,12 +268,12 @@ function evaluateLogic(
 		value = evaluateOperand(state, dot, words[i] as Operand);
 		if (isTrue(value) === decidingTruth) return value;
 	}
-	return piped === nothing ? value : piped;
+	return piped === notPiped ? value : piped;
 }
 
 function checkArgumentCount(state: State, name: string, type: FuncType, words: readonly Operand[], piped: Piped): void {
 	const written = Math.max(words.length - 1, 0);
-	checkCount(state, name, type, written + (piped === nothing ? 0 : 1), written);
+	checkCount(state, name, type, written + (piped === notPiped ? 0 : 1), written);
 }
 
 /**
@@ -294,7 +294,7 @@ function evaluateArguments(
 	for (let i = 1; i < words.length; i++) {
 		values.push(evaluateArgument(state, dot, words[i] as Operand, parameterType(type, i - 1)));
 	}
-	if (piped !== nothing) values.push(checkArgument(state, piped, parameterType(type, values.length)));
+	if (piped !== notPiped) values.push(checkArgument(state, piped, parameterType(type, values.length)));
 	return values;
 }
 
@@ -317,15 +317,15 @@ function evaluateOperand(state: State, dot: GoValue, node: Operand): GoValue {
 		case "bool":
 		case "number":
 		case "string":
-			return literal(state, node);
+			return literalValue(state, node);
 		case "field":
-			return evaluatePath(state, dot, state.dotSeenAs, node, node.path, noWords, nothing);
+			return evaluatePath(state, dot, state.dotSeenAs, node, node.path, noWords, notPiped);
 		case "variable":
-			return evaluateVariable(state, node, noWords, nothing, dot);
+			return evaluateVariable(state, node, noWords, notPiped, dot);
 		case "identifier":
-			return evaluateFunction(state, dot, node, node, noWords, nothing);
+			return evaluateFunction(state, dot, node, node, noWords, notPiped);
 		case "chain":
-			return evaluateChain(state, dot, node, noWords, nothing);
+			return evaluateChain(state, dot, node, noWords, notPiped);
 		case "pipe":
 			return evaluatePipe(state, dot, node);
 	}

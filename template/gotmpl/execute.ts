@@ -7,7 +7,7 @@ import { evaluatePipe } from "./evaluate.ts";
 import { quote } from "./format/quote.ts";
 import { plainText } from "./format/value.ts";
 import { type Loop, startLoop } from "./loop.ts";
-import { type Captured, capturedValues, recordOf } from "./memo.ts";
+import { type Captured, capturedValues, immutableRecord } from "./memo.ts";
 import {
 	type Action,
 	type Branch,
@@ -40,7 +40,7 @@ type Frame = {
 	/** Set if the output of the whole loop is cached when the loop ends. */
 	readonly recording?: Recording | undefined;
 	/** Set if the loop's iterations are cached one by one. */
-	readonly iterations?: Turns | undefined;
+	readonly iterations?: IterationCache | undefined;
 	/**
 	 * Set for the `else` part of a `range`. As in Go, a `break` there ends this range, while a `continue` applies to the
 	 * enclosing one.
@@ -53,7 +53,7 @@ type Frame = {
 type Recording = { readonly end: () => void };
 
 /** The state for caching the iterations of one loop individually. */
-type Turns = {
+type IterationCache = {
 	readonly node: Branch;
 	readonly captured: Captured;
 	/** Ends the recording of the current iteration; `keep` says whether to cache it. */
@@ -64,16 +64,16 @@ type Turns = {
 export type Frames = Frame[];
 
 /** Creates the stack for executing `list`. Pass it to `advance`. */
-export function framesOf(dot: GoValue, list: List): Frames {
+export function createFrames(dot: GoValue, list: List): Frames {
 	return [{ list, next: 0, dot, seenAs: undefined, variables: 1 }];
 }
 
 /** Number of statements between two calls of `pause`. */
-const sliceSteps = 256;
+const stepsPerSlice = 256;
 
 /** Executes until the end (returns true), or until `pause` returns true (returns false). */
 export function advance(state: State, frames: Frames, pause?: () => boolean): boolean {
-	let untilLook = sliceSteps;
+	let stepsUntilPause = stepsPerSlice;
 	for (;;) {
 		const frame = frames[frames.length - 1];
 		if (frame === undefined) return true;
@@ -82,9 +82,9 @@ export function advance(state: State, frames: Frames, pause?: () => boolean): bo
 		if (frame.next < frame.list.length) executeStatement(state, frames, frame, frame.list[frame.next++] as Statement);
 		else endOfList(state, frames, frame);
 
-		if (pause !== undefined && --untilLook === 0) {
+		if (pause !== undefined && --stepsUntilPause === 0) {
 			if (pause()) return false;
-			untilLook = sliceSteps;
+			stepsUntilPause = stepsPerSlice;
 		}
 	}
 }
@@ -120,12 +120,12 @@ function endOfList(state: State, frames: Frames, frame: Frame): void {
 	const { loop } = frame;
 	if (loop !== undefined) {
 		state.bindings.length = loop.inner;
-		if (nextTurn(state, frame, loop)) return;
+		if (nextIteration(state, frame, loop)) return;
 	}
-	leave(state, frames, frame);
+	leaveFrame(state, frames, frame);
 }
 
-function leave(state: State, frames: Frames, frame: Frame): void {
+function leaveFrame(state: State, frames: Frames, frame: Frame): void {
 	frames.pop();
 	if (frame.caller === undefined) state.bindings.length = frame.variables;
 	else {
@@ -150,7 +150,7 @@ function jump(state: State, frames: Frames, { kind }: Jump): void {
 			return;
 		}
 
-		leave(state, frames, frame);
+		leaveFrame(state, frames, frame);
 		if (kind === "break" && (frame.loop !== undefined || frame.elseOfRange === true)) return;
 	}
 }
@@ -167,12 +167,12 @@ function executeAction(state: State, dot: GoValue, node: Action): void {
 	if (node.pipe.variables.length > 0) return;
 
 	state.node = node;
-	const shown = indirect(value);
-	const type = typeOf(shown);
+	const printed = indirect(value);
+	const type = typeOf(printed);
 	if ((type?.kind === "func" || type?.kind === "chan") && !type.methods.has("String") && !type.methods.has("Error")) {
-		fail(state, `can't print ${describe(node)} of type ${typeText(shown)}`);
+		fail(state, `can't print ${describe(node)} of type ${typeText(printed)}`);
 	}
-	write(state, shown === undefined ? "<no value>" : plainText(shown));
+	write(state, printed === undefined ? "<no value>" : plainText(printed));
 }
 
 /**
@@ -243,7 +243,7 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 	}
 
 	const loop = startLoop(state, node, value);
-	const iterations = recording === undefined && loop !== undefined ? turnsOf(state, node, value) : undefined;
+	const iterations = recording === undefined && loop !== undefined ? createIterationCache(state, node, value) : undefined;
 	const frame: Frame = {
 		list: node.body,
 		next: 0,
@@ -255,7 +255,7 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 		iterations,
 	};
 
-	if (loop !== undefined && nextTurn(state, frame, loop)) {
+	if (loop !== undefined && nextIteration(state, frame, loop)) {
 		frames.push(frame);
 		return;
 	}
@@ -269,19 +269,19 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 }
 
 /** Prepares the frame for the next element; returns false if there is none. */
-function nextTurn(state: State, frame: Frame, loop: Loop): boolean {
+function nextIteration(state: State, frame: Frame, loop: Loop): boolean {
 	const { iterations } = frame;
 	iterations?.end?.(true);
 	if (!loop.next()) return false;
 	step(state);
 
-	if (iterations !== undefined && recallOrRecordTurn(state, iterations, loop)) {
+	if (iterations !== undefined && recallOrRecordIteration(state, iterations, loop)) {
 		// Skip the body, as if it had been executed. `pause` is called before the next iteration.
 		frame.next = frame.list.length;
 		return true;
 	}
 
-	bind(state, loop.pipe, loop.inner, loop.index, loop.element, loop.seenAs);
+	bindLoopVariables(state, loop.pipe, loop.inner, loop.index, loop.element, loop.seenAs);
 	frame.dot = loop.element;
 	frame.seenAs = loop.seenAs;
 	frame.next = 0;
@@ -301,10 +301,10 @@ function recallOrRecord(state: State, node: Branch, value: GoValue): Recording |
 	const captured = names && capturedValues(names, (name) => findBinding(state, name));
 	if (captured === undefined) return undefined;
 
-	const known = memo.recall(node, list as object, captured);
-	if (known !== undefined) {
-		step(state, known.steps);
-		write(state, known.text);
+	const cached = memo.recall(node, list as object, captured);
+	if (cached !== undefined) {
+		step(state, cached.steps);
+		write(state, cached.text);
 		return "written";
 	}
 
@@ -322,11 +322,11 @@ function recallOrRecord(state: State, node: Branch, value: GoValue): Recording |
 	};
 }
 
-function turnsOf(state: State, node: Branch, value: GoValue): Turns | undefined {
+function createIterationCache(state: State, node: Branch, value: GoValue): IterationCache | undefined {
 	const { memo } = state;
 	if (memo?.reads === undefined || state.recording || typeOf(value)?.kind !== "slice") return undefined;
 
-	const names = memo.turnCaptures(node);
+	const names = memo.iterationCaptures(node);
 	const captured = names && capturedValues(names, (name) => findBinding(state, name));
 	return captured && { node, captured, end: undefined };
 }
@@ -335,19 +335,19 @@ function turnsOf(state: State, node: Branch, value: GoValue): Turns | undefined 
  * Writes the iteration's cached output and returns true, if there is any. Otherwise starts recording the iteration if
  * its output can be reused.
  */
-function recallOrRecordTurn(state: State, iterations: Turns, loop: Loop): boolean {
+function recallOrRecordIteration(state: State, iterations: IterationCache, loop: Loop): boolean {
 	const { memo, budget, output } = state;
-	const over = recordOf(loop.element);
-	if (memo?.reads === undefined || over === undefined) return false;
+	const record = immutableRecord(loop.element);
+	if (memo?.reads === undefined || record === undefined) return false;
 
 	const { node } = iterations;
 	const { reads } = memo;
 	const captured = loop.pipe.variables.length > 1 ? [...iterations.captured, loop.index] : iterations.captured;
 
-	const known = memo.recall(node, over, captured);
-	if (known !== undefined && reads.same(known.reads)) {
-		step(state, known.steps);
-		write(state, known.text);
+	const cached = memo.recall(node, record, captured);
+	if (cached !== undefined && reads.same(cached.reads)) {
+		step(state, cached.steps);
+		write(state, cached.text);
 		return true;
 	}
 
@@ -364,7 +364,7 @@ function recallOrRecordTurn(state: State, iterations: Turns, loop: Loop): boolea
 
 		const text = output.splice(start).join("");
 		output.push(text);
-		memo.keep(node, over, { captured, text, steps: stepsBefore - budget.stepsLeft, reads: read });
+		memo.keep(node, record, { captured, text, steps: stepsBefore - budget.stepsLeft, reads: read });
 	};
 	return false;
 }
@@ -373,7 +373,7 @@ function recallOrRecordTurn(state: State, iterations: Turns, loop: Loop): boolea
  * Assigns the loop variables. A single variable receives the element; with two variables, the first one receives the
  * index.
  */
-function bind(
+function bindLoopVariables(
 	state: State,
 	pipe: Pipe,
 	inner: number,

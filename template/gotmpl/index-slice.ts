@@ -1,7 +1,7 @@
 /** Implements `index`, `slice` and `len`. */
 import { elementAt, elementType, indirect, isNilValue, itemsOf, keyType, lengthOf, mapElement } from "./access.ts";
 import { byteAt, sliceBytes } from "./bytes.ts";
-import { assignable, canBeNil, type GoType, isInteger, uint8Type } from "./types.ts";
+import { isAssignable, canBeNil, type GoType, isInteger, uint8Type } from "./types.ts";
 import { type GoValue, goValue, kindOf, rawOf, Typed, typeOf, typeText } from "./values.ts";
 
 /**
@@ -18,14 +18,14 @@ function indexOnce(item: GoValue, key: GoValue): GoValue {
 	if (kind === "invalid" || (kind === "pointer" && isNilValue(item))) throw new Error("index of nil pointer");
 
 	if (kind === "slice") {
-		const at = position(key, lengthOf(item));
+		const at = checkIndex(key, lengthOf(item));
 		if (at === lengthOf(item)) throw new Error("reflect: slice index out of range");
 		return elementAt(item, at);
 	}
 
 	if (kind === "string") {
 		const text = rawOf(item) as string;
-		const at = position(key, lengthOf(text));
+		const at = checkIndex(key, lengthOf(text));
 		if (at === lengthOf(text)) throw new Error("reflect: string index out of range");
 		return goValue(uint8Type, byteAt(text, at));
 	}
@@ -36,7 +36,7 @@ function indexOnce(item: GoValue, key: GoValue): GoValue {
 }
 
 /** Validates an index or slice bound, which must be an integer from 0 to `max` inclusive. */
-function position(value: GoValue, max: number): number {
+function checkIndex(value: GoValue, max: number): number {
 	const kind = kindOf(value);
 	if (kind === "invalid") throw new Error("cannot index slice/array with nil");
 	if (!isInteger(kind)) throw new Error(`cannot index slice/array with type ${typeText(value)}`);
@@ -58,7 +58,7 @@ export function convertArgument(value: GoValue, type: GoType): GoValue {
 		return goValue(type, undefined);
 	}
 
-	if (assignable(from, type)) return value;
+	if (isAssignable(from, type)) return value;
 	if (isInteger(from.kind) && isInteger(type.kind)) return goValue(type, rawOf(value));
 	throw new Error(`value has type ${from.text}; should be ${type.text}`);
 }
@@ -74,7 +74,7 @@ export function slice(value: GoValue, bounds: readonly GoValue[]): GoValue {
 	if (kind !== "string" && kind !== "slice") throw new Error(`can't slice item of type ${typeText(item)}`);
 
 	const length = lengthOf(item);
-	const [from = 0, to = length, capacity = length] = bounds.map((bound) => position(bound, length));
+	const [from = 0, to = length, capacity = length] = bounds.map((bound) => checkIndex(bound, length));
 	if (from > to) throw new Error(`invalid slice index: ${from} > ${to}`);
 	if (to > capacity) throw new Error(`invalid slice index: ${to} > ${capacity}`);
 

@@ -1,4 +1,4 @@
-import { nameRune, quote } from "./format/quote.ts";
+import { describeRune, quote } from "./format/quote.ts";
 import { type Keyword, keywords, type Token, type TokenType } from "./token.ts";
 
 /** Options for splitting a template into tokens. */
@@ -158,7 +158,7 @@ function lexAction(scan: Scan): Step {
 		emit(scan, "char", start);
 		return lexAction;
 	}
-	return fail(scan, start, `unrecognized character in action: ${nameRune(character)}`);
+	return fail(scan, start, `unrecognized character in action: ${describeRune(character)}`);
 }
 
 /** Reads whitespace, but not the space that belongs to a trim marker. */
@@ -201,7 +201,7 @@ function lexPath(scan: Scan, start: number, type: "field" | "variable"): Step {
 }
 
 function badCharacter(scan: Scan, start: number): Step {
-	return fail(scan, start, `bad character ${nameRune(characterAt(scan.text, scan.at))}`);
+	return fail(scan, start, `bad character ${describeRune(characterAt(scan.text, scan.at))}`);
 }
 
 const unterminated: Readonly<Record<string, string>> = {

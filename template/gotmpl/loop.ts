@@ -1,5 +1,5 @@
 /** Iterates over the value of a `range`. */
-import { elementType, entriesOf, isNilValue, itemsOf } from "./access.ts";
+import { elementType, sortedEntries, isNilValue, itemsOf } from "./access.ts";
 import { plainText } from "./format/value.ts";
 import type { Branch, Pipe } from "./nodes.ts";
 import { fail, type State } from "./state.ts";
@@ -28,31 +28,31 @@ export function startLoop(state: State, { pipe }: Branch, value: GoValue): Loop 
 	if (type === undefined) return undefined;
 
 	const inner = state.bindings.length;
-	const common = { pipe, inner };
-	if (type.kind === "slice") return sliceLoop(common, value);
-	if (type.kind === "map") return pairLoop(common, entriesOf(value), interfaceElement(value));
-	if (type.kind === "chan") return isNilValue(value) ? undefined : pairLoop(common, received(value, type.elem));
+	const base = { pipe, inner };
+	if (type.kind === "slice") return sliceLoop(base, value);
+	if (type.kind === "map") return pairLoop(base, sortedEntries(value), interfaceElement(value));
+	if (type.kind === "chan") return isNilValue(value) ? undefined : pairLoop(base, channelPairs(value, type.elem));
 
 	if (type.kind === "func" && type.yields !== 0) {
-		if (type.yields === 1) refusePair(state, pipe, value, "");
-		return pairLoop(common, yielded(value, type.parameters, type.yields, pipe.variables.length > 1));
+		if (type.yields === 1) rejectTwoVariables(state, pipe, value, "");
+		return pairLoop(base, iteratorPairs(value, type.parameters, type.yields, pipe.variables.length > 1));
 	}
 	if (isInteger(type.kind)) {
-		refusePair(state, pipe, value, "to ");
-		return pairLoop(common, counted(value, type));
+		rejectTwoVariables(state, pipe, value, "to ");
+		return pairLoop(base, integerPairs(value, type));
 	}
 
 	return fail(state, `range can't iterate over ${plainText(value)}`);
 }
 
-type Common = Pick<Loop, "pipe" | "inner">;
+type LoopBase = Pick<Loop, "pipe" | "inner">;
 
 function interfaceElement(value: GoValue): GoType | undefined {
 	const elem = elementType(value);
 	return elem.kind === "interface" ? elem : undefined;
 }
 
-function sliceLoop({ pipe, inner }: Common, value: GoValue): Loop {
+function sliceLoop({ pipe, inner }: LoopBase, value: GoValue): Loop {
 	const items = itemsOf(value);
 	const elem = elementType(value);
 	let at = 0;
@@ -73,7 +73,7 @@ function sliceLoop({ pipe, inner }: Common, value: GoValue): Loop {
 	return loop;
 }
 
-function pairLoop({ pipe, inner }: Common, pairs: Iterable<Pair>, seenAs?: GoType): Loop {
+function pairLoop({ pipe, inner }: LoopBase, pairs: Iterable<Pair>, seenAs?: GoType): Loop {
 	const source = pairs[Symbol.iterator]();
 
 	return {
@@ -92,17 +92,17 @@ function pairLoop({ pipe, inner }: Common, pairs: Iterable<Pair>, seenAs?: GoTyp
 }
 
 /** Yields 0, 1, ... up to, but not including, the number. */
-function* counted(value: GoValue, type: GoType): Generator<Pair> {
+function* integerPairs(value: GoValue, type: GoType): Generator<Pair> {
 	const end = rawOf(value) as number | bigint;
 	for (let i = 0; i < end; i++) yield [undefined, goValue(type, i)];
 }
 
-function* received(value: GoValue, elem: GoType): Generator<Pair> {
+function* channelPairs(value: GoValue, elem: GoType): Generator<Pair> {
 	let i = 0;
 	for (const item of (value as Typed).raw as Iterable<unknown>) yield [i++, goValue(elem, item)];
 }
 
-function* yielded(value: GoValue, elements: readonly GoType[], yields: 1 | 2, both: boolean): Generator<Pair> {
+function* iteratorPairs(value: GoValue, elements: readonly GoType[], yields: 1 | 2, hasTwoVariables: boolean): Generator<Pair> {
 	const [first, second] = elements as readonly [GoType, GoType];
 	for (const item of (rawOf(value) as () => Iterable<unknown>)()) {
 		if (yields === 1) {
@@ -112,7 +112,7 @@ function* yielded(value: GoValue, elements: readonly GoType[], yields: 1 | 2, bo
 
 		const [key, element] = item as readonly [unknown, unknown];
 		const keyValue = goValue(first, key);
-		yield both ? [keyValue, goValue(second, element)] : [undefined, keyValue];
+		yield hasTwoVariables ? [keyValue, goValue(second, element)] : [undefined, keyValue];
 	}
 }
 
@@ -120,6 +120,6 @@ function* yielded(value: GoValue, elements: readonly GoType[], yields: 1 | 2, bo
  * Fails if two variables are used with an integer or a single-value iterator, because neither has an index. Go's
  * messages for the two cases differ by one word, which the caller passes as `to`.
  */
-function refusePair(state: State, pipe: Pipe, value: GoValue, to: string): void {
+function rejectTwoVariables(state: State, pipe: Pipe, value: GoValue, to: string): void {
 	if (pipe.variables.length > 1) fail(state, `can't use ${plainText(value)} ${to}iterate over more than one variable`);
 }

@@ -20,7 +20,7 @@ export type Memo = {
 	 * Like `captures`, but for a single iteration, whose body may read external data. Also returns undefined if it is
 	 * better to cache the loops inside the body.
 	 */
-	turnCaptures(loop: Branch): readonly string[] | undefined;
+	iterationCaptures(loop: Branch): readonly string[] | undefined;
 	/** Returns the cached result, if any. `over` is the loop's list, or the element of an iteration. */
 	recall(loop: Branch, over: object, captured: Captured): CachedLoop | undefined;
 	keep(loop: Branch, over: object, cached: CachedLoop): void;
@@ -41,7 +41,7 @@ export type Reads = {
 	/** Returns what was read since `begin`; undefined if part of it cannot be compared later. */
 	end(): unknown;
 	/** Reads the recorded data again and returns whether all of it is unchanged. */
-	same(noted: unknown): boolean;
+	same(recorded: unknown): boolean;
 };
 
 /** The result of one execution of a loop over one list. */
@@ -69,14 +69,14 @@ export function newMemo(
 	isPure: (name: string) => boolean,
 	reads?: Reads,
 ): Memo {
-	const captures = withCache((loop) => capturedBy(loop, definitions, isPure));
-	const turnCaptures = withCache((loop) => {
+	const captures = withCache((loop) => findCaptures(loop, definitions, isPure));
+	const iterationCaptures = withCache((loop) => {
 		if (reads === undefined || captures(loop) !== undefined) return undefined;
 
 		// An inner loop whose body reads data caches its own iterations, which are smaller.
 		const readsNothing = (name: string) => isPure(name) || reads.isUnrecorded?.(name) === true;
-		const allowed = (inner: Branch) => capturedBy(inner, definitions, readsNothing) !== undefined;
-		return capturedBy(loop, definitions, (name) => readsNothing(name) || reads.isRead(name), allowed);
+		const allowed = (inner: Branch) => findCaptures(inner, definitions, readsNothing) !== undefined;
+		return findCaptures(loop, definitions, (name) => readsNothing(name) || reads.isRead(name), allowed);
 	});
 
 	/** The inner maps are keyed by list, so that the cached output is freed together with the data. */
@@ -84,7 +84,7 @@ export function newMemo(
 
 	return {
 		captures,
-		turnCaptures,
+		iterationCaptures,
 		reads,
 
 		recall(loop, over, captured) {
@@ -102,13 +102,13 @@ export function newMemo(
 }
 
 function withCache(find: (loop: Branch) => readonly string[] | undefined) {
-	const found = new Map<Branch, readonly string[] | null>();
+	const cache = new Map<Branch, readonly string[] | null>();
 
 	return (loop: Branch) => {
-		let known = found.get(loop);
+		let known = cache.get(loop);
 		if (known === undefined) {
 			known = find(loop) ?? null;
-			found.set(loop, known);
+			cache.set(loop, known);
 		}
 		return known ?? undefined;
 	};
@@ -141,13 +141,13 @@ export function capturedValues(
 
 /** Returns a field of an immutable record if it is a primitive or a list of strings. */
 function plainField(value: GoValue, name: string): unknown {
-	const raw = (recordOf(value) as Readonly<Record<string, unknown>> | undefined)?.[name];
-	const isTexts = Array.isArray(raw) && raw.every((item) => typeof item === "string");
-	return isTexts || ["string", "number", "boolean"].includes(typeof raw) ? raw : undefined;
+	const raw = (immutableRecord(value) as Readonly<Record<string, unknown>> | undefined)?.[name];
+	const isStringList = Array.isArray(raw) && raw.every((item) => typeof item === "string");
+	return isStringList || ["string", "number", "boolean"].includes(typeof raw) ? raw : undefined;
 }
 
 /** Returns the immutable record that an element is or points to; undefined for all other values. */
-export function recordOf(element: GoValue): object | undefined {
+export function immutableRecord(element: GoValue): object | undefined {
 	const target = indirect(element);
 	if (!(target instanceof Typed) || !isImmutable(target)) return undefined;
 	return typeof target.raw === "object" && target.raw !== null ? target.raw : undefined;
@@ -165,7 +165,7 @@ function isImmutable({ type }: Typed): boolean {
 class Impure extends Error {}
 
 /** Returns the outer variables that a loop's body reads; undefined if the loop cannot be cached. */
-function capturedBy(
+function findCaptures(
 	loop: Branch,
 	definitions: ReadonlyMap<string, List>,
 	isPure: (name: string) => boolean,
@@ -174,61 +174,61 @@ function capturedBy(
 	const captured = new Set<string>();
 	const invoked = new Set<string>();
 
-	function list(statements: List, outer: readonly string[]): void {
+	function visitList(statements: List, outer: readonly string[]): void {
 		const known = [...outer];
-		for (const one of statements) statement(one, known);
+		for (const node of statements) visitStatement(node, known);
 	}
 
 	/** `known` lists the variables that the body itself declares; this function adds to it. */
-	function statement(node: Statement, known: string[]): void {
+	function visitStatement(node: Statement, known: string[]): void {
 		switch (node.kind) {
 			case "text":
 			case "break":
 			case "continue":
 				return;
 			case "action":
-				pipeline(node.pipe, known);
+				visitPipeline(node.pipe, known);
 				return;
 			case "if":
 			case "with":
 			case "range": {
 				if (node.kind === "range" && !allowed(node)) throw new Impure();
 				const inner = [...known];
-				pipeline(node.pipe, inner);
-				list(node.body, inner);
-				if (node.otherwise !== undefined) list(node.otherwise, inner);
+				visitPipeline(node.pipe, inner);
+				visitList(node.body, inner);
+				if (node.otherwise !== undefined) visitList(node.otherwise, inner);
 				return;
 			}
 			case "template": {
-				if (node.pipe !== undefined) pipeline(node.pipe, known);
+				if (node.pipe !== undefined) visitPipeline(node.pipe, known);
 				const definition = definitions.get(node.name);
 				if (definition === undefined || invoked.has(node.name)) throw new Impure();
 				invoked.add(node.name);
-				list(definition, ["$"]);
+				visitList(definition, ["$"]);
 				invoked.delete(node.name);
 			}
 		}
 	}
 
-	function pipeline(pipe: Pipe, known: string[]): void {
-		for (const { words } of pipe.commands) for (const word of words) operand(word, known);
+	function visitPipeline(pipe: Pipe, known: string[]): void {
+		for (const { words } of pipe.commands) for (const word of words) visitOperand(word, known);
 		for (const name of pipe.variables) {
 			if (!pipe.assigns) known.push(name);
 			else if (!known.includes(name)) throw new Impure();
 		}
 	}
 
-	function operand(node: Operand, known: string[]): void {
+	function visitOperand(node: Operand, known: string[]): void {
 		if (node.kind === "identifier" && !isPure(node.name)) throw new Impure();
 		if (node.kind === "variable" && !known.includes(node.name))
 			captured.add([node.name, ...node.path.slice(0, 1)].join("."));
-		if (node.kind === "chain") operand(node.start, known);
-		if (node.kind === "pipe") pipeline(node, known);
+		if (node.kind === "chain") visitOperand(node.start, known);
+		if (node.kind === "pipe") visitPipeline(node, known);
 	}
 
 	if (loop.pipe.assigns) return undefined;
 	try {
-		list(loop.body, loop.pipe.variables);
+		visitList(loop.body, loop.pipe.variables);
 	} catch (thrown) {
 		if (thrown instanceof Impure) return undefined;
 		throw thrown;

@@ -1,6 +1,6 @@
 import { quote } from "./format/quote.ts";
 import { unquoteCharacter } from "./unquote.ts";
-import { integer } from "./values.ts";
+import { normalizeInteger } from "./values.ts";
 
 /** The values of a number literal in each type that can represent it. The context in which it is used selects one. */
 export type NumberForms = {
@@ -32,7 +32,7 @@ export function readNumber(text: string): NumberForms | { readonly reason: strin
 
 	if (text.endsWith("i")) {
 		const complex = readComplex(text);
-		if (complex !== undefined) return { complex, ...(complex[1] === 0 ? formsOfFloat(complex[0]) : {}) };
+		if (complex !== undefined) return { complex, ...(complex[1] === 0 ? floatForms(complex[0]) : {}) };
 	}
 
 	const whole = readInteger(text);
@@ -40,29 +40,29 @@ export function readNumber(text: string): NumberForms | { readonly reason: strin
 	const fitsUint = whole !== undefined && !/^[+-]/.test(text) && whole <= uintMax;
 	// Zero is a valid unsigned integer even if it has a sign.
 	const uint = fitsUint || int === 0n ? whole : undefined;
-	const known = int ?? uint;
-	if (known !== undefined) {
+	const integral = int ?? uint;
+	if (integral !== undefined) {
 		return {
-			...(int === undefined ? {} : { int: integer(int) }),
-			...(uint === undefined ? {} : { uint: integer(uint) }),
-			float: Number(known),
+			...(int === undefined ? {} : { int: normalizeInteger(int) }),
+			...(uint === undefined ? {} : { uint: normalizeInteger(uint) }),
+			float: Number(integral),
 		};
 	}
 
 	const float = readFloat(text);
 	if (float === undefined) return { reason: `illegal number syntax: ${quote(text)}` };
 	if (!/[.eEpP]/.test(text)) return { reason: `integer overflow: ${quote(text)}` };
-	return formsOfFloat(float);
+	return floatForms(float);
 }
 
 /** Returns the forms of a float. A float without a fraction can also be used as an integer. */
-function formsOfFloat(float: number): NumberForms {
+function floatForms(float: number): NumberForms {
 	if (!Number.isInteger(float)) return { float };
 	const whole = BigInt(float);
 	return {
 		float,
-		...(whole >= intMin && whole <= intMax ? { int: integer(whole) } : {}),
-		...(whole >= 0n && whole <= uintMax ? { uint: integer(whole) } : {}),
+		...(whole >= intMin && whole <= intMax ? { int: normalizeInteger(whole) } : {}),
+		...(whole >= 0n && whole <= uintMax ? { uint: normalizeInteger(whole) } : {}),
 	};
 }
 
@@ -73,8 +73,8 @@ function readInteger(text: string): bigint | undefined {
 	if (digits === undefined || !/^(?:0[xX][\da-fA-F]+|0[oO]?[0-7]+|0[bB][01]+|0|[1-9]\d*)$/.test(digits))
 		return undefined;
 
-	const size = BigInt(/^0[0-7]/.test(digits) ? `0o${digits.slice(1)}` : digits.toLowerCase());
-	return sign === "-" ? -size : size;
+	const magnitude = BigInt(/^0[0-7]/.test(digits) ? `0o${digits.slice(1)}` : digits.toLowerCase());
+	return sign === "-" ? -magnitude : magnitude;
 }
 
 /** Reads a decimal or hexadecimal floating-point literal that fits in a float64. */
@@ -84,25 +84,25 @@ function readFloat(text: string): number | undefined {
 	if (digits === undefined) return undefined;
 
 	const hex = /^0[xX]([\da-fA-F]*)(?:\.([\da-fA-F]*))?[pP]([+-]?\d+)$/.exec(digits);
-	let size: number;
+	let magnitude: number;
 	if (hex !== null) {
 		const [, whole = "", fraction = "", exponent = ""] = hex;
 		if (whole + fraction === "") return undefined;
-		size = Number(BigInt(`0x${whole}${fraction}`)) * 2 ** (Number(exponent) - 4 * fraction.length);
+		magnitude = Number(BigInt(`0x${whole}${fraction}`)) * 2 ** (Number(exponent) - 4 * fraction.length);
 	} else {
 		if (!/^(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/.test(digits)) return undefined;
-		size = Number(digits);
+		magnitude = Number(digits);
 	}
 
-	if (!Number.isFinite(size)) return undefined;
-	return sign === "-" ? -size : size;
+	if (!Number.isFinite(magnitude)) return undefined;
+	return sign === "-" ? -magnitude : magnitude;
 }
 
 /** Reads `2i`, `1+2i` or `-1.5-0.5i`. */
 function readComplex(text: string): readonly [number, number] | undefined {
 	const body = text.slice(0, -1);
-	const alone = readFloat(body) ?? wholeFloat(body);
-	if (alone !== undefined) return [0, alone];
+	const imaginaryOnly = readFloat(body) ?? readIntegerAsFloat(body);
+	if (imaginaryOnly !== undefined) return [0, imaginaryOnly];
 
 	for (let at = body.length - 1; at > 0; at--) {
 		const sign = body[at];
@@ -114,7 +114,7 @@ function readComplex(text: string): readonly [number, number] | undefined {
 	return undefined;
 }
 
-function wholeFloat(text: string): number | undefined {
+function readIntegerAsFloat(text: string): number | undefined {
 	const whole = readInteger(text);
 	return whole === undefined ? undefined : Number(whole);
 }

@@ -51,7 +51,7 @@ export function parseTemplates(options: ParserOptions): Map<string, List> {
 
 	const statements: Statement[] = [];
 	while (peek(parser).type !== "eof") {
-		if (startsDefinition(parser)) parseDefinition(parser);
+		if (acceptDefine(parser)) parseDefinition(parser);
 		else {
 			const item = parseItem(parser);
 			if (isEnd(item)) fail(parser, `unexpected ${describeEnd(item)}`);
@@ -137,8 +137,8 @@ function unexpected(parser: Parser, token: Token, context: string): never {
 	if (token.type !== "error") return fail(parser, `unexpected ${describeToken(token)} in ${context}`);
 	if (parser.actionLine === 0 || parser.actionLine === token.line) return fail(parser, token.value);
 
-	const place = `started at ${parser.name}:${parser.actionLine}`;
-	return fail(parser, `${token.value} ${token.value.endsWith(" action") ? place : `in action ${place}`}`);
+	const origin = `started at ${parser.name}:${parser.actionLine}`;
+	return fail(parser, `${token.value} ${token.value.endsWith(" action") ? origin : `in action ${origin}`}`);
 }
 
 /** Enters a nested construct, and fails if the nesting is too deep. The caller decrements the depth afterwards. */
@@ -149,7 +149,7 @@ function descend(parser: Parser): void {
 // -------------------------------------------------------------------------------------------- definitions
 
 /** Consumes `{{define` and returns true if it comes next. Otherwise consumes nothing. */
-function startsDefinition(parser: Parser): boolean {
+function acceptDefine(parser: Parser): boolean {
 	if (peek(parser).type !== "leftDelimiter") return false;
 
 	const start = parser.next;
@@ -179,8 +179,8 @@ function parseDefinedList(parser: Parser, context: string): List {
 }
 
 function define(parser: Parser, name: string, list: List): void {
-	const known = parser.definitions.get(name);
-	if (known === undefined || isEmptyList(known)) parser.definitions.set(name, list);
+	const existing = parser.definitions.get(name);
+	if (existing === undefined || isEmptyList(existing)) parser.definitions.set(name, list);
 	else if (!isEmptyList(list)) fail(parser, `template: multiple definition of template ${quote(name)}`);
 }
 
@@ -288,12 +288,12 @@ function parseBranch(parser: Parser, kind: "if" | "with" | "range"): Statement {
 	const { list: body, end } = parseList(parser);
 	if (kind === "range") parser.scope.ranges--;
 
-	const otherwise = end.kind === "else" ? parseOtherwise(parser, kind, end) : undefined;
+	const otherwise = end.kind === "else" ? parseElseBranch(parser, kind, end) : undefined;
 	parser.scope.variables.length = variables;
 	return { kind, at: pipe.at, pipe, body, otherwise };
 }
 
-function parseOtherwise(parser: Parser, kind: "if" | "with" | "range", start: End): List {
+function parseElseBranch(parser: Parser, kind: "if" | "with" | "range", start: End): List {
 	if (kind !== "range" && start.follows?.type === kind) {
 		readNonSpace(parser);
 		descend(parser);

@@ -1,7 +1,7 @@
 import { builtins } from "./builtins.ts";
 import { compareTexts, joinTexts } from "./bytes.ts";
 import { TemplateError } from "./error.ts";
-import { advance, framesOf } from "./execute.ts";
+import { advance, createFrames } from "./execute.ts";
 import { quote } from "./format/quote.ts";
 import { type Budget, newBudget } from "./limits.ts";
 import { type Memo, newMemo, type Reads } from "./memo.ts";
@@ -122,13 +122,13 @@ export function parse(options: ParseOptions): Template {
 		}
 	}
 
-	const start = (how: ExecuteOptions): Execution => startExecution(main, { definitions, shared }, how);
+	const start = (executeOptions: ExecuteOptions): Execution => startExecution(main, { definitions, shared }, executeOptions);
 	return {
 		name,
 		templates: [...definitions.keys()].sort(compareTexts),
-		start: (how = {}) => start(how),
-		execute(how = {}) {
-			const execution = start(how);
+		start: (executeOptions = {}) => start(executeOptions),
+		execute(executeOptions = {}) {
+			const execution = start(executeOptions);
 			execution.advance();
 			return execution.output();
 		},
@@ -167,7 +167,7 @@ function startExecution(
 
 	const list = definitions.get(template);
 	if (list === undefined) return fail(state, `no template ${quote(template)} associated with template ${quote(name)}`);
-	const frames = framesOf(data, list);
+	const frames = createFrames(data, list);
 
 	return {
 		advance(pause) {

@@ -65,12 +65,12 @@ export function goSignature(text: string, named: NamedTypes = {}): FuncType {
 type Reader = { readonly text: string; at: number; readonly named: NamedTypes };
 
 function readType(reader: Reader): GoType {
-	if (took(reader, "[]")) return sliceOf(readType(reader));
-	if (took(reader, "*")) return pointerTo(readType(reader));
-	if (took(reader, "<-chan ")) return channelOf(readType(reader));
-	if (took(reader, "interface {}") || took(reader, "interface{}")) return anyType;
-	if (took(reader, "func(")) return readSignature(reader);
-	if (took(reader, "map[")) {
+	if (consume(reader, "[]")) return sliceOf(readType(reader));
+	if (consume(reader, "*")) return pointerTo(readType(reader));
+	if (consume(reader, "<-chan ")) return channelOf(readType(reader));
+	if (consume(reader, "interface {}") || consume(reader, "interface{}")) return anyType;
+	if (consume(reader, "func(")) return readSignature(reader);
+	if (consume(reader, "map[")) {
 		const key = readType(reader);
 		expect(reader, "]");
 		return mapOf(key, readType(reader));
@@ -87,26 +87,26 @@ function readType(reader: Reader): GoType {
 function readSignature(reader: Reader): FuncType {
 	const parameters: GoType[] = [];
 	let variadic = false;
-	while (!took(reader, ")")) {
+	while (!consume(reader, ")")) {
 		if (parameters.length > 0) expect(reader, ", ");
 		assert(!variadic, `type "${reader.text}": only the last parameter can be variadic`);
-		variadic = took(reader, "...");
+		variadic = consume(reader, "...");
 		parameters.push(readType(reader));
 	}
 
 	expect(reader, " ");
-	const pair = took(reader, "(");
+	const returnsError = consume(reader, "(");
 	const result = readType(reader);
-	if (pair) expect(reader, ", error)");
+	if (returnsError) expect(reader, ", error)");
 	return funcType(parameters, result, { variadic });
 }
 
-function took(reader: Reader, word: string): boolean {
+function consume(reader: Reader, word: string): boolean {
 	if (!reader.text.startsWith(word, reader.at)) return false;
 	reader.at += word.length;
 	return true;
 }
 
 function expect(reader: Reader, word: string): void {
-	assert(took(reader, word), `type "${reader.text}": expected "${word}" at ${reader.at}`);
+	assert(consume(reader, word), `type "${reader.text}": expected "${word}" at ${reader.at}`);
 }

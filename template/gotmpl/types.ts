@@ -11,7 +11,7 @@ export type UnsignedKind = "uint" | "uint8" | "uint16" | "uint32" | "uint64";
 export type IntegerKind = SignedKind | UnsignedKind;
 export type GoKind = BasicKind | "interface" | "slice" | "map" | "struct" | "pointer" | "func" | "chan";
 
-type Common = {
+type TypeBase = {
 	/** The name that `%T` prints. */
 	readonly text: string;
 	/** The type that a named type is based on; for all other types, the type itself. */
@@ -31,16 +31,16 @@ export type GoMethod = {
 /** A field of a struct. */
 export type GoField = { readonly name: string; readonly type: GoType };
 
-export type BasicType = Common & { readonly kind: BasicKind };
+export type BasicType = TypeBase & { readonly kind: BasicKind };
 /** `interface {}` or `error`. */
-export type InterfaceType = Common & { readonly kind: "interface" };
-export type SliceType = Common & { readonly kind: "slice"; readonly elem: GoType };
-export type MapType = Common & { readonly kind: "map"; readonly key: GoType; readonly elem: GoType };
-export type PointerType = Common & { readonly kind: "pointer"; readonly elem: GoType };
-export type ChanType = Common & { readonly kind: "chan"; readonly elem: GoType };
-export type StructType = Common & { readonly kind: "struct"; readonly fields: ReadonlyMap<string, GoField> };
+export type InterfaceType = TypeBase & { readonly kind: "interface" };
+export type SliceType = TypeBase & { readonly kind: "slice"; readonly elem: GoType };
+export type MapType = TypeBase & { readonly kind: "map"; readonly key: GoType; readonly elem: GoType };
+export type PointerType = TypeBase & { readonly kind: "pointer"; readonly elem: GoType };
+export type ChanType = TypeBase & { readonly kind: "chan"; readonly elem: GoType };
+export type StructType = TypeBase & { readonly kind: "struct"; readonly fields: ReadonlyMap<string, GoField> };
 
-export type FuncType = Common & {
+export type FuncType = TypeBase & {
 	readonly kind: "func";
 	/** Types of the parameters. If `variadic`, the last one is the type of each remaining argument. */
 	readonly parameters: readonly GoType[];
@@ -55,7 +55,7 @@ export type GoType = BasicType | InterfaceType | SliceType | MapType | PointerTy
 const noMethods: ReadonlyMap<string, GoMethod> = new Map();
 
 /** The properties that are specific to one kind of type. */
-type Shape<T extends GoType> = T extends GoType ? Omit<T, keyof Common> : never;
+type Shape<T extends GoType> = T extends GoType ? Omit<T, keyof TypeBase> : never;
 
 /** Creates a type that is its own `underlying`, which an object literal cannot express. */
 function makeType<T extends GoType>(text: string, named: boolean, shape: Shape<T>): T {
@@ -98,17 +98,17 @@ const pointers = new WeakMap<GoType, PointerType>();
 const channels = new WeakMap<GoType, ChanType>();
 const maps = new WeakMap<GoType, WeakMap<GoType, MapType>>();
 
-function once<T extends GoType>(made: WeakMap<GoType, T>, of: GoType, make: () => T): T {
-	const known = made.get(of);
-	if (known !== undefined) return known;
+function intern<T extends GoType>(cache: WeakMap<GoType, T>, base: GoType, make: () => T): T {
+	const cached = cache.get(base);
+	if (cached !== undefined) return cached;
 	const type = make();
-	made.set(of, type);
+	cache.set(base, type);
 	return type;
 }
 
 /** Returns the type `[]ELEM`. */
 export function sliceOf(elem: GoType): SliceType {
-	return once(slices, elem, () => makeType<SliceType>(`[]${elem.text}`, false, { kind: "slice", elem }));
+	return intern(slices, elem, () => makeType<SliceType>(`[]${elem.text}`, false, { kind: "slice", elem }));
 }
 
 /** Returns the type `map[KEY]ELEM`. */
@@ -119,12 +119,12 @@ export function mapOf(key: GoType, elem: GoType): MapType {
 		maps.set(key, byElem);
 	}
 
-	return once(byElem, elem, () => makeType<MapType>(`map[${key.text}]${elem.text}`, false, { kind: "map", key, elem }));
+	return intern(byElem, elem, () => makeType<MapType>(`map[${key.text}]${elem.text}`, false, { kind: "map", key, elem }));
 }
 
 /** Returns the type `*ELEM`. */
 export function pointerTo(elem: GoType): PointerType {
-	return once(pointers, elem, () => {
+	return intern(pointers, elem, () => {
 		const type = makeType<PointerType>(`*${elem.text}`, false, { kind: "pointer", elem });
 		return { ...type, methods: elem.methods, underlying: type };
 	});
@@ -132,7 +132,7 @@ export function pointerTo(elem: GoType): PointerType {
 
 /** Returns the type `<-chan ELEM`. */
 export function channelOf(elem: GoType): ChanType {
-	return once(channels, elem, () => makeType<ChanType>(`<-chan ${elem.text}`, false, { kind: "chan", elem }));
+	return intern(channels, elem, () => makeType<ChanType>(`<-chan ${elem.text}`, false, { kind: "chan", elem }));
 }
 
 /** Returns the type of a function. With `variadic`, the last parameter is the type of each remaining argument. */
@@ -184,15 +184,15 @@ export function structType(name: string, fields: Readonly<Record<string, GoType>
 }
 
 /** Creates a named type based on another type, such as `type ServiceTags []string`. */
-export function namedType<T extends GoType>(name: string, of: T, methods: Methods = {}): T {
-	return { ...of, text: name, named: true, methods: new Map(Object.entries(methods)), underlying: of.underlying };
+export function namedType<T extends GoType>(name: string, base: T, methods: Methods = {}): T {
+	return { ...base, text: name, named: true, methods: new Map(Object.entries(methods)), underlying: base.underlying };
 }
 
 /**
  * Returns whether a value of type `from` can be passed where `to` is expected (see "Assignability" in the Go
  * specification).
  */
-export function assignable(from: GoType, to: GoType): boolean {
+export function isAssignable(from: GoType, to: GoType): boolean {
 	if (from === to || to === anyType || to === valueType) return true;
 	if (to.kind === "interface") return from.methods.has("Error");
 	return from.underlying === to.underlying && (!from.named || !to.named);

@@ -97,7 +97,7 @@ export function goValue(type: GoType, raw: unknown): GoValue {
 		case boolType:
 			return (raw as boolean | null | undefined) ?? false;
 		case intType:
-			return integer((raw as number | bigint | null | undefined) ?? 0);
+			return normalizeInteger((raw as number | bigint | null | undefined) ?? 0);
 		default:
 			return type.kind === "interface" ? ((raw as GoValue) ?? null) : new Typed(type, raw ?? zeroRaw(type.kind));
 	}
@@ -142,20 +142,20 @@ export function typeText(value: GoValue): string {
 }
 
 /** Normalizes an integer: a bigint becomes a number if it is a safe integer. */
-export function integer(value: number | bigint): number | bigint {
+export function normalizeInteger(value: number | bigint): number | bigint {
 	if (typeof value === "number") return value;
 	return value >= Number.MIN_SAFE_INTEGER && value <= Number.MAX_SAFE_INTEGER ? Number(value) : value;
 }
 
 /** Creates an `int`. Safe integers need no constructor. */
 export function goInt(value: number | bigint): GoValue {
-	return integer(value);
+	return normalizeInteger(value);
 }
 
 /** Creates an integer of another type, such as `int64Type` or `uint8Type`. */
 export function goInteger(type: GoType, value: number | bigint): GoValue {
 	assert(isInteger(type.kind), `${type.text} is not an integer type`);
-	return goValue(type, integer(value));
+	return goValue(type, normalizeInteger(value));
 }
 
 /** Creates a `float64`. Only whole numbers need this constructor, because a plain `1` is an int. */

@@ -1,6 +1,6 @@
-import { elementsOf, numberOf, textMap, textOf } from "../functions/index.ts";
+import { sliceElements, numberValue, textMap, stringValue } from "../functions/index.ts";
 import {
-	assignable,
+	isAssignable,
 	type FuncType,
 	type GoFunction,
 	type GoType,
@@ -14,14 +14,14 @@ import {
 /** Calls a template function. As in a Go template, the number and types of the arguments are checked. */
 export function callFunction(name: string, call: GoFunction, args: readonly GoValue[]): GoValue {
 	const { type } = call;
-	const least = type.parameters.length - (type.variadic ? 1 : 0);
-	if (args.length < least || (!type.variadic && args.length > least)) {
-		const wanted = type.variadic ? `at least ${least}` : String(least);
+	const requiredCount = type.parameters.length - (type.variadic ? 1 : 0);
+	if (args.length < requiredCount || (!type.variadic && args.length > requiredCount)) {
+		const wanted = type.variadic ? `at least ${requiredCount}` : String(requiredCount);
 		throw new Error(`wrong number of args for ${name}: want ${wanted} got ${args.length}`);
 	}
 
-	const raws = args.map((arg, position) => argument(arg, parameterType(type, position)));
-	const result = (call.raw as (...raw: unknown[]) => unknown)(...raws);
+	const rawArguments = args.map((arg, position) => toRawArgument(arg, parameterType(type, position)));
+	const result = (call.raw as (...raw: unknown[]) => unknown)(...rawArguments);
 	return goValue(type.result, result);
 }
 
@@ -34,10 +34,10 @@ function parameterType(type: FuncType, position: number): GoType {
  * Returns the raw argument for a parameter. If the type does not match, it tries the few conversions that plain data
  * needs.
  */
-function argument(value: GoValue, wanted: GoType): unknown {
+function toRawArgument(value: GoValue, wanted: GoType): unknown {
 	if (wanted.kind === "interface") return value;
 	const type = typeOf(value);
-	if (type !== undefined && assignable(type, wanted)) return rawOf(value);
+	if (type !== undefined && isAssignable(type, wanted)) return rawOf(value);
 
 	const converted = convert(value, wanted);
 	if (converted === undefined)
@@ -50,8 +50,8 @@ function argument(value: GoValue, wanted: GoType): unknown {
  * there is no sensible conversion.
  */
 function convert(value: GoValue, wanted: GoType): unknown {
-	if (wanted.kind === "string") return textOf(value);
+	if (wanted.kind === "string") return stringValue(value);
 	if (wanted.kind === "map") return textMap(value);
-	if (wanted.kind === "slice") return elementsOf(value)?.map((element) => argument(element, wanted.elem));
-	return isInteger(wanted.kind) || wanted.kind === "float64" ? numberOf(value) : undefined;
+	if (wanted.kind === "slice") return sliceElements(value)?.map((element) => toRawArgument(element, wanted.elem));
+	return isInteger(wanted.kind) || wanted.kind === "float64" ? numberValue(value) : undefined;
 }

@@ -1,7 +1,7 @@
 import { runInThisContext } from "node:vm";
 import Handlebars from "handlebars";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { refuseDeepNesting } from "./nesting.ts";
+import { rejectDeepNesting } from "./nesting.ts";
 
 type MissingListener = (parent: unknown, name: string) => void;
 
@@ -31,14 +31,14 @@ export function compile(
 		// `engine.compile` would not report errors until the first rendering. Without `srcName`, `precompile` returns a
 		// string.
 		const code = Handlebars.precompile(text, options) as unknown as string;
-		return engine.template(reportingMissing(runInThisContext(`(${code})`) as Specification, onMissing));
+		return engine.template(withMissingListener(runInThisContext(`(${code})`) as Specification, onMissing));
 	} catch (error) {
 		throw parseError(name, error);
 	}
 }
 
 /** Wraps a template so that it reports reads of missing properties. Handlebars has no hook for this. */
-function reportingMissing(specification: Specification, onMissing: MissingListener): Specification {
+function withMissingListener(specification: Specification, onMissing: MissingListener): Specification {
 	return {
 		...specification,
 		main(container, ...rest) {
@@ -60,11 +60,11 @@ function reportingMissing(specification: Specification, onMissing: MissingListen
 
 function parseError(name: string, error: unknown): DiscoError {
 	const message = errorMessage(error);
-	const line = lineOf(error) ?? /line (\d+)/.exec(message)?.[1] ?? "0";
+	const line = errorLineNumber(error) ?? /line (\d+)/.exec(message)?.[1] ?? "0";
 
-	const unknown = /unknown helper (\S+)/.exec(message)?.[1];
-	if (unknown !== undefined) {
-		return new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: function "${unknown}" not defined`);
+	const unknownHelper = /unknown helper (\S+)/.exec(message)?.[1];
+	if (unknownHelper !== undefined) {
+		return new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: function "${unknownHelper}" not defined`);
 	}
 
 	const lines = message.replace(/^Parse error on line \d+:\n/, "").split("\n");
@@ -76,7 +76,7 @@ function parseError(name: string, error: unknown): DiscoError {
 }
 
 /** Returns the line number of a Handlebars error, if it has one. */
-export function lineOf(error: unknown): number | undefined {
+export function errorLineNumber(error: unknown): number | undefined {
 	if (typeof error !== "object" || error === null || !("lineNumber" in error)) return undefined;
 	return typeof error.lineNumber === "number" ? error.lineNumber : undefined;
 }
@@ -86,7 +86,7 @@ export function lineOf(error: unknown): number | undefined {
  * `TEMPLATE_PARSE`.
  */
 export function partialNames(name: string, text: string): readonly string[] {
-	refuseDeepNesting(name, text);
+	rejectDeepNesting(name, text);
 
 	// Skip parsing if possible, because it takes most of the time of loading a template.
 	if (!/\{\{~?>/.test(text)) return [];

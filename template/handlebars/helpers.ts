@@ -4,7 +4,7 @@ import { type Logger, parseLogLevel } from "../../lib/log/index.ts";
 import { mapSet, mapValues } from "../functions/index.ts";
 import type { GoFunction, GoValue } from "../gotmpl/index.ts";
 import { callFunction } from "./call.ts";
-import { goOf, keysInOrder, plainOf, roundsMax } from "./plain.ts";
+import { plainToGoValue, keysInOrder, toPlainValue, iterationsMax } from "./plain.ts";
 
 /** The options that Handlebars passes to a helper after its arguments. `loc` was added in Handlebars 4.7. */
 type Options = HelperOptions & {
@@ -21,20 +21,20 @@ export class HelperError extends Error {}
  */
 export function functionHelpers(
 	functions: ReadonlyMap<string, GoFunction>,
-	onCall: (place: { readonly line: number; readonly column: number }) => void,
-	work: Work,
+	onCall: (position: { readonly line: number; readonly column: number }) => void,
+	budget: LoopBudget,
 ): Record<string, HelperDelegate> {
 	const helpers: Record<string, HelperDelegate> = {};
 	for (const [name, call] of functions) {
-		helpers[name] = function (this: unknown, ...given: unknown[]) {
-			const options = given.pop() as Options;
-			const field = given.length === 0 ? ownField(name, this, options) : undefined;
+		helpers[name] = function (this: unknown, ...args: unknown[]) {
+			const options = args.pop() as Options;
+			const field = args.length === 0 ? ownField(name, this, options) : undefined;
 			if (field !== undefined) return field.value;
 
 			const { line = 0, column = 0 } = options.loc?.start ?? {};
 			onCall({ line, column: column + 1 });
-			const result = located(name, options, () => plainOf(callFunction(name, call, given.map(goOf))));
-			return typeof options.fn === "function" ? asBlock(result, this, options, work) : result;
+			const result = withErrorPosition(name, options, () => toPlainValue(callFunction(name, call, args.map(plainToGoValue))));
+			return typeof options.fn === "function" ? renderBlock(result, this, options, budget) : result;
 		};
 	}
 
@@ -57,62 +57,62 @@ function ownField(name: string, context: unknown, options: Options): { readonly 
 export function scratchHelpers(scratch: () => Map<string, GoValue>): Record<string, HelperDelegate> {
 	return {
 		scratchKey: (key: unknown) => scratch().has(String(key)),
-		scratchGet: (key: unknown) => plainOf(scratch().get(String(key))),
+		scratchGet: (key: unknown) => toPlainValue(scratch().get(String(key))),
 		scratchSet: (key: unknown, value: unknown) => {
-			scratch().set(String(key), goOf(value));
+			scratch().set(String(key), plainToGoValue(value));
 			return "";
 		},
 		scratchMapSet: (key: unknown, mapKey: unknown, value: unknown) =>
-			mapSet(scratch(), String(key), String(mapKey), goOf(value)),
-		scratchMapValues: (key: unknown) => mapValues(scratch(), String(key)).map(plainOf),
+			mapSet(scratch(), String(key), String(mapKey), plainToGoValue(value)),
+		scratchMapValues: (key: unknown) => mapValues(scratch(), String(key)).map(toPlainValue),
 	};
 }
 
 /** Returns the helper `{{log "text" level="warn"}}`, which writes to the program's log, never to standard output. */
 export function logHelper(log: Logger, template: string): Record<string, HelperDelegate> {
 	return {
-		log: (...given: unknown[]) => {
-			const { hash } = given.pop() as Options;
+		log: (...args: unknown[]) => {
+			const { hash } = args.pop() as Options;
 			const level = parseLogLevel(String(hash["level"] ?? "info")) ?? "info";
-			log[level](`${template}: ${given.map(String).join(" ")}`);
+			log[level](`${template}: ${args.map(String).join(" ")}`);
 		},
 	};
 }
 
 /** The loop budget of the rendering in progress. */
-export interface Work {
+export interface LoopBudget {
 	/** Number of iterations that remain for all loops together. It is reset for each rendering. */
-	roundsLeft: number;
+	iterationsLeft: number;
 }
 
 /**
  * Returns the helpers `each` and `raw`. Our `each` differs from the built-in one in that it visits maps in Go's key
  * order. `raw` prints its block unchanged: `{{{{raw}}}} {{name}} {{{{/raw}}}}`. A field called `raw` takes precedence.
  */
-export function eachHelper(work: Work): Record<string, HelperDelegate> {
+export function blockHelpers(budget: LoopBudget): Record<string, HelperDelegate> {
 	return {
-		raw(this: unknown, ...given: unknown[]): unknown {
-			const options = given.pop() as Options;
-			const field = given.length === 0 ? ownField("raw", this, options) : undefined;
+		raw(this: unknown, ...args: unknown[]): unknown {
+			const options = args.pop() as Options;
+			const field = args.length === 0 ? ownField("raw", this, options) : undefined;
 			if (typeof options.fn !== "function") return field?.value;
-			return field === undefined ? options.fn(this) : asBlock(field.value, this, options, work);
+			return field === undefined ? options.fn(this) : renderBlock(field.value, this, options, budget);
 		},
 
-		each(this: unknown, ...given: unknown[]): string {
-			const options = given.pop() as Options;
-			const value = given[0];
+		each(this: unknown, ...args: unknown[]): string {
+			const options = args.pop() as Options;
+			const value = args[0];
 			const list = typeof value === "function" ? undefined : value;
-			return located("each", options, () => eachItem(list, this, options, work));
+			return withErrorPosition("each", options, () => renderEach(list, this, options, budget));
 		},
 	};
 }
 
-function eachItem(value: unknown, context: unknown, options: Options, work: Work): string {
-	const items = itemsOf(value);
+function renderEach(value: unknown, context: unknown, options: Options, budget: LoopBudget): string {
+	const items = listItems(value);
 	if (items.length === 0) return options.inverse(context);
 
-	work.roundsLeft -= items.length;
-	if (work.roundsLeft < 0) throw new Error(`the template's loops run for more than ${roundsMax} iterations in total`);
+	budget.iterationsLeft -= items.length;
+	if (budget.iterationsLeft < 0) throw new Error(`the template's loops run for more than ${iterationsMax} iterations in total`);
 
 	// All iterations share one frame, as in Handlebars' own `each`.
 	const data = Object.assign(Object.create(null) as object, options.data, { _parent: options.data });
@@ -126,19 +126,19 @@ function eachItem(value: unknown, context: unknown, options: Options, work: Work
 
 type Item = readonly [key: string | number, value: unknown];
 
-function itemsOf(value: unknown): readonly Item[] {
+function listItems(value: unknown): readonly Item[] {
 	if (Array.isArray(value)) return value.map((item, index) => [index, item]);
 	if (!isObject(value)) return [];
 	return keysInOrder(value).map((key) => [key, (value as Readonly<Record<string, unknown>>)[key]]);
 }
 
-function asBlock(result: unknown, context: unknown, options: Options, work: Work): string {
-	if (Array.isArray(result)) return eachItem(result, context, options, work);
+function renderBlock(result: unknown, context: unknown, options: Options, budget: LoopBudget): string {
+	if (Array.isArray(result)) return renderEach(result, context, options, budget);
 	const empty = result === null || result === undefined || result === false || result === "" || result === 0;
 	return empty ? options.inverse(context) : options.fn(result, { data: options.data, blockParams: [result] });
 }
 
-function located<T>(name: string, options: Options, run: () => T): T {
+function withErrorPosition<T>(name: string, options: Options, run: () => T): T {
 	try {
 		return run();
 	} catch (error) {

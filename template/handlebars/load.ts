@@ -9,12 +9,12 @@ import { readPartials } from "../render/partials.ts";
 import { createRecorder, type RenderingDependencies } from "../render/recorder.ts";
 import type { Renderer } from "../render/renderer.ts";
 import { readSourceText } from "../render/source-text.ts";
-import { compile, lineOf, partialNames } from "./compile.ts";
-import { eachHelper, functionHelpers, HelperError, logHelper, scratchHelpers, type Work } from "./helpers.ts";
-import { plainOf, recordFields, roundsMax } from "./plain.ts";
+import { compile, errorLineNumber, partialNames } from "./compile.ts";
+import { blockHelpers, functionHelpers, HelperError, logHelper, scratchHelpers, type LoopBudget } from "./helpers.ts";
+import { toPlainValue, recordFields, iterationsMax } from "./plain.ts";
 
 /** Handlebars' built-in helpers, which templates can use in addition to ours. */
-const ownHelpers = ["if", "unless", "each", "with", "lookup", "log"];
+const builtInHelpers = ["if", "unless", "each", "with", "lookup", "log"];
 
 /** Template functions that are hidden by the built-in Handlebars helper with the same name. */
 const shadowed = new Set(["with", "if"]);
@@ -38,7 +38,7 @@ export async function loadHandlebarsTemplate(
 	}
 
 	const engine = Handlebars.create();
-	const partials = namedPartials(name, text, config);
+	const partials = collectPartials(name, text, config);
 	const wholeText = [text, ...Object.values(partials)].join("\n");
 	await preloadFunctions(wholeText);
 
@@ -53,14 +53,14 @@ export async function loadHandlebarsTemplate(
 
 	const goFunctions = createFunctions(recorder.context, config.functionDenylist);
 	const functions = new Map([...builtins, ...goFunctions]);
-	for (const own of shadowed) functions.delete(own);
+	for (const shadowedName of shadowed) functions.delete(shadowedName);
 
-	const work: Work = { roundsLeft: roundsMax };
+	const budget: LoopBudget = { iterationsLeft: iterationsMax };
 	const helpers = {
-		...functionHelpers(functions, recorder.called, work),
+		...functionHelpers(functions, recorder.called, budget),
 		...scratchHelpers(recorder.context.scratch),
 		...logHelper(deps.log, name),
-		...eachHelper(work),
+		...blockHelpers(budget),
 	};
 	engine.registerHelper(helpers);
 
@@ -68,7 +68,7 @@ export async function loadHandlebarsTemplate(
 		noEscape: true,
 		strict: config.errorOnMissingKey,
 		knownHelpersOnly: true,
-		knownHelpers: Object.fromEntries([...ownHelpers, ...Object.keys(helpers)].map((known) => [known, true])),
+		knownHelpers: Object.fromEntries([...builtInHelpers, ...Object.keys(helpers)].map((known) => [known, true])),
 	};
 
 	const reportedFields = new Set<string>();
@@ -90,14 +90,14 @@ export async function loadHandlebarsTemplate(
 		recorder,
 		functions: goFunctions,
 		async render(data) {
-			work.roundsLeft = roundsMax;
-			const context = plainOf(data ?? new Map());
-			return executed(name, () => compiled(context));
+			budget.iterationsLeft = iterationsMax;
+			const context = toPlainValue(data ?? new Map());
+			return withExecutionErrors(name, () => compiled(context));
 		},
 	};
 }
 
-function executed<T>(name: string, run: () => T): T {
+function withExecutionErrors<T>(name: string, run: () => T): T {
 	try {
 		return run();
 	} catch (error) {
@@ -106,8 +106,8 @@ function executed<T>(name: string, run: () => T): T {
 			throw new DiscoError("TEMPLATE_EXECUTE", `${name}: execute: template: ${reason}`, { cause: error });
 		}
 
-		const place = error instanceof HelperError ? "" : `:${lineOf(error) ?? 0}: `;
-		throw new DiscoError("TEMPLATE_EXECUTE", `${name}: execute: template: ${place}${errorMessage(error)}`, {
+		const position = error instanceof HelperError ? "" : `:${errorLineNumber(error) ?? 0}: `;
+		throw new DiscoError("TEMPLATE_EXECUTE", `${name}: execute: template: ${position}${errorMessage(error)}`, {
 			cause: error,
 		});
 	}
@@ -117,12 +117,12 @@ function executed<T>(name: string, run: () => T): T {
  * Returns the source of every partial that the template uses, directly or indirectly. Each comes from the `partials`
  * setting, or from `NAME.hbs` next to the template.
  */
-function namedPartials(name: string, text: string, config: TemplateConfig): Record<string, string> {
+function collectPartials(name: string, text: string, config: TemplateConfig): Record<string, string> {
 	const shared = new Map(readPartials(config).map((file) => [file.name.replace(/\.[^.]+$/, ""), file.text]));
 	const found: Record<string, string> = {};
 
-	const open = [text];
-	for (let source = open.pop(); source !== undefined; source = open.pop()) {
+	const pending = [text];
+	for (let source = pending.pop(); source !== undefined; source = pending.pop()) {
 		for (const partial of partialNames(name, source)) {
 			if (Object.hasOwn(found, partial)) continue;
 
@@ -132,7 +132,7 @@ function namedPartials(name: string, text: string, config: TemplateConfig): Reco
 			} catch (error) {
 				throw new DiscoError("TEMPLATE_PARSE", `${name}: parse: partial "${partial}": ${errorMessage(error)}`);
 			}
-			open.push(found[partial] ?? "");
+			pending.push(found[partial] ?? "");
 		}
 	}
 

@@ -9,7 +9,7 @@ const levelsMax = 1_000;
 const tags = /\{\{~?\s*(?:([#^/])\s*[*>]?|(else)\b(?!\s*~?\}\}))|\(|\)|\}\}|"(?:[^"\\]|\\.)*"/g;
 
 /** Throws `TEMPLATE_PARSE` if blocks, `else if` or calls are nested too deeply. Takes linear time. */
-export function refuseDeepNesting(name: string, text: string): void {
+export function rejectDeepNesting(name: string, text: string): void {
 	/** The number of levels that each open block adds: one, plus one for each `else if`. */
 	const blocks: number[] = [];
 	let levels = 0;

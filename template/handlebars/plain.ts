@@ -1,4 +1,4 @@
-import { elementsOf, entriesOf, fieldOf, structTypeOf } from "../functions/index.ts";
+import { sliceElements, sortedMapEntries, fieldValue, structTypeOf } from "../functions/index.ts";
 import { type GoType, type GoValue, goValue, rawOf, Typed, typeOf } from "../gotmpl/index.ts";
 
 // The next two properties are stored on plain values under symbols, which templates cannot see. With a WeakMap, a
@@ -28,19 +28,19 @@ const printable: object = Object.create(null, { [Symbol.toPrimitive]: { value: (
 /**
  * Maximum number of iterations of all loops in a rendering. Go templates are limited by their number of steps instead.
  */
-export const roundsMax = 500_000;
+export const iterationsMax = 500_000;
 
 /**
  * Converts a template value to the plain data that Handlebars uses: objects without inherited properties, arrays,
  * strings and numbers.
  */
-export function plainOf(value: GoValue): unknown {
+export function toPlainValue(value: GoValue): unknown {
 	if (typeof value !== "object" || value === null) return value ?? null;
 
-	const elements = elementsOf(value);
-	if (elements !== undefined) return withOrigin(elements.map(plainOf), value);
+	const elements = sliceElements(value);
+	if (elements !== undefined) return withOrigin(elements.map(toPlainValue), value);
 
-	const entries = entriesOf(value);
+	const entries = sortedMapEntries(value);
 	if (entries !== undefined) {
 		const keys = entries.map(([key]) => String(rawOf(key)));
 		const plain = plainObject(keys, (_, at) => entries[at]?.[1]);
@@ -52,29 +52,29 @@ export function plainOf(value: GoValue): unknown {
 	if (struct !== undefined) {
 		if ((value as Typed).raw === undefined) return null;
 		// Go prints such an item through a method, which Handlebars cannot call, so use its value instead.
-		if (struct.text === "dependency.NomadVarItem") return fieldOf(value, "Value");
-		const plain = plainObject(struct.fields.keys(), (name) => fieldOf(value, name));
+		if (struct.text === "dependency.NomadVarItem") return fieldValue(value, "Value");
+		const plain = plainObject(struct.fields.keys(), (name) => fieldValue(value, name));
 		return withOrigin(plain, value);
 	}
 
 	if (value instanceof Typed && value.type.kind === "chan")
-		return Array.from(received(value.raw, value.type.elem), plainOf);
+		return Array.from(channelValues(value.raw, value.type.elem), toPlainValue);
 	return typeOf(value)?.kind === "func" ? null : rawOf(value);
 }
 
 /** Yields the values of a channel. */
-function* received(channel: unknown, type: GoType): Generator<GoValue> {
+function* channelValues(channel: unknown, type: GoType): Generator<GoValue> {
 	let count = 0;
 	for (const raw of (channel ?? []) as Iterable<unknown>) {
-		if (++count > roundsMax) throw new Error(`a loop runs for more than ${roundsMax} iterations`);
+		if (++count > iterationsMax) throw new Error(`a loop runs for more than ${iterationsMax} iterations`);
 		yield goValue(type, raw);
 	}
 }
 
-function plainObject(names: Iterable<string>, memberOf: (name: string, at: number) => GoValue): Marked {
+function plainObject(names: Iterable<string>, getMember: (name: string, at: number) => GoValue): Marked {
 	const plain: Record<string, unknown> = Object.create(printable);
 	let at = 0;
-	for (const name of names) plain[name] = plainOf(memberOf(name, at++));
+	for (const name of names) plain[name] = toPlainValue(getMember(name, at++));
 	return plain;
 }
 
@@ -87,14 +87,14 @@ function withOrigin<T extends object>(plain: T, value: GoValue): T {
  * Converts plain data back to the template value that it came from, or else to the one that corresponds to its
  * JavaScript type.
  */
-export function goOf(plain: unknown): GoValue {
+export function plainToGoValue(plain: unknown): GoValue {
 	if (plain === undefined || plain === null) return null;
 	if (typeof plain !== "object") return plain as GoValue;
 
 	const original = (plain as Marked)[origin];
 	if (original !== undefined) return original;
-	if (Array.isArray(plain)) return plain.map(goOf);
-	return new Map(Object.entries(plain).map(([key, value]) => [key, goOf(value)]));
+	if (Array.isArray(plain)) return plain.map(plainToGoValue);
+	return new Map(Object.entries(plain).map(([key, value]) => [key, plainToGoValue(value)]));
 }
 
 /** Returns the keys of an object in the order in which `each` visits them. */

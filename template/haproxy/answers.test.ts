@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { isDone, parseBackends, parseInfo, parseServers } from "./answers.ts";
-import { featuresOf } from "./features.ts";
+import { isSuccessReply, parseBackends, parseInfo, parseServers } from "./answers.ts";
+import { detectFeatures } from "./features.ts";
 
 /** Replies recorded from HAProxy 2.4.0, 2.5.0, 2.6.12, 3.0.0 and 3.2.0. Unused lines of `show info` are omitted. */
 const header =
@@ -103,7 +103,7 @@ describe("Runtime API replies", () => {
 		["Permission denied", false],
 		["Unknown command, but maybe one of the following ones is a better match:", false],
 	])("accepts %j as a success: %s", (reply, done) => {
-		expect(isDone(`\n${reply}\n\n`)).toBe(done);
+		expect(isSuccessReply(`\n${reply}\n\n`)).toBe(done);
 	});
 
 	it.each([
@@ -116,6 +116,6 @@ describe("Runtime API replies", () => {
 		["3.5-dev5", true, false],
 		["unknown", false, false],
 	])("knows the features of version %s", (version, addsServers, experimental) => {
-		expect(featuresOf(version)).toEqual({ addsServers, experimental });
+		expect(detectFeatures(version)).toEqual({ addsServers, experimental });
 	});
 });

@@ -16,12 +16,12 @@ export function parseInfo(text: string): ProcessInfo {
 	const field = (name: string) => new RegExp(`^${name}: (.*)`, "m").exec(text)?.[1];
 	const number = (name: string) => {
 		const value = field(name) ?? "";
-		if (!/^\d+$/.test(value)) throw unexpected("show info", `a line "${name}: NUMBER"`, text);
+		if (!/^\d+$/.test(value)) throw unexpectedReplyError("show info", `a line "${name}: NUMBER"`, text);
 		return Number(value);
 	};
 
 	const version = field("Version");
-	if (version === undefined) throw unexpected("show info", 'a line "Version: ..."', text);
+	if (version === undefined) throw unexpectedReplyError("show info", 'a line "Version: ..."', text);
 	const stopping = field("Stopping");
 	return {
 		version,
@@ -34,7 +34,7 @@ export function parseInfo(text: string): ProcessInfo {
 /** Parses the reply to `show backend` and returns the backend names. Error: `HAPROXY_ANSWER`. */
 export function parseBackends(text: string): readonly string[] {
 	const [header, ...names] = text.split("\n").filter((line) => line !== "");
-	if (header?.trim() !== "# name") throw unexpected("show backend", 'the header "# name"', text);
+	if (header?.trim() !== "# name") throw unexpectedReplyError("show backend", 'the header "# name"', text);
 	return names;
 }
 
@@ -55,8 +55,8 @@ const checkEnabled = 0x04;
  */
 export function parseServers(text: string): ReadonlyMap<string, readonly RunningServer[]> {
 	const lines = text.split("\n").filter((line) => line !== "");
-	const what = "show servers state";
-	if (lines[0] !== "1") throw unexpected(what, 'format version "1" on the first line', text);
+	const command = "show servers state";
+	if (lines[0] !== "1") throw unexpectedReplyError(command, 'format version "1" on the first line', text);
 
 	const columns = new Map(
 		(lines[1] ?? "")
@@ -72,12 +72,12 @@ export function parseServers(text: string): ReadonlyMap<string, readonly Running
 		const cells = line.split(" ");
 		const cell = (name: string) => {
 			const value = cells[columns.get(name) ?? -1];
-			if (value === undefined) throw unexpected(what, `a column ${name} in each line`, line);
+			if (value === undefined) throw unexpectedReplyError(command, `a column ${name} in each line`, line);
 			return value;
 		};
 		const number = (name: string) => {
 			const value = Number(cell(name));
-			if (!Number.isInteger(value)) throw unexpected(what, `a number in column ${name}`, line);
+			if (!Number.isInteger(value)) throw unexpectedReplyError(command, `a number in column ${name}`, line);
 			return value;
 		};
 
@@ -87,7 +87,7 @@ export function parseServers(text: string): ReadonlyMap<string, readonly Running
 		backends.set(backend, list);
 		list.push({
 			name: cell("srv_name"),
-			address: plainAddress(cell("srv_addr")),
+			address: normalizeAddress(cell("srv_addr")),
 			port: number("srv_port"),
 			weight: number("srv_uweight"),
 			state,
@@ -114,13 +114,13 @@ function checkState(bits: number): CheckState {
  * Normalizes an IP address, because addresses are compared as strings and an IPv6 address can be written in several
  * ways.
  */
-function plainAddress(text: string): string {
+function normalizeAddress(text: string): string {
 	const address = parseIpAddress(text);
 	return address === undefined ? text : formatIpAddress(address);
 }
 
 /** HAProxy's replies to commands that succeeded. Any other reply means that the command was rejected. */
-const successes = [
+const successReplies = [
 	/^$/,
 	// Since version 3.4, warnings about the server's options can come before this line.
 	/(?:^|\n)New server registered\.$/,
@@ -131,14 +131,14 @@ const successes = [
 ];
 
 /** Returns whether the reply to a state-changing command indicates success. */
-export function isDone(reply: string): boolean {
-	return successes.some((success) => success.test(reply.trim()));
+export function isSuccessReply(reply: string): boolean {
+	return successReplies.some((success) => success.test(reply.trim()));
 }
 
-function unexpected(command: string, wanted: string, text: string): DiscoError {
-	const shown = text.trim().slice(0, 200);
+function unexpectedReplyError(command: string, expected: string, text: string): DiscoError {
+	const excerpt = text.trim().slice(0, 200);
 	return new DiscoError(
 		"HAPROXY_ANSWER",
-		`unexpected reply to "${command}": ${JSON.stringify(shown)}; expected ${wanted}`,
+		`unexpected reply to "${command}": ${JSON.stringify(excerpt)}; expected ${expected}`,
 	);
 }

@@ -1,7 +1,7 @@
 import type { Instance } from "./instances.ts";
 
 /** A server name in a backend, and the instance that is assigned to it. */
-export interface Place {
+export interface Placement {
 	readonly name: string;
 	/** Whether this is a slot: a server that remains after its instance is gone. */
 	readonly slot: boolean;
@@ -17,9 +17,9 @@ export interface Place {
 
 export interface Assignment {
 	/** All placements. Free slots come first, starting with the one that has been free the longest. */
-	readonly places: readonly Place[];
+	readonly places: readonly Placement[];
 	/** Instances for which no server was available. */
-	readonly homeless: readonly Instance[];
+	readonly unplaced: readonly Instance[];
 }
 
 const noNames: ReadonlySet<string> = new Set();
@@ -34,78 +34,78 @@ const noNames: ReadonlySet<string> = new Set();
  *
  * `reserved` contains the names of other servers in the backend.
  */
-export function assign(
-	before: readonly Place[],
+export function assignServers(
+	previous: readonly Placement[],
 	instances: readonly Instance[],
 	canAdd: boolean,
 	reserved: ReadonlySet<string> = noNames,
 ): Assignment {
-	const open = new Map(instances.map((instance) => [instance.key, instance]));
-	const placeOf = new Map<string, Place>();
+	const pending = new Map(instances.map((instance) => [instance.key, instance]));
+	const placeByKey = new Map<string, Placement>();
 	const taken = new Set<string>();
 
-	const settle = (instance: Instance | undefined, place: Place | undefined) => {
+	const claim = (instance: Instance | undefined, place: Placement | undefined) => {
 		if (instance === undefined || place === undefined) return;
-		open.delete(instance.key);
+		pending.delete(instance.key);
 		taken.add(place.name);
-		placeOf.set(instance.key, place);
+		placeByKey.set(instance.key, place);
 	};
 
 	// Instances keep the servers that they already have.
-	for (const place of before) if (place.key !== undefined) settle(open.get(place.key), place);
+	for (const place of previous) if (place.key !== undefined) claim(pending.get(place.key), place);
 
 	// Match servers without an instance by address, and then by name.
-	const found = before.filter(({ key, name }) => key === undefined && !taken.has(name));
-	const byEndpoint = new Map(found.map((place) => [endpointOf(place), place]));
-	const byName = new Map(found.map((place) => [place.name, place]));
+	const unmatched = previous.filter(({ key, name }) => key === undefined && !taken.has(name));
+	const byEndpoint = new Map(unmatched.map((place) => [endpointKey(place), place]));
+	const byName = new Map(unmatched.map((place) => [place.name, place]));
 	for (const placeFor of [
-		(instance: Instance) => byEndpoint.get(endpointOf(instance)),
+		(instance: Instance) => byEndpoint.get(endpointKey(instance)),
 		({ longLabel }: Instance) => byName.get(longLabel),
 		({ label }: Instance) => byName.get(label),
 	]) {
-		for (const instance of [...open.values()]) {
+		for (const instance of [...pending.values()]) {
 			const place = placeFor(instance);
-			if (place !== undefined && !taken.has(place.name)) settle(instance, place);
+			if (place !== undefined && !taken.has(place.name)) claim(instance, place);
 		}
 	}
 
 	// Give the remaining instances a free slot or a new server.
-	const free = before.filter(({ name, slot }) => slot && !taken.has(name)).values();
-	const names = new Set([...reserved, ...before.map(({ name }) => name)]);
-	const homeless: Instance[] = [];
-	for (const instance of open.values()) {
+	const free = previous.filter(({ name, slot }) => slot && !taken.has(name)).values();
+	const names = new Set([...reserved, ...previous.map(({ name }) => name)]);
+	const unplaced: Instance[] = [];
+	for (const instance of pending.values()) {
 		const slot = free.next().value;
-		if (slot !== undefined) settle(instance, slot);
+		if (slot !== undefined) claim(instance, slot);
 		else if (canAdd) {
-			const name = freshName(instance, names);
+			const name = unusedName(instance, names);
 			names.add(name);
-			settle(instance, { name, slot: false, address: instance.address, port: instance.port });
-		} else homeless.push(instance);
+			claim(instance, { name, slot: false, address: instance.address, port: instance.port });
+		} else unplaced.push(instance);
 	}
 
-	const ownerOf = new Map([...placeOf].map(([key, { name }]) => [name, key]));
-	const instanceOf = new Map(instances.map((instance) => [instance.key, instance]));
-	const stays = (place: Place): Place[] => {
-		const instance = instanceOf.get(ownerOf.get(place.name) ?? "");
+	const keyByName = new Map([...placeByKey].map(([key, { name }]) => [name, key]));
+	const instanceByKey = new Map(instances.map((instance) => [instance.key, instance]));
+	const ifOccupied = (place: Placement): Placement[] => {
+		const instance = instanceByKey.get(keyByName.get(place.name) ?? "");
 		if (instance === undefined) return [];
 		return [{ ...place, key: instance.key, address: instance.address, port: instance.port }];
 	};
 
-	const all = [...before, ...[...placeOf.values()].filter((place) => !before.includes(place))];
+	const all = [...previous, ...[...placeByKey.values()].filter((place) => !previous.includes(place))];
 	const places = [
 		...all.filter(({ name, slot, key }) => slot && key === undefined && !taken.has(name)),
 		// Slots that have just become free are reused last.
 		...all
 			.filter(({ name, slot, key }) => slot && key !== undefined && !taken.has(name))
 			.map(({ key: _, ...place }) => place),
-		...all.flatMap(stays),
+		...all.flatMap(ifOccupied),
 	];
-	return { places, homeless };
+	return { places, unplaced };
 }
 
-const endpointOf = ({ address, port }: Place | Instance) => `${address} ${port}`;
+const endpointKey = ({ address, port }: Placement | Instance) => `${address} ${port}`;
 
-function freshName({ label, longLabel }: Instance, names: ReadonlySet<string>): string {
+function unusedName({ label, longLabel }: Instance, names: ReadonlySet<string>): string {
 	if (!names.has(label)) return label;
 	if (!names.has(longLabel)) return longLabel;
 	for (let number = 2; ; number++) if (!names.has(`${longLabel}_${number}`)) return `${longLabel}_${number}`;

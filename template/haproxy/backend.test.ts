@@ -72,7 +72,7 @@ describe("the servers of a backend", () => {
 			"api5 free",
 			"api6 free",
 		]);
-		expect(status()).toMatchObject({ mode: "slots", slots: 6, homeless: 0 });
+		expect(status()).toMatchObject({ mode: "slots", slots: 6, unplaced: 0 });
 		expect(text()).toContain("# disco-template: servers of api in 6 slots; each: check");
 	});
 
@@ -81,8 +81,8 @@ describe("the servers of a backend", () => {
 		first.adopt(undefined, undefined);
 		first.update([instance(1), instance(2)]);
 		expect(first.learn(true)).toBe(false);
-		expect(first.refuseAdding("no")).toBe(true);
-		expect(first.refuseAdding("no")).toBe(false);
+		expect(first.disableAdding("no")).toBe(true);
+		expect(first.disableAdding("no")).toBe(false);
 		expect(first.shown()).toEqual(["api1 free", "s 10.0.0.1", "s_n2 10.0.0.2"]);
 		expect(first.status()).toMatchObject({ mode: "slots", reason: "no", mayAdd: false });
 		const [section] = parseSections(first.text() ?? "");

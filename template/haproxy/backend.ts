@@ -1,7 +1,7 @@
 import type { HaproxyBackendConfig } from "../config/index.ts";
-import { assign, type Place } from "./assignment.ts";
+import { assignServers, type Placement } from "./assignment.ts";
 import type { Instance } from "./instances.ts";
-import { nowhere, type Section, sectionText } from "./section.ts";
+import { freeSlotAddress, type Section, sectionText } from "./section.ts";
 import type { RunningServer, Server } from "./server.ts";
 import { parseServerOptions } from "./server-options.ts";
 
@@ -25,7 +25,7 @@ export interface Backend {
 	 */
 	learn(addsServers: boolean): boolean;
 	/** Records that servers cannot be added to this backend, and why. Returns whether this changed the backend. */
-	refuseAdding(reason: string): boolean;
+	disableAdding(reason: string): boolean;
 	/** Sets the instances of the service. */
 	update(instances: readonly Instance[]): void;
 	/** Returns the desired servers; undefined until the service's instances are known. */
@@ -42,7 +42,7 @@ export interface BackendState {
 	/** Number of slots; 0 if the mode is `dynamic`. */
 	readonly slots: number;
 	/** Number of instances for which no server was available. */
-	readonly homeless: number;
+	readonly unplaced: number;
 	/** Whether servers can be added while HAProxy is running. */
 	readonly mayAdd: boolean;
 }
@@ -52,19 +52,19 @@ export interface BackendState {
  * file, so it can create slots.
  */
 export function createBackend(config: HaproxyBackendConfig, owned: boolean): Backend {
-	let places: readonly Place[] = [];
+	let places: readonly Placement[] = [];
 	let instances: readonly Instance[] | undefined;
-	let homeless: readonly Instance[] = [];
+	let unplaced: readonly Instance[] = [];
 	let mode: "dynamic" | "slots" = owned && config.mode !== "slots" ? "dynamic" : "slots";
 	let reason: string | undefined = owned ? undefined : "its server lines are not written by disco-template";
 	let slots = mode === "slots" && owned ? config.slots : 0;
 
-	let adds: boolean | undefined;
+	let haproxyAddsServers: boolean | undefined;
 	const { notOnSocket } = parseServerOptions(config.serverLine);
-	let refused = notOnSocket !== undefined;
+	let isAddingDisabled = notOnSocket !== undefined;
 	let reserved: ReadonlySet<string> = new Set();
 
-	const mayAdd = () => config.mode !== "slots" && !refused && adds !== false;
+	const mayAdd = () => config.mode !== "slots" && !isAddingDisabled && haproxyAddsServers !== false;
 
 	function useSlots(why: string | undefined): void {
 		mode = "slots";
@@ -73,19 +73,19 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 		if (owned) slots = Math.max(slots, config.slots, places.length);
 	}
 
-	if (refused && config.mode === "auto" && owned) {
+	if (isAddingDisabled && config.mode === "auto" && owned) {
 		useSlots(`server_line cannot be sent to a running HAProxy: ${notOnSocket}`);
 	}
 
-	function fill(): void {
+	function addMissingSlots(): void {
 		const names = new Set([...reserved, ...places.map(({ name }) => name)]);
 		let count = places.filter(({ slot }) => slot).length;
-		const added: Place[] = [];
+		const added: Placement[] = [];
 
 		for (let number = 1; count < slots; number++) {
 			const name = `${config.name}${number}`;
 			if (names.has(name)) continue;
-			added.push({ name, slot: true, ...nowhere });
+			added.push({ name, slot: true, ...freeSlotAddress });
 			count++;
 		}
 
@@ -93,17 +93,17 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 	}
 
 	/** Assigns the instances to servers, and adds slots if there are too few. */
-	function settle(): void {
-		fill();
+	function reassign(): void {
+		addMissingSlots();
 		if (instances === undefined) return;
 
-		({ places, homeless } = assign(places, instances, mode === "dynamic" || mayAdd(), reserved));
-		if (homeless.length === 0 || !owned) return;
+		({ places, unplaced } = assignServers(places, instances, mode === "dynamic" || mayAdd(), reserved));
+		if (unplaced.length === 0 || !owned) return;
 
 		// At least double the number of slots, because each increase requires a reload of HAProxy.
-		slots = Math.max(slots * 2, slots + homeless.length);
-		fill();
-		({ places, homeless } = assign(places, instances, false, reserved));
+		slots = Math.max(slots * 2, slots + unplaced.length);
+		addMissingSlots();
+		({ places, unplaced } = assignServers(places, instances, false, reserved));
 	}
 
 	return {
@@ -112,18 +112,18 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 			const kept = places.filter(({ name }) => !names.has(name));
 			if (kept.length === places.length) return false;
 			places = kept;
-			settle();
+			reassign();
 			return true;
 		},
 
 		adopt(all, section, addsServers) {
 			const running = all?.filter(({ name }) => !reserved.has(name));
-			adds = addsServers;
+			haproxyAddsServers = addsServers;
 
 			if (section !== undefined && section.slots > 0 && config.mode === "auto") {
 				slots = section.slots;
 				useSlots("the configuration file already uses slots");
-			} else if (config.mode === "auto" && owned && addsServers === false) useSlots(tooOld);
+			} else if (config.mode === "auto" && owned && addsServers === false) useSlots(tooOldReason);
 			if (section !== undefined && section.slots > slots && mode === "slots") slots = section.slots;
 
 			const found = running ?? section?.servers ?? [];
@@ -135,51 +135,51 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 
 			if (slot && running !== undefined && section !== undefined) {
 				const names = new Set(places.map(({ name }) => name));
-				const more = section.servers.filter(({ name }) => !names.has(name));
-				places = [...places, ...more.map(({ name, address, port }) => ({ name, slot, address, port }))];
+				const onlyInFile = section.servers.filter(({ name }) => !names.has(name));
+				places = [...places, ...onlyInFile.map(({ name, address, port }) => ({ name, slot, address, port }))];
 			}
 
-			settle();
+			reassign();
 		},
 
 		learn(addsServers) {
-			if (adds === addsServers) return false;
-			adds = addsServers;
+			if (haproxyAddsServers === addsServers) return false;
+			haproxyAddsServers = addsServers;
 
 			if (addsServers || mode === "slots" || config.mode === "dynamic") return false;
-			useSlots(tooOld);
-			settle();
+			useSlots(tooOldReason);
+			reassign();
 			return true;
 		},
 
-		refuseAdding(why) {
-			if (refused || config.mode === "dynamic") return false;
-			refused = true;
+		disableAdding(why) {
+			if (isAddingDisabled || config.mode === "dynamic") return false;
+			isAddingDisabled = true;
 			useSlots(why);
-			settle();
+			reassign();
 			return true;
 		},
 
-		update(now) {
-			instances = now;
-			settle();
+		update(updated) {
+			instances = updated;
+			reassign();
 		},
 
-		servers: () => (instances === undefined ? undefined : serversOf(places, instances)),
+		servers: () => (instances === undefined ? undefined : buildServers(places, instances)),
 
 		text() {
 			if (instances === undefined) return undefined;
-			const servers = serversOf(places, instances);
+			const servers = buildServers(places, instances);
 			return sectionText({ backend: config.name, slots, options: config.serverLine, servers });
 		},
 
-		status: () => ({ mode, reason, slots, homeless: homeless.length, mayAdd: mayAdd() }),
+		status: () => ({ mode, reason, slots, unplaced: unplaced.length, mayAdd: mayAdd() }),
 	};
 }
 
-const tooOld = "this version of HAProxy cannot add servers at run time";
+const tooOldReason = "this version of HAProxy cannot add servers at run time";
 
-function serversOf(places: readonly Place[], instances: readonly Instance[]): readonly Server[] {
+function buildServers(places: readonly Placement[], instances: readonly Instance[]): readonly Server[] {
 	const byKey = new Map(instances.map((instance) => [instance.key, instance]));
 	const inOrder = [...places].sort((a, b) => compareNames(a.name, b.name) || (a.name < b.name ? -1 : 1));
 	return inOrder.map(({ name, key, address, port }) => {

@@ -26,7 +26,7 @@ afterEach(async () => {
 });
 
 /** Follows a fake agent that returns these responses in order and then stops responding. "error" stands for a 500. */
-async function followed(
+async function followResponses(
 	replies: readonly ("error" | { readonly index: number; readonly count: number })[],
 	hadServers = false,
 ) {
@@ -81,7 +81,7 @@ async function followed(
 
 describe("a service that is followed", () => {
 	it("returns each response, even an empty one", async () => {
-		const { told } = await followed([
+		const { told } = await followResponses([
 			{ index: 5, count: 2 },
 			{ index: 7, count: 0 },
 		]);
@@ -89,12 +89,12 @@ describe("a service that is followed", () => {
 	});
 
 	it("keeps the last response during errors", async () => {
-		const { told } = await followed([{ index: 5, count: 2 }, "error", "error", { index: 6, count: 1 }]);
+		const { told } = await followResponses([{ index: 5, count: 2 }, "error", "error", { index: 6, count: 1 }]);
 		expect(told).toEqual(["2 instances", "error", "error", "1 instances"]);
 	});
 
 	it("waits before accepting an empty response from an agent that has lost its data", async () => {
-		const { told, clock } = await followed([
+		const { told, clock } = await followResponses([
 			{ index: 50, count: 2 },
 			{ index: 3, count: 0 },
 			{ index: 3, count: 0 },
@@ -106,13 +106,13 @@ describe("a service that is followed", () => {
 
 	it("does not accept an empty first response if HAProxy has servers", async () => {
 		const replies = [{ index: 9, count: 0 }];
-		expect((await followed(replies)).told).toEqual(["0 instances"]);
-		expect((await followed(replies, true)).told).toEqual(["held"]);
-		expect((await followed([...replies, { index: 10, count: 1 }], true)).told).toEqual(["held", "1 instances"]);
+		expect((await followResponses(replies)).told).toEqual(["0 instances"]);
+		expect((await followResponses(replies, true)).told).toEqual(["held"]);
+		expect((await followResponses([...replies, { index: 10, count: 1 }], true)).told).toEqual(["held", "1 instances"]);
 	});
 
 	it("accepts the instances that return afterwards", async () => {
-		const { told, clock } = await followed([
+		const { told, clock } = await followResponses([
 			{ index: 50, count: 2 },
 			{ index: 3, count: 0 },
 			{ index: 3, count: 0 },

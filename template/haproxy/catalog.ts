@@ -30,11 +30,11 @@ export async function followInstances(settings: CatalogSettings): Promise<void> 
 	const { client, clock, random, waitMs, signal, dependency } = settings;
 	const hold = new EmptyHold(clock, settings.emptyHoldMs, settings.hadServers);
 
-	const replies = watch(
+	const results = watch(
 		async (query) => {
-			const reply = await dependency.fetch({ client, clock }, { ...query, consistency: "default" });
+			const result = await dependency.fetch({ client, clock }, { ...query, consistency: "default" });
 			settings.onError(undefined);
-			return { ...reply, knownLeader: true };
+			return { ...result, knownLeader: true };
 		},
 		{
 			clock,
@@ -51,7 +51,7 @@ export async function followInstances(settings: CatalogSettings): Promise<void> 
 	);
 
 	signal.addEventListener("abort", () => hold.cancel(), { once: true });
-	for await (const { value, index } of replies) {
+	for await (const { value, index } of results) {
 		const records = value as readonly ServiceInstanceRecord[];
 		if (hold.delays(records.length, index, () => settings.onInstances(records, index))) settings.onHeld();
 	}

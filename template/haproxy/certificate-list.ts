@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { refused, socketWord, type Tell } from "./map.ts";
+import { commandRefusedError, escapeSocketWord, type SendCommand } from "./map.ts";
 
 /**
  * A `crt-list` in the running HAProxy. Each certificate is identified by its file path, but HAProxy does not watch the
@@ -7,12 +7,12 @@ import { refused, socketWord, type Tell } from "./map.ts";
  */
 export class RuntimeCertificates {
 	readonly #list: string;
-	readonly #tell: Tell;
+	readonly #send: SendCommand;
 	#files = new Map<string, string>();
 
-	constructor(list: string, tell: Tell) {
-		this.#list = socketWord(list);
-		this.#tell = tell;
+	constructor(list: string, send: SendCommand) {
+		this.#list = escapeSocketWord(list);
+		this.#send = send;
 	}
 
 	/** The host names that each file is used for. */
@@ -23,8 +23,8 @@ export class RuntimeCertificates {
 	/** Reads the list of files from HAProxy. Error: `HAPROXY_REFUSED`. */
 	async read(): Promise<void> {
 		const command = `show ssl crt-list ${this.#list}`;
-		const reply = await this.#tell(command);
-		if (!reply.startsWith("# ")) throw refused(command, reply);
+		const reply = await this.#send(command);
+		if (!reply.startsWith("# ")) throw commandRefusedError(command, reply);
 
 		const lines = reply.split("\n").slice(1);
 		this.#files = new Map(lines.map((line) => [line.replace(/ .*/, ""), line.replace(/^\S* */, "").trim()]));
@@ -32,7 +32,7 @@ export class RuntimeCertificates {
 
 	/** Adds or replaces the certificate for a host. `pem` must not contain empty lines. Error: `HAPROXY_REFUSED`. */
 	async set(file: string, host: string, pem: string): Promise<void> {
-		const name = socketWord(file);
+		const name = escapeSocketWord(file);
 		const created = this.#files.has(file)
 			? ""
 			: await this.#expect(`new ssl cert ${name}`, /^New empty|already exists/);
@@ -45,7 +45,7 @@ export class RuntimeCertificates {
 			await this.#expect(`commit ssl cert ${name}`, /Success!$/);
 		} catch (error) {
 			// An open transaction would block all other certificates.
-			await this.#tell(`abort ssl cert ${name}`);
+			await this.#send(`abort ssl cert ${name}`);
 			throw error;
 		}
 
@@ -58,9 +58,9 @@ export class RuntimeCertificates {
 	 * certificate stays in `files`. Error: `HAPROXY_REFUSED`.
 	 */
 	async delete(file: string): Promise<void> {
-		const name = socketWord(file);
+		const name = escapeSocketWord(file);
 		const remove = (entry: string, success: RegExp) =>
-			this.#expect(`del ssl crt-list ${this.#list} ${socketWord(entry)}`, success);
+			this.#expect(`del ssl crt-list ${this.#list} ${escapeSocketWord(entry)}`, success);
 		let replies = await remove(file, /deleted|default certificate|several entries/);
 
 		// A reload in the middle of `set` leaves two entries, which must be deleted by line number.
@@ -80,23 +80,23 @@ export class RuntimeCertificates {
 	 * another file, which can be left open if its `abort` command was lost.
 	 */
 	async #beginTransaction(command: string): Promise<void> {
-		const begun = /^Transaction (?:created|updated)/;
-		const reply = await this.#tell(command);
-		if (begun.test(reply)) return;
+		const success = /^Transaction (?:created|updated)/;
+		const reply = await this.#send(command);
+		if (success.test(reply)) return;
 
 		const other = /ongoing transaction is about '(.+?)' but/.exec(reply)?.[1];
-		if (other === undefined) throw refused(command, reply);
-		await this.#tell(`abort ssl cert ${socketWord(other)}`);
-		await this.#expect(command, begun);
+		if (other === undefined) throw commandRefusedError(command, reply);
+		await this.#send(`abort ssl cert ${escapeSocketWord(other)}`);
+		await this.#expect(command, success);
 	}
 
 	async #expect(command: string, success: RegExp): Promise<string> {
-		const reply = await this.#tell(command);
+		const reply = await this.#send(command);
 		if (success.test(reply)) return reply;
 
 		// These commands report their progress on one line and their outcome on the next.
 		const isCutOff = /^(?:Committing|Inserting) [^\n]*$/.test(reply) && !reply.includes("Failed");
-		if (!isCutOff) throw refused(command, reply);
+		if (!isCutOff) throw commandRefusedError(command, reply);
 		const message = `"${command.split("\n")[0]}" failed: the reply was cut off`;
 		throw new DiscoError("HAPROXY_UNREACHABLE", message, { retryable: true });
 	}

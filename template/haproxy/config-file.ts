@@ -2,7 +2,7 @@ import { readFile, stat, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { writeFileAtomic } from "../../lib/node/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
-import { hasSections, parseSections, structureOf } from "./section.ts";
+import { hasSections, parseSections, extractStructure } from "./section.ts";
 
 /**
  * Tracks the structure of each file that HAProxy has loaded, so that HAProxy is reloaded when the structure changes,
@@ -18,7 +18,7 @@ export interface ConfigFiles {
 	 * written. The result `foreign` means that the text has no server lines that we manage. Set `writeMarker` if a reload
 	 * command will follow.
 	 */
-	compare(destination: string, text: string, marks: boolean): Promise<"foreign" | "same" | "other">;
+	compare(destination: string, text: string, writeMarker: boolean): Promise<"foreign" | "same" | "other">;
 	/**
 	 * Records that the reload command for these files has succeeded. `previous` means that it ran after the previous
 	 * versions of the files were restored.
@@ -29,31 +29,31 @@ export interface ConfigFiles {
 export function createConfigFiles(): ConfigFiles {
 	const known = new Map<string, { loaded: string | undefined; written: string | undefined }>();
 
-	async function stateOf(destination: string) {
-		const before = known.get(destination);
-		if (before !== undefined) return before;
+	async function loadState(destination: string) {
+		const cached = known.get(destination);
+		if (cached !== undefined) return cached;
 
-		const marked = await readFile(markOf(destination)).then(
+		const hasMarker = await readFile(markerPath(destination)).then(
 			() => true,
 			() => false,
 		);
-		const text = marked ? undefined : await readFile(destination).then(textOfBytes, () => undefined);
+		const text = hasMarker ? undefined : await readFile(destination).then(textOfBytes, () => undefined);
 
-		const state = { loaded: text === undefined ? undefined : structureOf(text), written: undefined };
+		const state = { loaded: text === undefined ? undefined : extractStructure(text), written: undefined };
 		known.set(destination, state);
 		return state;
 	}
 
 	return {
-		async compare(destination, text, marks) {
+		async compare(destination, text, writeMarker) {
 			if (!hasSections(text)) return "foreign";
 
-			const state: { loaded: string | undefined; written: string | undefined } = await stateOf(destination);
-			const structure = structureOf(text);
+			const state: { loaded: string | undefined; written: string | undefined } = await loadState(destination);
+			const structure = extractStructure(text);
 			if (structure === state.loaded) return "same";
 
 			state.written = structure;
-			if (marks) await writeFileAtomic(markOf(destination), "", { mode: 0o600 });
+			if (writeMarker) await writeFileAtomic(markerPath(destination), "", { mode: 0o600 });
 			return "other";
 		},
 
@@ -65,7 +65,7 @@ export function createConfigFiles(): ConfigFiles {
 				if (!previous) state.loaded = state.written;
 				state.written = undefined;
 				// If a crash brings the marker back, the only cost is one unnecessary reload.
-				await unlink(markOf(destination)).catch(() => undefined);
+				await unlink(markerPath(destination)).catch(() => undefined);
 			}
 		},
 	};
@@ -81,7 +81,7 @@ export async function isFileReady(
 	lines: readonly string[],
 	{ nowMs, commandMaxMs }: { readonly nowMs: number; readonly commandMaxMs: number },
 ): Promise<boolean> {
-	const markedAtMs = await stat(markOf(destination)).then(
+	const markedAtMs = await stat(markerPath(destination)).then(
 		({ mtimeMs }) => mtimeMs,
 		() => Number.NEGATIVE_INFINITY,
 	);
@@ -92,6 +92,6 @@ export async function isFileReady(
 	return lines.flatMap(parseSections).every((section) => written.has(JSON.stringify(section)));
 }
 
-function markOf(destination: string): string {
+function markerPath(destination: string): string {
 	return join(dirname(destination), `.${basename(destination)}.reload`);
 }

@@ -1,4 +1,4 @@
-import { refused } from "./map.ts";
+import { commandRefusedError } from "./map.ts";
 
 /** The counters of a backend or server since the HAProxy process started. */
 export interface Counters {
@@ -51,7 +51,7 @@ const statusColumns = ["hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx", "hrsp_oth
 /** Parses the reply to `countersCommand`. Error: `HAPROXY_REFUSED`. */
 export function parseCounters(text: string): readonly Counters[] {
 	const [header = "", ...lines] = text.trim().split("\n");
-	if (!header.startsWith("# pxname,svname,")) throw refused(countersCommand, header);
+	if (!header.startsWith("# pxname,svname,")) throw commandRefusedError(countersCommand, header);
 
 	const columns = new Map(header.split(",").map((name, at) => [name, at]));
 	const width = (columns.get("rtime_max") ?? columns.size) + 1;

@@ -2,14 +2,14 @@ import { readFile } from "node:fs/promises";
 import type { Client } from "../../client/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { nodeHaproxyClient, socketText } from "../../lib/haproxy/index.ts";
+import { nodeHaproxyClient, formatSocketAddress } from "../../lib/haproxy/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
 import { parseInfo, parseServers } from "./answers.ts";
 import { followInstances } from "./catalog.ts";
-import { featuresOf } from "./features.ts";
+import { detectFeatures } from "./features.ts";
 import { type AppliedChange, PublishedBackend, type ServerLines } from "./published-backend.ts";
 import { createReloader, type Reloader } from "./reloader.ts";
 import { otherServers, parseSections, type Section } from "./section.ts";
@@ -72,8 +72,8 @@ interface Socket {
 }
 
 /** The servers that exist in the running HAProxy and in its configuration file, by backend. */
-interface Found {
-	readonly running: Awaited<ReturnType<typeof firstReply>>;
+interface ExistingServers {
+	readonly running: Awaited<ReturnType<typeof readFirstReachable>>;
 	readonly sections: ReadonlyMap<string, Section>;
 	/** The servers that users added by hand next to ours. */
 	readonly others: ReadonlyMap<string, ReadonlySet<string>>;
@@ -96,13 +96,13 @@ class BlockDriver implements Driver {
 	readonly #waiters: Waiters;
 	readonly #abort = new AbortController();
 	/** Whether the HAProxy at each socket can add servers. */
-	readonly #adds = new Map<string, boolean>();
+	readonly #canAddBySocket = new Map<string, boolean>();
 	/** One cleanup function for each backend that a template has declared. */
-	readonly #declared = new Set<() => void>();
+	readonly #declaredCleanups = new Set<() => void>();
 	/** Background work that `close` waits for, such as the loops that watch the backends' services. */
-	readonly #following = new Set<Promise<void>>();
+	readonly #backgroundTasks = new Set<Promise<void>>();
 	/** The servers that existed at startup. */
-	#found: Promise<Found> | undefined;
+	#existingServers: Promise<ExistingServers> | undefined;
 	/** Whether a file has been rendered. Backends that are declared after that are new, so they adopt no servers. */
 	#isRendered = false;
 
@@ -113,10 +113,10 @@ class BlockDriver implements Driver {
 		this.#isOwned = config.file !== undefined;
 
 		this.#sockets = config.sockets.map((address) => ({
-			name: socketText(address),
+			name: formatSocketAddress(address),
 			ask: (command: string) => nodeHaproxyClient.ask(address, command, config.timeoutMs),
 		}));
-		for (const backend of config.backends) this.#add(backend, instancesDependency(backend.service));
+		for (const backend of config.backends) this.#addBackend(backend, instancesDependency(backend.service));
 
 		this.#waiters = createWaiters(clock);
 		this.#reloader = createReloader({
@@ -124,7 +124,7 @@ class BlockDriver implements Driver {
 			clock,
 			log,
 			reload: deps.reload,
-			requiredLines: (lacking) => this.#linesOf(lacking),
+			requiredLines: (lacking) => this.#serverLinesFor(lacking),
 			onReloaded: () => {
 				for (const target of this.#targets) target.reloaded();
 			},
@@ -153,7 +153,7 @@ class BlockDriver implements Driver {
 			},
 
 			onProcess: (info, { addsServers }) => {
-				this.#adds.set(socket, addsServers);
+				this.#canAddBySocket.set(socket, addsServers);
 				this.#reloader.processChanged(socket);
 				log.debug(`haproxy at ${socket}: version ${info.version}, pid ${info.pid}`);
 
@@ -169,7 +169,7 @@ class BlockDriver implements Driver {
 			onAddRefused: (name, reply) => {
 				const backend = this.#backends.get(name);
 				const reason = `HAProxy refused to add a server to this backend: ${reply}`;
-				if (backend?.wanted.refuseAdding(reason) !== true) return;
+				if (backend?.wanted.disableAdding(reason) !== true) return;
 
 				log.warn(`haproxy backend ${name}: switching to slots, because HAProxy refused to add a server: ${reply}`);
 				this.#publish(backend);
@@ -183,7 +183,7 @@ class BlockDriver implements Driver {
 
 	/** Returns whether every HAProxy can add servers; undefined if none has replied yet. */
 	#canAdd(): boolean | undefined {
-		return this.#adds.size === 0 ? undefined : [...this.#adds.values()].every((can) => can);
+		return this.#canAddBySocket.size === 0 ? undefined : [...this.#canAddBySocket.values()].every((can) => can);
 	}
 
 	#goals(): ReadonlyMap<string, BackendGoal> {
@@ -197,8 +197,8 @@ class BlockDriver implements Driver {
 	}
 
 	/** Returns the server lines of the backends that these missing entries (`api`, `api/s1`) belong to. */
-	#linesOf(lacking: readonly string[]): readonly string[] {
-		const names = new Set(lacking.map((one) => one.split("/")[0] ?? ""));
+	#serverLinesFor(lacking: readonly string[]): readonly string[] {
+		const names = new Set(lacking.map((entry) => entry.split("/")[0] ?? ""));
 		return [...this.#backends].flatMap(([name, { lines }]) =>
 			names.has(name) && lines !== undefined ? [lines.text] : [],
 		);
@@ -212,7 +212,7 @@ class BlockDriver implements Driver {
 		return this.config.file === undefined ? "" : readFile(this.config.file).then(textOfBytes, () => "");
 	}
 
-	#add(config: HaproxyBackendConfig, dependency: Dependency): PublishedBackend {
+	#addBackend(config: HaproxyBackendConfig, dependency: Dependency): PublishedBackend {
 		const { clock, log, onApplied } = this.#deps;
 		const sockets = this.#sockets.map(({ name }) => name);
 		const backend = new PublishedBackend({ config, dependency, owned: this.#isOwned, sockets, clock, log, onApplied });
@@ -221,13 +221,13 @@ class BlockDriver implements Driver {
 	}
 
 	start(): void {
-		if (this.#found !== undefined) return;
+		if (this.#existingServers !== undefined) return;
 
-		this.#found = this.#find();
-		for (const backend of this.#backends.values()) this.#keep(backend, this.#found, this.#abort.signal);
+		this.#existingServers = this.#readExistingServers();
+		for (const backend of this.#backends.values()) this.#adoptAndFollow(backend, this.#existingServers, this.#abort.signal);
 
-		this.#run(
-			this.#found.then(() => {
+		this.#runInBackground(
+			this.#existingServers.then(() => {
 				if (!this.#deps.passive) for (const target of this.#targets) target.start();
 			}),
 		);
@@ -236,35 +236,35 @@ class BlockDriver implements Driver {
 	declare(name: string, service: string, signal: AbortSignal): void {
 		if (signal.aborted) return;
 		this.start();
-		const backend = this.#add({ ...this.config.declared, name, service }, namedInstancesDependency(service));
+		const backend = this.#addBackend({ ...this.config.declared, name, service }, namedInstancesDependency(service));
 
-		const ended = new AbortController();
+		const removal = new AbortController();
 		const remove = () => {
-			ended.abort();
+			removal.abort();
 			signal.removeEventListener("abort", remove);
-			this.#declared.delete(remove);
+			this.#declaredCleanups.delete(remove);
 			// The name may belong to another service by now.
 			if (this.#backends.get(name) === backend) this.#backends.delete(name);
 		};
 
 		signal.addEventListener("abort", remove);
-		this.#declared.add(remove);
-		this.#keep(backend, this.#isRendered ? undefined : this.#found, ended.signal);
+		this.#declaredCleanups.add(remove);
+		this.#adoptAndFollow(backend, this.#isRendered ? undefined : this.#existingServers, removal.signal);
 	}
 
 	/** Reads the existing servers from the running HAProxy and from its configuration file. */
-	async #find(): Promise<Found> {
-		const running = await firstReply(this.#sockets, this.#deps.log);
+	async #readExistingServers(): Promise<ExistingServers> {
+		const running = await readFirstReachable(this.#sockets, this.#deps.log);
 		const file = await this.#fileText();
 		const sections = new Map(parseSections(file).map((section) => [section.backend, section]));
 		return { running, sections, others: otherServers(file) };
 	}
 
 	/** Adopts a backend's existing servers, and then watches its service until `signal` is aborted. */
-	#keep(backend: PublishedBackend, finding: Promise<Found> | undefined, signal: AbortSignal): void {
+	#adoptAndFollow(backend: PublishedBackend, existingServers: Promise<ExistingServers> | undefined, signal: AbortSignal): void {
 		const { name } = backend.config;
-		this.#run(
-			Promise.resolve(finding).then((found) => {
+		this.#runInBackground(
+			Promise.resolve(existingServers).then((found) => {
 				const running = found?.running?.servers.get(name);
 				const section = found?.sections.get(name);
 				backend.wanted.reserve(found?.others.get(name) ?? new Set());
@@ -277,11 +277,11 @@ class BlockDriver implements Driver {
 	}
 
 	/** Tracks background work, so that `close` can wait for it, and logs any failure. */
-	#run(work: Promise<void>): void {
+	#runInBackground(work: Promise<void>): void {
 		const task = work
 			.catch((error: unknown) => this.#deps.log.error(`haproxy: ${errorMessage(error)}`))
-			.finally(() => this.#following.delete(task));
-		this.#following.add(task);
+			.finally(() => this.#backgroundTasks.delete(task));
+		this.#backgroundTasks.add(task);
 	}
 
 	#follow(backend: PublishedBackend, hadServers: boolean, signal: AbortSignal): Promise<void> {
@@ -299,7 +299,7 @@ class BlockDriver implements Driver {
 				backend.received(records, index);
 				this.#publish(backend);
 			},
-			onError: (message) => backend.catalogFailed(message),
+			onError: (message) => backend.setCatalogError(message),
 			onHeld: () => backend.held(),
 		});
 	}
@@ -310,13 +310,13 @@ class BlockDriver implements Driver {
 			throw new DiscoError("HAPROXY_BACKEND_UNKNOWN", `no haproxy block defines backend "${name}"`);
 		}
 
-		const seen = () => {
+		const newerLines = () => {
 			const { lines } = backend;
 			return lines !== undefined && lines.version > version ? lines : undefined;
 		};
 
-		await this.#waiters.until(() => seen() !== undefined, waitMs, signal);
-		return seen();
+		await this.#waiters.until(() => newerLines() !== undefined, waitMs, signal);
+		return newerLines();
 	}
 
 	waitsFor(name: string): string | undefined {
@@ -340,8 +340,8 @@ class BlockDriver implements Driver {
 
 		const isSettled = () => {
 			const failed = this.#targets.map((target) => target.status()).filter(({ error }) => error !== undefined);
-			const unreached = new Set(failed.map(({ socket }) => socket));
-			return [...this.#backends.values()].every((backend) => backend.isSettled(unreached));
+			const unreachable = new Set(failed.map(({ socket }) => socket));
+			return [...this.#backends.values()].every((backend) => backend.isSettled(unreachable));
 		};
 
 		await this.#waiters.until(isSettled, timeoutMs, this.#abort.signal);
@@ -358,17 +358,17 @@ class BlockDriver implements Driver {
 
 	async close(): Promise<void> {
 		this.#abort.abort();
-		for (const remove of this.#declared) remove();
+		for (const remove of this.#declaredCleanups) remove();
 		this.#waiters.wake();
-		await Promise.all([...this.#following, ...this.#targets.map((target) => target.close())]);
+		await Promise.all([...this.#backgroundTasks, ...this.#targets.map((target) => target.close())]);
 	}
 }
 
 /** Returns the servers of the first HAProxy that replies; undefined if none does. */
-async function firstReply(sockets: readonly Socket[], log: Logger) {
+async function readFirstReachable(sockets: readonly Socket[], log: Logger) {
 	for (const { ask } of sockets) {
 		try {
-			const { addsServers } = featuresOf(parseInfo(await ask("show info")).version);
+			const { addsServers } = detectFeatures(parseInfo(await ask("show info")).version);
 			return { addsServers, servers: parseServers(await ask("show servers state")) };
 		} catch (error) {
 			log.debug(errorMessage(error));

@@ -10,14 +10,14 @@ export class EmptyHold {
 	readonly #clock: Clock;
 	readonly #holdMs: number;
 	#indexMax: number;
-	#had: boolean;
+	#hadInstances: boolean;
 	#timer: Timer | undefined;
 
 	constructor(clock: Clock, holdMs: number, hadServers: boolean) {
 		this.#clock = clock;
 		this.#holdMs = holdMs;
 		this.#indexMax = hadServers ? Number.POSITIVE_INFINITY : 0;
-		this.#had = hadServers;
+		this.#hadInstances = hadServers;
 	}
 
 	/**
@@ -25,20 +25,20 @@ export class EmptyHold {
 	 * empty result it returns true, and calls `accept` after `holdMs` unless another result arrives first.
 	 */
 	delays(count: number, index: number, accept: () => void): boolean {
-		const give = () => {
-			this.#had = count > 0;
+		const deliver = () => {
+			this.#hadInstances = count > 0;
 			accept();
 		};
 
 		this.cancel();
-		const mayHaveLostData = count === 0 && this.#had && index < this.#indexMax;
+		const mayHaveLostData = count === 0 && this.#hadInstances && index < this.#indexMax;
 		if (mayHaveLostData && this.#holdMs > 0) {
-			this.#timer = this.#clock.after(this.#holdMs, give);
+			this.#timer = this.#clock.after(this.#holdMs, deliver);
 			return true;
 		}
 
 		this.#indexMax = index;
-		give();
+		deliver();
 		return false;
 	}
 

@@ -11,7 +11,7 @@ export interface Features {
  * checks, and its `del server` only worked for servers added that way. So we use these commands from 2.5 on. They are
  * experimental in 2.5 and stable since 2.6. If the version cannot be parsed, no feature is used.
  */
-export function featuresOf(version: string): Features {
+export function detectFeatures(version: string): Features {
 	const [, major, minor] = /^(\d+)\.(\d+)/.exec(version) ?? [];
 	const number = Number(major) * 1000 + Number(minor);
 	return { addsServers: number >= 2005, experimental: number === 2005 };

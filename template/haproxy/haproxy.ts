@@ -48,8 +48,8 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 
 	function dependency(text: string): Dependency {
 		const { backend, service } = parseServersText(text);
-		const listing = drivers.find(({ config }) => config.backends.some(({ name }) => name === backend));
-		const driver = listing ?? declaringDriver(drivers, backend, service);
+		const listingDriver = drivers.find(({ config }) => config.backends.some(({ name }) => name === backend));
+		const driver = listingDriver ?? findDriverForUnlisted(drivers, backend, service);
 		if (driver.config.file === undefined) {
 			throw new DiscoError(
 				"HAPROXY_BACKEND_UNKNOWN",
@@ -67,7 +67,7 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 			// Each disco-template manages its own HAProxy, so these lines are not shared with others.
 			local: true,
 			async fetch(_context, { index, waitMs, signal }) {
-				if (listing === undefined && service !== undefined && declaredFor !== signal) {
+				if (listingDriver === undefined && service !== undefined && declaredFor !== signal) {
 					declaredFor = signal;
 					driver.declare(backend, service, signal);
 				}
@@ -95,9 +95,9 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 
 		files: {
 			...files,
-			compare(destination, text, marks) {
+			compare(destination, text, writeMarker) {
 				for (const driver of drivers) if (driver.config.file === destination) driver.rendered(text);
-				return files.compare(destination, text, marks);
+				return files.compare(destination, text, writeMarker);
 			},
 		},
 
@@ -125,21 +125,21 @@ function parseServersText(text: string): { readonly backend: string; readonly se
 }
 
 /** Returns the driver for a backend that no block lists. Error: `HAPROXY_BACKEND_UNKNOWN`. */
-function declaringDriver(drivers: readonly Driver[], backend: string, service: string | undefined): Driver {
-	const refusal = (text: string) => new DiscoError("HAPROXY_BACKEND_UNKNOWN", `haproxyServers: ${text}`);
+function findDriverForUnlisted(drivers: readonly Driver[], backend: string, service: string | undefined): Driver {
+	const backendError = (text: string) => new DiscoError("HAPROXY_BACKEND_UNKNOWN", `haproxyServers: ${text}`);
 
 	if (service === undefined) {
-		throw refusal(`no haproxy block defines backend "${backend}"; add backend "${backend}" { } to a block`);
+		throw backendError(`no haproxy block defines backend "${backend}"; add backend "${backend}" { } to a block`);
 	}
 	if (!/^[A-Za-z0-9_.:-]+$/.test(backend) || service === "") {
-		throw refusal(
+		throw backendError(
 			`${JSON.stringify(`${backend}=${service}`)} is not a valid BACKEND=SERVICE; a backend name can contain only letters, digits, "-", "_", "." and ":"`,
 		);
 	}
 
 	const [driver, another] = drivers.filter(({ config }) => config.file !== undefined);
 	if (driver === undefined || another !== undefined) {
-		throw refusal(
+		throw backendError(
 			`BACKEND=SERVICE requires exactly one haproxy block that sets "config"; add backend "${backend}" { } to a block`,
 		);
 	}

@@ -14,12 +14,12 @@ export {
 } from "./counters.ts";
 export { EmptyHold } from "./empty-hold.ts";
 export { createHaproxy, type Haproxy, serversId } from "./haproxy.ts";
-export { instancesOf } from "./instances.ts";
-export { mapText, RuntimeMap, refused } from "./map.ts";
-export { otherServers, sectionText, structureOf } from "./section.ts";
+export { selectInstances } from "./instances.ts";
+export { mapText, RuntimeMap, commandRefusedError } from "./map.ts";
+export { otherServers, sectionText, extractStructure } from "./section.ts";
 export { endpointText, type Server, takesRequests } from "./server.ts";
 export { parseServerOptions } from "./server-options.ts";
-export { type HaproxyStatus, haproxyText, isApplied } from "./status.ts";
+export { type HaproxyStatus, formatHaproxyStatus, isApplied } from "./status.ts";
 export { createTarget, type Target, type TargetStatus } from "./target.ts";
 export type { BackendGoal } from "./target-backend.ts";
 export { createWaiters, type Waiters } from "./waiters.ts";

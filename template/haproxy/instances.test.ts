@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { ServiceInstanceRecord } from "../dependencies/index.ts";
-import { instancesOf } from "./instances.ts";
+import { selectInstances } from "./instances.ts";
 
 const record = (ID: string, more: Partial<ServiceInstanceRecord> = {}) =>
 	({
@@ -19,7 +19,7 @@ describe("the instances of a backend", () => {
 		["a host name", { Address: "web.example.com" }, /not an IP address/],
 		["nothing as address", { Address: "" }, /not an IP address/],
 	])("leaves out an instance with %s, and names it", (_what, bad, reason) => {
-		const { instances, leftOut } = instancesOf([record("good"), record("bad\nserver", bad), record("also-good")]);
+		const { instances, leftOut } = selectInstances([record("good"), record("bad\nserver", bad), record("also-good")]);
 		expect(instances.map(({ label }) => label)).toEqual(["good", "also-good"]);
 		expect(leftOut).toEqual([expect.stringMatching(reason)]);
 		expect(leftOut[0]).toMatch(/^service "bad\\nserver" on node "n1" is left out: /);
@@ -39,18 +39,18 @@ describe("the instances of a backend", () => {
 			"",
 			"é".repeat(200),
 		];
-		const labels = instancesOf(ids.map((id) => record(id))).instances.map(({ label }) => label);
+		const labels = selectInstances(ids.map((id) => record(id))).instances.map(({ label }) => label);
 		expect(new Set(labels).size).toBe(ids.length);
 		for (const label of labels) expect(label).toMatch(/^[A-Za-z0-9_.:-]{1,120}$/);
 		expect(labels[0]).toBe("web-1");
 		// Each instance gets the same label on its own and in a different order.
 		for (const [at, id] of [...ids.entries()].reverse())
-			expect(instancesOf([record(id)]).instances[0]?.label).toBe(labels[at]);
+			expect(selectInstances([record(id)]).instances[0]?.label).toBe(labels[at]);
 	});
 
 	it("have weights of which agents can report a percentage", () => {
 		const weights = (...all: readonly number[]) =>
-			instancesOf(
+			selectInstances(
 				all.map((Passing, at) => record(`s${at}`, { Weights: { Passing, Warning: 1 } })),
 				true,
 			).instances.map(({ weight }) => weight);
@@ -64,7 +64,7 @@ describe("the instances of a backend", () => {
 
 	it("write IPv6 addresses as HAProxy does", () => {
 		const texts = ["2001:DB8:0:0:0:0:0:1", "::ffff:10.0.0.1", "::1"];
-		const { instances } = instancesOf(texts.map((Address, at) => record(`s${at}`, { Address })));
+		const { instances } = selectInstances(texts.map((Address, at) => record(`s${at}`, { Address })));
 		expect(instances.map(({ address }) => address)).toEqual(["2001:db8::1", "10.0.0.1", "::1"]);
 	});
 });

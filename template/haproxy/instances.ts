@@ -37,7 +37,7 @@ const labelLengthMax = 100;
  * drained. Critical instances are omitted. If a weight exceeds 256, all weights are scaled so that the largest is 256.
  * For `agentChecked`, see `agentWeightFactor`.
  */
-export function instancesOf(
+export function selectInstances(
 	records: readonly InstanceRecord[],
 	agentChecked = false,
 ): {
@@ -45,7 +45,7 @@ export function instancesOf(
 	readonly leftOut: readonly string[];
 } {
 	const leftOut: string[] = [];
-	const taken: { readonly record: InstanceRecord; readonly address: string; readonly weight: number }[] = [];
+	const usable: { readonly record: InstanceRecord; readonly address: string; readonly weight: number }[] = [];
 	for (const record of records) {
 		const { Node, ID, Address, Port, Status, Weights } = record;
 		if (Status === "critical") continue;
@@ -62,17 +62,17 @@ export function instancesOf(
 		}
 
 		const weight = Math.max(0, Status === "warning" ? Weights.Warning : Weights.Passing);
-		taken.push({ record, address: formatIpAddress(address), weight });
+		usable.push({ record, address: formatIpAddress(address), weight });
 	}
 
 	const scale = Math.min(
 		agentChecked ? agentWeightFactor : 1,
-		weightMax / Math.max(1, ...taken.map(({ weight }) => weight)),
+		weightMax / Math.max(1, ...usable.map(({ weight }) => weight)),
 	);
-	const instances = taken.map(({ record, address, weight }) => ({
+	const instances = usable.map(({ record, address, weight }) => ({
 		key: `${record.Node}\0${record.ID}`,
-		label: labelOf(record.ID),
-		longLabel: labelOf(`${record.ID}_${record.Node}`),
+		label: toServerName(record.ID),
+		longLabel: toServerName(`${record.ID}_${record.Node}`),
 		address,
 		port: record.Port,
 		weight: weight === 0 ? 0 : Math.max(1, Math.round(weight * scale)),
@@ -86,7 +86,7 @@ export function instancesOf(
  * Returns a server name that contains only characters that HAProxy allows. If characters were replaced, a checksum
  * keeps the name unique, regardless of which other IDs exist.
  */
-function labelOf(id: string): string {
+function toServerName(id: string): string {
 	const label = id.replace(/[^A-Za-z0-9_.:-]/gu, "_");
 	if (label === id && label !== "" && label.length <= labelLengthMax) return label;
 	return `${label.slice(0, labelLengthMax)}_${crc32(Buffer.from(id)).toString(16).padStart(8, "0")}`;

@@ -1,18 +1,18 @@
 import { DiscoError } from "../../lib/errors.ts";
 
 /** Sends a command to HAProxy and returns the trimmed reply. */
-export type Tell = (command: string) => Promise<string>;
+export type SendCommand = (command: string) => Promise<string>;
 
 /** A map in the running HAProxy. Its keys and values must not contain spaces, semicolons or backslashes. */
 export class RuntimeMap {
 	readonly #name: string;
-	readonly #tell: Tell;
+	readonly #send: SendCommand;
 	#entries = new Map<string, string>();
 
 	/** `name` is the path of the map's file, exactly as it appears in HAProxy's configuration. */
-	constructor(name: string, tell: Tell) {
-		this.#name = socketWord(name);
-		this.#tell = tell;
+	constructor(name: string, send: SendCommand) {
+		this.#name = escapeSocketWord(name);
+		this.#send = send;
 	}
 
 	get entries(): ReadonlyMap<string, string> {
@@ -20,7 +20,7 @@ export class RuntimeMap {
 	}
 
 	/** Returns the entries of `wanted` that are missing from HAProxy or have a different value there. */
-	differing(wanted: ReadonlyMap<string, string>): [key: string, value: string][] {
+	changedEntries(wanted: ReadonlyMap<string, string>): [key: string, value: string][] {
 		const found: [string, string][] = [];
 		wanted.forEach((value, key) => {
 			if (this.#entries.get(key) !== value) found.push([key, value]);
@@ -32,10 +32,10 @@ export class RuntimeMap {
 	async read(): Promise<void> {
 		const command = `show map ${this.#name}`;
 		const entries = new Map<string, string>();
-		for (const line of (await this.#tell(command)).split("\n")) {
+		for (const line of (await this.#send(command)).split("\n")) {
 			if (line === "") continue;
 			const [, key, value = ""] = /^0x[0-9a-f]+ (\S+) (.*)$/.exec(line) ?? [];
-			if (key === undefined) throw refused(command, line);
+			if (key === undefined) throw commandRefusedError(command, line);
 			entries.set(key, value);
 		}
 
@@ -55,8 +55,8 @@ export class RuntimeMap {
 	}
 
 	async #change(command: string): Promise<void> {
-		const reply = await this.#tell(command);
-		if (reply !== "") throw refused(command, reply);
+		const reply = await this.#send(command);
+		if (reply !== "") throw commandRefusedError(command, reply);
 	}
 }
 
@@ -72,10 +72,10 @@ export function mapText(entries: ReadonlyMap<string, string>): string {
 }
 
 /** Escapes a word for the Runtime API, which splits at whitespace, and ends a command at `;` and `<<`. */
-export function socketWord(word: string): string {
+export function escapeSocketWord(word: string): string {
 	return word.replace(/[\\\s;<]/g, "\\$&");
 }
 
-export function refused(command: string, reply: string): DiscoError {
+export function commandRefusedError(command: string, reply: string): DiscoError {
 	return new DiscoError("HAPROXY_REFUSED", `refused "${command.split("\n")[0]}": ${reply.replaceAll("\n", " ")}`);
 }

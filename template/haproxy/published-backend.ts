@@ -4,7 +4,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig } from "../config/index.ts";
 import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
 import { type Backend, createBackend } from "./backend.ts";
-import { instancesOf } from "./instances.ts";
+import { selectInstances } from "./instances.ts";
 import { createPropagation } from "./propagation.ts";
 import { parseServerOptions } from "./server-options.ts";
 import type { BackendStatus } from "./status.ts";
@@ -66,7 +66,7 @@ export class PublishedBackend {
 	/** When the result that led to the current goal arrived. */
 	#changedAtMs = 0;
 	/** Sockets whose HAProxy does not have the current goal yet. */
-	#open = new Set<string>();
+	#pendingSockets = new Set<string>();
 	#appliedAtMs: number | undefined;
 
 	constructor(options: Options) {
@@ -89,11 +89,11 @@ export class PublishedBackend {
 	/** Updates the backend with the latest instances of the service. */
 	received(records: readonly ServiceInstanceRecord[], index: number): void {
 		// Results that arrive while a change is still being applied count as part of that change.
-		if (this.#open.size === 0) this.#since = this.#index;
+		if (this.#pendingSockets.size === 0) this.#since = this.#index;
 		this.#index = index;
 
 		const { clock, log, config } = this.#options;
-		const { instances, leftOut } = instancesOf(records, parseServerOptions(config.serverLine).agentChecked);
+		const { instances, leftOut } = selectInstances(records, parseServerOptions(config.serverLine).agentChecked);
 		this.#reportLeftOut(leftOut);
 		this.#catalogError = undefined;
 		this.#receivedAtMs = clock.monotonicMs();
@@ -118,7 +118,7 @@ export class PublishedBackend {
 	}
 
 	/** Records why the instances could not be read. Pass undefined when they can be read again. */
-	catalogFailed(message: string | undefined): void {
+	setCatalogError(message: string | undefined): void {
 		if (message !== undefined && message !== this.#catalogError) {
 			this.#options.log.warn(
 				`haproxy backend ${this.config.name}: failed to read the instances: ${message}; keeping the current servers`,
@@ -143,13 +143,13 @@ export class PublishedBackend {
 		if (this.#lines?.text !== text) this.#lines = { text, version: (this.#lines?.version ?? 1) + 1 };
 
 		const { mayAdd } = this.wanted.status();
-		const before = this.#goal;
-		if (before !== undefined && before.mayAdd === mayAdd && isSame(before.servers, servers)) return false;
+		const previous = this.#goal;
+		if (previous !== undefined && previous.mayAdd === mayAdd && areServersEqual(previous.servers, servers)) return false;
 
 		const options = parseServerOptions(this.config.serverLine);
-		this.#goal = { servers, mayAdd, options, generation: (before?.generation ?? 0) + 1 };
+		this.#goal = { servers, mayAdd, options, generation: (previous?.generation ?? 0) + 1 };
 		this.#changedAtMs = this.#receivedAtMs;
-		this.#open = new Set(this.#options.sockets);
+		this.#pendingSockets = new Set(this.#options.sockets);
 		return true;
 	}
 
@@ -159,7 +159,7 @@ export class PublishedBackend {
 	 */
 	applied(socket: string, generation: number): boolean {
 		const { clock } = this.#options;
-		if (this.#goal?.generation !== generation || !this.#open.delete(socket) || this.#open.size > 0) return false;
+		if (this.#goal?.generation !== generation || !this.#pendingSockets.delete(socket) || this.#pendingSockets.size > 0) return false;
 
 		this.#appliedAtMs = clock.nowMs();
 		this.#propagation.observe((clock.monotonicMs() - this.#changedAtMs) / 1000);
@@ -175,8 +175,8 @@ export class PublishedBackend {
 	}
 
 	/** Returns whether every HAProxy has the latest goal, ignoring the unreachable sockets. */
-	isSettled(unreached: ReadonlySet<string>): boolean {
-		return this.#goal !== undefined && [...this.#open].every((socket) => unreached.has(socket));
+	isSettled(unreachable: ReadonlySet<string>): boolean {
+		return this.#goal !== undefined && [...this.#pendingSockets].every((socket) => unreachable.has(socket));
 	}
 
 	/** Returns why there are no lines yet; undefined if they are available. */
@@ -186,7 +186,7 @@ export class PublishedBackend {
 	}
 
 	status(): BackendStatus {
-		const { mode, reason, slots, homeless } = this.wanted.status();
+		const { mode, reason, slots, unplaced } = this.wanted.status();
 		const count = (state: string) => (this.#goal?.servers ?? []).filter((server) => server.state === state).length;
 
 		return {
@@ -197,10 +197,10 @@ export class PublishedBackend {
 			Slots: slots,
 			Ready: count("ready"),
 			Draining: count("drain"),
-			Homeless: homeless,
+			Homeless: unplaced,
 			LeftOut: this.#leftOut,
-			Applied: this.#goal !== undefined && this.#open.size === 0,
-			WaitsFor: this.#goal === undefined ? ["catalog"] : [...this.#open],
+			Applied: this.#goal !== undefined && this.#pendingSockets.size === 0,
+			WaitsFor: this.#goal === undefined ? ["catalog"] : [...this.#pendingSockets],
 			ChangedAt: this.#appliedAtMs === undefined ? null : new Date(this.#appliedAtMs).toISOString(),
 			Error: this.#catalogError ?? null,
 			Propagation: this.#propagation.read(),
@@ -208,6 +208,6 @@ export class PublishedBackend {
 	}
 }
 
-function isSame(before: BackendGoal["servers"], now: BackendGoal["servers"]): boolean {
-	return JSON.stringify(before) === JSON.stringify(now);
+function areServersEqual(previous: BackendGoal["servers"], current: BackendGoal["servers"]): boolean {
+	return JSON.stringify(previous) === JSON.stringify(current);
 }

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { isDone, parseServers } from "./answers.ts";
-import { commandOf, plan } from "./reconcile.ts";
+import { isSuccessReply, parseServers } from "./answers.ts";
+import { formatStepCommand, plan } from "./reconcile.ts";
 import { type RunningServer, type Server, takesRequests } from "./server.ts";
 import { createModel, type ModelServer } from "./testing/runtime-model.ts";
 
@@ -29,7 +29,7 @@ const runningServers = fc.uniqueArray(
 /**
  * Executes the steps from `plan`, and returns the lowest number of servers that were receiving requests at any point.
  */
-function carriedOut(before: readonly ModelServer[], wanted: readonly Server[], canAdd: boolean) {
+function executePlan(before: readonly ModelServer[], wanted: readonly Server[], canAdd: boolean) {
 	const model = createModel();
 	model.backends.set(
 		"api",
@@ -39,8 +39,8 @@ function carriedOut(before: readonly ModelServer[], wanted: readonly Server[], c
 	const goal = { servers: wanted, canAdd, checked: true, agentChecked: false };
 	const { steps, missing, removable } = plan(running(), goal);
 	for (const step of steps) {
-		const command = commandOf("api", step, () => "check inter 2s");
-		expect([command, isDone(model.ask(command))]).toEqual([command, true]);
+		const command = formatStepCommand("api", step, () => "check inter 2s");
+		expect([command, isSuccessReply(model.ask(command))]).toEqual([command, true]);
 	}
 	return { running: running(), missing, removable, fewest: model.fewest, again: plan(running(), goal).steps };
 }
@@ -62,7 +62,7 @@ describe("plan", () => {
 				for (const servers of [before, wanted]) {
 					const goal = { servers, canAdd: true, checked: false, agentChecked: false, holdsRequests: true };
 					for (const step of plan(running(), goal).steps) {
-						model.ask(commandOf("api", step, () => ""));
+						model.ask(formatStepCommand("api", step, () => ""));
 						expect(unchecked(running())).toBeLessThanOrEqual(1);
 					}
 					expect(plan(running(), goal).steps).toEqual([]);
@@ -74,7 +74,7 @@ describe("plan", () => {
 	it("leads from any state to any other one, and then needs no more steps", () => {
 		fc.assert(
 			fc.property(runningServers, wantedServers, (before, wanted) => {
-				const { running, missing, removable, again } = carriedOut(before, wanted, true);
+				const { running, missing, removable, again } = executePlan(before, wanted, true);
 				expect([missing, again]).toEqual([[], []]);
 				for (const one of wanted) {
 					const has = running.find(({ name }) => name === one.name);
@@ -95,7 +95,7 @@ describe("plan", () => {
 				fc.pre(before.some(({ admin, weight: has }) => admin === "ready" && has > 0));
 				const kept = canAdd ? wanted : wanted.filter(({ name }) => before.some((one) => one.name === name));
 				fc.pre(kept.some(takesRequests));
-				expect(carriedOut(before, kept, canAdd).fewest).toBeGreaterThan(0);
+				expect(executePlan(before, kept, canAdd).fewest).toBeGreaterThan(0);
 			}),
 		);
 	});
@@ -105,7 +105,7 @@ describe("plan", () => {
 			{ name: "a", address: "10.0.0.1", port: 80, weight: 1, state: "ready" },
 			{ name: "b", address: "10.0.0.1", port: 81, weight: 1, state: "maint" },
 		];
-		expect(carriedOut([], wanted, false)).toMatchObject({ missing: ["a"], running: [] });
+		expect(executePlan([], wanted, false)).toMatchObject({ missing: ["a"], running: [] });
 	});
 
 	describe("with agent checks", () => {
@@ -119,7 +119,7 @@ describe("plan", () => {
 			plan(running, {
 				...{ servers: wanted, canAdd: true, checked: true, agentChecked: true },
 				seenReady: new Set(seenReady),
-			}).steps.map((step) => commandOf("api", step, () => "check agent-check"));
+			}).steps.map((step) => formatStepCommand("api", step, () => "check agent-check"));
 
 		it("starts the agent of a server that it adds", () => {
 			expect(commands([], [server])).toEqual([
@@ -166,7 +166,7 @@ describe("plan", () => {
 			staticWeights: true,
 		});
 		expect(weights).toEqual(["c weight 2"]);
-		expect(steps.map((step) => commandOf("api", step, () => ""))).toEqual([
+		expect(steps.map((step) => formatStepCommand("api", step, () => ""))).toEqual([
 			"set server api/b state ready",
 			"set server api/c state ready",
 			"set server api/a weight 0",

@@ -51,26 +51,26 @@ export interface Plan {
  * A server that is no longer needed is put into maintenance, where its current requests can finish.
  */
 export function plan(running: readonly RunningServer[], goal: Goal): Plan {
-	const gaining: Step[] = [];
-	const losing: Step[] = [];
+	const activating: Step[] = [];
+	const deactivating: Step[] = [];
 	const missing: string[] = [];
 	const weights: string[] = [];
 
-	const known = new Map(running.map((server) => [server.name, server]));
+	const runningByName = new Map(running.map((server) => [server.name, server]));
 	for (const wanted of goal.servers) {
-		const has = known.get(wanted.name);
-		if (has !== undefined) {
-			change(has, wanted, goal, takesRequests(wanted) ? gaining : losing, weights);
+		const current = runningByName.get(wanted.name);
+		if (current !== undefined) {
+			planChanges(current, wanted, goal, takesRequests(wanted) ? activating : deactivating, weights);
 		} else if (!goal.canAdd) {
 			if (wanted.state !== "maint") missing.push(wanted.name);
-		} else gaining.push({ kind: "add", server: wanted }, ...afterAdding(wanted, goal));
+		} else activating.push({ kind: "add", server: wanted }, ...stepsAfterAdding(wanted, goal));
 	}
 
 	const wantedNames = new Set(goal.servers.map(({ name }) => name));
 	const removable = running.filter(({ name }) => !wantedNames.has(name));
-	for (const has of removable) stop(has, "maint", losing);
+	for (const current of removable) planStop(current, "maint", deactivating);
 
-	const steps = goal.holdsRequests ? withoutOverlap(gaining, losing, running, goal) : [...gaining, ...losing];
+	const steps = goal.holdsRequests ? withoutOverlap(activating, deactivating, running, goal) : [...activating, ...deactivating];
 	return { steps, missing, weights, removable: removable.map(({ name }) => name) };
 }
 
@@ -80,21 +80,21 @@ export function plan(running: readonly RunningServer[], goal: Goal): Plan {
  * During the gap, a request waits for its next retry.
  */
 function withoutOverlap(
-	gaining: readonly Step[],
-	losing: readonly Step[],
+	activating: readonly Step[],
+	deactivating: readonly Step[],
 	running: readonly RunningServer[],
 	goal: Goal,
 ): readonly Step[] {
 	const before = running.filter((server) => takesRequests(server) && server.checks === "none");
 	const after = goal.servers.filter((server) => takesRequests(server) && !hasCheck(server, goal));
-	if (before.length !== 1 || after.length !== 1) return [...gaining, ...losing];
+	if (before.length !== 1 || after.length !== 1) return [...activating, ...deactivating];
 
-	const stops = losing.filter((step) => serverOf(step) === before[0]?.name);
-	const starts = gaining.filter((step) => serverOf(step) === after[0]?.name).slice(-1);
+	const stops = deactivating.filter((step) => stepServerName(step) === before[0]?.name);
+	const starts = activating.filter((step) => stepServerName(step) === after[0]?.name).slice(-1);
 	const swap = [...stops, ...starts];
 
 	const isOther = (step: Step) => !swap.includes(step);
-	return [...gaining.filter(isOther), ...swap, ...losing.filter(isOther)];
+	return [...activating.filter(isOther), ...swap, ...deactivating.filter(isOther)];
 }
 
 function hasCheck({ options }: Server, goal: Goal): boolean {
@@ -105,7 +105,7 @@ function hasCheck({ options }: Server, goal: Goal): boolean {
  * Returns the steps that activate a new server, because HAProxy adds servers in maintenance and with their checks
  * disabled.
  */
-function afterAdding(server: Server, goal: Goal): readonly Step[] {
+function stepsAfterAdding(server: Server, goal: Goal): readonly Step[] {
 	const { name, state } = server;
 	const { agentChecked, hasCookies } = goal;
 	return [
@@ -120,20 +120,20 @@ function afterAdding(server: Server, goal: Goal): readonly Step[] {
  * Appends the steps that bring a running server to its desired state. Weights that cannot be set are appended to
  * `weights`.
  */
-function change(has: RunningServer, wanted: Server, goal: Goal, steps: Step[], weights: string[]): void {
+function planChanges(current: RunningServer, wanted: Server, goal: Goal, steps: Step[], weights: string[]): void {
 	const { name, address, port, weight, state } = wanted;
 	if (state === "maint") {
 		// The address is not changed, because current requests may be retried there.
-		stop(has, state, steps);
+		planStop(current, state, steps);
 		return;
 	}
 
-	if (has.checks === "off") steps.push({ kind: "check", name });
-	if (has.address !== address || has.port !== port) steps.push({ kind: "address", name, address, port });
+	if (current.checks === "off") steps.push({ kind: "check", name });
+	if (current.address !== address || current.port !== port) steps.push({ kind: "address", name, address, port });
 	// An earlier pass may have failed right after adding the server.
-	if (goal.hasCookies && has.state === "maint") steps.push({ kind: "cookie", name });
+	if (goal.hasCookies && current.state === "maint") steps.push({ kind: "cookie", name });
 	if (state === "drain") {
-		stop(has, state, steps);
+		planStop(current, state, steps);
 		return;
 	}
 
@@ -142,31 +142,31 @@ function change(has: RunningServer, wanted: Server, goal: Goal, steps: Step[], w
 	if (goal.agentChecked) {
 		// The server was draining when the file was written, so its initial weight is 0. Agents report a percentage of that
 		// weight, so it stays 0 until a reload.
-		if (weight > 0 && has.initialWeight === 0) weights.push(`${name} weight ${weight}`);
-	} else if (has.weight !== weight) {
-		if (goal.staticWeights === true && weight !== 0 && weight !== has.initialWeight) {
+		if (weight > 0 && current.initialWeight === 0) weights.push(`${name} weight ${weight}`);
+	} else if (current.weight !== weight) {
+		if (goal.staticWeights === true && weight !== 0 && weight !== current.initialWeight) {
 			weights.push(`${name} weight ${weight}`);
 		} else steps.push({ kind: "weight", name, weight });
 	}
 
-	const isAgents = has.agent === "on" && goal.seenReady?.has(name) === true;
-	if (has.state !== state && !isAgents) steps.push({ kind: "state", name, state });
-	if (has.agent === "off") steps.push({ kind: "agent", name, enabled: true });
+	const isAgentControlled = current.agent === "on" && goal.seenReady?.has(name) === true;
+	if (current.state !== state && !isAgentControlled) steps.push({ kind: "state", name, state });
+	if (current.agent === "off") steps.push({ kind: "agent", name, enabled: true });
 }
 
 /**
  * Appends the steps that take a server out of rotation. The agent check is disabled first, because the agent could make
  * the server ready again.
  */
-function stop({ name, agent, state: now }: RunningServer, state: "drain" | "maint", steps: Step[]): void {
+function planStop({ name, agent, state: currentState }: RunningServer, state: "drain" | "maint", steps: Step[]): void {
 	if (agent === "on") steps.push({ kind: "agent", name, enabled: false });
-	if (now !== state) steps.push({ kind: "state", name, state });
+	if (currentState !== state) steps.push({ kind: "state", name, state });
 }
 
 /**
  * Returns the step as a command for HAProxy. `options` returns the text that follows the weight on the server's line.
  */
-export function commandOf(backend: string, step: Step, options: (name: string) => string): string {
+export function formatStepCommand(backend: string, step: Step, options: (name: string) => string): string {
 	switch (step.kind) {
 		case "add": {
 			const { name, address, port, weight } = step.server;
@@ -189,6 +189,6 @@ export function commandOf(backend: string, step: Step, options: (name: string) =
 }
 
 /** Returns the name of the server that a step changes. */
-export function serverOf(step: Step): string {
+export function stepServerName(step: Step): string {
 	return step.kind === "add" ? step.server.name : step.name;
 }

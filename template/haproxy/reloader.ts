@@ -3,7 +3,7 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyConfig } from "../config/index.ts";
 import { isFileReady } from "./config-file.ts";
-import { createReloads } from "./reloads.ts";
+import { createReloadPolicy } from "./reloads.ts";
 
 /** Reloads HAProxy when the running process is missing something that is in its configuration file. */
 export interface Reloader {
@@ -29,9 +29,9 @@ export function createReloader(options: {
 	readonly onReloaded: () => void;
 }): Reloader {
 	const { config, clock, log, reload } = options;
-	const decisions = createReloads(clock, (socket, lacking) => {
+	const policy = createReloadPolicy(clock, (socket, lacking) => {
 		log.error(
-			`haproxy at ${socket}: still missing ${shown(lacking)} after a reload; is HAProxy configured to read ${config.file}?`,
+			`haproxy at ${socket}: still missing ${summarizeNames(lacking)} after a reload; is HAProxy configured to read ${config.file}?`,
 		);
 	});
 
@@ -39,11 +39,11 @@ export function createReloader(options: {
 	let isReloading = false;
 
 	return {
-		processChanged: decisions.processChanged,
+		processChanged: policy.processChanged,
 
 		async lacking(socket, names) {
 			if (reload === undefined || isReloading) return;
-			const wanted = decisions.worthTrying(socket, names);
+			const wanted = policy.worthTrying(socket, names);
 			if (wanted.length === 0) return;
 
 			isReloading = true;
@@ -52,8 +52,8 @@ export function createReloader(options: {
 				const times = { nowMs: clock.nowMs(), commandMaxMs: config.reloadTimeoutMs };
 				if (!(await isFileReady(config.file ?? "", options.requiredLines(wanted), times))) return;
 
-				decisions.begin(socket, wanted);
-				log.warn(`haproxy: reloading, because the running process is missing ${shown(wanted)}`);
+				policy.begin(socket, wanted);
+				log.warn(`haproxy: reloading, because the running process is missing ${summarizeNames(wanted)}`);
 				await reload();
 				reloads++;
 				options.onReloaded();
@@ -66,7 +66,7 @@ export function createReloader(options: {
 
 		reloaded() {
 			reloads++;
-			decisions.reset();
+			policy.reset();
 			options.onReloaded();
 		},
 
@@ -75,6 +75,6 @@ export function createReloader(options: {
 }
 
 /** Returns the first few names of a list, for a message. */
-function shown(names: readonly string[]): string {
+function summarizeNames(names: readonly string[]): string {
 	return names.length <= 5 ? names.join(", ") : `${names.slice(0, 5).join(", ")} and ${names.length - 5} more`;
 }

@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
-import { createReloads } from "./reloads.ts";
+import { createReloadPolicy } from "./reloads.ts";
 
 function started() {
 	const clock = new FakeClock();
 	const useless: string[] = [];
-	return { clock, useless, ...createReloads(clock, (socket, lacking) => useless.push(`${socket} ${lacking.join()}`)) };
+	return { clock, useless, ...createReloadPolicy(clock, (socket, lacking) => useless.push(`${socket} ${lacking.join()}`)) };
 }
 
 it("reloads once for what a new process also lacks, and again for something else", () => {

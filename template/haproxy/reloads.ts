@@ -5,7 +5,7 @@ import type { Clock } from "../../lib/env/index.ts";
  * Decides when to reload an HAProxy process that is missing backends or servers: once for each missing item, and again
  * only if that reload did not happen.
  */
-export interface Reloads {
+export interface ReloadPolicy {
 	/** Called when a different process replies on this socket. */
 	processChanged(socket: string): void;
 	/** Called when the template's command has loaded a new file structure. After that, another reload may help again. */
@@ -33,9 +33,9 @@ const retryDelay = { firstMs: 10_000, maxMs: 600_000 };
  * Creates the reload policy. `onStillMissing` is called with the items that the new process is missing as well. They
  * trigger no more reloads.
  */
-export function createReloads(clock: Clock, onUseless: (socket: string, lacking: readonly string[]) => void): Reloads {
+export function createReloadPolicy(clock: Clock, onStillMissing: (socket: string, lacking: readonly string[]) => void): ReloadPolicy {
 	const attempts = new Map<string, Attempt>();
-	const useless = new Map<string, Set<string>>();
+	const unfixableBySocket = new Map<string, Set<string>>();
 
 	return {
 		processChanged(socket) {
@@ -45,23 +45,23 @@ export function createReloads(clock: Clock, onUseless: (socket: string, lacking:
 
 		reset() {
 			attempts.clear();
-			useless.clear();
+			unfixableBySocket.clear();
 		},
 
 		worthTrying(socket, lacking) {
-			const known = useless.get(socket) ?? new Set();
-			useless.set(socket, known);
-			for (const one of known) if (!lacking.includes(one)) known.delete(one);
+			const unfixable = unfixableBySocket.get(socket) ?? new Set();
+			unfixableBySocket.set(socket, unfixable);
+			for (const item of unfixable) if (!lacking.includes(item)) unfixable.delete(item);
 
 			const attempt = attempts.get(socket);
 			if (attempt?.isReloaded === true) {
 				attempts.delete(socket);
-				const still = lacking.filter((one) => attempt.lacking.includes(one) && !known.has(one));
-				for (const one of still) known.add(one);
-				if (still.length > 0) onUseless(socket, still);
+				const stillMissing = lacking.filter((item) => attempt.lacking.includes(item) && !unfixable.has(item));
+				for (const item of stillMissing) unfixable.add(item);
+				if (stillMissing.length > 0) onStillMissing(socket, stillMissing);
 			} else if (attempt !== undefined && clock.monotonicMs() < attempt.retryAtMs) return [];
 
-			return lacking.filter((one) => !known.has(one));
+			return lacking.filter((item) => !unfixable.has(item));
 		},
 
 		begin(socket, lacking) {

@@ -1,7 +1,7 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { type ProcessInfo, parseBackends, parseInfo, parseServers } from "./answers.ts";
-import { type Features, featuresOf } from "./features.ts";
+import { type Features, detectFeatures } from "./features.ts";
 import type { RunningServer } from "./server.ts";
 
 /**
@@ -79,7 +79,7 @@ export class RunningProcess {
 
 		this.#info = info;
 		this.#startedAtMs = startedAtMs;
-		this.#features = featuresOf(info.version);
+		this.#features = detectFeatures(info.version);
 		this.#backends = new Set(backends);
 		return servers;
 	}
@@ -89,7 +89,7 @@ export class RunningProcess {
 		const command = `show servers state${backend === undefined ? "" : ` ${backend}`}`;
 		const all = parseServers(await this.#options.ask(command));
 		return new Map(
-			[...all].map(([name, servers]) => [name, servers.filter((one) => !this.#others.get(name)?.has(one.name))]),
+			[...all].map(([name, servers]) => [name, servers.filter((server) => !this.#others.get(name)?.has(server.name))]),
 		);
 	}
 

@@ -2,12 +2,12 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
 	hasSections,
-	nowhere,
+	freeSlotAddress,
 	otherServers,
 	parseSections,
 	type Section,
 	sectionText,
-	structureOf,
+	extractStructure,
 } from "./section.ts";
 import type { Server } from "./server.ts";
 
@@ -19,9 +19,9 @@ const server: fc.Arbitrary<Server> = fc
 		weight: fc.integer({ min: 1, max: 256 }),
 		state: fc.constantFrom("ready" as const, "drain" as const, "maint" as const),
 	})
-	// In a file, a draining server has weight 0, and a free slot has the address `nowhere`.
+	// In a file, a draining server has weight 0, and a free slot has the address `freeSlotAddress`.
 	.map((one) =>
-		one.state === "drain" ? { ...one, weight: 0 } : one.state === "maint" ? { ...one, weight: 1, ...nowhere } : one,
+		one.state === "drain" ? { ...one, weight: 0 } : one.state === "maint" ? { ...one, weight: 1, ...freeSlotAddress } : one,
 	);
 const section: fc.Arbitrary<Section> = fc.record({
 	backend: fc.stringMatching(/^[A-Za-z0-9_.:-]{1,12}$/),
@@ -50,10 +50,10 @@ describe("server lines in HAProxy's file", () => {
 	it("are not part of the structure, but their options and the number of slots are", () => {
 		fc.assert(
 			fc.property(section, fc.array(server, { maxLength: 6 }), (one, servers) => {
-				expect(structureOf(file([{ ...one, servers }]))).toBe(structureOf(file([one])));
-				expect(structureOf(file([{ ...one, slots: one.slots + 1 }]))).not.toBe(structureOf(file([one])));
-				expect(structureOf(file([{ ...one, options: "ssl" }]))).not.toBe(structureOf(file([one])));
-				expect(structureOf(`${file([one])}\tserver x 10.0.0.1:80 weight 1\n`)).not.toBe(structureOf(file([one])));
+				expect(extractStructure(file([{ ...one, servers }]))).toBe(extractStructure(file([one])));
+				expect(extractStructure(file([{ ...one, slots: one.slots + 1 }]))).not.toBe(extractStructure(file([one])));
+				expect(extractStructure(file([{ ...one, options: "ssl" }]))).not.toBe(extractStructure(file([one])));
+				expect(extractStructure(`${file([one])}\tserver x 10.0.0.1:80 weight 1\n`)).not.toBe(extractStructure(file([one])));
 			}),
 		);
 	});

@@ -3,7 +3,7 @@ import { endpointText, type Server } from "./server.ts";
 import { parseServerOptions } from "./server-options.ts";
 
 /** The placeholder address of a slot without an instance. Its server is disabled. */
-export const nowhere = { address: "127.0.0.1", port: 1 } as const;
+export const freeSlotAddress = { address: "127.0.0.1", port: 1 } as const;
 
 /** The server lines of one backend in HAProxy's configuration file, between two marker comments. */
 export interface Section {
@@ -16,10 +16,10 @@ export interface Section {
 	readonly servers: readonly Server[];
 }
 
-const begin =
+const beginPattern =
 	/^\s*# disco-template: servers of (?<backend>\S+)(?: in (?<slots>\d+) slots)?(?:; each: (?<options>.*))?$/;
-const end = /^\s*# disco-template: end of (?<backend>\S+)$/;
-const server = /^\s*server (?<name>\S+) (?<endpoint>\S+):(?<port>\d+) weight (?<weight>\d+)(?<rest>(?:\D.*)?)$/;
+const endPattern = /^\s*# disco-template: end of (?<backend>\S+)$/;
+const serverPattern = /^\s*server (?<name>\S+) (?<endpoint>\S+):(?<port>\d+) weight (?<weight>\d+)(?<rest>(?:\D.*)?)$/;
 
 /** Returns the section as text. Lines are indented by a tab, and the last one has no newline. */
 export function sectionText({ backend, slots, options, servers }: Section): string {
@@ -30,55 +30,55 @@ export function sectionText({ backend, slots, options, servers }: Section): stri
 
 	return [
 		`# disco-template: servers of ${backend}${inSlots}${each}`,
-		...servers.map((one) => serverLine(one, one.options ?? fileText(one.name), freeWeight)),
+		...servers.map((server) => serverLine(server, server.options ?? fileText(server.name), freeWeight)),
 		`# disco-template: end of ${backend}`,
 	]
 		.map((line) => `\t${line}`)
 		.join("\n");
 }
 
-function serverLine(one: Server, options: string, freeWeight: number): string {
-	const free = one.state === "maint";
-	const at = endpointText(free ? nowhere : one);
+function serverLine(server: Server, options: string, freeWeight: number): string {
+	const isFree = server.state === "maint";
+	const at = endpointText(isFree ? freeSlotAddress : server);
 	// In the file, weight 0 has the same effect as draining at run time: the server gets no new clients, but sticky
 	// sessions continue.
-	const inactiveWeight = free ? freeWeight : 0;
-	const weight = one.state === "ready" ? one.weight : inactiveWeight;
+	const inactiveWeight = isFree ? freeWeight : 0;
+	const weight = server.state === "ready" ? server.weight : inactiveWeight;
 
-	return [`server ${one.name} ${at} weight ${weight}`, options, free ? "disabled" : ""]
+	return [`server ${server.name} ${at} weight ${weight}`, options, isFree ? "disabled" : ""]
 		.filter((part) => part !== "")
 		.join(" ");
 }
 
 /** Returns whether a line begins or ends a section. */
-function markOf(line: string): "begin" | "end" | undefined {
+function markerKind(line: string): "begin" | "end" | undefined {
 	if (!line.includes("# disco-template: ")) return undefined;
-	if (begin.test(line)) return "begin";
-	return end.test(line) ? "end" : undefined;
+	if (beginPattern.test(line)) return "begin";
+	return endPattern.test(line) ? "end" : undefined;
 }
 
 /** Parses the sections in a previously written file, and skips everything else. */
 export function parseSections(text: string): readonly Section[] {
 	const sections: Section[] = [];
-	let open: { backend: string; slots: number; options: string; servers: Server[] } | undefined;
+	let current: { backend: string; slots: number; options: string; servers: Server[] } | undefined;
 	for (const line of text.split("\n")) {
-		const mark = markOf(line);
-		const started = mark === "begin" ? begin.exec(line)?.groups : undefined;
+		const mark = markerKind(line);
+		const started = mark === "begin" ? beginPattern.exec(line)?.groups : undefined;
 		if (started !== undefined) {
 			const { backend = "", slots = "0", options = "" } = started;
-			open = { backend, slots: Number(slots), options, servers: [] };
+			current = { backend, slots: Number(slots), options, servers: [] };
 			continue;
 		}
 
-		if (open === undefined) continue;
-		if (mark === "end" && end.exec(line)?.groups?.["backend"] === open.backend) {
-			sections.push(open);
-			open = undefined;
+		if (current === undefined) continue;
+		if (mark === "end" && endPattern.exec(line)?.groups?.["backend"] === current.backend) {
+			sections.push(current);
+			current = undefined;
 			continue;
 		}
 
-		const parsed = parseServerLine(line, open.options);
-		if (parsed !== undefined) open.servers.push(parsed);
+		const parsed = parseServerLine(line, current.options);
+		if (parsed !== undefined) current.servers.push(parsed);
 	}
 
 	return sections;
@@ -89,18 +89,18 @@ export function parseSections(text: string): readonly Section[] {
  * server's name, and a server can be named "disabled".
  */
 function parseServerLine(line: string, options: string): Server | undefined {
-	const groups = line.includes("server ") ? server.exec(line)?.groups : undefined;
+	const groups = line.includes("server ") ? serverPattern.exec(line)?.groups : undefined;
 	if (groups === undefined) return undefined;
 
 	const { name = "", endpoint = "", port, weight, rest = "" } = groups;
-	const free = / disabled$/.test(rest) && rest.trim() !== parseServerOptions(options).fileText(name);
+	const isFree = / disabled$/.test(rest) && rest.trim() !== parseServerOptions(options).fileText(name);
 
 	return {
 		name,
 		address: endpoint.replace(/^\[(.*)\]$/, "$1"),
 		port: Number(port),
 		weight: Number(weight),
-		state: free ? "maint" : weight === "0" ? "drain" : "ready",
+		state: isFree ? "maint" : weight === "0" ? "drain" : "ready",
 	};
 }
 
@@ -108,12 +108,12 @@ function parseServerLine(line: string, options: string): Server | undefined {
  * Returns the part of the file that can only be changed by a reload: everything except the server lines in our
  * sections.
  */
-export function structureOf(text: string): string {
+export function extractStructure(text: string): string {
 	let inside = false;
 	const kept = text.split("\n").filter((line) => {
-		const mark = markOf(line);
+		const mark = markerKind(line);
 		if (mark !== undefined) inside = mark === "begin";
-		else if (inside) return !(line.includes("server ") && server.test(line));
+		else if (inside) return !(line.includes("server ") && serverPattern.test(line));
 		return true;
 	});
 
@@ -126,12 +126,12 @@ export function hasSections(text: string): boolean {
 }
 
 /** Matches the start of an HAProxy section that can contain servers. */
-const proxy = /^(?:backend|listen)\s+(?<name>\S+)/;
+const proxyHeader = /^(?:backend|listen)\s+(?<name>\S+)/;
 /** Matches the start of any HAProxy section. */
-const otherSection = /^[a-z][a-z0-9-]*(?:\s|$)/;
+const sectionHeader = /^[a-z][a-z0-9-]*(?:\s|$)/;
 const otherServer = /^\s+(?<kind>server|server-template)\s+(?<name>\S+)(?:\s+(?:(?<first>\d+)-)?(?<last>\d+)\s)?/;
 /** Limits the number of names that a `server-template` line is expanded to. */
-const templateMax = 10_000;
+const serverTemplateMax = 10_000;
 
 /**
  * Returns the servers that users added by hand next to our lines (`server sorry ... backup`), by backend. They are not
@@ -146,8 +146,8 @@ export function otherServers(text: string): ReadonlyMap<string, ReadonlySet<stri
 	let backend = "";
 	let inside = false;
 	for (const line of text.split("\n")) {
-		if (otherSection.test(line)) backend = proxy.exec(line)?.groups?.["name"] ?? "";
-		const mark = markOf(line);
+		if (sectionHeader.test(line)) backend = proxyHeader.exec(line)?.groups?.["name"] ?? "";
+		const mark = markerKind(line);
 		if (mark !== undefined) inside = mark === "begin";
 
 		const groups = inside || !ours.has(backend) ? undefined : otherServer.exec(line)?.groups;
@@ -158,7 +158,7 @@ export function otherServers(text: string): ReadonlyMap<string, ReadonlySet<stri
 		const { kind, name = "", first = "1", last = "1" } = groups;
 		if (kind === "server") names.add(name);
 		else {
-			const to = Math.min(Number(last), Number(first) + templateMax);
+			const to = Math.min(Number(last), Number(first) + serverTemplateMax);
 			for (let number = Number(first); number <= to; number++) names.add(`${name}${number}`);
 		}
 	}

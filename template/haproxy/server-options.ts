@@ -1,4 +1,4 @@
-import { socketWord } from "./map.ts";
+import { escapeSocketWord } from "./map.ts";
 
 /**
  * The parsed options of a server (`server_line`). They can be formatted for the configuration file or for the Runtime
@@ -21,30 +21,30 @@ export interface ServerOptions {
 }
 
 /** Placeholder for the server's name, as in `cookie {name}`. */
-const nameMark = "{name}";
+const namePlaceholder = "{name}";
 
 /**
  * Parses options. `text` has the syntax of HAProxy's configuration file: quotes, backslashes, variables in double
  * quotes.
  */
 export function parseServerOptions(text: string): ServerOptions {
-	const { words, problem } = wordsOf(text);
+	const { words, problem } = splitConfigWords(text);
 	const unsendable = words.some((word) => word === "" || /[\n\r\0]/.test(word));
 	const notOnSocket = problem ?? (unsendable ? "it contains an empty word or a line break" : undefined);
 
 	return {
 		checked: words.includes("check"),
 		agentChecked: words.includes("agent-check"),
-		fileText: (server) => text.replaceAll(nameMark, server),
+		fileText: (server) => text.replaceAll(namePlaceholder, server),
 		socketText: (server) =>
 			notOnSocket === undefined
-				? words.map((word) => socketWord(word.replaceAll(nameMark, server))).join(" ")
+				? words.map((word) => escapeSocketWord(word.replaceAll(namePlaceholder, server))).join(" ")
 				: undefined,
 		notOnSocket,
 	};
 }
 
-const spaces = /\s/;
+const whitespace = /\s/;
 /**
  * The escape sequences outside single quotes, keyed by the character after the backslash. Before any other character,
  * the backslash is kept.
@@ -63,7 +63,7 @@ const escapes: Readonly<Record<string, string>> = {
 /**
  * Splits a line into words the way HAProxy splits its configuration file (see the management guide and `parse_line`).
  */
-function wordsOf(text: string): { readonly words: readonly string[]; readonly problem?: string } {
+function splitConfigWords(text: string): { readonly words: readonly string[]; readonly problem?: string } {
 	const words: string[] = [];
 	let word: string | undefined;
 	let quote = "";
@@ -82,8 +82,8 @@ function wordsOf(text: string): { readonly words: readonly string[]; readonly pr
 				return { words, problem: "\\x must be followed by two hexadecimal digits" };
 
 			const isEscape = Object.hasOwn(escapes, next) || (next === "$" && quote === '"');
-			const meant = hex === undefined ? (escapes[next] ?? next) : String.fromCharCode(Number.parseInt(hex, 16));
-			word = (word ?? "") + (hex !== undefined || isEscape ? meant : character);
+			const unescaped = hex === undefined ? (escapes[next] ?? next) : String.fromCharCode(Number.parseInt(hex, 16));
+			word = (word ?? "") + (hex !== undefined || isEscape ? unescaped : character);
 			if (hex !== undefined) at += 3;
 			else if (isEscape) at++;
 		} else if (character === "$" && quote === '"') {
@@ -91,7 +91,7 @@ function wordsOf(text: string): { readonly words: readonly string[]; readonly pr
 				words,
 				problem: "it uses an environment variable, which HAProxy expands only in its configuration file",
 			};
-		} else if (quote === "" && spaces.test(character)) {
+		} else if (quote === "" && whitespace.test(character)) {
 			if (word !== undefined) words.push(word);
 			word = undefined;
 		} else word = (word ?? "") + character;

@@ -2,7 +2,7 @@ import { pause } from "../../lib/env/index.ts";
 import {
 	type Dependency,
 	isServiceText,
-	namedInList,
+	listedServiceDependency,
 	namedServiceDependency,
 	type ServiceNameRecord,
 	serviceDependency,
@@ -25,27 +25,27 @@ const emptyWaitMs = 5_000;
 export function instancesDependency(service: string): Dependency {
 	const text = `${service}|any`;
 	const [, name = "", datacenter] = /^([^@~]*)(?:@([\w.-]+))?/.exec(service) ?? [];
-	const isUsual = isServiceText(text);
-	if ((isUsual && !name.includes(".")) || name === "" || service.includes("|")) return serviceDependency(text);
+	const hasStandardSyntax = isServiceText(text);
+	if ((hasStandardSyntax && !name.includes(".")) || name === "" || service.includes("|")) return serviceDependency(text);
 
-	const otherwise = isUsual ? serviceDependency(text) : namedServiceDependency(`any|${service}`);
-	const list = servicesDependency(datacenter === undefined ? "" : `@${datacenter}`);
+	const fallback = hasStandardSyntax ? serviceDependency(text) : namedServiceDependency(`any|${service}`);
+	const serviceList = servicesDependency(datacenter === undefined ? "" : `@${datacenter}`);
 	let previous: Dependency | undefined;
 	let wasEmpty = false;
 
 	return {
-		id: otherwise.id,
+		id: fallback.id,
 		async fetch(context, query) {
-			const { value } = await list.fetch(context, { ...query, index: 0, waitMs: 0 });
-			const meant = namedInList(text, () => value as readonly ServiceNameRecord[]) ?? otherwise;
+			const { value } = await serviceList.fetch(context, { ...query, index: 0, waitMs: 0 });
+			const resolved = listedServiceDependency(text, () => value as readonly ServiceNameRecord[]) ?? fallback;
 
 			// An index is valid only for the query that returned it.
-			const isSame = previous?.id === meant.id;
-			previous = meant;
+			const isSameQuery = previous?.id === resolved.id;
+			previous = resolved;
 
-			const reply = await meant.fetch(context, {
+			const reply = await resolved.fetch(context, {
 				...query,
-				index: isSame ? query.index : 0,
+				index: isSameQuery ? query.index : 0,
 				waitMs: wasEmpty ? Math.min(query.waitMs, emptyWaitMs) : query.waitMs,
 			});
 			wasEmpty = Array.isArray(reply.value) && reply.value.length === 0;

@@ -53,7 +53,7 @@ export function isApplied(blocks: readonly HaproxyStatus[]): boolean {
 }
 
 /** Formats the status as lines for a terminal. */
-export function haproxyText(blocks: readonly HaproxyStatus[]): readonly string[] {
+export function formatHaproxyStatus(blocks: readonly HaproxyStatus[]): readonly string[] {
 	return blocks.flatMap(({ Sockets, Backends, Reloads }) => [
 		...Sockets.map((socket) => {
 			const { Socket, Version, Pid, Restored, Lacking } = socket;

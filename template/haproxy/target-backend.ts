@@ -1,6 +1,6 @@
 import type { Logger } from "../../lib/log/index.ts";
-import { isDone } from "./answers.ts";
-import { commandOf, type Goal, plan, type Step, serverOf } from "./reconcile.ts";
+import { isSuccessReply } from "./answers.ts";
+import { formatStepCommand, type Goal, plan, type Step, stepServerName } from "./reconcile.ts";
 import type { RunningProcess } from "./running-process.ts";
 import type { RunningServer } from "./server.ts";
 import type { ServerOptions } from "./server-options.ts";
@@ -16,7 +16,7 @@ export interface BackendGoal extends Pick<Goal, "servers" | "hasCookies" | "hold
 }
 
 /** A command that HAProxy rejected. */
-interface Refusal {
+interface Rejection {
 	readonly server: string;
 	/** A message with the command, HAProxy's reply and advice. */
 	readonly text: string;
@@ -48,7 +48,7 @@ const roundsMax = 3;
  * Matches rejections of `add server` that do not mean the backend is unable to add servers: either its state has
  * changed since it was read, or the socket does not permit changes.
  */
-const passing = /^(?:Already exists|No such backend|Permission denied)/i;
+const transientRejection = /^(?:Already exists|No such backend|Permission denied)/i;
 
 /** One backend of one HAProxy. Sends the commands that bring it to its goal, and remembers what HAProxy rejects. */
 export class TargetBackend {
@@ -58,7 +58,7 @@ export class TargetBackend {
 	/** Servers in maintenance that can be removed when they are no longer used. */
 	#removable: readonly string[] = [];
 	/** Servers that HAProxy can never remove. */
-	readonly #fixed = new Set<string>();
+	readonly #unremovable = new Set<string>();
 	#lacking: readonly string[] = [];
 	/** Whether this process always rejects `add server`. */
 	#cannotAdd = false;
@@ -67,7 +67,7 @@ export class TargetBackend {
 	/** See `Goal.seenReady`. */
 	readonly #seenReady = new Set<string>();
 	/** The weights named in the last warning about weights that cannot be set. */
-	#keptWeights = "";
+	#reportedWeights = "";
 
 	constructor(options: Options) {
 		this.#options = options;
@@ -84,7 +84,7 @@ export class TargetBackend {
 	/** Forgets what was learned about the previous process. */
 	reset(): void {
 		this.#applied = undefined;
-		this.#fixed.clear();
+		this.#unremovable.clear();
 		this.#cannotAdd = false;
 		this.#hasStaticWeights = false;
 		this.#seenReady.clear();
@@ -99,46 +99,46 @@ export class TargetBackend {
 	 * Brings the backend to its goal, starting from these servers. Returns an error message if that still fails after
 	 * several rounds.
 	 */
-	async bring(servers: readonly RunningServer[]): Promise<string | undefined> {
-		const { name, process, goal: goalNow } = this.#options;
-		let now = servers;
-		let refusals: readonly Refusal[] = [];
+	async converge(servers: readonly RunningServer[]): Promise<string | undefined> {
+		const { name, process, goal: currentGoal } = this.#options;
+		let current = servers;
+		let rejections: readonly Rejection[] = [];
 		let generation: number | undefined;
 
 		for (let round = 0; round < roundsMax; round++) {
-			const goal = goalNow();
+			const goal = currentGoal();
 			if (goal === undefined) return undefined;
 
 			// Restart the round count when the goal has changed.
 			if (goal.generation !== generation) round = 0;
 			generation = goal.generation;
 
-			const steps = this.#plan(goal, now);
+			const steps = this.#plan(goal, current);
 			if (steps.length === 0) {
-				this.#reached(goal);
+				this.#markApplied(goal);
 				return undefined;
 			}
 
-			refusals = await this.#take(goal, steps);
-			now = (await process.servers(name)).get(name) ?? [];
+			rejections = await this.#applySteps(goal, steps);
+			current = (await process.servers(name)).get(name) ?? [];
 		}
 
-		const helped = refusals.filter(({ mayReload }) => mayReload).map(({ server }) => `${name}/${server}`);
-		this.#lacking = [...new Set([...this.#lacking, ...helped])];
+		const fixedByReload = rejections.filter(({ mayReload }) => mayReload).map(({ server }) => `${name}/${server}`);
+		this.#lacking = [...new Set([...this.#lacking, ...fixedByReload])];
 		return (
-			refusals[0]?.text ??
+			rejections[0]?.text ??
 			`backend ${name} still differs from the catalog after ${roundsMax} attempts; is another program changing it?`
 		);
 	}
 
-	#plan(goal: BackendGoal, now: readonly RunningServer[]): readonly Step[] {
+	#plan(goal: BackendGoal, current: readonly RunningServer[]): readonly Step[] {
 		const { name, process, canReload } = this.#options;
-		for (const { name: server, state, agent } of now) {
+		for (const { name: server, state, agent } of current) {
 			if (state === "ready" && agent === "on") this.#seenReady.add(server);
 		}
 
 		const canAdd = goal.mayAdd && process.features.addsServers && !this.#cannotAdd;
-		const { steps, missing, weights, removable } = plan(now, {
+		const { steps, missing, weights, removable } = plan(current, {
 			servers: goal.servers,
 			canAdd,
 			hasCookies: goal.hasCookies === true,
@@ -155,7 +155,7 @@ export class TargetBackend {
 		return steps;
 	}
 
-	#reached({ generation }: BackendGoal): void {
+	#markApplied({ generation }: BackendGoal): void {
 		if (this.#applied === generation) return;
 		this.#applied = generation;
 		if (this.#lacking.length === 0) this.#options.onApplied(generation);
@@ -164,8 +164,8 @@ export class TargetBackend {
 	/** Warns about servers that keep their old weight because HAProxy cannot be reloaded. */
 	#reportWeights(weights: readonly string[]): void {
 		const text = weights.join(", ");
-		if (text === this.#keptWeights) return;
-		this.#keptWeights = text;
+		if (text === this.#reportedWeights) return;
+		this.#reportedWeights = text;
 
 		if (text === "") return;
 		this.#options.log.warn(
@@ -174,20 +174,20 @@ export class TargetBackend {
 	}
 
 	/** Sends the commands for all steps, except for steps that depend on a rejected one. Returns the rejections. */
-	async #take(goal: BackendGoal, steps: readonly Step[]): Promise<readonly Refusal[]> {
-		const refusals: Refusal[] = [];
+	async #applySteps(goal: BackendGoal, steps: readonly Step[]): Promise<readonly Rejection[]> {
+		const rejections: Rejection[] = [];
 		/** Servers that were not added or still have their old address. They must not become ready. */
 		const notReady = new Set<string>();
 
 		for (const step of steps) {
-			const server = serverOf(step);
+			const server = stepServerName(step);
 			if (step.kind === "add" && this.#cannotAdd) notReady.add(server);
-			const stops = step.kind === "state" && step.state !== "ready";
-			if (notReady.has(server) && !stops) continue;
+			const takesOutOfService = step.kind === "state" && step.state !== "ready";
+			if (notReady.has(server) && !takesOutOfService) continue;
 
-			const command = commandOf(this.#options.name, step, (name) => goal.options.socketText(name) ?? "");
+			const command = formatStepCommand(this.#options.name, step, (name) => goal.options.socketText(name) ?? "");
 			const reply = await this.#options.process.tell(command, { experimental: step.kind === "add" });
-			if (isDone(reply)) continue;
+			if (isSuccessReply(reply)) continue;
 
 			const [reason = ""] = reply.split("\n");
 			if (step.kind === "weight" && /static LB algorithm/i.test(reason)) {
@@ -198,22 +198,22 @@ export class TargetBackend {
 
 			const isForbidden = /^Permission denied/i.test(reason);
 			const advice = isForbidden ? '; add "level admin" to its "stats socket" line' : "";
-			const refusal = {
+			const rejection = {
 				server,
 				text: `rejected "${command}": ${reason}${advice}`,
-				mayReload: !passing.test(reason),
+				mayReload: !transientRejection.test(reason),
 			};
-			refusals.push(refusal);
+			rejections.push(rejection);
 			if (isForbidden) break;
 
 			if (step.kind === "add" || step.kind === "address") notReady.add(server);
-			if (step.kind === "add" && refusal.mayReload) this.#refuseAdding(refusal, reason);
+			if (step.kind === "add" && rejection.mayReload) this.#disableAdding(rejection, reason);
 		}
 
-		return refusals;
+		return rejections;
 	}
 
-	#refuseAdding({ text }: Refusal, reason: string): void {
+	#disableAdding({ text }: Rejection, reason: string): void {
 		const { log, socket, onAddRefused } = this.#options;
 		this.#cannotAdd = true;
 		log.warn(`haproxy at ${socket}: ${text}`);
@@ -222,7 +222,7 @@ export class TargetBackend {
 
 	/** Returns the servers that can be removed if nothing uses them any more. */
 	removable(): readonly string[] {
-		return this.#removable.filter((server) => !this.#fixed.has(server));
+		return this.#removable.filter((server) => !this.#unremovable.has(server));
 	}
 
 	/** Removes a server, if it has no requests and no idle connections. */
@@ -230,12 +230,12 @@ export class TargetBackend {
 		const { name, process } = this.#options;
 		const reply = await process.tell(`del server ${name}/${server}`, { experimental: true });
 
-		if (isDone(reply) || /^No such server/i.test(reply)) {
+		if (isSuccessReply(reply) || /^No such server/i.test(reply)) {
 			this.#removable = this.#removable.filter((other) => other !== server);
 			return;
 		}
 
 		// A server that still has requests or idle connections is retried at the next poll. Any other reason is permanent.
-		if (!/connection|session|queue/i.test(reply)) this.#fixed.add(server);
+		if (!/connection|session|queue/i.test(reply)) this.#unremovable.add(server);
 	}
 }

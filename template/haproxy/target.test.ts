@@ -12,7 +12,7 @@ const a: Server = { name: "a", address: "10.0.0.1", port: 80, weight: 1, state: 
 const b: Server = { ...a, name: "b", port: 81 };
 
 /** Starts a target for an HAProxy that has an empty backend `api`. */
-function started(model: Model = createModel(), slowsDown = false) {
+function startTestTarget(model: Model = createModel(), slowsDown = false) {
 	const clock = new FakeClock();
 	const goals = new Map<string, BackendGoal>();
 	const told: string[] = [];
@@ -70,7 +70,7 @@ function started(model: Model = createModel(), slowsDown = false) {
 
 describe("a HAProxy whose servers are kept equal to the goals", () => {
 	it("gets new servers, stops old ones, and removes them when they are no longer used", async () => {
-		const { want, servers, model, pass, told, target } = started();
+		const { want, servers, model, pass, told, target } = startTestTarget();
 		await want([a, b]);
 		expect(servers()).toEqual(["a ready", "b ready"]);
 		expect(told).toEqual(["process 100", "applied api 1"]);
@@ -91,7 +91,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 	});
 
 	it("gets its state again after a restart, which is detected by the pid or the uptime", async () => {
-		const { want, servers, model, pass, target } = started();
+		const { want, servers, model, pass, target } = startTestTarget();
 		await want([a]);
 		model.backends.set("api", []);
 		model.pid = 101;
@@ -107,7 +107,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 	});
 
 	it("corrects changes by others at the third poll", async () => {
-		const { want, servers, model, pass, target } = started();
+		const { want, servers, model, pass, target } = startTestTarget();
 		await want([a]);
 		model.ask("set server api/a state maint");
 		await pass(3_000);
@@ -116,7 +116,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 	});
 
 	it("sends no commands to a process that is being replaced, and soon finds the new one", async () => {
-		const { want, servers, model, pass, target } = started();
+		const { want, servers, model, pass, target } = startTestTarget();
 		await want([a]);
 		model.stopping = true;
 		target.reloaded();
@@ -132,7 +132,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 	});
 
 	it("continues when HAProxy replies again", async () => {
-		const { want, servers, reach, pass, target } = started();
+		const { want, servers, reach, pass, target } = startTestTarget();
 		reach(false);
 		await want([a]);
 		await pass(5_000);
@@ -145,7 +145,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 	});
 
 	it("reports that a server cannot be added, with the command and the reply", async () => {
-		const { want, told, model, target, lines } = started();
+		const { want, told, model, target, lines } = startTestTarget();
 		model.refusal = "Backend must use a dynamic load balancing to support dynamic servers.";
 		await want([a]);
 		expect(told).toContain(`refused api: ${model.refusal}`);
@@ -155,7 +155,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 	});
 
 	it("takes all other steps if one is refused, and reports what only a reload can change", async () => {
-		const { want, told, model, servers, pass, target } = started();
+		const { want, told, model, servers, pass, target } = startTestTarget();
 		model.statics.add("api");
 		const has = { address: "10.0.0.1", connections: 0, checks: "on" as const, agent: "none" as const };
 		model.backends.set("api", [
@@ -176,7 +176,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 	});
 
 	it("updates the other backends if one refuses", async () => {
-		const { want, model, target, pass } = started();
+		const { want, model, target, pass } = startTestTarget();
 		model.backends.set("more", []);
 		model.refusal = "no more servers";
 		await want([a]);
@@ -189,7 +189,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 	});
 
 	it("names a missing permission, which does not count as a refusal of the backend", async () => {
-		const { want, told, model, target } = started();
+		const { want, told, model, target } = startTestTarget();
 		model.refusal = "Permission denied";
 		await want([a]);
 		expect(told).toEqual(["process 100"]);
@@ -200,7 +200,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 	});
 
 	it("reports what only a reload can change: backends, and servers of an old version", async () => {
-		const { want, told, pass, target, servers } = started(createModel("2.4.0"));
+		const { want, told, pass, target, servers } = startTestTarget(createModel("2.4.0"));
 		await want([a]);
 		await want([a], true, "more");
 		await pass(1_000);
@@ -211,7 +211,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 	});
 
 	it("uses the experimental mode of version 2.5", async () => {
-		const { want, servers, target } = started(createModel("2.5.0"));
+		const { want, servers, target } = startTestTarget(createModel("2.5.0"));
 		await want([a]);
 		expect(servers()).toEqual(["a ready"]);
 		await target.close();
@@ -219,7 +219,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 });
 
 it("an idle target sends 20 commands a minute, still undoes manual changes, and applies new goals immediately", async () => {
-	const { clock, model, target, want } = started(createModel(), true);
+	const { clock, model, target, want } = startTestTarget(createModel(), true);
 	Object.defineProperty(model, "uptimeS", { get: () => Math.floor(clock.monotonicMs() / 1_000) });
 	await want([a]);
 	await clock.advanceAsync(13_000);

@@ -136,16 +136,16 @@ class PolledTarget implements Target {
 				this.#error = undefined;
 				pauseMs = Math.max(0, this.#pollAtMs - clock.monotonicMs());
 			} catch (thrown) {
-				this.#failed(thrown);
+				this.#handleFailure(thrown);
 				if (errorCode(thrown) === "HAPROXY_STOPPING") pauseMs = handoverPauseMs;
 			}
 
 			if (clock.monotonicMs() < this.#handoverUntilMs) {
 				pauseMs = Math.min(pauseMs, handoverPauseMs);
 				this.#pollAtMs = Number.NEGATIVE_INFINITY;
-			} else if (this.#handoverUntilMs > 0 && this.#error === undefined) this.#handoverEnded();
+			} else if (this.#handoverUntilMs > 0 && this.#error === undefined) this.#endHandover();
 
-			if (this.#isClosed || (this.#hasNews() && this.#error === undefined)) continue;
+			if (this.#isClosed || (this.#hasPendingWork() && this.#error === undefined)) continue;
 			this.#idle = new AbortController();
 			if (idle === undefined) await pause(pauseMs, clock, this.#idle.signal);
 			else await idle.activity.pause({ activeMs: pauseMs, idleMs: idle.pollMs }, this.#idle.signal);
@@ -154,12 +154,12 @@ class PolledTarget implements Target {
 
 	/** Checks the process if a poll is due, and brings all changed backends to their goals. Error: `HAPROXY_REFUSED`. */
 	async #pass(): Promise<void> {
-		const { clock, goals: goalsNow, pollMs, idle, onLacking } = this.#settings;
+		const { clock, goals: currentGoals, pollMs, idle, onLacking } = this.#settings;
 
-		const isDue = this.#process.info === undefined || this.#isCheckDue || clock.monotonicMs() >= this.#pollAtMs;
-		if (isDue) {
+		const isPollDue = this.#process.info === undefined || this.#isCheckDue || clock.monotonicMs() >= this.#pollAtMs;
+		if (isPollDue) {
 			this.#isCheckDue = false;
-			await this.#lookAtProcess();
+			await this.#checkProcess();
 			this.#pollAtMs = clock.monotonicMs() + pollMs;
 
 			this.#polls++;
@@ -173,31 +173,31 @@ class PolledTarget implements Target {
 		this.#isPassDue = false;
 		await this.#settings.beforeServers?.();
 
-		const goals = goalsNow();
+		const goals = currentGoals();
 		for (const name of this.#backends.keys()) if (!goals.has(name)) this.#backends.delete(name);
 		const names = this.#isAllDirty ? [...goals.keys()] : [...this.#dirty].filter((name) => goals.has(name));
 		this.#isAllDirty = false;
 		this.#dirty.clear();
 
-		let refusal: string | undefined;
+		let rejection: string | undefined;
 		try {
-			refusal = await this.#bring(names);
+			rejection = await this.#convergeBackends(names);
 			await this.#settings.afterServers?.();
-			if (isDue) await this.#removeUnused();
+			if (isPollDue) await this.#removeUnused();
 		} catch (thrown) {
 			this.#isAllDirty = true;
 			throw thrown;
 		}
 
 		const lacking = this.#lacking();
-		if (isDue && lacking.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs) onLacking?.(lacking);
+		if (isPollDue && lacking.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs) onLacking?.(lacking);
 
-		if (refusal === undefined) return;
+		if (rejection === undefined) return;
 		this.#isAllDirty = true;
-		throw new DiscoError("HAPROXY_REFUSED", refusal);
+		throw new DiscoError("HAPROXY_REFUSED", rejection);
 	}
 
-	async #lookAtProcess(): Promise<void> {
+	async #checkProcess(): Promise<void> {
 		const { log, socket, onServers, onProcess } = this.#settings;
 		const isFirst = this.#process.info === undefined;
 		const servers = await this.#process.look();
@@ -218,22 +218,22 @@ class PolledTarget implements Target {
 	}
 
 	/** Brings these backends to their goals. Returns the first error message, if any. */
-	async #bring(names: readonly string[]): Promise<string | undefined> {
+	async #convergeBackends(names: readonly string[]): Promise<string | undefined> {
 		const known = names.filter((name) => this.#process.hasBackend(name));
 		for (const name of names) if (!this.#process.hasBackend(name)) this.#backend(name).missing();
 		if (known.length === 0) return undefined;
 
-		const isFew = names.length <= Math.max(1, this.#backends.size / backendsPerRead);
-		const all = isFew ? undefined : await this.#process.servers();
+		const readsIndividually = names.length <= Math.max(1, this.#backends.size / backendsPerRead);
+		const allServers = readsIndividually ? undefined : await this.#process.servers();
 
-		let refusal: string | undefined;
+		let rejection: string | undefined;
 		for (const name of known) {
-			const servers = all ?? (await this.#process.servers(name));
-			const refused = await this.#backend(name).bring(servers.get(name) ?? []);
-			refusal ??= refused;
+			const servers = allServers ?? (await this.#process.servers(name));
+			const rejected = await this.#backend(name).converge(servers.get(name) ?? []);
+			rejection ??= rejected;
 		}
 
-		return refusal;
+		return rejection;
 	}
 
 	#backend(name: string): TargetBackend {
@@ -263,12 +263,12 @@ class PolledTarget implements Target {
 
 		for (const { backend, server } of unused.slice(0, removalsMax)) {
 			// Pending changes are more urgent than removals.
-			if (this.#hasNews()) return;
+			if (this.#hasPendingWork()) return;
 			await backend.remove(server);
 		}
 	}
 
-	#failed(thrown: unknown): void {
+	#handleFailure(thrown: unknown): void {
 		const { log, socket, onFailed } = this.#settings;
 		const message = errorMessage(thrown);
 
@@ -281,7 +281,7 @@ class PolledTarget implements Target {
 		onFailed?.(thrown);
 	}
 
-	#handoverEnded(): void {
+	#endHandover(): void {
 		this.#handoverUntilMs = Number.NEGATIVE_INFINITY;
 
 		// Do not warn if the new process was found before the reload command finished.
@@ -291,7 +291,7 @@ class PolledTarget implements Target {
 		);
 	}
 
-	#hasNews(): boolean {
+	#hasPendingWork(): boolean {
 		return this.#isPassDue || this.#dirty.size > 0;
 	}
 

@@ -5,7 +5,7 @@ export interface Waiters {
 	/** Called when the state has changed. */
 	wake(): void;
 	/** Resolves when `isReached` returns true, after `waitMs`, or when `signal` is aborted. */
-	until(seen: () => boolean, waitMs: number, signal: AbortSignal): Promise<void>;
+	until(isReached: () => boolean, waitMs: number, signal: AbortSignal): Promise<void>;
 }
 
 export function createWaiters(clock: Clock): Waiters {
@@ -13,26 +13,26 @@ export function createWaiters(clock: Clock): Waiters {
 
 	return {
 		wake() {
-			for (const look of [...waiting]) look();
+			for (const check of [...waiting]) check();
 		},
 
-		until(seen, waitMs, signal) {
-			if (seen() || signal.aborted) return Promise.resolve();
+		until(isReached, waitMs, signal) {
+			if (isReached() || signal.aborted) return Promise.resolve();
 
 			return new Promise((resolve) => {
 				const done = () => {
-					waiting.delete(look);
+					waiting.delete(check);
 					timer.cancel();
 					signal.removeEventListener("abort", done);
 					resolve();
 				};
-				const look = () => {
-					if (seen()) done();
+				const check = () => {
+					if (isReached()) done();
 				};
 
 				const timer = clock.after(waitMs, done);
 				signal.addEventListener("abort", done, { once: true });
-				waiting.add(look);
+				waiting.add(check);
 			});
 		},
 	};

@@ -3,19 +3,19 @@ import { pause } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
-import { invocationOf } from "../../lib/process/command.ts";
+import { toInvocation } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
 import { commandObstacle, exitAdvice, startFailure, startObstacle } from "../../lib/process/start-failure.ts";
 import { mayMeanStop, SupervisedProgram } from "../../lib/process/supervisor.ts";
 import type { ExecConfig } from "../config/index.ts";
-import { shownCommand } from "../report/progress-log.ts";
+import { formatCommand } from "../report/progress-log.ts";
 
 /**
  * How long changes wait for a command that contains the word `reload` but has never exited. After that, a change
  * restarts it as if it were a long-running program.
  */
-const patienceMs = 5_000;
+const reloadWaitMs = 5_000;
 /** The exit status after a signal when there is no running program whose status could be returned. */
 const interruptedStatus = 12;
 
@@ -57,7 +57,7 @@ export interface SupervisorOptions {
 	readonly variablesFor: (filter: EnvironmentFilter) => Readonly<Record<string, string>>;
 	readonly log: Logger;
 	/** Whether to log the reason when disco-template exits because its program has exited. */
-	readonly explainsEnd: boolean;
+	readonly explainsExit: boolean;
 	/** Called if a slow command fails after `rendered` has stopped waiting for it. */
 	readonly onLateFailure: (error: DiscoError) => Promise<void>;
 }
@@ -65,7 +65,7 @@ export interface SupervisorOptions {
 /** Creates the supervisor. Without `config`, it does nothing. */
 export function createSupervisor(
 	config: ExecConfig | undefined,
-	{ variablesFor, log, explainsEnd, onLateFailure }: SupervisorOptions,
+	{ variablesFor, log, explainsExit, onLateFailure }: SupervisorOptions,
 ): Supervisor {
 	let child: SupervisedProgram | undefined;
 	/** The last child that we stopped ourselves. Its exit does not stop disco-template. */
@@ -84,23 +84,23 @@ export function createSupervisor(
 		onEnded = resolve;
 	});
 
-	async function runToEnd(exec: ExecConfig): Promise<DiscoError | undefined> {
+	async function runToCompletion(exec: ExecConfig): Promise<DiscoError | undefined> {
 		try {
 			await runCommand(exec.command, { environment: variablesFor(exec.environment), timeoutMs: exec.timeoutMs });
 		} catch (error) {
 			return new DiscoError(errorCode(error) ?? "COMMAND_FAILED", `exec: ${errorMessage(error)}`, { cause: error });
 		}
 
-		log.info(`ran command: ${shownCommand(exec.command)}`);
+		log.info(`ran command: ${formatCommand(exec.command)}`);
 		return undefined;
 	}
 
 	/** Handles the exit of a child. Returns the error if the child was a command and has failed. */
-	function childEnded(exec: ExecConfig, exit: ChildExit): DiscoError | undefined {
-		const shown = shownCommand(exec.command);
+	function handleChildExit(exec: ExecConfig, exit: ChildExit): DiscoError | undefined {
+		const shown = formatCommand(exec.command);
 		if (!wasCommand(exec, exit)) {
-			if (exit.advice !== "") log.error(`exec: "${shown}" ${howEnded(exit)}`);
-			else if (explainsEnd && !exit.requested && !mayBeStopped) log.warn(endLine(shown, exit));
+			if (exit.advice !== "") log.error(`exec: "${shown}" ${describeExit(exit)}`);
+			else if (explainsExit && !exit.requested && !mayBeStopped) log.warn(programExitMessage(shown, exit));
 			onEnded(exit.status);
 			return undefined;
 		}
@@ -108,7 +108,7 @@ export function createSupervisor(
 		child = undefined;
 		if (exit.status !== 0) {
 			const code = exit.signal === null ? "COMMAND_FAILED" : "COMMAND_INTERRUPTED";
-			return new DiscoError(code, `exec: command "${shown}" ${howEnded(exit)}`);
+			return new DiscoError(code, `exec: command "${shown}" ${describeExit(exit)}`);
 		}
 
 		isCommand = true;
@@ -118,7 +118,7 @@ export function createSupervisor(
 
 	async function start(exec: ExecConfig): Promise<DiscoError | undefined> {
 		if (stopping.signal.aborted) return undefined;
-		if (isCommand) return runToEnd(exec);
+		if (isCommand) return runToCompletion(exec);
 
 		const environment = variablesFor(exec.environment);
 		let program: SupervisedProgram;
@@ -130,16 +130,16 @@ export function createSupervisor(
 		}
 
 		child = program;
-		wasFile = startObstacle(invocationOf(exec.command).program, environment["PATH"]) === undefined;
-		log.info(`${logEvents.programStarted} ${shownCommand(exec.command)}`);
+		wasFile = startObstacle(toInvocation(exec.command).program, environment["PATH"]) === undefined;
+		log.info(`${logEvents.programStarted} ${formatCommand(exec.command)}`);
 
-		const outcome = untilExit(program, exec, environment["PATH"]).then((exit) =>
-			program === stopped ? undefined : childEnded(exec, exit),
+		const outcome = waitForExit(program, exec, environment["PATH"]).then((exit) =>
+			program === stopped ? undefined : handleChildExit(exec, exit),
 		);
 		if (exec.mode === "reload-word") {
 			// The runner waits, as it does for a template's command, so that the next change does not interrupt a reload.
-			const early = await Promise.race([outcome, pause(patienceMs, nodeClock, stopping.signal).then(() => null)]);
-			if (stopping.signal.aborted && !isCommand) return interruption(exec);
+			const early = await Promise.race([outcome, pause(reloadWaitMs, nodeClock, stopping.signal).then(() => null)]);
+			if (stopping.signal.aborted && !isCommand) return interruptedError(exec);
 			if (early !== null) return early;
 		}
 		void outcome.then((error) => error && onLateFailure(error));
@@ -166,7 +166,7 @@ export function createSupervisor(
 	}
 
 	async function restart(exec: ExecConfig): Promise<DiscoError | undefined> {
-		const invocation = invocationOf(exec.command);
+		const invocation = toInvocation(exec.command);
 		const obstacle = commandObstacle(invocation, variablesFor(exec.environment)["PATH"], wasFile);
 		if (obstacle !== undefined) {
 			return new DiscoError("EXEC_FAILED", `exec "${invocation.shown}": ${obstacle}; keeping the running program`);
@@ -194,7 +194,7 @@ export function createSupervisor(
 
 			if (child === undefined) return start(config);
 			if (config.reloadSignal === undefined) return restart(config);
-			if (config.reloadSignal !== "none") await reload(child, config.reloadSignal, shownCommand(config.command));
+			if (config.reloadSignal !== "none") await reload(child, config.reloadSignal, formatCommand(config.command));
 			return undefined;
 		},
 
@@ -213,13 +213,13 @@ export function createSupervisor(
 	};
 }
 
-function interruption({ command }: ExecConfig): DiscoError {
-	return new DiscoError("COMMAND_INTERRUPTED", `exec: command "${shownCommand(command)}" was interrupted by shutdown`);
+function interruptedError({ command }: ExecConfig): DiscoError {
+	return new DiscoError("COMMAND_INTERRUPTED", `exec: command "${formatCommand(command)}" was interrupted by shutdown`);
 }
 
 /** Starts the supervised program. Error: `EXEC_FAILED`. */
 async function startProgram(exec: ExecConfig, env: Readonly<Record<string, string>>): Promise<SupervisedProgram> {
-	const { file, args, shell, shown } = invocationOf(exec.command);
+	const { file, args, shell, shown } = toInvocation(exec.command);
 	const { scope, killSignal, killTimeoutMs } = exec;
 
 	try {
@@ -230,7 +230,7 @@ async function startProgram(exec: ExecConfig, env: Readonly<Record<string, strin
 	}
 }
 
-async function untilExit(
+async function waitForExit(
 	program: SupervisedProgram,
 	{ command }: ExecConfig,
 	path: string | undefined,
@@ -241,9 +241,9 @@ async function untilExit(
 	return {
 		status: code ?? 255,
 		signal,
-		requested: program.wasAskedToEnd,
+		requested: program.wasAskedToExit,
 		ranMs: nodeClock.monotonicMs() - startedAtMs,
-		advice: exitAdvice(invocationOf(command), code, path),
+		advice: exitAdvice(toInvocation(command), code, path),
 	};
 }
 
@@ -257,11 +257,11 @@ function wasCommand({ mode, timeoutMs }: ExecConfig, { status, requested, ranMs 
 	return mode === "reload-word" || (mode === "reload-option" && status === 0);
 }
 
-function howEnded({ status, signal, advice }: ChildExit): string {
+function describeExit({ status, signal, advice }: ChildExit): string {
 	if (signal !== null) return `was killed by ${signal}`;
 	return status === 0 ? "exited with status 0" : `exited with non-zero status ${status}${advice}`;
 }
 
-function endLine(shown: string, exit: ChildExit): string {
-	return `exiting because the supervised program "${shown}" ${howEnded(exit)}; to run a command after each change instead, use -template SOURCE:DESTINATION:COMMAND or -exec-mode command`;
+function programExitMessage(shown: string, exit: ChildExit): string {
+	return `exiting because the supervised program "${shown}" ${describeExit(exit)}; to run a command after each change instead, use -template SOURCE:DESTINATION:COMMAND or -exec-mode command`;
 }

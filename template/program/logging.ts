@@ -9,15 +9,15 @@ import type { LogFileConfig, RuntimeConfig } from "../config/index.ts";
 /** Creates the program's log, which writes to standard error, and to the log file and syslog if they are configured. */
 export function createProgramLog(config: RuntimeConfig): Logger {
 	const options = { level: config.logLevel, format: config.logFormat, clock: nodeClock };
-	const withoutFile = createLogger({ ...options, write: (line) => void process.stderr.write(line) });
-	const file = config.logFile === undefined ? undefined : createLogFile(config.logFile, withoutFile);
-	const syslog = config.syslog && openSyslog(config.syslog.facility, withoutFile.warn, config.syslog.name);
+	const stderrLogger = createLogger({ ...options, write: (line) => void process.stderr.write(line) });
+	const writeToFile = config.logFile === undefined ? undefined : createLogFile(config.logFile, stderrLogger);
+	const syslog = config.syslog && openSyslog(config.syslog.facility, stderrLogger.warn, config.syslog.name);
 
 	return createLogger({
 		...options,
 		write: (line) => {
 			process.stderr.write(line);
-			file?.(line);
+			writeToFile?.(line);
 			syslog?.write(line);
 		},
 	});
@@ -32,23 +32,23 @@ export function createProgramLog(config: RuntimeConfig): Logger {
  */
 function createLogFile(config: LogFileConfig, logger: Logger): (line: string) => void {
 	const dir = dirname(config.path);
-	const ending = extname(config.path);
-	const stem = basename(config.path, ending);
+	const extension = extname(config.path);
+	const stem = basename(config.path, extension);
 	let current: { readonly path: string; readonly beganMs: number; bytes: number } | undefined;
 	let isFailing = false;
 
-	const begin = () => {
+	const startNewFile = () => {
 		const nowMs = nodeClock.nowMs();
-		const path = join(dir, `${stem}-${nowMs}${ending === "" ? ".log" : ending}`);
-		removeOld(dir, stem, ending, config.maxFiles);
-		return { path, beganMs: nowMs, bytes: sizeOf(path) };
+		const path = join(dir, `${stem}-${nowMs}${extension === "" ? ".log" : extension}`);
+		removeOldFiles(dir, stem, extension, config.maxFiles);
+		return { path, beganMs: nowMs, bytes: fileSize(path) };
 	};
 
 	return (line) => {
 		try {
-			const full = config.rotateBytes > 0 && (current?.bytes ?? 0) >= config.rotateBytes;
-			const old = config.rotateMs > 0 && nodeClock.nowMs() - (current?.beganMs ?? 0) >= config.rotateMs;
-			if (current === undefined || full || old) current = begin();
+			const isFull = config.rotateBytes > 0 && (current?.bytes ?? 0) >= config.rotateBytes;
+			const isOld = config.rotateMs > 0 && nodeClock.nowMs() - (current?.beganMs ?? 0) >= config.rotateMs;
+			if (current === undefined || isFull || isOld) current = startNewFile();
 
 			appendFileSync(current.path, line, { mode: 0o640 });
 			current.bytes += Buffer.byteLength(line);
@@ -62,16 +62,16 @@ function createLogFile(config: LogFileConfig, logger: Logger): (line: string) =>
 }
 
 /** Removes all but the newest `maxFiles` log files. 0 keeps all files, and a negative number keeps none. */
-function removeOld(dir: string, stem: string, ending: string, maxFiles: number): void {
+function removeOldFiles(dir: string, stem: string, extension: string, maxFiles: number): void {
 	if (maxFiles === 0) return;
 
-	const own = readdirSync(dir)
-		.filter((name) => name.startsWith(`${stem}-`) && (ending === "" || name.endsWith(ending)))
+	const logFiles = readdirSync(dir)
+		.filter((name) => name.startsWith(`${stem}-`) && (extension === "" || name.endsWith(extension)))
 		.sort();
-	const excess = maxFiles < 0 ? own.length : Math.max(0, own.length - maxFiles);
-	for (const name of own.slice(0, excess)) rmSync(join(dir, name), { force: true });
+	const excess = maxFiles < 0 ? logFiles.length : Math.max(0, logFiles.length - maxFiles);
+	for (const name of logFiles.slice(0, excess)) rmSync(join(dir, name), { force: true });
 }
 
-function sizeOf(path: string): number {
+function fileSize(path: string): number {
 	return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 }

@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { invocationOf } from "../../lib/process/command.ts";
+import { toInvocation } from "../../lib/process/command.ts";
 import { stopDaemons } from "../../lib/process/daemons.ts";
 import { isMainProcess, zombieWarning } from "../../lib/process/process-one.ts";
 import { commandObstacle } from "../../lib/process/start-failure.ts";
@@ -35,7 +35,7 @@ const commands: Readonly<Record<(typeof commandNames)[number], (args: readonly s
 	},
 	plan: (args) => render(["-dry", "-diff", ...args]),
 	record: (args) =>
-		configured(["-once", "-dry", ...args], async (_commandLine, config, secrets) => {
+		runWithConfig(["-once", "-dry", ...args], async (_commandLine, config, secrets) => {
 			const { record } = await import("./record-command.ts");
 			return record(config, secrets, print);
 		}),
@@ -83,11 +83,11 @@ function print(text: string): void {
 
 /** Renders templates. This is what the program does when no command is given. */
 function render(args: readonly string[]): Promise<number> {
-	return configured(args, supervise);
+	return runWithConfig(args, supervise);
 }
 
 /** Parses the command line, loads the configuration and calls `run`. Also handles `-help` and `-version`. */
-async function configured(
+async function runWithConfig(
 	args: readonly string[],
 	run: (commandLine: CommandLine, config: RuntimeConfig, secrets: ProcessSecrets) => Promise<number>,
 ): Promise<number> {
@@ -120,14 +120,14 @@ async function configured(
  * Runs one session after another, until a session finishes on its own or the kill signal arrives. SIGTERM also stops
  * the program. (consul-template ignores SIGTERM if it has no child, so its containers only stop on SIGKILL.)
  */
-async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets: ProcessSecrets): Promise<number> {
+async function supervise(commandLine: CommandLine, initialConfig: RuntimeConfig, secrets: ProcessSecrets): Promise<number> {
 	const { log } = secrets;
-	let config = first;
+	let config = initialConfig;
 	let session: Session | undefined;
 	let server: { close(): Promise<void> } | undefined;
 	let stopTelemetry = async () => {};
 	let isTerminating = false;
-	const signals = createSignals(first);
+	const signals = createSignals(initialConfig);
 
 	try {
 		writePidFile(config);
@@ -168,10 +168,10 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 				const event = await Promise.race([running, signals.next()]);
 				if (typeof event === "number") return event;
 
-				const terminated = event === "SIGTERM" && !config.compat;
-				const ends = event === config.killSignal || (isStopRequest(event, config) && !session.supervises());
-				if (ends || terminated) await session.leaveDns();
-				if (ends) {
+				const isSigterm = event === "SIGTERM" && !config.compat;
+				const shouldExit = event === config.killSignal || (isStopRequest(event, config) && !session.supervises());
+				if (shouldExit || isSigterm) await session.leaveDns();
+				if (shouldExit) {
 					process.stderr.write("Cleaning up...\n");
 					await session.stop();
 					await running;
@@ -179,11 +179,11 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 					return exitCodes.interrupted;
 				}
 
-				isTerminating ||= terminated;
+				isTerminating ||= isSigterm;
 				if (event !== config.reloadSignal) session.forward(event);
-				else if (!isTerminating) next = await reloaded(commandLine, config, secrets);
+				else if (!isTerminating) next = await prepareReload(commandLine, config, secrets);
 				// A child that ignores SIGTERM must not keep a container running until it is killed from outside.
-				if (terminated) nodeClock.after(config.exec?.killTimeoutMs ?? 0, () => session?.forward("SIGKILL"));
+				if (isSigterm) nodeClock.after(config.exec?.killTimeoutMs ?? 0, () => session?.forward("SIGKILL"));
 			}
 
 			process.stderr.write("Reloading configuration...\n");
@@ -199,7 +199,7 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 		signals.close();
 		await stopTelemetry();
 		await server?.close();
-		if (first.pidFile !== undefined) rmSync(first.pidFile, { force: true });
+		if (initialConfig.pidFile !== undefined) rmSync(initialConfig.pidFile, { force: true });
 	}
 }
 
@@ -207,14 +207,14 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
  * Loads the new configuration and prepares its session. If the configuration is invalid, returns undefined, and the
  * current one stays active (consul-template exits with status 15).
  */
-async function reloaded(commandLine: CommandLine, old: RuntimeConfig, secrets: ProcessSecrets) {
+async function prepareReload(commandLine: CommandLine, previousConfig: RuntimeConfig, secrets: ProcessSecrets) {
 	const { log } = secrets;
 	try {
 		const config = loadConfig(commandLine, process.env);
 		if (!config.compat) checkProgram(config);
 		return { config, session: await prepareSession(config, log, { strict: true, secrets }) };
 	} catch (error) {
-		if (old.compat) throw new DiscoError("RELOAD_FAILED", errorMessage(error), { cause: error });
+		if (previousConfig.compat) throw new DiscoError("RELOAD_FAILED", errorMessage(error), { cause: error });
 		log.error(`failed to reload: ${errorMessage(error)}; the old configuration stays active`);
 		return undefined;
 	}
@@ -227,9 +227,9 @@ async function reloaded(commandLine: CommandLine, old: RuntimeConfig, secrets: P
 function checkProgram({ exec, templates, groups }: RuntimeConfig): void {
 	if (exec === undefined) return;
 
-	const invocation = invocationOf(exec.command);
-	const all = [...templates, ...groups.flatMap((group) => group.templates)];
-	if (all.some(({ destination }) => resolve(destination) === resolve(invocation.program))) return;
+	const invocation = toInvocation(exec.command);
+	const allTemplates = [...templates, ...groups.flatMap((group) => group.templates)];
+	if (allTemplates.some(({ destination }) => resolve(destination) === resolve(invocation.program))) return;
 
 	const customPath = exec.environment.custom.findLast((entry) => entry.startsWith("PATH="))?.slice("PATH=".length);
 	const obstacle = commandObstacle(invocation, customPath ?? process.env["PATH"], false);

@@ -33,7 +33,7 @@ export async function record(
 	const ids = [...received.keys()].filter((id) => used.has(secrets.redactor.redact(id))).sort();
 
 	// JSON has no bigint. The records use bigints for numbers above 2^53, but test data does not need that precision.
-	const plain = (_key: string, value: unknown) => (typeof value === "bigint" ? Number(value) : value);
-	print(`${JSON.stringify(Object.fromEntries(ids.map((id) => [id, received.get(id)])), plain, "\t")}\n`);
+	const bigintToNumber = (_key: string, value: unknown) => (typeof value === "bigint" ? Number(value) : value);
+	print(`${JSON.stringify(Object.fromEntries(ids.map((id) => [id, received.get(id)])), bigintToNumber, "\t")}\n`);
 	return 0;
 }

@@ -3,7 +3,7 @@ import { formatDuration } from "../../lib/duration.ts";
 import { Activity, type Random } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { nodeClock, nodeRandom, tellSystemdReady } from "../../lib/node/index.ts";
+import { nodeClock, nodeRandom, notifySystemdReady } from "../../lib/node/index.ts";
 import { childEnvironment, type EnvironmentFilter, everyVariable } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
 import { withoutBalancerSecrets } from "../../lib/routes/secret-variables.ts";
@@ -44,7 +44,7 @@ import { withSecrets } from "../sources/secret-watches.ts";
 import { createSharing, type Sharing } from "../sources/sharing.ts";
 import { loadTemplate } from "../units/load-template.ts";
 import { type LoadedUnits, loadUnits } from "../units/load-units.ts";
-import { runnerTemplate, type Unit, type UnitDependencies } from "../units/unit.ts";
+import { createRunnerTemplate, type Unit, type UnitDependencies } from "../units/unit.ts";
 import { vaultVariables } from "./process-secrets.ts";
 
 /**
@@ -82,13 +82,13 @@ export interface SessionOptions {
 }
 
 /** How long `-once` waits for HAProxy's servers to match the catalog. */
-const settledMs = 10_000;
+const haproxySyncTimeoutMs = 10_000;
 
 /** Consul's default limit on connections per client. disco has no such limit. */
-const connectionsOfAgent = 200;
+const consulConnectionsMax = 200;
 
 /** Disables the jitter of retry delays. consul-template has no jitter, and the recorded tests measure these delays. */
-const exactly: Random = { next: () => 1, bytes: nodeRandom.bytes };
+const noJitter: Random = { next: () => 1, bytes: nodeRandom.bytes };
 
 /** Returns the environment variables for a child process. */
 type VariablesFor = (filter: EnvironmentFilter) => Readonly<Record<string, string>>;
@@ -109,7 +109,7 @@ interface Dependencies {
 }
 
 /** Everything that a prepared session consists of. */
-interface Parts extends Dependencies, LoadedUnits {
+interface PreparedSession extends Dependencies, LoadedUnits {
 	readonly renderingDeps: RenderingDependencies;
 	readonly program: Supervisor;
 	readonly health: WatchHealth;
@@ -133,7 +133,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	for (const warning of config.warnings ?? []) log.warn(warning);
 
 	// Set at the end of this function. The callbacks below may be called earlier.
-	let session: Parts | undefined;
+	let session: PreparedSession | undefined;
 	const times = isAnnounced(config) && config.etcdAddress === undefined ? new ChangeTimes(nodeClock) : undefined;
 	const activity = new Activity(nodeClock);
 
@@ -148,21 +148,21 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 			session === undefined
 				? { Ready: false, Summary: "starting", Files: [] }
 				: {
-						...announcedState(statusOf(session), announcedReports(session), config.announce === "changes"),
+						...announcedState(buildStatus(session), announcedReports(session), config.announce === "changes"),
 						...(times === undefined ? {} : { Changes: times.log.changes }),
 					},
 	};
 
 	const source = await openSource(config, hiddenEntriesLog(log), isAnnounced(config) ? tool : undefined);
 	const { client, checked } = source;
-	const agent = { ...source.variables, ...vaultVariables(config) };
+	const connectionVariables = { ...source.variables, ...vaultVariables(config) };
 	const variablesFor: VariablesFor = (filter) => {
-		const variables = Object.entries(ownVariables(config) as Record<string, string>);
-		return Object.fromEntries(childEnvironment({ variables, added: Object.entries(agent), filter, globs: "shell" }));
+		const variables = Object.entries(visibleVariables(config) as Record<string, string>);
+		return Object.fromEntries(childEnvironment({ variables, added: Object.entries(connectionVariables), filter, globs: "shell" }));
 	};
 
-	const haproxy = haproxyOf({ config, log, client, checked, times }, variablesFor);
-	const balancer = await balancerOf(config, variablesFor, {
+	const haproxy = createHaproxyDriver({ config, log, client, checked, times }, variablesFor);
+	const balancer = await createBalancer(config, variablesFor, {
 		client: checked(client),
 		activity,
 		log,
@@ -175,7 +175,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 
 	const dependencies: Dependencies = { config, log, client, secrets, checked, haproxy, balancer, times };
 	const renderingDeps: RenderingDependencies = {
-		environment: { ...ownVariables(config), ...agent },
+		environment: { ...visibleVariables(config), ...connectionVariables },
 		nowMs: nodeClock.nowMs,
 		log,
 		compat: config.compat,
@@ -186,26 +186,26 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	};
 	const loaded = await loadUnits(config, renderingDeps, { strict: options.strict, reloads: reloadsTemplates(config) });
 
-	const unitDependencies = unitWorldOf(dependencies, variablesFor, options.print);
+	const unitDependencies = createUnitDependencies(dependencies, variablesFor, options.print);
 	const templates = loaded.units.map((unit) => {
-		const template = runnerTemplate(balancer?.withPartialCheck(unit) ?? unit, unitDependencies);
-		return times?.measured(template, destinationOf(unit)) ?? template;
+		const template = createRunnerTemplate(balancer?.withPartialCheck(unit) ?? unit, unitDependencies);
+		return times?.measured(template, describeDestination(unit)) ?? template;
 	});
 
 	const program = createSupervisor(config.exec, {
 		variablesFor,
 		log,
-		explainsEnd: !config.once && !config.compat,
+		explainsExit: !config.once && !config.compat,
 		onLateFailure: async (error) => session?.runner.execFailed(error),
 	});
 
-	const following = follow(dependencies, loaded.units, templates, program, options);
-	const prepared: Parts = { ...dependencies, ...loaded, ...following, renderingDeps, program };
+	const runnerParts = createRunnerAndWatches(dependencies, loaded.units, templates, program, options);
+	const prepared: PreparedSession = { ...dependencies, ...loaded, ...runnerParts, renderingDeps, program };
 	session = prepared;
 
 	return {
 		run: () => run(prepared),
-		status: () => statusOf(prepared),
+		status: () => buildStatus(prepared),
 		supervises: program.started,
 		forward: program.signal,
 		leaveDns: async () => balancer?.leaveDns(),
@@ -217,7 +217,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 }
 
 /** Returns the environment variables that templates and child processes are allowed to see. */
-function ownVariables({ routes }: RuntimeConfig): NodeJS.ProcessEnv {
+function visibleVariables({ routes }: RuntimeConfig): NodeJS.ProcessEnv {
 	return routes === undefined
 		? process.env
 		: withoutBalancerSecrets(routes.acme?.dnsProvider ?? routes.dnsRecords?.provider, process.env);
@@ -231,7 +231,7 @@ function isAnnounced({ announce, compat, once, dry, parseOnly }: RuntimeConfig):
 	return announce !== "off" && !compat && !once && !dry && !parseOnly;
 }
 
-function haproxyOf(
+function createHaproxyDriver(
 	{ config, client, checked, log, times }: Omit<Dependencies, "haproxy" | "balancer" | "secrets">,
 	variablesFor: VariablesFor,
 ): Haproxy | undefined {
@@ -259,7 +259,7 @@ function isPassive({ dry, parseOnly, exec }: RuntimeConfig): boolean {
 	return dry || parseOnly || exec === undefined;
 }
 
-async function balancerOf(
+async function createBalancer(
 	config: RuntimeConfig,
 	variablesFor: VariablesFor,
 	deps: Pick<BalancerDependencies, "client" | "activity" | "log" | "onPartials" | "onLoaded">,
@@ -282,7 +282,7 @@ function reloadsTemplates({ watchTemplates, once, parseOnly }: RuntimeConfig): b
 	return watchTemplates && !once && !parseOnly;
 }
 
-function unitWorldOf(
+function createUnitDependencies(
 	{ config, log, client, haproxy }: Dependencies,
 	variablesFor: VariablesFor,
 	print: SessionOptions["print"],
@@ -296,7 +296,7 @@ function unitWorldOf(
 		diff: config.diff,
 		showsSecrets: config.showSecrets,
 		marksPending: !config.compat,
-		warnsOfOpenSecrets: !config.compat,
+		warnsAboutReadableSecrets: !config.compat,
 		noCommands: config.noCommands,
 		print: print ?? ((text) => onlyParses || process.stdout.write(text)),
 		leftovers: createLeftovers((path) =>
@@ -308,21 +308,21 @@ function unitWorldOf(
 }
 
 /** Creates the runner and its data sources: the watches, and other programs with the same templates (`sharing`). */
-function follow(
+function createRunnerAndWatches(
 	deps: Dependencies,
 	units: readonly Unit[],
 	templates: readonly RunnerTemplate[],
 	program: Supervisor,
 	options: SessionOptions,
-): Pick<Parts, "health" | "watches" | "sharing" | "runner"> {
+): Pick<PreparedSession, "health" | "watches" | "sharing" | "runner"> {
 	const { config, log, haproxy, balancer } = deps;
 
 	const health = createWatchHealth(nodeClock.nowMs);
 	// The watches and the runner refer to each other, but the watches do not call the runner until it exists.
-	const watches = watchesOf(deps, health, options, certificatePathsOf(units), () => runner);
-	const sharing = sharingOf(deps, templates, () => runner);
+	const watches = createSessionWatches(deps, health, options, certificateDestinations(units), () => runner);
+	const sharing = createSessionSharing(deps, templates, () => runner);
 
-	let toldReady = false;
+	let hasNotifiedSystemd = false;
 	const runner = createRunner({
 		clock: nodeClock,
 		templates,
@@ -336,11 +336,11 @@ function follow(
 		compat: config.compat,
 		onError: (error) => log.error(error.message),
 		async onRendered(changed, isSkipped = false) {
-			if (!toldReady)
-				tellSystemdReady(ownVariables(config), ({ message }) => log.warn(`failed to notify systemd: ${message}`));
-			toldReady = true;
+			if (!hasNotifiedSystemd)
+				notifySystemdReady(visibleVariables(config), ({ message }) => log.warn(`failed to notify systemd: ${message}`));
+			hasNotifiedSystemd = true;
 
-			if (config.once) await haproxy?.settled(settledMs);
+			if (config.once) await haproxy?.settled(haproxySyncTimeoutMs);
 			if (config.dry) return undefined;
 			if (isSkipped) program.skipStart();
 			return balancer === undefined ? program.rendered(changed) : balancer.rendered(changed, program);
@@ -355,13 +355,13 @@ function follow(
 		},
 		reloads: reloadsTemplates(config),
 		onDebug: (message) => log.debug(`(runner) ${message}`),
-		...(sharing === undefined ? {} : { sharing: ownGroups(sharing, config.templates.length) }),
+		...(sharing === undefined ? {} : { sharing: withoutGroups(sharing, config.templates.length) }),
 	});
 
 	return { health, watches, sharing, runner };
 }
 
-function certificatePathsOf(units: readonly Unit[]): readonly string[] {
+function certificateDestinations(units: readonly Unit[]): readonly string[] {
 	return units
 		.flatMap(({ members }) => members)
 		.filter(({ template, config }) => config.forEach === undefined && template.text.includes("pkiCert"))
@@ -369,33 +369,33 @@ function certificatePathsOf(units: readonly Unit[]): readonly string[] {
 }
 
 /** Creates the watches, which log their failures and pass their data to the runner. */
-function watchesOf(
+function createSessionWatches(
 	{ config, log, client, secrets, checked, times }: Dependencies,
 	health: WatchHealth,
 	options: SessionOptions,
 	certificatePaths: readonly string[],
 	runner: () => Runner,
 ): Watches {
-	let hinted = false;
-	const hintAtLimit = (count: number) => {
-		if (hinted || count < connectionsOfAgent || config.compat) return;
-		hinted = true;
+	let hasWarnedAboutLimit = false;
+	const warnAboutConnectionLimit = (count: number) => {
+		if (hasWarnedAboutLimit || count < consulConnectionsMax || config.compat) return;
+		hasWarnedAboutLimit = true;
 		log.warn(
-			`watching ${count} dependencies, each with its own connection. Consul closes connections above limits.http_max_conns_per_client (default: ${connectionsOfAgent}); raise that limit in Consul's configuration`,
+			`watching ${count} dependencies, each with its own connection. Consul closes connections above limits.http_max_conns_per_client (default: ${consulConnectionsMax}); raise that limit in Consul's configuration`,
 		);
 	};
 
 	const refusals = createRefusals();
 	// With -compat, the agent must receive exactly the requests that consul-template would send.
 	const joinsReads = !config.compat && config.etcdAddress === undefined;
-	const joined = checked(joinsReads ? withJoinedReads(client) : client);
+	const readClient = checked(joinsReads ? withJoinedReads(client) : client);
 
-	let reading: Promise<NomadRead> | undefined;
+	let nomadReaderPromise: Promise<NomadRead> | undefined;
 	const nomad: NomadRead = async (...query) => {
-		reading ??= import("../sources/nomad-client.ts").then(({ nomadReader }) =>
+		nomadReaderPromise ??= import("../sources/nomad-client.ts").then(({ nomadReader }) =>
 			nomadReader(config.nomad, process.env, config.compat),
 		);
-		return (await reading)(...query);
+		return (await nomadReaderPromise)(...query);
 	};
 
 	const receive = (dependency: Dependency, value: unknown) => {
@@ -406,7 +406,7 @@ function watchesOf(
 		runner().received(id, value);
 	};
 
-	const listenerOf = (dependency: Dependency): SecretListener => ({
+	const createSecretListener = (dependency: Dependency): SecretListener => ({
 		onValue(value) {
 			health.answered(dependency.id);
 			runner().confirmed(dependency.id, true);
@@ -422,9 +422,9 @@ function watchesOf(
 	const warnIfUnknown = joinsReads && config.routes === undefined ? unknownServiceWarner(client, log) : undefined;
 	const watches = createWatches({
 		clock: nodeClock,
-		random: config.compat ? exactly : nodeRandom,
+		random: config.compat ? noJitter : nodeRandom,
 		async fetch(dependency, query) {
-			const fetched = await dependency.fetch({ client: joined, clock: nodeClock, nomad }, query);
+			const fetched = await dependency.fetch({ client: readClient, clock: nodeClock, nomad }, query);
 			await warnIfUnknown?.(dependency, query, fetched);
 			return fetched;
 		},
@@ -455,19 +455,19 @@ function watchesOf(
 		},
 		onRetry({ id }, error, attempt, retryInMs) {
 			health.failed(id, error);
-			hintAtLimit(watches.size());
+			warnAboutConnectionLimit(watches.size());
 			runner().confirmed(id, false);
 
 			const wait = formatDuration(Math.round(retryInMs));
-			const next = config.compat ? ` (retry attempt ${attempt} after "${wait}")` : `; retrying in ${wait}`;
-			const news = error.code === "READ_DENIED" ? "error" : "warn";
-			const level = config.compat || refusals.isNews(id, error) ? news : "debug";
-			log[level](`${config.compat ? "(view) " : ""}${id}: ${error.message}${next}`);
+			const retryNote = config.compat ? ` (retry attempt ${attempt} after "${wait}")` : `; retrying in ${wait}`;
+			const firstLevel = error.code === "READ_DENIED" ? "error" : "warn";
+			const level = config.compat || refusals.isNews(id, error) ? firstLevel : "debug";
+			log[level](`${config.compat ? "(view) " : ""}${id}: ${error.message}${retryNote}`);
 		},
 		onFailed: (dependency, error) => runner().watchFailed(dependency, error),
 	});
 
-	return withSecrets(watches, secrets, listenerOf, certificatePaths);
+	return withSecrets(watches, secrets, createSecretListener, certificatePaths);
 }
 
 function withJoinedReads(client: Client): Client {
@@ -478,7 +478,7 @@ function withJoinedReads(client: Client): Client {
 	};
 }
 
-function sharingOf(
+function createSessionSharing(
 	{ config, log, client }: Dependencies,
 	templates: readonly RunnerTemplate[],
 	runner: () => Runner,
@@ -504,7 +504,7 @@ function sharingOf(
  * Excludes groups from sharing, so that each program queries their data itself. The positions of groups come after
  * those of the templates.
  */
-function ownGroups(sharing: Sharing, templateCount: number): Pick<Sharing, "leads" | "publish"> {
+function withoutGroups(sharing: Sharing, templateCount: number): Pick<Sharing, "leads" | "publish"> {
 	return {
 		leads: (position) => position >= templateCount || sharing.leads(position),
 		publish(position, data) {
@@ -514,7 +514,7 @@ function ownGroups(sharing: Sharing, templateCount: number): Pick<Sharing, "lead
 }
 
 /** Starts everything, waits until the session is over, and returns the exit status. */
-async function run(session: Parts): Promise<number> {
+async function run(session: PreparedSession): Promise<number> {
 	const { config, log, client, haproxy, sharing, runner, program, units } = session;
 	log.debug(`(runner) ${units.length} templates, agent ${client.address}`);
 	if (units.length === 0 && config.exec === undefined && config.haproxy.length === 0 && !config.compat) {
@@ -533,12 +533,12 @@ async function run(session: Parts): Promise<number> {
 			session.hotReload = watchSources(session.replaceable, load, () => runner.reloaded(), log);
 		}
 
-		const rendered = runner.run().then((end) => codeOf(end, session));
-		const balanced = config.parseOnly ? undefined : session.balancer?.run().then(() => 0);
-		const code = await Promise.race([rendered, program.ended, balanced ?? rendered]);
+		const runnerExit = runner.run().then((end) => resolveExitStatus(end, session));
+		const balancerExit = config.parseOnly ? undefined : session.balancer?.run().then(() => 0);
+		const code = await Promise.race([runnerExit, program.ended, balancerExit ?? runnerExit]);
 
 		runner.stop();
-		await rendered.catch(() => undefined);
+		await runnerExit.catch(() => undefined);
 		return code;
 	} catch (error) {
 		log.error(errorMessage(error));
@@ -558,7 +558,7 @@ async function run(session: Parts): Promise<number> {
 }
 
 /** Logs why the runner stopped, and returns the exit status. If there is a supervised program, waits for it to exit. */
-async function codeOf(end: RunnerEnd, { config, log, runner, program, health, haproxy }: Parts): Promise<number> {
+async function resolveExitStatus(end: RunnerEnd, { config, log, runner, program, health, haproxy }: PreparedSession): Promise<number> {
 	if (end.kind === "expired") {
 		const waits = runner.report().flatMap((report) => report.waits);
 		for (const line of waitLines(waits, (id) => reasonFor(id, health, haproxy))) log.error(line);
@@ -575,11 +575,11 @@ async function codeOf(end: RunnerEnd, { config, log, runner, program, health, ha
 	return end.kind === "done" && program.started() ? program.ended : 0;
 }
 
-function announcedReports({ runner, secrets }: Parts) {
+function announcedReports({ runner, secrets }: PreparedSession) {
 	return runner.report().map((report) => ({ ...report, cause: report.cause && secrets.redactor.redact(report.cause) }));
 }
 
-function statusOf({ client, secrets, haproxy, balancer, health, runner, units, watches }: Parts): Status {
+function buildStatus({ client, secrets, haproxy, balancer, health, runner, units, watches }: PreparedSession): Status {
 	const reports = runner.report();
 	const blocks = haproxy?.status();
 	const routes = balancer?.status();
@@ -592,7 +592,7 @@ function statusOf({ client, secrets, haproxy, balancer, health, runner, units, w
 		WatchRestarts: health.restarts(),
 		Failing: health.failing(watches.has),
 		Templates: reports.map((report, position) =>
-			templateStatus(report, destinationOf(units[position] as Unit), (id) => reasonFor(id, health, haproxy)),
+			templateStatus(report, describeDestination(units[position] as Unit), (id) => reasonFor(id, health, haproxy)),
 		),
 		...(blocks === undefined ? {} : { Haproxy: blocks }),
 		...(expiries.length === 0 ? {} : { Expiries: expiries }),
@@ -602,12 +602,12 @@ function statusOf({ client, secrets, haproxy, balancer, health, runner, units, w
 	return redactedStatus(status, (text) => secrets.redactor.redact(text));
 }
 
-function destinationOf({ group, members }: Unit): string {
+function describeDestination({ group, members }: Unit): string {
 	return group === undefined ? (members[0]?.config.destination ?? "") : `group "${group}"`;
 }
 
-function waitLines(waits: readonly Waiting[], reasonOf: (id: string) => Reason): readonly string[] {
-	return waits.map(({ dependency: { id }, at }) => `${at} waits for ${id}: ${reasonOf(id).text}`);
+function waitLines(waits: readonly Waiting[], getReason: (id: string) => Reason): readonly string[] {
+	return waits.map(({ dependency: { id }, at }) => `${at} waits for ${id}: ${getReason(id).text}`);
 }
 
 /**

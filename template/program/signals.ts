@@ -5,7 +5,7 @@ import type { RuntimeConfig } from "../config/index.ts";
  * The signals that are forwarded to the supervised program. Node does not support SIGPROF and similar signals, and
  * SIGCHLD and SIGURG only concern this process.
  */
-const forwarded: readonly NodeJS.Signals[] = [
+const forwardedSignals: readonly NodeJS.Signals[] = [
 	"SIGHUP",
 	"SIGINT",
 	"SIGQUIT",
@@ -20,10 +20,10 @@ const forwarded: readonly NodeJS.Signals[] = [
 /** Creates a queue of signals, so that no signal is lost while another one is being handled. */
 export function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
 	// No program can handle SIGKILL and SIGSTOP.
-	const own = [killSignal, reloadSignal].flatMap((signal) =>
+	const configuredSignals = [killSignal, reloadSignal].flatMap((signal) =>
 		signal === "SIGKILL" || signal === "SIGSTOP" ? [] : (signal ?? []),
 	);
-	const handled = new Set([...forwarded, ...own]);
+	const handled = new Set([...forwardedSignals, ...configuredSignals]);
 
 	const queue: NodeJS.Signals[] = [];
 	let wake: ((signal: NodeJS.Signals) => void) | undefined;
@@ -40,7 +40,7 @@ export function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
 	const removers = [...handled].map((signal) => onSignal(signal, receive));
 	// Signal handlers alone do not keep the process alive, and a program whose templates use no data has nothing else to
 	// wait for.
-	const alive = setInterval(() => {}, 2 ** 30);
+	const keepAlive = setInterval(() => {}, 2 ** 30);
 
 	return {
 		next(): Promise<NodeJS.Signals> {
@@ -52,7 +52,7 @@ export function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
 			return waiting;
 		},
 		close() {
-			clearInterval(alive);
+			clearInterval(keepAlive);
 			for (const remove of removers) remove();
 		},
 	};

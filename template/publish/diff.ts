@@ -23,10 +23,10 @@ interface Edit {
  */
 export function unifiedDiff(name: string, before: string | undefined, after: string | undefined): string {
 	if (before === after) return "";
-	return headerOf(name, before, after) + hunks(editsBetween(linesOf(before ?? ""), linesOf(after ?? "")));
+	return diffHeader(name, before, after) + formatHunks(editsBetween(splitLines(before ?? ""), splitLines(after ?? "")));
 }
 
-function headerOf(name: string, before: string | undefined, after: string | undefined): string {
+function diffHeader(name: string, before: string | undefined, after: string | undefined): string {
 	return `--- ${before === undefined ? "/dev/null" : name}\n+++ ${after === undefined ? "/dev/null" : name}\n`;
 }
 
@@ -39,18 +39,18 @@ const excerptLength = 65_536;
  * it shows.
  */
 export function changeExcerpt(name: string, before: string | undefined, after: string, count: number): string {
-	const from = lineAbove(before ?? "", commonLength(before ?? "", after), contextLines);
-	const shown = (text: string) => wholeLines(text.slice(from, from + excerptLength), text.length - from);
-	const skipped = (before ?? "").slice(0, from).split("\n").length - 1;
+	const from = lineAbove(before ?? "", commonPrefixLength(before ?? "", after), contextLines);
+	const visiblePart = (text: string) => wholeLines(text.slice(from, from + excerptLength), text.length - from);
+	const skippedLines = (before ?? "").slice(0, from).split("\n").length - 1;
 
-	const edits = editsBetween(linesOf(shown(before ?? "")), linesOf(shown(after)), excerptEditsMax);
-	const text = excerpt(headerOf(name, before, after) + hunks(edits, skipped), count);
+	const edits = editsBetween(splitLines(visiblePart(before ?? "")), splitLines(visiblePart(after)), excerptEditsMax);
+	const text = excerpt(diffHeader(name, before, after) + formatHunks(edits, skippedLines), count);
 
-	const cut = Math.max(before?.length ?? 0, after.length) - from > excerptLength;
-	return cut ? text.replace(/^\.\.\. \d+ more lines$/m, "... and more") : text;
+	const isTruncated = Math.max(before?.length ?? 0, after.length) - from > excerptLength;
+	return isTruncated ? text.replace(/^\.\.\. \d+ more lines$/m, "... and more") : text;
 }
 
-function commonLength(left: string, right: string): number {
+function commonPrefixLength(left: string, right: string): number {
 	const step = 4_096;
 	let at = 0;
 	while (at + step <= left.length && left.slice(at, at + step) === right.slice(at, at + step)) at += step;
@@ -60,15 +60,15 @@ function commonLength(left: string, right: string): number {
 
 /** Returns the offset of the line that is `lines` lines above the line containing offset `at`. */
 function lineAbove(text: string, at: number, lines: number): number {
-	const lineOf = (place: number) => (place <= 0 ? 0 : text.lastIndexOf("\n", place - 1) + 1);
-	let start = lineOf(at);
-	for (let line = 0; line < lines && start > 0; line++) start = lineOf(start - 1);
+	const lineStart = (offset: number) => (offset <= 0 ? 0 : text.lastIndexOf("\n", offset - 1) + 1);
+	let start = lineStart(at);
+	for (let line = 0; line < lines && start > 0; line++) start = lineStart(start - 1);
 	return start;
 }
 
 /** Returns the text without its last line if that line was cut off. */
-function wholeLines(text: string, lengthOfAll: number): string {
-	return text.length < lengthOfAll ? text.slice(0, text.lastIndexOf("\n") + 1) : text;
+function wholeLines(text: string, fullLength: number): string {
+	return text.length < fullLength ? text.slice(0, text.lastIndexOf("\n") + 1) : text;
 }
 
 /** Returns the first `count` lines, followed by the number of omitted lines. */
@@ -79,14 +79,14 @@ function excerpt(diff: string, count: number): string {
 }
 
 /** Splits a text into lines. As in diff(1), a last line without a newline is marked. */
-function linesOf(text: string): readonly string[] {
+function splitLines(text: string): readonly string[] {
 	if (text === "") return [];
 	const lines = text.split("\n");
 	const last = lines.pop();
 	return last === "" || last === undefined ? lines : [...lines, `${last}\n\\ No newline at end of file`];
 }
 
-function editsBetween(before: readonly string[], after: readonly string[], most = editsMax): readonly Edit[] {
+function editsBetween(before: readonly string[], after: readonly string[], maxEditLength = editsMax): readonly Edit[] {
 	let start = 0;
 	while (start < before.length && start < after.length && before[start] === after[start]) start++;
 
@@ -96,15 +96,15 @@ function editsBetween(before: readonly string[], after: readonly string[], most 
 
 	const removed = before.slice(start, before.length - end);
 	const added = after.slice(start, after.length - end);
-	const kept = (lines: readonly string[]) => lines.map((line): Edit => ({ kind: " ", line }));
+	const asUnchanged = (lines: readonly string[]) => lines.map((line): Edit => ({ kind: " ", line }));
 	return [
-		...kept(before.slice(0, start)),
-		...(shortestEdits(removed, added, most) ?? replaced(removed, added)),
-		...kept(before.slice(before.length - end)),
+		...asUnchanged(before.slice(0, start)),
+		...(shortestEdits(removed, added, maxEditLength) ?? replaceAllLines(removed, added)),
+		...asUnchanged(before.slice(before.length - end)),
 	];
 }
 
-function replaced(removed: readonly string[], added: readonly string[]): readonly Edit[] {
+function replaceAllLines(removed: readonly string[], added: readonly string[]): readonly Edit[] {
 	return [...removed.map((line): Edit => ({ kind: "-", line })), ...added.map((line): Edit => ({ kind: "+", line }))];
 }
 
@@ -116,7 +116,7 @@ function shortestEdits(before: string[], after: string[], maxEditLength: number)
 	});
 }
 
-function hunks(edits: readonly Edit[], linesBefore = 0): string {
+function formatHunks(edits: readonly Edit[], linesBefore = 0): string {
 	const parts: string[] = [];
 	let oldLine = 1 + linesBefore;
 	let newLine = 1 + linesBefore;
@@ -129,20 +129,20 @@ function hunks(edits: readonly Edit[], linesBefore = 0): string {
 		// The hunk continues until a run of unchanged lines is too long for the context of its neighbors to touch.
 		const start = Math.max(position, first - contextLines);
 		let end = first;
-		for (let index = first, calm = 0; index < edits.length && calm <= 2 * contextLines; index++) {
-			calm = edits[index]?.kind === " " ? calm + 1 : 0;
-			if (calm === 0) end = index;
+		for (let index = first, unchangedLines = 0; index < edits.length && unchangedLines <= 2 * contextLines; index++) {
+			unchangedLines = edits[index]?.kind === " " ? unchangedLines + 1 : 0;
+			if (unchangedLines === 0) end = index;
 		}
 		const stop = Math.min(edits.length, end + 1 + contextLines);
 
 		oldLine += start - position;
 		newLine += start - position;
-		const inside = edits.slice(start, stop);
-		const oldCount = inside.filter(({ kind }) => kind !== "+").length;
-		const newCount = inside.filter(({ kind }) => kind !== "-").length;
+		const hunk = edits.slice(start, stop);
+		const oldCount = hunk.filter(({ kind }) => kind !== "+").length;
+		const newCount = hunk.filter(({ kind }) => kind !== "-").length;
 
-		parts.push(`@@ -${span(oldLine, oldCount)} +${span(newLine, newCount)} @@\n`);
-		for (const { kind, line } of inside) parts.push(`${kind}${line}\n`);
+		parts.push(`@@ -${formatRange(oldLine, oldCount)} +${formatRange(newLine, newCount)} @@\n`);
+		for (const { kind, line } of hunk) parts.push(`${kind}${line}\n`);
 
 		oldLine += oldCount;
 		newLine += newCount;
@@ -156,7 +156,7 @@ function hunks(edits: readonly Edit[], linesBefore = 0): string {
  * Formats the range of a hunk as POSIX diff does: an empty range refers to the preceding line, and a one-line range
  * omits the length.
  */
-function span(line: number, count: number): string {
+function formatRange(line: number, count: number): string {
 	if (count === 0) return `${line - 1},0`;
 	return count === 1 ? String(line) : `${line},${count}`;
 }

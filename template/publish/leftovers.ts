@@ -1,6 +1,6 @@
 import { readdir, unlink } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
-import { leftBehind } from "../../lib/node/index.ts";
+import { abandonedFileTarget } from "../../lib/node/index.ts";
 
 /** Removes temporary files that a killed process has left next to the destinations. */
 export interface Leftovers {
@@ -46,7 +46,7 @@ export function createLeftovers(onRemoved: (path: string) => void): Leftovers {
 async function temporaryFiles(dir: string): Promise<Map<string, string[]>> {
 	const found = new Map<string, string[]>();
 	for (const file of await readdir(dir).catch(() => [])) {
-		const name = leftBehind(file);
+		const name = abandonedFileTarget(file);
 		if (name !== undefined) found.set(name, [...(found.get(name) ?? []), join(dir, file)]);
 	}
 	return found;

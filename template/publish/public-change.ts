@@ -17,10 +17,10 @@ export function publicChange(
 	changed: readonly WrittenFile[],
 	texts: readonly { readonly destination: string; readonly text: string }[],
 ): () => string {
-	let shown: string | undefined;
+	let description: string | undefined;
 
 	return () => {
-		shown ??= changed
+		description ??= changed
 			.filter(({ worldReadable }) => worldReadable)
 			.flatMap(({ destination, previous }) => {
 				const before = previous === undefined ? undefined : textOfBytes(previous);
@@ -30,6 +30,6 @@ export function publicChange(
 			})
 			.join("\n")
 			.slice(0, lengthMax);
-		return shown;
+		return description;
 	};
 }

@@ -2,7 +2,7 @@ import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { TemplateConfig } from "../config/index.ts";
 import { bytesOfText } from "../gotmpl/index.ts";
-import { type Existing, type PreparedFile, prepareFile } from "./write-file.ts";
+import { type ExistingFile, type PreparedFile, prepareFile } from "./write-file.ts";
 
 /** A rendered text and the settings of its destination file. */
 export interface PublishedFile {
@@ -27,12 +27,12 @@ export type FileCache = Map<string, { readonly text: string; readonly stamp: str
  * The number of files that are compared and written concurrently, because most of the time is spent waiting for the
  * disk.
  */
-const atOnce = 16;
+const concurrency = 16;
 /**
  * The number of files that are renamed before yielding to other work. A group has fewer files, so it is renamed without
  * interruption.
  */
-const renamesInRow = 256;
+const renamesPerBatch = 256;
 
 /**
  * Replaces either all files or none. It first writes all of them next to their destinations, then checks them, and
@@ -55,15 +55,15 @@ export async function publishFiles(
 
 	try {
 		await inParallel([...files.entries()], async ([position, published]) => {
-			const left = await asLeft(published, cache);
-			if (left?.text === published.text) return;
+			const cached = await cachedIfUnchanged(published, cache);
+			if (cached?.text === published.text) return;
 
-			const file = await prepareFile(published.settings, bytesOfText(published.text), left?.file);
+			const file = await prepareFile(published.settings, bytesOfText(published.text), cached?.file);
 			if (file !== undefined) inOrder[position] = { file, published };
 			else await addToCache(published, cache);
 		});
 
-		const prepared = preparedOf(inOrder);
+		const prepared = withoutGaps(inOrder);
 		for (const { file, published } of prepared) await check(file, published);
 		for (const { file } of prepared) await file.backUp();
 		await beforeReplace?.(prepared.map(({ file }) => file));
@@ -72,18 +72,18 @@ export async function publishFiles(
 			await file.place();
 			// Rename the files back to back, so that a reader that opens several of them rarely sees a mix of old and new
 			// ones.
-			if (swapped.push(file) % renamesInRow === 0) await new Promise((resolve) => setImmediate(resolve));
+			if (swapped.push(file) % renamesPerBatch === 0) await new Promise((resolve) => setImmediate(resolve));
 		}
 
 		const dirs = new Map(prepared.map(({ file }) => [dirname(file.temporary), file]));
 		for (const file of dirs.values()) await file.settle();
 	} catch (error) {
 		for (const file of swapped.reverse()) await file.restore();
-		for (const { file } of preparedOf(inOrder)) await file.discard();
+		for (const { file } of withoutGaps(inOrder)) await file.discard();
 		throw error;
 	}
 
-	await inParallel(preparedOf(inOrder), ({ file, published }) => addToCache(published, cache, file.isStream));
+	await inParallel(withoutGaps(inOrder), ({ file, published }) => addToCache(published, cache, file.isStream));
 	return {
 		changed: swapped,
 		async rollBack() {
@@ -95,33 +95,33 @@ export async function publishFiles(
 	};
 }
 
-function preparedOf<T>(inOrder: readonly (T | undefined)[]): readonly T[] {
-	return inOrder.filter((one) => one !== undefined);
+function withoutGaps<T>(inOrder: readonly (T | undefined)[]): readonly T[] {
+	return inOrder.filter((item) => item !== undefined);
 }
 
 /**
  * Returns the destination's text and attributes if the file is unchanged since this program wrote it, and undefined
  * otherwise.
  */
-async function asLeft({ settings }: PublishedFile, cache: FileCache) {
-	const before = cache.get(settings.destination);
-	if (before === undefined) return undefined;
+async function cachedIfUnchanged({ settings }: PublishedFile, cache: FileCache) {
+	const entry = cache.get(settings.destination);
+	if (entry === undefined) return undefined;
 
-	const now = await stampOf(settings.destination);
-	if (now === undefined || (before.stamp !== now.stamp && !before.isStream)) return undefined;
+	const current = await readStamp(settings.destination);
+	if (current === undefined || (entry.stamp !== current.stamp && !entry.isStream)) return undefined;
 
-	const { text } = before;
-	const file: Existing = { ...now.file, content: () => bytesOfText(text) };
+	const { text } = entry;
+	const file: ExistingFile = { ...current.file, content: () => bytesOfText(text) };
 	return { text, file };
 }
 
 async function addToCache({ settings, text }: PublishedFile, cache: FileCache, isStream = false): Promise<void> {
-	const now = await stampOf(settings.destination);
-	if (now !== undefined) cache.set(settings.destination, { text, stamp: now.stamp, isStream });
+	const current = await readStamp(settings.destination);
+	if (current !== undefined) cache.set(settings.destination, { text, stamp: current.stamp, isStream });
 }
 
 /** Returns the file's attributes, and a stamp that changes whenever the file does. */
-async function stampOf(path: string) {
+async function readStamp(path: string) {
 	const info = await stat(path, { bigint: true }).catch(() => undefined);
 	return (
 		info && {
@@ -146,6 +146,6 @@ async function inParallel<T>(items: readonly T[], run: (item: T) => Promise<void
 		}
 	};
 
-	await Promise.all(Array.from({ length: Math.min(atOnce, items.length) }, worker));
+	await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, worker));
 	if (failures.length > 0) throw failures[0];
 }

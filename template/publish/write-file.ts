@@ -16,7 +16,7 @@ export type WriteSettings = Pick<
 const newFileMode = 0o644;
 
 /** An existing destination. */
-export interface Existing {
+export interface ExistingFile {
 	/** Returns the file's content. */
 	readonly content: () => Uint8Array;
 	/** Permission bits. */
@@ -59,7 +59,7 @@ export async function writeRendered(
 	content: Uint8Array,
 	options: { readonly dry?: boolean } = {},
 ): Promise<{ readonly changed: boolean }> {
-	if (options.dry === true) return { changed: await differs(settings, content) };
+	if (options.dry === true) return { changed: await wouldChange(settings, content) };
 
 	const prepared = await prepareFile(settings, content);
 	try {
@@ -73,8 +73,8 @@ export async function writeRendered(
 }
 
 /** Returns whether the destination would be replaced. Errors: see `prepareFile`. */
-export async function differs(settings: WriteSettings, content: Uint8Array): Promise<boolean> {
-	return !(await compared(settings, targetOf(settings), content)).same;
+export async function wouldChange(settings: WriteSettings, content: Uint8Array): Promise<boolean> {
+	return !(await compareWithExisting(settings, resolveTarget(settings), content)).same;
 }
 
 /**
@@ -89,32 +89,32 @@ export async function differs(settings: WriteSettings, content: Uint8Array): Pro
 export async function prepareFile(
 	settings: WriteSettings,
 	content: Uint8Array,
-	known?: Existing,
+	known?: ExistingFile,
 ): Promise<PreparedFile | undefined> {
 	const { destination } = settings;
-	const target = targetOf(settings);
+	const target = resolveTarget(settings);
 	const { existing, owner, same } =
 		known === undefined || target.isStream
-			? await compared(settings, target, content)
-			: { existing: known, owner: wantedOwner(settings, known), same: false };
+			? await compareWithExisting(settings, target, content)
+			: { existing: known, owner: desiredOwner(settings, known), same: false };
 	if (same) return undefined;
 	if (destination === "") throw new DiscoError("DESTINATION_MISSING", "missing destination; use SOURCE:DESTINATION");
 
 	const mode = settings.mode ?? existing?.mode ?? newFileMode;
-	const named = <T>(step: () => Promise<T>): Promise<T> =>
-		step().catch((error: unknown) => unwritable(destination, error));
-	const staged = await named(async () => {
+	const withDestinationError = <T>(step: () => Promise<T>): Promise<T> =>
+		step().catch((error: unknown) => throwUnwritable(destination, error));
+	const staged = await withDestinationError(async () => {
 		await prepareDir(settings, dirname(target.path));
 		return stageContent(target, content, { mode, ...ownerOption(owner, existing) });
 	});
 
 	const steps = {
 		backUp: () =>
-			named(async () => {
+			withDestinationError(async () => {
 				if (settings.backup && existing !== undefined) await backUp(target.path, `${destination}.bak`, existing);
 			}),
-		place: () => named(() => staged.place()),
-		settle: () => named(staged.settle),
+		place: () => withDestinationError(() => staged.place()),
+		settle: () => withDestinationError(staged.settle),
 	};
 
 	return {
@@ -133,7 +133,7 @@ export async function prepareFile(
 			await steps.settle();
 		},
 		restore: () =>
-			named(async () => {
+			withDestinationError(async () => {
 				if (existing === undefined) {
 					if (!target.isStream) await unlink(target.path);
 					return;
@@ -146,36 +146,36 @@ export async function prepareFile(
 	};
 }
 
-function targetOf({ destination, compat }: WriteSettings): Destination {
+function resolveTarget({ destination, compat }: WriteSettings): Destination {
 	try {
 		const target = resolveDestination(destination);
 		return compat === true && !target.isStream ? { path: destination, isStream: false } : target;
 	} catch (error) {
-		return unwritable(destination, error);
+		return throwUnwritable(destination, error);
 	}
 }
 
 /** Returns the existing destination, and whether it already has the desired content, owner and mode. */
-async function compared(settings: WriteSettings, { isStream }: Destination, content: Uint8Array) {
+async function compareWithExisting(settings: WriteSettings, { isStream }: Destination, content: Uint8Array) {
 	const { destination, mode, compat } = settings;
 	const existing = destination === "" || isStream ? undefined : await readExisting(destination);
 
 	// Windows has no permission bits.
 	const sameMode = mode === undefined || mode === existing?.mode || compat === true || process.platform === "win32";
-	const owner = wantedOwner(settings, existing);
+	const owner = desiredOwner(settings, existing);
 	const sameOwner = owner === undefined || (owner.uid === existing?.uid && owner.gid === existing.gid);
 	return { existing, owner, same: existing !== undefined && sameOwner && sameMode && existing.bytes.equals(content) };
 }
 
-function unwritable(destination: string, error: unknown): never {
+function throwUnwritable(destination: string, error: unknown): never {
 	if (error instanceof DiscoError) throw error;
 	const advice = errorCode(error) === "EACCES" ? "; allow this user to write to its directory" : "";
-	throw new DiscoError("DESTINATION_UNWRITABLE", `cannot write ${destination}: ${reason(error)}${advice}`, {
+	throw new DiscoError("DESTINATION_UNWRITABLE", `cannot write ${destination}: ${describeFileError(error)}${advice}`, {
 		cause: error,
 	});
 }
 
-async function readExisting(destination: string): Promise<(Existing & { readonly bytes: Buffer }) | undefined> {
+async function readExisting(destination: string): Promise<(ExistingFile & { readonly bytes: Buffer }) | undefined> {
 	try {
 		const info = await stat(destination);
 		if (info.isDirectory())
@@ -187,11 +187,11 @@ async function readExisting(destination: string): Promise<(Existing & { readonly
 		// report the exact reason.
 		if (errorCode(error) === "ENOENT" || errorCode(error) === "ENOTDIR") return undefined;
 		if (error instanceof DiscoError) throw error;
-		throw new DiscoError("DESTINATION_UNWRITABLE", `cannot read ${destination}: ${reason(error)}`, { cause: error });
+		throw new DiscoError("DESTINATION_UNWRITABLE", `cannot read ${destination}: ${describeFileError(error)}`, { cause: error });
 	}
 }
 
-function wantedOwner(settings: WriteSettings, existing: Existing | undefined) {
+function desiredOwner(settings: WriteSettings, existing: ExistingFile | undefined) {
 	if (settings.user === undefined && settings.group === undefined) return undefined;
 	return {
 		uid: settings.user === undefined ? (existing?.uid ?? process.getuid?.() ?? 0) : userId(settings.user),
@@ -205,7 +205,7 @@ function wantedOwner(settings: WriteSettings, existing: Existing | undefined) {
  */
 function ownerOption(
 	owner: { readonly uid: number; readonly gid: number } | undefined,
-	existing: Existing | undefined,
+	existing: ExistingFile | undefined,
 ) {
 	if (owner !== undefined) return { owner };
 	if (existing === undefined || process.getuid?.() !== 0) return {};
@@ -218,11 +218,11 @@ async function prepareDir({ destination, createDirs }: WriteSettings, dir: strin
 		return;
 	}
 
-	const there = await stat(dir).then(
+	const exists = await stat(dir).then(
 		(info) => info.isDirectory(),
 		() => false,
 	);
-	if (!there) {
+	if (!exists) {
 		throw new DiscoError(
 			"DESTINATION_UNWRITABLE",
 			`cannot write ${destination}: parent directory is missing (create_dest_dirs is false)`,
@@ -231,7 +231,7 @@ async function prepareDir({ destination, createDirs }: WriteSettings, dir: strin
 }
 
 /** Backs up the old content as a hard link, replacing any earlier backup. */
-async function backUp(path: string, backup: string, { content, mode }: Existing): Promise<void> {
+async function backUp(path: string, backup: string, { content, mode }: ExistingFile): Promise<void> {
 	await unlink(backup).catch((error: unknown) => {
 		if (errorCode(error) !== "ENOENT") throw error;
 	});
@@ -243,8 +243,8 @@ async function backUp(path: string, backup: string, { content, mode }: Existing)
 /**
  * Describes a file system error. Unlike Node's message, it omits the system call and the path, which the caller adds.
  */
-function reason(error: unknown): string {
-	const words: Readonly<Record<string, string>> = {
+function describeFileError(error: unknown): string {
+	const descriptions: Readonly<Record<string, string>> = {
 		EACCES: "permission denied",
 		ENOENT: "the directory does not exist or does not allow new files",
 		EPERM: "not permitted",
@@ -256,5 +256,5 @@ function reason(error: unknown): string {
 		EISDIR: "is a directory",
 	};
 
-	return words[errorCode(error) ?? ""] ?? errorMessage(error);
+	return descriptions[errorCode(error) ?? ""] ?? errorMessage(error);
 }

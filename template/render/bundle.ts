@@ -15,7 +15,7 @@ export function bundleText(files: readonly BundledFile[]): string {
 }
 
 /** Returns the files in a text that `bundleText` has created. */
-export function filesOfBundle(text: string): readonly BundledFile[] {
+export function parseBundle(text: string): readonly BundledFile[] {
 	const rows = JSON.parse(text) as readonly (readonly [number, string, string])[];
 	return rows.map(([member, destination, content]) => ({ member, destination, text: content }));
 }

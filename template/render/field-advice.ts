@@ -3,8 +3,8 @@ import { UnknownField } from "../gotmpl/index.ts";
 
 /** Returns advice for an unknown field: a suggested correction, or else the list of known fields. */
 export function fieldAdvice(name: string, known: readonly string[]): string {
-	const meant = known.find((field) => field.toLowerCase() === name.toLowerCase()) ?? nearest(name, known);
-	return meant === undefined ? `the available fields are ${known.join(", ")}` : `did you mean ${meant}?`;
+	const suggestion = known.find((field) => field.toLowerCase() === name.toLowerCase()) ?? nearest(name, known);
+	return suggestion === undefined ? `the available fields are ${known.join(", ")}` : `did you mean ${suggestion}?`;
 }
 
 /** Appends that advice to the error of a Go template, if the error is about an unknown field. */

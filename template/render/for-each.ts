@@ -52,24 +52,24 @@ export async function forEachTemplate(
 		}),
 	);
 
-	const parsed = (what: string, text: string): GoTemplate => {
+	const parseField = (field: string, text: string): GoTemplate => {
 		try {
 			return parse({ name: "", text, functions });
 		} catch (error) {
-			throw new DiscoError("TEMPLATE_PARSE", `${name}: ${what}: ${errorMessage(error)}`, { cause: error });
+			throw new DiscoError("TEMPLATE_PARSE", `${name}: ${field}: ${errorMessage(error)}`, { cause: error });
 		}
 	};
 
-	const executed = (what: string, template: GoTemplate, data: GoValue): string => {
+	const executeField = (field: string, template: GoTemplate, data: GoValue): string => {
 		try {
 			return template.execute({ functions, data, missingKey: "error" });
 		} catch (error) {
-			throw new DiscoError("TEMPLATE_EXECUTE", `${name}: ${what}: ${errorMessage(error)}`, { cause: error });
+			throw new DiscoError("TEMPLATE_EXECUTE", `${name}: ${field}: ${errorMessage(error)}`, { cause: error });
 		}
 	};
 
-	const range = parsed("for_each", `{{ range ${pipeline} }}{{ ${collector} . }}{{ end }}`);
-	const destination = parsed("destination", config.destination);
+	const range = parseField("for_each", `{{ range ${pipeline} }}{{ ${collector} . }}{{ end }}`);
+	const destination = parseField("destination", config.destination);
 	let skipped: ReadonlySet<string> = new Set();
 
 	return {
@@ -78,12 +78,12 @@ export async function forEachTemplate(
 		execute: (lookup, pacer) =>
 			recorder.render(lookup, async () => {
 				elements = [];
-				executed("for_each", range, null);
+				executeField("for_each", range, null);
 
 				const files: BundledFile[] = [];
 				const tooLong = new Set<string>();
 				for (const element of elements) {
-					const path = executed("destination", destination, element);
+					const path = executeField("destination", destination, element);
 					if (isTooLong(path)) tooLong.add(path);
 					else files.push({ member: 0, destination: path, text: await renderer.render(element, pacer) });
 					if (pacer.due()) await pacer.rest();
@@ -117,8 +117,8 @@ function checkDestinations(name: string, pattern: string, files: readonly Bundle
 
 	for (const { destination } of files) {
 		const path = resolve(normalize(destination));
-		const inside = path.startsWith(dir.endsWith(sep) ? dir : dir + sep) && !destination.includes("\0");
-		if (!inside || destination.endsWith(sep)) {
+		const isInside = path.startsWith(dir.endsWith(sep) ? dir : dir + sep) && !destination.includes("\0");
+		if (!isInside || destination.endsWith(sep)) {
 			throw new DiscoError("DESTINATION_INVALID", `${name}: destination "${destination}" is not a file in ${dir}`);
 		}
 

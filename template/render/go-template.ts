@@ -50,7 +50,7 @@ export async function loadGoTemplate(
 	}
 
 	const shared = partials.filter((partial) => !broken.has(partial.name));
-	const parsed = located(`${name}: parse`, "TEMPLATE_PARSE", () => parse({ ...syntax, name: "", text, shared }));
+	const parsed = withErrorPrefix(`${name}: parse`, "TEMPLATE_PARSE", () => parse({ ...syntax, name: "", text, shared }));
 	const onCall = (offset: number, source: Source | undefined) =>
 		recorder.called(source === undefined ? offset : { offset, source: source as Partial });
 	const options = {
@@ -67,16 +67,16 @@ export async function loadGoTemplate(
 		functions,
 		async render(data, pacer) {
 			budget = newBudget();
-			const here = <T>(run: () => T): T => located(`${name}: execute`, "TEMPLATE_EXECUTE", run);
-			const execution = here(() => parsed.start({ ...options, data, budget }));
-			while (!here(() => execution.advance(pacer.due))) await pacer.rest();
+			const withContext = <T>(run: () => T): T => withErrorPrefix(`${name}: execute`, "TEMPLATE_EXECUTE", run);
+			const execution = withContext(() => parsed.start({ ...options, data, budget }));
+			while (!withContext(() => execution.advance(pacer.due))) await pacer.rest();
 			return execution.output();
 		},
 	};
 }
 
 /** Runs a function, and rethrows its error with this code and with `where` as a prefix. */
-function located<T>(where: string, code: string, run: () => T): T {
+function withErrorPrefix<T>(where: string, code: string, run: () => T): T {
 	try {
 		return run();
 	} catch (error) {

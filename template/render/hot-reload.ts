@@ -9,7 +9,7 @@ import { isPartial } from "./partials.ts";
 import type { Replaceable } from "./replaceable.ts";
 
 /** A file that has not changed for this long is assumed to be completely written. */
-const calmMs = 150;
+const stableMs = 150;
 
 export interface SourceWatch {
 	/** Rereads all sources. Use it for changes that trigger no event, such as replacing a symlink to their directory. */
@@ -40,54 +40,54 @@ export function watchSources(
 	const watcher = watch([...new Set(paths)], {
 		ignoreInitial: true,
 		depth: 0,
-		awaitWriteFinish: { stabilityThreshold: calmMs, pollInterval: 30 },
+		awaitWriteFinish: { stabilityThreshold: stableMs, pollInterval: 30 },
 	});
 
-	async function reload(one: Replaceable, isCheck = false): Promise<void> {
-		const name = one.current().name;
+	async function reload(entry: Replaceable, isStartupCheck = false): Promise<void> {
+		const name = entry.current().name;
 
 		try {
-			const template = await load(one.config);
-			const isSame = template.text === one.current().text;
-			if (isSame && one.config.engine === "go") return;
+			const template = await load(entry.config);
+			const isSame = template.text === entry.current().text;
+			if (isSame && entry.config.engine === "go") return;
 			if (/^(?:\0|$)/.test(template.text)) {
 				log.warn(`${name} is empty; keeping the previous template`);
 				return;
 			}
 
-			one.replace(template);
-			if (!(isCheck && isSame)) log.info(`reloaded ${name}`);
+			entry.replace(template);
+			if (!(isStartupCheck && isSame)) log.info(`reloaded ${name}`);
 			reloaded();
 		} catch (error) {
 			// The runner reports a template that has never been loaded.
-			if (isCheck && one.current().text === "") return;
+			if (isStartupCheck && entry.current().text === "") return;
 			log.error(`${errorMessage(error)}; keeping the previous template`);
 		}
 	}
 
 	// An edit between the first read and the start of the watcher triggers no event, so every source is read once more.
-	let check: NodeJS.Timeout | undefined;
+	let startupCheck: NodeJS.Timeout | undefined;
 	watcher.once("ready", () => {
-		const stamps = templates.map(stampOf);
-		check = setTimeout(() => {
+		const stamps = templates.map(readStamp);
+		startupCheck = setTimeout(() => {
 			// Skip sources that are still being written, because they trigger an event when they are complete.
-			for (const [at, one] of templates.entries()) if (stampOf(one) === stamps[at]) void reload(one, true);
-		}, calmMs);
+			for (const [at, entry] of templates.entries()) if (readStamp(entry) === stamps[at]) void reload(entry, true);
+		}, stableMs);
 	});
 
 	watcher.on("all", (event, path) => {
 		if (event !== "add" && event !== "change") return;
 		const changed = resolve(path);
 
-		for (const one of templates) {
-			const source = resolve(one.config.source ?? "");
-			const { engine, partials } = one.config;
-			const beside = engine === "handlebars" && changed.endsWith(".hbs") && dirname(changed) === dirname(source);
-			const shared = isPartial(
+		for (const entry of templates) {
+			const source = resolve(entry.config.source ?? "");
+			const { engine, partials } = entry.config;
+			const isSibling = engine === "handlebars" && changed.endsWith(".hbs") && dirname(changed) === dirname(source);
+			const isOwnPartial = isPartial(
 				partials.map((glob) => resolve(glob)),
 				changed,
 			);
-			if (changed === source || beside || shared) void reload(one);
+			if (changed === source || isSibling || isOwnPartial) void reload(entry);
 		}
 	});
 
@@ -97,17 +97,17 @@ export function watchSources(
 
 	return {
 		reloadAll() {
-			for (const one of templates) void reload(one);
+			for (const entry of templates) void reload(entry);
 		},
 		close() {
-			clearTimeout(check);
+			clearTimeout(startupCheck);
 			return watcher.close();
 		},
 	};
 }
 
 /** Returns a stamp that changes whenever a template's source is written, or the error message if it cannot be read. */
-function stampOf({ config }: Replaceable): string {
+function readStamp({ config }: Replaceable): string {
 	try {
 		const { mtimeMs, size } = statSync(config.source ?? "");
 		return `${mtimeMs} ${size}`;

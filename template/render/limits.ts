@@ -25,23 +25,23 @@ export async function checkLimits(
 	environment: Readonly<Record<string, string>>,
 ): Promise<void> {
 	const { destination, temporary, text } = candidate;
-	const refuse = (reason: string, cause?: unknown): never => {
+	const reject = (reason: string, cause?: unknown): never => {
 		throw new DiscoError("CHECK_FAILED", `${destination}: ${reason}; keeping the old file`, { cause });
 	};
 
 	const sizeBytes = limits.minBytes > 0 ? bytesOfText(text).length : 0;
 	if (sizeBytes < limits.minBytes)
-		refuse(`the new file is ${sizeBytes} bytes long, but min_bytes is ${limits.minBytes}`);
+		reject(`the new file is ${sizeBytes} bytes long, but min_bytes is ${limits.minBytes}`);
 
 	if (limits.minMatches.length > 0) await loadRegex();
 	for (const { pattern, count } of limits.minMatches) {
 		const found = await countMatches(pattern, text, count, () => new Promise((resolve) => setImmediate(resolve)));
-		if (found < count) refuse(`"${pattern}" matches ${found} times, but min_matches is ${count}`);
+		if (found < count) reject(`"${pattern}" matches ${found} times, but min_matches is ${count}`);
 	}
 
 	if (limits.check === undefined) return;
 	const command = withSource(limits.check, temporary);
 	await runCommand(command, { environment, timeoutMs: limits.checkTimeoutMs, capture: true }).catch((error: unknown) =>
-		refuse(`check: ${errorMessage(error)}`, error),
+		reject(`check: ${errorMessage(error)}`, error),
 	);
 }

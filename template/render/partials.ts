@@ -13,7 +13,7 @@ export interface Partial {
 	readonly text: string;
 }
 
-const handlebarsEndings: ReadonlySet<string> = new Set([".hbs", ".handlebars"]);
+const handlebarsExtensions: ReadonlySet<string> = new Set([".hbs", ".handlebars"]);
 
 /** The maximum number of partials. If more files match, the glob probably points to an unrelated directory. */
 const filesMax = 1_000;
@@ -28,8 +28,8 @@ export function readPartials(
 	{ partials, engine }: Pick<TemplateConfig, "partials" | "engine">,
 	onUnreadable?: (name: string, reason: string) => void,
 ): readonly Partial[] {
-	const paths = [...new Set(partials.flatMap(filesOf))].sort();
-	const wanted = paths.filter((path) => handlebarsEndings.has(extname(path)) === (engine === "handlebars"));
+	const paths = [...new Set(partials.flatMap(expandGlob))].sort();
+	const wanted = paths.filter((path) => handlebarsExtensions.has(extname(path)) === (engine === "handlebars"));
 	if (wanted.length > filesMax) fail(`${partials.join(" ")}: ${wanted.length} files match; the limit is ${filesMax}`);
 
 	const byName = new Map<string, string>();
@@ -59,7 +59,7 @@ export function isPartial(partials: readonly string[], path: string): boolean {
 }
 
 /** Returns the files that match a glob. Wildcards are allowed only in the file name, not in the directory. */
-function filesOf(glob: string): readonly string[] {
+function expandGlob(glob: string): readonly string[] {
 	const dir = dirname(glob);
 	const name = basename(glob);
 	if (/[*?[]/.test(dir)) fail(`${glob}: only the file name may contain *, ? or [ ]`);

@@ -25,12 +25,12 @@ export interface Ownership {
 export function createOwnership(pattern: string): Ownership {
 	const dir = resolve(fixedDir(pattern));
 	const hash = createHash("sha256").update(pattern).digest("hex").slice(0, 12);
-	const record = join(dir, `.disco-template-${hash}.json`);
-	let known: ReadonlySet<string> | undefined;
+	const recordPath = join(dir, `.disco-template-${hash}.json`);
+	let cached: ReadonlySet<string> | undefined;
 
 	async function owned(): Promise<ReadonlySet<string>> {
-		known ??= new Set(await readRecord(record));
-		return known;
+		cached ??= new Set(await readRecord(recordPath));
+		return cached;
 	}
 
 	async function store(paths: ReadonlySet<string>): Promise<void> {
@@ -39,14 +39,14 @@ export function createOwnership(pattern: string): Ownership {
 
 		try {
 			makeDirs(dir);
-			await writeFileAtomic(record, `${JSON.stringify([...paths].sort(), null, "\t")}\n`, { mode: 0o644 });
+			await writeFileAtomic(recordPath, `${JSON.stringify([...paths].sort(), null, "\t")}\n`, { mode: 0o644 });
 		} catch (error) {
-			throw new DiscoError("DESTINATION_UNWRITABLE", `cannot write ${record}: ${errorMessage(error)}`, {
+			throw new DiscoError("DESTINATION_UNWRITABLE", `cannot write ${recordPath}: ${errorMessage(error)}`, {
 				cause: error,
 			});
 		}
 
-		known = paths;
+		cached = paths;
 	}
 
 	async function surplus(destinations: readonly string[]): Promise<readonly string[]> {
@@ -75,13 +75,13 @@ export function createOwnership(pattern: string): Ownership {
 	};
 }
 
-async function readRecord(record: string): Promise<readonly string[]> {
+async function readRecord(recordPath: string): Promise<readonly string[]> {
 	let text: string;
 	try {
-		text = await readFile(record, "utf8");
+		text = await readFile(recordPath, "utf8");
 	} catch (error) {
 		if (errorCode(error) === "ENOENT" || errorCode(error) === "ENOTDIR") return [];
-		throw new DiscoError("DESTINATION_UNWRITABLE", `cannot read ${record}: ${errorMessage(error)}`, { cause: error });
+		throw new DiscoError("DESTINATION_UNWRITABLE", `cannot read ${recordPath}: ${errorMessage(error)}`, { cause: error });
 	}
 
 	try {
@@ -90,5 +90,5 @@ async function readRecord(record: string): Promise<readonly string[]> {
 	} catch {
 		// The error is thrown below.
 	}
-	throw new DiscoError("DESTINATION_UNWRITABLE", `${record} is not a list of files; delete it to start a new list`);
+	throw new DiscoError("DESTINATION_UNWRITABLE", `${recordPath} is not a list of files; delete it to start a new list`);
 }

@@ -33,12 +33,12 @@ export interface Place {
 }
 
 /** An offset in a file other than the template's source. */
-interface SharedPlace {
+interface PartialPlace {
 	readonly offset: number;
 	readonly source: { readonly path: string; readonly text: string };
 }
 
-type AnyPlace = Place | SharedPlace | number;
+type AnyPlace = Place | PartialPlace | number;
 
 /** The maximum number of warnings that are remembered in order to log each only once. */
 const warnedMax = 10_000;
@@ -80,7 +80,7 @@ export function createRecorder(
 	let missing = new Map<string, Dependency>();
 	let scratch = new Map<string, GoValue>();
 	let lastCall: AnyPlace = 0;
-	let noted: Noted[] | undefined;
+	let recordedReads: RecordedRead[] | undefined;
 	const warned = new BoundedMap<string, true>({ entriesMax: warnedMax });
 
 	function data(dependency: Dependency): unknown {
@@ -97,20 +97,20 @@ export function createRecorder(
 
 		const received = lookup(dependency);
 		if (received === undefined) missing.set(id, dependency);
-		noted?.push({ dependency, place: lastCall, received: received !== undefined, value: received?.value });
+		recordedReads?.push({ dependency, place: lastCall, received: received !== undefined, value: received?.value });
 		return received?.value;
 	}
 
 	function isolated(run: () => string): ReturnType<NonNullable<FunctionContext["isolated"]>> {
 		const outer = missing;
 		missing = new Map(outer);
-		const waiting = () => [...missing.keys()].find((id) => !outer.has(id));
+		const firstMissingId = () => [...missing.keys()].find((id) => !outer.has(id));
 
 		try {
 			const text = run();
-			return waiting() === undefined ? { text } : { reason: `it is waiting for ${waiting()}` };
+			return firstMissingId() === undefined ? { text } : { reason: `it is waiting for ${firstMissingId()}` };
 		} catch (error) {
-			return { reason: waiting() === undefined ? errorMessage(error) : `it is waiting for ${waiting()}` };
+			return { reason: firstMissingId() === undefined ? errorMessage(error) : `it is waiting for ${firstMissingId()}` };
 		} finally {
 			missing = outer;
 		}
@@ -136,14 +136,14 @@ export function createRecorder(
 				deps.log.warn(text);
 			},
 			dataInUse: (dependency) => (uses.get(dependency.id)?.execution === execution ? data(dependency) : undefined),
-			lacksReads: () => [...missing.values()].some(({ vault }) => vault?.data === undefined),
+			hasMissingData: () => [...missing.values()].some(({ vault }) => vault?.data === undefined),
 			isWritten: (text) => options.text.includes(`"${text}"`) || options.text.includes(`\`${text}\``),
 			execute(name, given) {
 				try {
 					return options.executeNamed(name, given);
 				} finally {
 					// The other template may call any function, so the part that executed it must not be cached.
-					noted = undefined;
+					recordedReads = undefined;
 				}
 			},
 			isolated: deps.isolatesPartials === true ? isolated : undefined,
@@ -153,15 +153,15 @@ export function createRecorder(
 		reads: {
 			isUnrecorded: (name) => name === "tryTemplate",
 			begin() {
-				noted = [];
+				recordedReads = [];
 			},
 			end() {
-				const all = noted;
-				noted = undefined;
+				const all = recordedReads;
+				recordedReads = undefined;
 				return all?.every(({ received }) => received) === true ? all : undefined;
 			},
 			same(reads) {
-				for (const { dependency, place, value } of reads as readonly Noted[]) {
+				for (const { dependency, place, value } of reads as readonly RecordedRead[]) {
 					lastCall = place;
 					if (data(dependency) !== value) return false;
 				}
@@ -174,9 +174,9 @@ export function createRecorder(
 			used = [];
 			missing = new Map();
 			scratch = new Map();
-			noted = undefined;
+			recordedReads = undefined;
 
-			const result = await attempt(execute);
+			const result = await tryExecute(execute);
 			if (uses.size > used.length) for (const [id, use] of uses) if (use.execution !== execution) uses.delete(id);
 
 			return {
@@ -204,7 +204,7 @@ interface Use {
 }
 
 /** One read of a dependency. */
-interface Noted {
+interface RecordedRead {
 	readonly dependency: Dependency;
 	readonly place: AnyPlace;
 	readonly received: boolean;
@@ -216,7 +216,7 @@ function placeAt(text: string, offset: number): Place {
 	return { line: before.split("\n").length, column: offset - before.lastIndexOf("\n") };
 }
 
-async function attempt(execute: () => string | Promise<string>): Promise<Rendering["result"]> {
+async function tryExecute(execute: () => string | Promise<string>): Promise<Rendering["result"]> {
 	try {
 		return { text: await execute() };
 	} catch (thrown) {

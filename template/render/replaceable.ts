@@ -7,7 +7,7 @@ export interface Replaceable {
 	readonly template: Template;
 	readonly config: TemplateConfig;
 	current(): Template;
-	replace(by: Template): void;
+	replace(replacement: Template): void;
 }
 
 export function replaceableTemplate(first: Template, config: TemplateConfig): Replaceable {
@@ -23,8 +23,8 @@ export function replaceableTemplate(first: Template, config: TemplateConfig): Re
 			execute: (lookup, pacer) => current.execute(lookup, pacer),
 		},
 		current: () => current,
-		replace(by) {
-			current = by;
+		replace(replacement) {
+			current = replacement;
 		},
 	};
 }

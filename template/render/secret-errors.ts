@@ -13,13 +13,13 @@ export function redactError(error: Error, { used }: Rendering, lookup: Lookup): 
 	for (const dependency of secrets) redactor.add(dependency.id, lookup(dependency)?.value, dependency.secret);
 
 	const [, place = "", reason = error.message] = /^(.*? at <.*?>: )(.*)$/s.exec(error.message) ?? [];
-	const quotesName = /^(?:map has|nil data;) no entry for key/.test(reason);
-	const unquoted = quotesName
+	const quotesKeyName = /^(?:map has|nil data;) no entry for key/.test(reason);
+	const maskedReason = quotesKeyName
 		? reason
 		: reason
 				.replace(/(?<![a-z])(["'`]).*["'`]/s, `$1${redacted}$1`)
 				.replace(/(iterate over|non-comparable types?) .*/s, `$1 ${redacted}`);
 
 	// The error's location quotes the source, which may contain the arguments of a write to Vault.
-	error.message = place.replace(/"([\w-]+)=(?:[^"\\]|\\.)*"/g, `"$1=${redacted}"`) + redactor.redact(unquoted);
+	error.message = place.replace(/"([\w-]+)=(?:[^"\\]|\\.)*"/g, `"$1=${redacted}"`) + redactor.redact(maskedReason);
 }

@@ -1,5 +1,5 @@
 import { readBytesSync } from "../../lib/node/read-text.ts";
-import { decodeText, utf16Order, withoutMark } from "../../lib/text/index.ts";
+import { decodeText, utf16Order, stripByteOrderMark } from "../../lib/text/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
 
 /** The maximum size of a source. Larger files are probably logs or data that were specified by mistake. */
@@ -13,7 +13,7 @@ const sourceBytesMax = 16 * 1024 * 1024;
 export function readSourceText(path: string): string {
 	const bytes = readBytesSync(path, { maxBytes: sourceBytesMax });
 	if (utf16Order(bytes) !== undefined) return decodeText(bytes, path, { lineEnds: "keep" });
-	return withoutMark(textOfBytes(bytes));
+	return stripByteOrderMark(textOfBytes(bytes));
 }
 
 /** Returns the text of a template byte for byte, as consul-template does (`-compat`). */

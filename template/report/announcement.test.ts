@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { useOf } from "./announcement.ts";
+import { parseDependencyUse } from "./announcement.ts";
 
 it.each([
 	["kv.block(app/web.json)", { Kind: "key", Name: "app/web.json" }],
@@ -12,4 +12,4 @@ it.each([
 	['health.service("shop.api"|passing,warning)', { Kind: "service", Name: "shop.api" }],
 	["health.service(web@dc2|passing)", undefined],
 	["file(/etc/a)", undefined],
-])("knows what %s reads", (id, use) => expect(useOf(id)).toEqual(use));
+])("knows what %s reads", (id, use) => expect(parseDependencyUse(id)).toEqual(use));

@@ -35,19 +35,19 @@ export function announcedState(
 	return {
 		Ready,
 		Summary: Balancer?.Problems[0] ?? `Templates up to date: ${rendered} of ${Templates.length}`,
-		Files: files.map((template, position) => fileOf(template, reports[position], changes)),
+		Files: files.map((template, position) => toToolFile(template, reports[position], changes)),
 		...(Balancer && { Routes: Balancer.Routes, Problems: Balancer.Causes }),
 	};
 }
 
-function fileOf(status: TemplateStatus, report: TemplateReport | undefined, changes: boolean): ToolFile {
+function toToolFile(status: TemplateStatus, report: TemplateReport | undefined, changes: boolean): ToolFile {
 	const { Name, Destination, State, WaitsFor, Dependencies, ChangedAt } = status;
 	return {
 		Name,
 		Destination,
 		State,
 		WaitsFor: WaitsFor.slice(0, waitsMax).map(({ Dependency, Reason }) => `${Dependency}: ${reasons[Reason]}`),
-		Uses: Dependencies.flatMap((id) => useOf(id) ?? []).slice(0, usesMax),
+		Uses: Dependencies.flatMap((id) => parseDependencyUse(id) ?? []).slice(0, usesMax),
 		ChangedAt: ChangedAt ?? "",
 		Cause: report?.cause ?? "",
 		// The text of an error may quote the output of a command, which may contain secrets.
@@ -60,7 +60,7 @@ function fileOf(status: TemplateStatus, report: TemplateReport | undefined, chan
  * Parses a dependency's ID into what it reads: `kv.block(app/name)` reads a key. Returns undefined for other kinds of
  * dependencies, and for those outside the agent's own datacenter.
  */
-export function useOf(id: string): Use | undefined {
+export function parseDependencyUse(id: string): Use | undefined {
 	const [, kind = "", text = ""] = /^([\w.]+)\((.*)\)$/s.exec(id) ?? [];
 
 	if (/^kv\.(?:block|get)$/.test(kind)) return text.includes("@") ? undefined : { Kind: "key", Name: text };

@@ -2,7 +2,7 @@ import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { ChangeLog } from "../../lib/tools/change-log.ts";
 import type { Rendering, RunnerTemplate } from "../runner/index.ts";
-import { useOf } from "./announcement.ts";
+import { parseDependencyUse } from "./announcement.ts";
 
 /** Maximum number of dependencies that are tracked. */
 const dependenciesMax = 10_000;
@@ -33,7 +33,7 @@ export class ChangeTimes {
 	}
 
 	received(id: string, index: number): void {
-		if (useOf(id)?.Kind !== "service") return;
+		if (parseDependencyUse(id)?.Kind !== "service") return;
 		const previous = this.#received.peek(id)?.newest;
 		this.#received.set(id, { newest: { index, atMs: this.#clock.monotonicMs() }, previous });
 	}
@@ -47,7 +47,7 @@ export class ChangeTimes {
 		readonly receivedMs: number;
 	}): void {
 		const { since: Since, index: Index, backend: Target } = change;
-		const use = useOf(change.dependency);
+		const use = parseDependencyUse(change.dependency);
 		if (use?.Kind !== "service" || Since === 0) return;
 
 		this.log.add(
@@ -63,7 +63,7 @@ export class ChangeTimes {
 		const written = new BoundedMap<string, number>({ entriesMax: dependenciesMax });
 		let startedMs = 0;
 		let used: Rendering["used"] = [];
-		let commands: ((name: "command") => void)[] = [];
+		let commandRecorders: ((name: "command") => void)[] = [];
 
 		return {
 			...template,
@@ -79,7 +79,7 @@ export class ChangeTimes {
 			write: async (text) => {
 				const result = await template.write(text);
 
-				commands = [];
+				commandRecorders = [];
 				for (const { id } of used) {
 					// A response that arrived during the execution will only be used by the next one.
 					const responses = this.#received.peek(id);
@@ -92,21 +92,21 @@ export class ChangeTimes {
 					written.set(id, response.index);
 
 					if (result.changed && since !== undefined && response.index > since)
-						commands.push(...this.#rendered(id, target, { since, ...response }));
+						commandRecorders.push(...this.#recordRender(id, target, { since, ...response }));
 				}
 
 				return result;
 			},
 			runCommand: async () => {
 				await template.runCommand();
-				for (const ended of commands) ended("command");
-				commands = [];
+				for (const recordStep of commandRecorders) recordStep("command");
+				commandRecorders = [];
 			},
 		};
 	}
 
-	#rendered(id: string, Target: string, { since, index, atMs }: Received & { readonly since: number }) {
-		const use = useOf(id);
+	#recordRender(id: string, Target: string, { since, index, atMs }: Received & { readonly since: number }) {
+		const use = parseDependencyUse(id);
 		if (use?.Kind !== "service") return [];
 
 		const change = { Service: use.Name, Target, Since: since, Index: index };

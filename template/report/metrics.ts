@@ -1,6 +1,6 @@
 import type { RouteInstanceReport, RouteReport, RouteTraffic } from "../../lib/api/index.ts";
 import {
-	familiesOf,
+	buildMetricFamilies,
 	histogramLimits,
 	type MetricFamily,
 	type MetricPoint,
@@ -87,34 +87,34 @@ export const templateMetrics = {
 /** Converts the program's status into metrics. */
 export function templateFamilies(status: Status): readonly MetricFamily[] {
 	const { Ready, Watches, WatchRestarts, Failing, Templates, Haproxy = [] } = status;
-	const each = (numberOf: (template: TemplateStatus) => number) =>
+	const perTemplate = (read: (template: TemplateStatus) => number) =>
 		Templates.map((template) => ({
 			labels: { template: template.Name, destination: template.Destination },
-			value: numberOf(template),
+			value: read(template),
 		}));
 
 	return [
-		...familiesOf(templateMetrics, {
+		...buildMetricFamilies(templateMetrics, {
 			...haproxyReadings(Haproxy),
 			...routeReadings(status.Balancer?.Routes ?? []),
-			disco_template_changed_seconds: each(({ ChangedAt }) =>
+			disco_template_changed_seconds: perTemplate(({ ChangedAt }) =>
 				ChangedAt === null ? Number.NaN : Date.parse(ChangedAt) / 1000,
 			).filter(({ value }) => !Number.isNaN(value)),
-			disco_template_failed_total: each(({ Failed }) => Failed),
+			disco_template_failed_total: perTemplate(({ Failed }) => Failed),
 			disco_template_ready: Number(Ready),
-			disco_template_refused_total: each(({ Refused }) => Refused),
-			disco_template_rendered_total: each(({ Rendered }) => Rendered),
-			disco_template_rolled_back_total: each(({ RolledBack }) => RolledBack),
+			disco_template_refused_total: perTemplate(({ Refused }) => Refused),
+			disco_template_rendered_total: perTemplate(({ Rendered }) => Rendered),
+			disco_template_rolled_back_total: perTemplate(({ RolledBack }) => RolledBack),
 			disco_template_secret_expiry_seconds: (status.Expiries ?? []).map(({ Name, Kind, EndsAt }) =>
 				point({ secret: Name, kind: Kind }, Date.parse(EndsAt) / 1000),
 			),
-			disco_template_stale: each(({ State }) => Number(State === "stale")),
-			disco_template_waits: each(({ WaitsFor }) => WaitsFor.length),
+			disco_template_stale: perTemplate(({ State }) => Number(State === "stale")),
+			disco_template_waits: perTemplate(({ WaitsFor }) => WaitsFor.length),
 			disco_template_watch_restarts_total: WatchRestarts,
 			disco_template_watches: Watches,
 			disco_template_watches_failing: Failing.length,
 		}),
-		...familiesOf(processMetrics, processReadings()),
+		...buildMetricFamilies(processMetrics, processReadings()),
 	];
 }
 
@@ -148,36 +148,36 @@ function haproxyReadings(blocks: readonly HaproxyStatus[]) {
 
 function routeReadings(reports: readonly RouteReport[]) {
 	const routes = reports.filter(({ State }) => State !== "refused");
-	const labelsOf = ({ Address, Service }: RouteReport) => ({ route: Address, service: Service });
-	const ofRoutes = (read: TrafficReading) => routes.flatMap((route) => knownPoint(labelsOf(route), read(route)));
-	const ofInstances = (read: (instance: RouteInstanceReport) => number | undefined) =>
+	const routeLabels = ({ Address, Service }: RouteReport) => ({ route: Address, service: Service });
+	const perRoute = (read: TrafficReading) => routes.flatMap((route) => optionalPoint(routeLabels(route), read(route)));
+	const perInstance = (read: (instance: RouteInstanceReport) => number | undefined) =>
 		routes.flatMap((route) =>
 			route.Instances.flatMap((instance) =>
-				knownPoint({ ...labelsOf(route), id: instance.ID, node: instance.Node }, read(instance)),
+				optionalPoint({ ...routeLabels(route), id: instance.ID, node: instance.Node }, read(instance)),
 			),
 		);
 
 	return {
 		disco_route_certificate_expiry_seconds: routes.flatMap((route) =>
-			route.Certificate?.NotAfter ? point(labelsOf(route), Date.parse(route.Certificate.NotAfter) / 1000) : [],
+			route.Certificate?.NotAfter ? point(routeLabels(route), Date.parse(route.Certificate.NotAfter) / 1000) : [],
 		),
-		disco_route_errors_total: routes.map((route) => point(labelsOf(route), route.Traffic.Errors)),
-		disco_route_instance_errors_total: ofInstances(({ Traffic }) => Traffic.Errors),
-		disco_route_instance_client_errors_total: ofInstances(ifUsed("ClientErrors")),
-		disco_route_instance_ejected: ofInstances(({ Ejected, Traffic }) =>
+		disco_route_errors_total: routes.map((route) => point(routeLabels(route), route.Traffic.Errors)),
+		disco_route_instance_errors_total: perInstance(({ Traffic }) => Traffic.Errors),
+		disco_route_instance_client_errors_total: perInstance(ifUsed("ClientErrors")),
+		disco_route_instance_ejected: perInstance(({ Ejected, Traffic }) =>
 			Traffic.Requests > 0 ? Number(Ejected === true) : undefined,
 		),
-		disco_route_instance_mean_response_seconds: ofInstances(meanSeconds),
-		disco_route_instance_open_requests: ofInstances(ifUsed("Open")),
-		disco_route_client_errors_total: ofRoutes(ifUsed("ClientErrors")),
-		disco_route_mean_response_seconds: ofRoutes(meanSeconds),
-		disco_route_open_requests: ofRoutes(ifUsed("Open")),
-		disco_route_instance_requests_total: ofInstances(({ Traffic }) => Traffic.Requests),
-		disco_route_instances_ready: routes.map((route) => point(labelsOf(route), route.Ready)),
+		disco_route_instance_mean_response_seconds: perInstance(meanSeconds),
+		disco_route_instance_open_requests: perInstance(ifUsed("Open")),
+		disco_route_client_errors_total: perRoute(ifUsed("ClientErrors")),
+		disco_route_mean_response_seconds: perRoute(meanSeconds),
+		disco_route_open_requests: perRoute(ifUsed("Open")),
+		disco_route_instance_requests_total: perInstance(({ Traffic }) => Traffic.Requests),
+		disco_route_instances_ready: routes.map((route) => point(routeLabels(route), route.Ready)),
 		disco_route_problems: reports.map((route) =>
-			point({ ...labelsOf(route), refused: String(route.State === "refused") }, route.Problems.length),
+			point({ ...routeLabels(route), refused: String(route.State === "refused") }, route.Problems.length),
 		),
-		disco_route_requests_total: routes.map((route) => point(labelsOf(route), route.Traffic.Requests)),
+		disco_route_requests_total: routes.map((route) => point(routeLabels(route), route.Traffic.Requests)),
 	};
 }
 
@@ -192,7 +192,7 @@ function ifUsed(field: "ClientErrors" | "Open"): TrafficReading {
 	return ({ Traffic }) => (Traffic.Requests > 0 ? (Traffic[field] ?? 0) : undefined);
 }
 
-function knownPoint(labels: MetricPoint["labels"], value: number | undefined): readonly MetricPoint[] {
+function optionalPoint(labels: MetricPoint["labels"], value: number | undefined): readonly MetricPoint[] {
 	return value === undefined ? [] : [{ labels, value }];
 }
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { createLogger } from "../../lib/log/index.ts";
-import { logRendered, shownCommand } from "./progress-log.ts";
+import { logRendered, formatCommand } from "./progress-log.ts";
 
 it("logs a line for each file, and one line for many files", () => {
 	const lines: string[] = [];
@@ -15,6 +15,6 @@ it("logs a line for each file, and one line for many files", () => {
 });
 
 it("shows commands without their arguments", () => {
-	expect(shownCommand({ argv: ["nginx", "-s", "reload"] })).toBe("nginx ...");
-	expect(shownCommand({ text: `echo ${"x".repeat(500)}` })).toBe("echo ...");
+	expect(formatCommand({ argv: ["nginx", "-s", "reload"] })).toBe("nginx ...");
+	expect(formatCommand({ text: `echo ${"x".repeat(500)}` })).toBe("echo ...");
 });

@@ -1,6 +1,6 @@
 import { logEvents } from "../../lib/tools/log-events.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { type Command, invocationOf } from "../../lib/process/command.ts";
+import { type Command, toInvocation } from "../../lib/process/command.ts";
 
 /** If more files than this were written, they are summarized on one line. */
 const filesMax = 10;
@@ -12,6 +12,6 @@ export function logRendered(log: Logger, destinations: readonly string[]): void 
 }
 
 /** Formats a command for the log. */
-export function shownCommand(command: Command): string {
-	return invocationOf(command).shown;
+export function formatCommand(command: Command): string {
+	return toInvocation(command).shown;
 }

@@ -7,12 +7,12 @@ export interface Reason {
 }
 
 /** The agent has reported that the data does not exist. */
-export const absent: Reason = { code: "absent", text: "does not exist" };
+export const absentReason: Reason = { code: "absent", text: "does not exist" };
 /** The agent has not responded yet. */
-export const asked: Reason = { code: "asked", text: "no response yet" };
+export const noResponseReason: Reason = { code: "asked", text: "no response yet" };
 
 /** Returns the reason for a failed read. */
-export function reasonOf(error: Error & { readonly code?: string }): Reason {
+export function classifyReadError(error: Error & { readonly code?: string }): Reason {
 	if (error.code === "READ_DENIED") return { code: "denied", text: error.message };
 	if (error.code === "VAULT_SECRET_MISSING") return { code: "absent", text: error.message };
 	if (error.code === "VAULT_STATUS" && "status" in error && error.status === 403)

@@ -1,9 +1,9 @@
 import { flagsHelp, parseFlags } from "../../lib/options/flags.ts";
 import { parseListenAddress } from "../config/index.ts";
-import { type Status, statusText } from "./status.ts";
+import { type Status, formatStatus } from "./status.ts";
 
 /** The timeout for the running program's response. */
-const responseMs = 5_000;
+const responseTimeoutMs = 5_000;
 
 const flags = {
 	http: {
@@ -34,17 +34,17 @@ export async function statusCommand(args: readonly string[], print: (text: strin
 		return 0;
 	}
 
-	const given = values.http ?? rest[0] ?? process.env["DISCO_TEMPLATE_HTTP"];
-	if (given === undefined)
+	const address = values.http ?? rest[0] ?? process.env["DISCO_TEMPLATE_HTTP"];
+	if (address === undefined)
 		throw new Error("status: specify the address of the running disco-template with -http [HOST:]PORT");
-	const { host, port } = parseListenAddress(given);
+	const { host, port } = parseListenAddress(address);
 
 	const url = `http://${host.includes(":") ? `[${host}]` : host}:${port}/v1/templates`;
-	const response = await fetch(url, { signal: AbortSignal.timeout(responseMs) }).catch(() => undefined);
+	const response = await fetch(url, { signal: AbortSignal.timeout(responseTimeoutMs) }).catch(() => undefined);
 	if (response?.ok !== true)
-		throw new Error(`status: no response from ${url}; is disco-template running with -http ${given}?`);
+		throw new Error(`status: no response from ${url}; is disco-template running with -http ${address}?`);
 
 	const status = (await response.json()) as Status;
-	print(values.json === true ? `${JSON.stringify(status, null, "\t")}\n` : statusText(status));
+	print(values.json === true ? `${JSON.stringify(status, null, "\t")}\n` : formatStatus(status));
 	return status.Ready ? 0 : 1;
 }

@@ -18,7 +18,7 @@ export function startStatusServer(
 		host,
 		port,
 		logger,
-		page: (path) => pageOf(path, status),
+		page: (path) => renderPage(path, status),
 		metrics: () => templateFamilies(status()),
 		wrongMethod: (method) => json(405, { Error: `method ${method} is not supported; use GET` }),
 		listenError: (error) =>
@@ -26,7 +26,7 @@ export function startStatusServer(
 	});
 }
 
-function pageOf(path: string, status: () => Status): Page {
+function renderPage(path: string, status: () => Status): Page {
 	switch (path) {
 		case "/health":
 			return json(200, { Status: "ok" });

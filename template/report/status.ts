@@ -1,6 +1,6 @@
 import type { RouteReport, ToolProblem } from "../../lib/api/index.ts";
 import type { Expiry } from "../../lib/secrets/vault.ts";
-import { type HaproxyStatus, haproxyText } from "../haproxy/index.ts";
+import { type HaproxyStatus, formatHaproxyStatus } from "../haproxy/index.ts";
 import type { TemplateReport } from "../runner/index.ts";
 import type { Reason } from "./reasons.ts";
 import type { FailingWatch } from "./watch-health.ts";
@@ -87,15 +87,15 @@ export function templateStatus(
  * from one.
  */
 export function redactedStatus(status: Status, redact: (text: string) => string): Status {
-	const safe = <T extends FailingWatch | WaitStatus>(one: T): T => ({
-		...one,
-		Dependency: redact(one.Dependency),
-		Text: redact(one.Text),
+	const redactEntry = <T extends FailingWatch | WaitStatus>(entry: T): T => ({
+		...entry,
+		Dependency: redact(entry.Dependency),
+		Text: redact(entry.Text),
 	});
 
 	const Templates = status.Templates.map((template) => ({
 		...template,
-		WaitsFor: template.WaitsFor.map(safe),
+		WaitsFor: template.WaitsFor.map(redactEntry),
 		Dependencies: template.Dependencies.map(redact),
 		Error: template.Error === null ? null : redact(template.Error),
 	}));
@@ -109,7 +109,7 @@ export function redactedStatus(status: Status, redact: (text: string) => string)
 		),
 	};
 
-	return { ...status, Templates, Failing: status.Failing.map(safe), Balancer };
+	return { ...status, Templates, Failing: status.Failing.map(redactEntry), Balancer };
 }
 
 /** Formats a line about missing data: `t.ctmpl:3:5 waits for kv.block(a): does not exist`. */
@@ -118,7 +118,7 @@ function waitLine({ At, Dependency, Text }: WaitStatus): string {
 }
 
 /** Formats the status for a terminal. */
-export function statusText(status: Status): string {
+export function formatStatus(status: Status): string {
 	const { Ready, Agent, Watches, Failing, Templates, Expiries = [], Haproxy = [], Balancer } = status;
 	const lines = [`${Ready ? "ready" : "not ready"}: ${Templates.length} templates, ${Watches} watches, agent ${Agent}`];
 
@@ -147,5 +147,5 @@ export function statusText(status: Status): string {
 		for (const warning of Warnings) lines.push(`          warning: ${warning}`);
 	}
 
-	return `${[...lines, ...haproxyText(Haproxy)].join("\n")}\n`;
+	return `${[...lines, ...formatHaproxyStatus(Haproxy)].join("\n")}\n`;
 }

@@ -27,8 +27,8 @@ export function unknownServiceWarner(client: Client, log: Logger) {
 			const names = Object.keys(catalog.value);
 			if (names.some((name) => name.toLowerCase() === service.toLowerCase())) return;
 
-			const meant = nearest(service, names);
-			const advice = meant === undefined ? "check the name with disco services" : `did you mean "${meant}"?`;
+			const suggestion = nearest(service, names);
+			const advice = suggestion === undefined ? "check the name with disco services" : `did you mean "${suggestion}"?`;
 			log.warn(`service ${JSON.stringify(service)} is not registered, so the template sees no instances; ${advice}`);
 		} catch (error) {
 			log.debug(`failed to check whether service ${service} exists: ${errorMessage(error)}`);

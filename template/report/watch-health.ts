@@ -1,4 +1,4 @@
-import { absent, asked, type Reason, reasonOf } from "./reasons.ts";
+import { absentReason, noResponseReason, type Reason, classifyReadError } from "./reasons.ts";
 
 /** A watch whose last read failed. */
 export interface FailingWatch {
@@ -26,7 +26,7 @@ export interface WatchHealth {
 	 * Returns the failing watches in the order of their first failure. Watches for which `isWatched` returns false are
 	 * dropped.
 	 */
-	failing(follows: (id: string) => boolean): readonly FailingWatch[];
+	failing(isWatched: (id: string) => boolean): readonly FailingWatch[];
 }
 
 export function createWatchHealth(nowMs: () => number): WatchHealth {
@@ -39,20 +39,20 @@ export function createWatchHealth(nowMs: () => number): WatchHealth {
 
 	return {
 		failed(id, error) {
-			const reason = reasonOf(error);
+			const reason = classifyReadError(error);
 			failures.set(id, { sinceMs: failures.get(id)?.sinceMs ?? nowMs(), reason });
 			reasons.set(id, reason);
 		},
 		answered: (id) => void failures.delete(id),
 		received: (id) => void reasons.delete(id),
-		absent: (id) => void reasons.set(id, absent),
-		reasonFor: (id) => reasons.get(id) ?? asked,
+		absent: (id) => void reasons.set(id, absentReason),
+		reasonFor: (id) => reasons.get(id) ?? noResponseReason,
 		restarted() {
 			restarts++;
 		},
 		restarts: () => restarts,
-		failing(follows) {
-			for (const id of [...failures.keys()]) if (!follows(id)) failures.delete(id);
+		failing(isWatched) {
+			for (const id of [...failures.keys()]) if (!isWatched(id)) failures.delete(id);
 			return [...failures].map(([Dependency, { sinceMs, reason }]) => ({
 				Dependency,
 				Since: new Date(sinceMs).toISOString(),

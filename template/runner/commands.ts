@@ -10,7 +10,7 @@ import type { TemplateState } from "./template-state.ts";
 const rollbacksMax = 3;
 
 /** Commands run one after another, but a command that takes longer than this continues in the background. */
-const patienceMs = 2_000;
+const foregroundMsMax = 2_000;
 
 interface CommandOptions {
 	readonly clock: Clock;
@@ -61,46 +61,46 @@ export class TemplateCommands {
 
 	/** Runs all commands, and then verifies the files. Identical commands run only once. */
 	async run(due: readonly TemplateState[]): Promise<void> {
-		const ended: (readonly [Batch, DiscoError | undefined])[] = [];
+		const finished: (readonly [Batch, DiscoError | undefined])[] = [];
 
-		for (const batch of batchesOf(due)) {
+		for (const batch of groupIntoBatches(due)) {
 			if (batch.every((state) => state.attempts.isExhausted)) {
 				for (const state of batch) await this.#skip(state);
 				continue;
 			}
 
 			const command = this.#runCommand(batch);
-			if (await this.#endsSoon(command)) ended.push([batch, await command]);
+			if (await this.#finishesSoon(command)) finished.push([batch, await command]);
 			else {
 				const concluded = command.then((error) => this.#conclude(batch, error));
 				this.#continueInBackground(batch, concluded);
 			}
 		}
 
-		for (const [batch, error] of ended) {
+		for (const [batch, error] of finished) {
 			const concluded = this.#conclude(batch, error);
-			if (!(await this.#endsSoon(concluded))) this.#continueInBackground(batch, concluded);
+			if (!(await this.#finishesSoon(concluded))) this.#continueInBackground(batch, concluded);
 		}
 	}
 
-	async #endsSoon(work: Promise<unknown>): Promise<boolean> {
+	async #finishesSoon(work: Promise<unknown>): Promise<boolean> {
 		const { clock, isSequential } = this.#options;
-		const ended = work.then(() => true);
-		if (isSequential) return ended;
+		const finished = work.then(() => true);
+		if (isSequential) return finished;
 
 		const waiting = new AbortController();
-		const overdue = pause(patienceMs, clock, waiting.signal).then(() => false);
-		return Promise.race([ended, overdue]).finally(() => waiting.abort());
+		const overdue = pause(foregroundMsMax, clock, waiting.signal).then(() => false);
+		return Promise.race([finished, overdue]).finally(() => waiting.abort());
 	}
 
 	#continueInBackground(batch: Batch, work: Promise<void>): void {
-		const over = work
+		const done = work
 			.catch((thrown: unknown) => this.#options.onError(asDiscoError(thrown), batch))
 			.then(() => {
 				this.#background.delete(batch);
 				this.#options.onLateEnd();
 			});
-		this.#background.set(batch, over);
+		this.#background.set(batch, done);
 	}
 
 	/** Skips the command of a change whose attempts were used up by an earlier run of the tool, and reports that. */
@@ -220,7 +220,7 @@ function batchKey(state: TemplateState): string | TemplateState {
 	return state.spec.commandKey ?? state;
 }
 
-function batchesOf(states: readonly TemplateState[]): readonly Batch[] {
+function groupIntoBatches(states: readonly TemplateState[]): readonly Batch[] {
 	const batches = new Map<string | TemplateState, TemplateState[]>();
 	for (const state of states) {
 		const batch = batches.get(batchKey(state)) ?? [];

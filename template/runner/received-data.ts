@@ -58,9 +58,9 @@ export class ReceivedData {
 	}
 
 	/** Records whether the last read of a dependency succeeded. Returns whether that has changed. */
-	confirm(id: string, whether: boolean): boolean {
-		if (whether === !this.#unconfirmed.has(id)) return false;
-		if (whether) this.#unconfirmed.delete(id);
+	confirm(id: string, succeeded: boolean): boolean {
+		if (succeeded === !this.#unconfirmed.has(id)) return false;
+		if (succeeded) this.#unconfirmed.delete(id);
 		else this.#unconfirmed.set(id, this.#options.clock.monotonicMs());
 		return true;
 	}

@@ -10,7 +10,7 @@ import { TemplateState } from "./template-state.ts";
 import type { Runner, RunnerEnd, RunnerSettings } from "./types.ts";
 
 /** The codes of `write` errors that new data can resolve, even if the file has never been written. */
-const refusals: ReadonlySet<string> = new Set(["CHECK_FAILED", "DESTINATION_INVALID"]);
+const dataDependentErrors: ReadonlySet<string> = new Set(["CHECK_FAILED", "DESTINATION_INVALID"]);
 
 /** How long to wait before logging which data is still missing. */
 const waitingNoticeMs = 5_000;
@@ -64,16 +64,16 @@ class PassRunner implements Runner {
 		this.#pacer = createPacer(clock);
 		this.#data = new ReceivedData({ clock, reportEqual: compat, onChange: (id) => this.#dataChanged(id) });
 
-		const options = {
+		const stateOptions = {
 			clock,
 			data: this.#data,
 			retriesCommands,
 			isBusy: settings.watches.isBusy,
 			ages: !once && !parseOnly,
 			onDue: () => this.#requestPass(),
-			onStale: (state: TemplateState, stale: boolean) => this.#aged(state, stale),
+			onStale: (state: TemplateState, stale: boolean) => this.#stalenessChanged(state, stale),
 		};
-		this.#states = settings.templates.map((spec, position) => new TemplateState(spec, position, options));
+		this.#states = settings.templates.map((spec, position) => new TemplateState(spec, position, stateOptions));
 
 		const isStopping = () => this.#isStopping;
 		this.#commands = new TemplateCommands({
@@ -87,11 +87,11 @@ class PassRunner implements Runner {
 				this.#starting.delete(state);
 				if (this.#changed.delete(state) && isKept) this.#changedForExec.add(state);
 			},
-			onLateEnd: options.onDue,
+			onLateEnd: stateOptions.onDue,
 		});
 		this.#exec = new ExecRuns(settings, {
 			isStopping,
-			onDue: options.onDue,
+			onDue: stateOptions.onDue,
 			onError: (error) => this.#commandFailed(error, this.#states),
 		});
 	}
@@ -128,22 +128,22 @@ class PassRunner implements Runner {
 		this.#wake?.();
 	}
 
-	#finish(how: RunnerEnd): void {
-		this.#end ??= how;
+	#finish(end: RunnerEnd): void {
+		this.#end ??= end;
 		this.#requestPass();
 	}
 
 	async #pass(): Promise<void> {
 		const { compat, once, parseOnly } = this.#settings;
 
-		let executed = false;
+		let hasExecuted = false;
 		for (const state of this.#states) {
 			if (this.#end !== undefined) return;
 
 			const isSettled = state.dead !== undefined || (once && state.text !== undefined);
 			const needsExecution = state.dirty || compat;
 			if (isSettled || !needsExecution || this.#commands.blocks(state)) continue;
-			executed = true;
+			hasExecuted = true;
 
 			const isFirst = state.text === undefined;
 			if (!(await this.#render(state))) continue;
@@ -151,7 +151,7 @@ class PassRunner implements Runner {
 			if (isFirst) this.#starting.add(state);
 		}
 
-		if (executed && !parseOnly) this.#releaseUnused();
+		if (hasExecuted && !parseOnly) this.#releaseUnused();
 
 		await this.#commands.run(this.#dueForCommands());
 		if (this.#end === undefined) await this.#afterPass();
@@ -166,9 +166,9 @@ class PassRunner implements Runner {
 			(this.#changed.has(state) || state.commandRetry.isDue) && !this.#commands.blocks(state);
 		const keys = new Set(this.#states.filter(isDue).flatMap(({ spec }) => spec.commandKey ?? []));
 
-		const benefits = ({ spec, commandRetry, text }: TemplateState) =>
+		const sharesDueCommand = ({ spec, commandRetry, text }: TemplateState) =>
 			commandRetry.error !== undefined && text !== undefined && keys.has(spec.commandKey ?? "");
-		return this.#states.filter((state) => isDue(state) || benefits(state));
+		return this.#states.filter((state) => isDue(state) || sharesDueCommand(state));
 	}
 
 	#commandFailed(error: DiscoError, states: readonly TemplateState[]): void {
@@ -191,18 +191,18 @@ class PassRunner implements Runner {
 		const rendering = await state.execute(this.#pacer);
 		if (!parseOnly) for (const dependency of this.#watchedBy(state)) watches.ensure(dependency);
 
-		const failed = failureOf(rendering, compat);
-		if (failed !== undefined) {
-			this.#fail(state, failed, rendering.used.length > 0);
+		const failure = reportableFailure(rendering, compat);
+		if (failure !== undefined) {
+			this.#fail(state, failure, rendering.used.length > 0);
 			return false;
 		}
 
 		if (rendering.missing.length > 0 || !("text" in rendering.result)) return false;
 		const text = state.stale && aging?.onStale === "empty" ? "" : rendering.result.text;
-		if (sharing?.leads(state.position) === true) sharing.publish(state.position, this.#shareable(state));
+		if (sharing?.leads(state.position) === true) sharing.publish(state.position, this.#shareableData(state));
 
-		if (state.refuses(text) || state.waitsForCalm(text)) return false;
-		if (text !== state.text && !(await this.#isOfOneMoment(state))) return false;
+		if (state.refuses(text) || state.waitsForQuiescence(text)) return false;
+		if (text !== state.text && !(await this.#usedConsistentData(state))) return false;
 		return this.#write(state, text);
 	}
 
@@ -221,7 +221,7 @@ class PassRunner implements Runner {
 			}
 
 			// Staleness is not reported before the first write, so report it now.
-			if (isFirst && state.stale) this.#aged(state, true);
+			if (isFirst && state.stale) this.#stalenessChanged(state, true);
 
 			this.#settings.onDebug(`${changed ? "rendered" : "nothing changed in"} ${template.name}`);
 			return changed && !silent;
@@ -229,20 +229,20 @@ class PassRunner implements Runner {
 			const error = asDiscoError(thrown);
 			// If the file has never been written, new data cannot help, except after one of the `dataDependentErrors`. If it
 			// has been written before, the next change may succeed.
-			const heals = state.text !== undefined || (refusals.has(error.code) && state.used.length > 0);
-			this.#fail(state, error, heals);
+			const mayRecover = state.text !== undefined || (dataDependentErrors.has(error.code) && state.used.length > 0);
+			this.#fail(state, error, mayRecover);
 			return false;
 		}
 	}
 
-	#fail(state: TemplateState, error: DiscoError, healsWithData: boolean): void {
+	#fail(state: TemplateState, error: DiscoError, mayRecover: boolean): void {
 		const { once, parseOnly, compat, onError } = this.#settings;
 		state.failed(error);
 		if (state.spec.errorFatal) this.#finish({ kind: "failed", error, reported: false });
 		else onError(error);
 
 		// consul-template retries in every pass, and keeps running even if no data can help.
-		const willRetry = (healsWithData || compat) && !once && !parseOnly;
+		const willRetry = (mayRecover || compat) && !once && !parseOnly;
 		if (!willRetry) state.giveUp(error);
 	}
 
@@ -250,7 +250,7 @@ class PassRunner implements Runner {
 	 * Returns whether the template was executed with consistent data. If not, stores the consistent data for the next
 	 * pass.
 	 */
-	async #isOfOneMoment({ spec, used, dirty }: TemplateState): Promise<boolean> {
+	async #usedConsistentData({ spec, used, dirty }: TemplateState): Promise<boolean> {
 		const data = this.#data;
 		if (spec.snapshot === undefined) return true;
 
@@ -281,7 +281,7 @@ class PassRunner implements Runner {
 		return used.filter(({ local }) => local === true);
 	}
 
-	#shareable({ used }: TemplateState): ReadonlyMap<string, unknown> {
+	#shareableData({ used }: TemplateState): ReadonlyMap<string, unknown> {
 		const others = used.filter(({ local }) => local !== true);
 		return new Map(others.map(({ id }) => [id, this.#data.get(id)?.value]));
 	}
@@ -303,10 +303,10 @@ class PassRunner implements Runner {
 	async #afterPass(): Promise<void> {
 		const { once, parseOnly, reloads } = this.#settings;
 		const dead = this.#states.flatMap((state) => state.dead ?? []);
-		const open = this.#states.filter((state) => state.dead === undefined && state.text === undefined);
+		const unrendered = this.#states.filter((state) => state.dead === undefined && state.text === undefined);
 		const [error] = dead;
 
-		if (parseOnly || (once && open.length === 0 && error !== undefined)) {
+		if (parseOnly || (once && unrendered.length === 0 && error !== undefined)) {
 			this.#finish(error === undefined ? { kind: "done" } : { kind: "failed", error, reported: true });
 			return;
 		}
@@ -315,8 +315,8 @@ class PassRunner implements Runner {
 			return;
 		}
 
-		if (open.length > 0 || error !== undefined) {
-			if (open.length > 0) this.#startWaitingNotice();
+		if (unrendered.length > 0 || error !== undefined) {
+			if (unrendered.length > 0) this.#startWaitingNotice();
 			return;
 		}
 
@@ -325,8 +325,8 @@ class PassRunner implements Runner {
 		await this.#runExec();
 
 		if (!once) return;
-		const failed = this.#commandError;
-		this.#finish(failed === undefined ? { kind: "done" } : { kind: "failed", error: failed, reported: true });
+		const failure = this.#commandError;
+		this.#finish(failure === undefined ? { kind: "done" } : { kind: "failed", error: failure, reported: true });
 	}
 
 	/** Notifies the `-exec` command or program, which applies to all templates. */
@@ -363,7 +363,7 @@ class PassRunner implements Runner {
 	}
 
 	/** Applies the template's `onStale` setting when its data becomes stale or is up to date again. */
-	#aged(state: TemplateState, stale: boolean): void {
+	#stalenessChanged(state: TemplateState, stale: boolean): void {
 		const { template, aging } = state.spec;
 		this.#settings.onStale(template, stale);
 
@@ -381,8 +381,8 @@ class PassRunner implements Runner {
 		this.#data.receive(id, value);
 	}
 
-	confirmed(id: string, whether: boolean): void {
-		if (this.#data.confirm(id, whether)) for (const state of this.#states) state.reviewAge();
+	confirmed(id: string, succeeded: boolean): void {
+		if (this.#data.confirm(id, succeeded)) for (const state of this.#states) state.reviewAge();
 	}
 
 	watchFailed(dependency: Dependency, error: DiscoError): void {
@@ -426,7 +426,7 @@ class PassRunner implements Runner {
 }
 
 /** Returns the error of an execution. Errors are ignored while data is missing, except with `compat`. */
-function failureOf(rendering: Rendering, compat: boolean): DiscoError | undefined {
+function reportableFailure(rendering: Rendering, compat: boolean): DiscoError | undefined {
 	if (!("failed" in rendering.result)) return undefined;
 	if (rendering.missing.length > 0 && !compat) return undefined;
 	return asDiscoError(rendering.result.failed);

@@ -19,10 +19,10 @@ export function createStaleness(clock: Clock, maxAgeMs: number, onChange: (stale
 	let timer: Timer | undefined;
 	let stale = false;
 
-	const become = (now: boolean) => {
-		if (stale === now) return;
-		stale = now;
-		onChange(now);
+	const setStale = (isStale: boolean) => {
+		if (stale === isStale) return;
+		stale = isStale;
+		onChange(isStale);
 	};
 
 	return {
@@ -33,13 +33,13 @@ export function createStaleness(clock: Clock, maxAgeMs: number, onChange: (stale
 			timer = undefined;
 
 			if (sinceMs === undefined) {
-				become(false);
+				setStale(false);
 				return;
 			}
 
 			const leftMs = sinceMs + maxAgeMs - clock.monotonicMs();
-			if (leftMs <= 0) become(true);
-			else timer = clock.after(leftMs, () => become(true));
+			if (leftMs <= 0) setStale(true);
+			else timer = clock.after(leftMs, () => setStale(true));
 		},
 		stale: () => stale,
 		close: () => timer?.cancel(),

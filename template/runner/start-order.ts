@@ -4,7 +4,7 @@ import type { Clock, Timer } from "../../lib/env/index.ts";
  * The maximum number of concurrent initial reads: enough to keep the agent busy, but few enough to reuse keep-alive
  * connections.
  */
-const firstReadsMax = 64;
+const initialReadsMax = 64;
 /** Number of blocking reads that start together, and the pause between these batches. */
 const batchSize = 32;
 const batchPauseMs = 5;
@@ -35,8 +35,8 @@ export interface StartOrder {
 }
 
 export function createStartOrder(clock: Clock): StartOrder {
-	const queue: (() => void)[] = [];
-	const waiting: (() => void)[] = [];
+	const queuedInitialReads: (() => void)[] = [];
+	const queuedBlockingReads: (() => void)[] = [];
 	let running = 0;
 	let lastBeganAtMs = Number.NEGATIVE_INFINITY;
 	let timer: Timer | undefined;
@@ -44,17 +44,17 @@ export function createStartOrder(clock: Clock): StartOrder {
 
 	function release(): void {
 		timer = undefined;
-		for (const go of waiting.splice(0, closed ? waiting.length : batchSize)) go();
-		if (waiting.length > 0) timer = clock.after(batchPauseMs, release);
+		for (const resume of queuedBlockingReads.splice(0, closed ? queuedBlockingReads.length : batchSize)) resume();
+		if (queuedBlockingReads.length > 0) timer = clock.after(batchPauseMs, release);
 	}
 
-	function firstEnded(): void {
+	function initialReadEnded(): void {
 		running--;
-		const next = queue.shift();
-		if (next !== undefined && queue.length === 0) lastBeganAtMs = clock.monotonicMs();
+		const next = queuedInitialReads.shift();
+		if (next !== undefined && queuedInitialReads.length === 0) lastBeganAtMs = clock.monotonicMs();
 		next?.();
 
-		if (running > 0 || waiting.length === 0) return;
+		if (running > 0 || queuedBlockingReads.length === 0) return;
 		timer?.cancel();
 		timer = clock.after(batchPauseMs, release);
 	}
@@ -62,26 +62,26 @@ export function createStartOrder(clock: Clock): StartOrder {
 	return {
 		async first(read, joined = false) {
 			if (joined) lastBeganAtMs = clock.monotonicMs();
-			else if (running >= firstReadsMax && !closed) await new Promise<void>((resolve) => queue.push(resolve));
+			else if (running >= initialReadsMax && !closed) await new Promise<void>((resolve) => queuedInitialReads.push(resolve));
 
 			running++;
 			try {
 				return await read();
 			} finally {
-				firstEnded();
+				initialReadEnded();
 			}
 		},
 		followers() {
-			if (closed || (running === 0 && waiting.length === 0)) return Promise.resolve();
+			if (closed || (running === 0 && queuedBlockingReads.length === 0)) return Promise.resolve();
 			timer ??= clock.after(longestWaitMs, release);
-			return new Promise((resolve) => waiting.push(resolve));
+			return new Promise((resolve) => queuedBlockingReads.push(resolve));
 		},
-		isBusy: () => queue.length > 0 || (running > 0 && clock.monotonicMs() < lastBeganAtMs + lastReadsMs),
+		isBusy: () => queuedInitialReads.length > 0 || (running > 0 && clock.monotonicMs() < lastBeganAtMs + lastReadsMs),
 		close() {
 			closed = true;
 			timer?.cancel();
 			release();
-			for (const go of queue.splice(0)) go();
+			for (const resume of queuedInitialReads.splice(0)) resume();
 		},
 	};
 }

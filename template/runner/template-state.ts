@@ -9,7 +9,7 @@ import type { Pacer, Rendering, Template } from "./template.ts";
 import type { Counts, RunnerTemplate, TemplateReport, Waiting } from "./types.ts";
 
 /** While a template is missing data, its executions may take at most one fifth of the time. */
-const partialShare = 5;
+const partialTimeDivisor = 5;
 /** How long to wait before checking again whether reads are still queued. */
 const busyPauseMs = 5;
 
@@ -59,7 +59,7 @@ export class TemplateState {
 	#executedAtMs = 0;
 	#executionMs = 0;
 	/** Starts the next execution if only some of the missing data has arrived. */
-	#partial: Timer | undefined;
+	#partialTimer: Timer | undefined;
 	#dirty = true;
 
 	#text: string | undefined;
@@ -68,7 +68,7 @@ export class TemplateState {
 	readonly #counts: Counts = { rendered: 0, refused: 0, rolledBack: 0, failed: 0 };
 	#changedAtMs: number | undefined;
 	/** The ID of the dependency whose data arrived last. */
-	#latest: string | undefined;
+	#lastArrivedId: string | undefined;
 	/** The ID of the dependency that caused the last change. */
 	#cause: string | undefined;
 	#change: TemplateReport["change"];
@@ -77,7 +77,7 @@ export class TemplateState {
 
 	#quiescence: Quiescence | undefined;
 	/** Whether the quiescence wait is over, so that the next text is written immediately. */
-	#calm = false;
+	#isQuiescent = false;
 	readonly #staleness: Staleness | undefined;
 
 	constructor(spec: RunnerTemplate, position: number, options: StateOptions) {
@@ -183,11 +183,11 @@ export class TemplateState {
 	 */
 	dataArrived(id: string): void {
 		if (!this.#usedIds.has(id)) return;
-		this.#latest = id;
+		this.#lastArrivedId = id;
 
 		const wasMissing = this.#pending.delete(id);
 		if (!wasMissing || this.#pending.size === 0) this.#dirty = true;
-		else if (this.#partial === undefined) this.#executeSoon();
+		else if (this.#partialTimer === undefined) this.#executeSoon();
 	}
 
 	/**
@@ -196,14 +196,14 @@ export class TemplateState {
 	 */
 	#executeSoon(): void {
 		const { clock, onDue, isBusy } = this.#options;
-		const pauseMs = this.#executedAtMs + this.#executionMs * (partialShare - 1) - clock.monotonicMs();
+		const pauseMs = this.#executedAtMs + this.#executionMs * (partialTimeDivisor - 1) - clock.monotonicMs();
 		if (pauseMs <= 0 && !isBusy()) {
 			this.#dirty = true;
 			return;
 		}
 
-		this.#partial = clock.after(Math.max(pauseMs, busyPauseMs), () => {
-			this.#partial = undefined;
+		this.#partialTimer = clock.after(Math.max(pauseMs, busyPauseMs), () => {
+			this.#partialTimer = undefined;
 			this.#executeSoon();
 			if (this.#dirty) onDue();
 		});
@@ -220,24 +220,24 @@ export class TemplateState {
 		if (this.#quiescence !== undefined || wait === undefined) return;
 
 		this.#quiescence = createQuiescence(wait, this.#options.clock, () => {
-			this.#calm = true;
+			this.#isQuiescent = true;
 			this.#dirty = true;
 			this.#options.onDue();
 		});
 	}
 
 	/** Returns whether this new text must not be written yet, because more changes may come. */
-	waitsForCalm(text: string): boolean {
+	waitsForQuiescence(text: string): boolean {
 		if (this.#quiescence === undefined) return false;
 
 		if (text === this.#text) {
 			this.#quiescence.cancel();
-			this.#calm = false;
+			this.#isQuiescent = false;
 			return false;
 		}
 
-		if (this.#calm) {
-			this.#calm = false;
+		if (this.#isQuiescent) {
+			this.#isQuiescent = false;
 			return false;
 		}
 
@@ -263,7 +263,7 @@ export class TemplateState {
 		if (!changed) return;
 		this.#counts.rendered++;
 		this.#changedAtMs = this.#options.clock.nowMs();
-		this.#cause = this.#previousText === undefined ? undefined : this.#latest;
+		this.#cause = this.#previousText === undefined ? undefined : this.#lastArrivedId;
 		this.#change = change;
 	}
 
@@ -322,7 +322,7 @@ export class TemplateState {
 		const rendering = this.#rendering;
 		if (rendering === undefined) return [];
 		const open = rendering.missing.filter(({ id }) => this.#pending.has(id));
-		return open.map((dependency) => ({ dependency, at: placeOf(this.spec.template, rendering, dependency.id) }));
+		return open.map((dependency) => ({ dependency, at: formatPosition(this.spec.template, rendering, dependency.id) }));
 	}
 
 	/** Returns the template's status. `exec` is the state of the `-exec` command, which applies to all templates. */
@@ -356,8 +356,8 @@ export class TemplateState {
 	}
 
 	#cancelPartial(): void {
-		this.#partial?.cancel();
-		this.#partial = undefined;
+		this.#partialTimer?.cancel();
+		this.#partialTimer = undefined;
 	}
 }
 
@@ -365,7 +365,7 @@ function haveSameIds(left: readonly Dependency[], right: readonly Dependency[]):
 	return left.length === right.length && left.every(({ id }, at) => id === right[at]?.id);
 }
 
-function placeOf(template: Template, rendering: Rendering, id: string): string {
+function formatPosition(template: Template, rendering: Rendering, id: string): string {
 	const source = rendering.sourceOf?.(id) ?? template.name;
 	const place = rendering.placeOf?.(id);
 	return place === undefined ? source : `${source}:${place.line}:${place.column}`;

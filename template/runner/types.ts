@@ -161,7 +161,7 @@ export interface Runner {
 	/** Executes every template again, because another program may now query their data (`sharing`). */
 	refresh(): void;
 	/** Reports whether the last read of the dependency succeeded. */
-	confirmed(id: string, whether: boolean): void;
+	confirmed(id: string, succeeded: boolean): void;
 	/** Reports a dependency that will not be read again. */
 	watchFailed(dependency: Dependency, error: DiscoError): void;
 	/** Reports that the `-exec` command has failed, so that it is retried. */

@@ -8,31 +8,31 @@ import { createStartOrder, type StartOrder } from "./start-order.ts";
  * The minimum time between two responses of one watch, except after the first (test/conformance/template/RUNNER.md,
  * "Queries").
  */
-const answerGapMs = 100;
+const responseGapMs = 100;
 
 /**
  * A blocking read normally finishes within its wait time, plus the 1/16 that the agent may add as jitter, plus the
  * client's margin of 15 s. A read counts as hung if it exceeds the wait time and the jitter by this much.
  */
-const hangsAfterMs = 30_000;
+const hangMarginMs = 30_000;
 
 /** How often to check for hung watches. */
-const lookEveryMs = 10_000;
+const hangCheckIntervalMs = 10_000;
 
 /**
  * The abort reason for all reads. Without a shared reason, Node would create an error with a stack trace for each of a
  * thousand watches.
  */
-const stopped = new DiscoError("WATCH_ENDED", "the watch has ended");
+const abortReason = new DiscoError("WATCH_ENDED", "the watch has ended");
 
 /**
  * Errors that a retry cannot resolve: a lookup that had to succeed immediately, and a source that does not have that
  * kind of data (etcd has only keys).
  */
-const neverAnswered: ReadonlySet<string> = new Set(["LOOKUP_FAILED", "SOURCE_KEYS_ONLY"]);
+const permanentErrors: ReadonlySet<string> = new Set(["LOOKUP_FAILED", "SOURCE_KEYS_ONLY"]);
 
 /** An error that persists until the server's configuration is changed. A daemon waits for that to happen. */
-const untilReconfigured = "ETCD_GATEWAY_OFF";
+const misconfigurationError = "ETCD_GATEWAY_OFF";
 
 export interface WatchSettings {
 	readonly clock: Clock;
@@ -88,15 +88,15 @@ export interface Watches {
 }
 
 export function createWatches(settings: WatchSettings): Watches {
-	const running = new Map<string, Running>();
-	const longestReadMs = settings.waitMs + settings.waitMs / 16 + hangsAfterMs;
+	const running = new Map<string, RunningWatch>();
+	const longestReadMs = settings.waitMs + settings.waitMs / 16 + hangMarginMs;
 	const order = createStartOrder(settings.clock);
 	let closed = false;
-	let look: Timer | undefined;
+	let hangCheckTimer: Timer | undefined;
 
-	function begin(dependency: Dependency): void {
+	function startWatch(dependency: Dependency): void {
 		const abort = new AbortController();
-		const pulse: Pulse = {
+		const pulse: Heartbeat = {
 			dueMs: Number.POSITIVE_INFINITY,
 			hasEnded: false,
 			beat(pauseMs = 0) {
@@ -105,17 +105,17 @@ export function createWatches(settings: WatchSettings): Watches {
 		};
 
 		// The loop starts in a later microtask, so that no callback is called during the caller's pass.
-		const ended = Promise.resolve().then(() => follow(dependency, settings, order, abort.signal, pulse));
+		const ended = Promise.resolve().then(() => runWatch(dependency, settings, order, abort.signal, pulse));
 		running.set(dependency.id, { dependency, abort, ended, pulse });
 	}
 
-	function lookForHanging(): void {
-		look = settings.clock.after(lookEveryMs, lookForHanging);
+	function restartHungWatches(): void {
+		hangCheckTimer = settings.clock.after(hangCheckIntervalMs, restartHungWatches);
 		const nowMs = settings.clock.monotonicMs();
 		for (const { dependency, abort, pulse } of [...running.values()]) {
 			if (pulse.hasEnded || nowMs < pulse.dueMs) continue;
-			abort.abort(stopped);
-			begin(dependency);
+			abort.abort(abortReason);
+			startWatch(dependency);
 			settings.onHang(dependency);
 		}
 	}
@@ -123,14 +123,14 @@ export function createWatches(settings: WatchSettings): Watches {
 	return {
 		ensure(dependency) {
 			if (closed || running.has(dependency.id)) return;
-			begin(dependency);
-			look ??= settings.clock.after(lookEveryMs, lookForHanging);
+			startWatch(dependency);
+			hangCheckTimer ??= settings.clock.after(hangCheckIntervalMs, restartHungWatches);
 		},
 		has: (id) => running.has(id),
 		release(used) {
 			const dropped = [...running.keys()].filter((id) => !used.has(id));
 			for (const id of dropped) {
-				running.get(id)?.abort.abort(stopped);
+				running.get(id)?.abort.abort(abortReason);
 				running.delete(id);
 			}
 			return dropped;
@@ -139,26 +139,26 @@ export function createWatches(settings: WatchSettings): Watches {
 		isBusy: order.isBusy,
 		async close() {
 			closed = true;
-			look?.cancel();
+			hangCheckTimer?.cancel();
 
 			const all = [...running.values()];
 			running.clear();
-			for (const { abort, pulse } of all) if (!pulse.hasEnded) abort.abort(stopped);
+			for (const { abort, pulse } of all) if (!pulse.hasEnded) abort.abort(abortReason);
 			order.close();
 			await Promise.all(all.map(({ ended }) => ended));
 		},
 	};
 }
 
-interface Running {
+interface RunningWatch {
 	readonly dependency: Dependency;
 	readonly abort: AbortController;
 	readonly ended: Promise<void>;
-	readonly pulse: Pulse;
+	readonly pulse: Heartbeat;
 }
 
 /** Distinguishes a watch that is waiting from one that is hung. */
-interface Pulse {
+interface Heartbeat {
 	/** The watch counts as hung if `beat` is not called before this time. */
 	dueMs: number;
 	hasEnded: boolean;
@@ -167,12 +167,12 @@ interface Pulse {
 }
 
 /** Runs the read loop of one dependency until it is aborted or fails permanently. */
-async function follow(
+async function runWatch(
 	dependency: Dependency,
 	settings: WatchSettings,
 	order: StartOrder,
 	signal: AbortSignal,
-	pulse: Pulse,
+	pulse: Heartbeat,
 ): Promise<void> {
 	const { clock } = settings;
 	const retry = dependency.server === "nomad" ? settings.nomadRetry : settings.retry;
@@ -188,17 +188,17 @@ async function follow(
 			return response;
 		};
 		const isJoined = settings.joinsKeys && dependency.key !== undefined;
-		const ask = (query: Query) => (query.index > 0 ? readNow(query) : order.first(() => readNow(query), isJoined));
+		const readInOrder = (query: Query) => (query.index > 0 ? readNow(query) : order.first(() => readNow(query), isJoined));
 
-		const responses = watch(ask, {
+		const responses = watch(readInOrder, {
 			clock,
 			random: settings.random,
 			signal,
 			waitMs: settings.waitMs,
 			backoff: { firstMs: retry?.backoffMs ?? 0, maxMs: retry?.maxBackoffMs ?? 0 },
 			onError: ({ error, attempt, retryInMs }) => {
-				if (retry === undefined || noRetry || neverAnswered.has(error.code)) return "stop";
-				if (settings.firstValueOnly && error.code === untilReconfigured) return "stop";
+				if (retry === undefined || noRetry || permanentErrors.has(error.code)) return "stop";
+				if (settings.firstValueOnly && error.code === misconfigurationError) return "stop";
 				if (settings.waitsForPermissions === false && error.code === "READ_DENIED") return "stop";
 				if (retry.attempts > 0 && attempt > retry.attempts) return "stop";
 				retries = attempt;
@@ -210,7 +210,7 @@ async function follow(
 
 		for await (const response of responses) {
 			retries = 0;
-			const answeredAtMs = clock.monotonicMs();
+			const receivedAtMs = clock.monotonicMs();
 			if (response.value === undefined) {
 				settings.onAbsent(dependency);
 				continue;
@@ -220,7 +220,7 @@ async function follow(
 			settings.onValue(dependency, response.value, response.index);
 			if (settings.firstValueOnly) return;
 
-			const leftMs = answeredAtMs + answerGapMs - clock.monotonicMs();
+			const leftMs = receivedAtMs + responseGapMs - clock.monotonicMs();
 			if (isFirst) await order.followers();
 			else if (leftMs > 0) await pause(leftMs, clock, signal);
 			isFirst = false;
@@ -242,7 +242,7 @@ interface Query {
 }
 
 /** Reads a dependency once. If a stale response is too old, reads it again from the leader. */
-async function read(dependency: Dependency, settings: WatchSettings, query: Query, pulse: Pulse) {
+async function read(dependency: Dependency, settings: WatchSettings, query: Query, pulse: Heartbeat) {
 	const stale = settings.maxStaleMs > 0;
 	const { index, waitMs, signal } = query;
 

@@ -49,7 +49,7 @@ interface Range {
 export function createEtcdClient(options: ClientOptions): Client {
 	const agent = createClient(options);
 
-	const unreachable = (error: unknown): never => {
+	const throwUnreachable = (error: unknown): never => {
 		if (!isClientError(error, "AGENT_UNREACHABLE")) throw error;
 		const text = `cannot reach etcd at ${agent.address}: ${errorMessage(error.cause)}; is etcd running there?`;
 		throw new DiscoError(error.code, text, { cause: error, retryable: true });
@@ -57,14 +57,14 @@ export function createEtcdClient(options: ClientOptions): Client {
 
 	const call = async (path: string, body: unknown, signal?: AbortSignal): Promise<TxnResponse> => {
 		const options = { method: "POST", path, json: body, ...(signal === undefined ? {} : { signal }) } as const;
-		const response = await agent.request(options).catch(unreachable);
+		const response = await agent.request(options).catch(throwUnreachable);
 		const text = response.body.toString("utf8");
 		if (response.status === 200) return JSON.parse(text) as TxnResponse;
-		throw refusal(agent.address, response.status, text);
+		throw statusError(agent.address, response.status, text);
 	};
 
 	/** Resolves when a key in the ranges is newer than the revision, or after `waitMs`. */
-	async function change(ranges: readonly Range[], revision: number, waitMs: number, signal?: AbortSignal) {
+	async function waitForChange(ranges: readonly Range[], revision: number, waitMs: number, signal?: AbortSignal) {
 		const creates = ranges.map((range) => ({ create_request: { ...range, start_revision: String(revision + 1) } }));
 		const response = await agent
 			.stream({
@@ -75,7 +75,7 @@ export function createEtcdClient(options: ClientOptions): Client {
 				timeoutMs: waitMs,
 				signal,
 			})
-			.catch(unreachable);
+			.catch(throwUnreachable);
 
 		try {
 			let text = "";
@@ -87,9 +87,9 @@ export function createEtcdClient(options: ClientOptions): Client {
 				text = lines.pop() ?? "";
 				// Any event is enough, because the keys are read again afterwards. The same goes for a cancellation, which etcd
 				// sends if the revision was compacted.
-				if (lines.some(tellsOfChange)) return;
+				if (lines.some(reportsChange)) return;
 			}
-			if (response.status !== 200) throw refusal(agent.address, response.status, text.slice(0, 4000));
+			if (response.status !== 200) throw statusError(agent.address, response.status, text.slice(0, 4000));
 		} catch (error) {
 			if (errorCode(error) !== "REQUEST_TIMEOUT") throw error;
 		} finally {
@@ -97,10 +97,10 @@ export function createEtcdClient(options: ClientOptions): Client {
 		}
 	}
 
-	async function pairs(ranges: readonly Range[], options: ReadOptions = {}): Promise<ReadResult<readonly KvPair[]>> {
-		if (options.datacenter !== undefined) throw keysOnly(`datacenter "${options.datacenter}"`);
+	async function readPairs(ranges: readonly Range[], options: ReadOptions = {}): Promise<ReadResult<readonly KvPair[]>> {
+		if (options.datacenter !== undefined) throw keysOnlyError(`datacenter "${options.datacenter}"`);
 		const { index = 0, waitMs = waitMsDefault, signal } = options;
-		if (index > 0) await change(ranges, index, waitMs, signal);
+		if (index > 0) await waitForChange(ranges, index, waitMs, signal);
 
 		// Read the keys with and without a leading slash in one transaction, so that they are consistent.
 		const serializable = options.consistency === "stale";
@@ -110,7 +110,7 @@ export function createEtcdClient(options: ClientOptions): Client {
 		const found = new Map<string, KvPair>();
 		for (const { response_range: range } of responses) {
 			for (const pair of range?.kvs ?? []) {
-				const read = kvPair(pair);
+				const read = toKvPair(pair);
 				if (!found.has(read.Key)) found.set(read.Key, read);
 			}
 		}
@@ -120,44 +120,44 @@ export function createEtcdClient(options: ClientOptions): Client {
 	}
 
 	const kv: Client["kv"] = {
-		...refused<Client["kv"]>("this KV operation"),
+		...unsupported<Client["kv"]>("this KV operation"),
 		async get(key, options) {
-			const response = await pairs(bothSpellings(key, false), options);
+			const response = await readPairs(keyRanges(key, false), options);
 			return { ...response, value: response.value[0] };
 		},
-		list: (prefix, options) => pairs(bothSpellings(prefix, true), options),
+		list: (prefix, options) => readPairs(keyRanges(prefix, true), options),
 	};
 
 	const txn: TxnClient = {
-		...refused<TxnClient>("this kind of transaction"),
+		...unsupported<TxnClient>("this kind of transaction"),
 		async kv(operations) {
-			const { value } = await pairs(operations.flatMap(({ key }) => bothSpellings(key, false)));
+			const { value } = await readPairs(operations.flatMap(({ key }) => keyRanges(key, false)));
 			const present = new Set(value.map(({ Key }) => Key));
-			const differs = operations.findIndex(({ verb, key }) => present.has(bare(key)) !== (verb === "get"));
-			if (differs < 0) return { committed: true, pairs: value };
-			return { committed: false, errors: [{ OpIndex: differs, What: "a key was created or deleted" }] };
+			const mismatchIndex = operations.findIndex(({ verb, key }) => present.has(withoutLeadingSlash(key)) !== (verb === "get"));
+			if (mismatchIndex < 0) return { committed: true, pairs: value };
+			return { committed: false, errors: [{ OpIndex: mismatchIndex, What: "a key was created or deleted" }] };
 		},
 	};
 
 	return {
 		...agent,
-		acl: refused("permissions"),
-		agent: refused("agent information"),
-		catalog: refused("services and nodes"),
-		health: refused("services"),
-		coordinate: refused("coordinates"),
-		event: refused("events"),
-		operator: refused("servers"),
-		preparedQuery: refused("prepared queries"),
-		session: refused("sessions"),
-		snapshot: refused("snapshots"),
-		status: refused("cluster status"),
+		acl: unsupported("permissions"),
+		agent: unsupported("agent information"),
+		catalog: unsupported("services and nodes"),
+		health: unsupported("services"),
+		coordinate: unsupported("coordinates"),
+		event: unsupported("events"),
+		operator: unsupported("servers"),
+		preparedQuery: unsupported("prepared queries"),
+		session: unsupported("sessions"),
+		snapshot: unsupported("snapshots"),
+		status: unsupported("cluster status"),
 		kv,
 		txn,
 	};
 }
 
-function tellsOfChange(line: string): boolean {
+function reportsChange(line: string): boolean {
 	if (line.trim() === "") return false;
 	const { result, error } = JSON.parse(line) as WatchLine;
 	if (error !== undefined) {
@@ -166,7 +166,7 @@ function tellsOfChange(line: string): boolean {
 	return result?.canceled === true || (result?.events ?? []).length > 0;
 }
 
-function refusal(address: string, status: number, text: string): DiscoError {
+function statusError(address: string, status: number, text: string): DiscoError {
 	if (status !== 404) {
 		return new DiscoError("ETCD_REFUSED", `etcd at ${address}: ${status} ${text.trim()}`, { retryable: status >= 500 });
 	}
@@ -176,7 +176,7 @@ function refusal(address: string, status: number, text: string): DiscoError {
 	);
 }
 
-function keysOnly(what: string): DiscoError {
+function keysOnlyError(what: string): DiscoError {
 	return new DiscoError(
 		"SOURCE_KEYS_ONLY",
 		`the etcd source supports only keys, not ${what}; use key, ls, tree and similar functions`,
@@ -184,21 +184,21 @@ function keysOnly(what: string): DiscoError {
 }
 
 /** Returns an API family whose calls all fail, because etcd has only keys. */
-function refused<Family extends object>(what: string): Family {
-	return new Proxy({} as Family, { get: () => () => Promise.reject(keysOnly(what)) });
+function unsupported<Family extends object>(what: string): Family {
+	return new Proxy({} as Family, { get: () => () => Promise.reject(keysOnlyError(what)) });
 }
 
 /** Returns two ranges for a key or a prefix: one with a leading slash, and one without. */
-function bothSpellings(text: string, isPrefix: boolean): readonly Range[] {
-	const key = bare(text);
+function keyRanges(text: string, isPrefix: boolean): readonly Range[] {
+	const key = withoutLeadingSlash(text);
 	if (isPrefix && key === "") return [{ key: base64("\0"), range_end: base64("\0") }];
-	return [`/${key}`, key].map((spelled) => {
-		const bytes = Buffer.from(spelled);
-		return { key: base64(bytes), ...(isPrefix ? { range_end: base64(following(bytes)) } : {}) };
+	return [`/${key}`, key].map((variant) => {
+		const bytes = Buffer.from(variant);
+		return { key: base64(bytes), ...(isPrefix ? { range_end: base64(prefixEnd(bytes)) } : {}) };
 	});
 }
 
-function bare(key: string): string {
+function withoutLeadingSlash(key: string): string {
 	return key.replace(/^\//, "");
 }
 
@@ -206,7 +206,7 @@ function bare(key: string): string {
  * Returns the first key after all keys with this prefix. The last byte can always be incremented, because UTF-8 never
  * contains 0xff.
  */
-function following(prefix: Buffer): Buffer {
+function prefixEnd(prefix: Buffer): Buffer {
 	const end = Buffer.from(prefix);
 	const last = end.length - 1;
 	end[last] = (end[last] ?? 0) + 1;
@@ -217,9 +217,9 @@ function base64(content: string | Buffer): string {
 	return Buffer.from(content).toString("base64");
 }
 
-function kvPair(pair: EtcdPair): KvPair {
+function toKvPair(pair: EtcdPair): KvPair {
 	return {
-		Key: bare(Buffer.from(pair.key ?? "", "base64").toString("utf8")),
+		Key: withoutLeadingSlash(Buffer.from(pair.key ?? "", "base64").toString("utf8")),
 		Value: pair.value ?? null,
 		CreateIndex: Number(pair.create_revision ?? 0),
 		ModifyIndex: Number(pair.mod_revision ?? 0),

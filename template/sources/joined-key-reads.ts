@@ -1,7 +1,7 @@
 import { type Client, cleanKey, isClientError } from "../../client/index.ts";
 import type { KvPair } from "../../lib/api/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { joinReads, type Part } from "./joined-reads.ts";
+import { joinReads, type JoinedReadResult } from "./joined-reads.ts";
 
 type Get = Client["kv"]["get"];
 type Response = Awaited<ReturnType<Get>>;
@@ -22,7 +22,7 @@ export function joinKeyReads(client: Client, clock: Clock): Get {
 		readAlone: client.kv.get,
 		async readTogether(keys, { consistency = "default" }) {
 			try {
-				return partsOf(keys, await client.txn.get(keys, { consistency }));
+				return splitTransaction(keys, await client.txn.get(keys, { consistency }));
 			} catch (error) {
 				if (isClientError(error, "HTTP_STATUS") && !error.retryable) return undefined;
 				throw error;
@@ -31,14 +31,14 @@ export function joinKeyReads(client: Client, clock: Clock): Get {
 	});
 }
 
-function partsOf(
+function splitTransaction(
 	keys: readonly string[],
 	{ value, ...response }: Awaited<ReturnType<Client["txn"]["get"]>>,
-): readonly Part<Response>[] {
+): readonly JoinedReadResult<Response>[] {
 	if (!value.committed) {
 		const failed = new Set((value.errors ?? []).map(({ OpIndex }) => OpIndex));
-		const isNamed = keys.some((_, at) => failed.has(at));
-		return keys.map((_, at) => (isNamed && !failed.has(at) ? "together" : "alone"));
+		const hasKnownFailures = keys.some((_, at) => failed.has(at));
+		return keys.map((_, at) => (hasKnownFailures && !failed.has(at) ? "together" : "alone"));
 	}
 
 	// The agent omits entries that the token is not allowed to read.

@@ -6,9 +6,9 @@ const requestsMax = 4;
 const readsMin = 4;
 
 /** The result of one read within a joined request: either its response, or how to retry it. */
-export type Part<Response> = { readonly response: Response } | "alone" | "together";
+export type JoinedReadResult<Response> = { readonly response: Response } | "alone" | "together";
 
-interface Joined<Options, Reply> {
+interface JoinSettings<Options, Reply> {
 	/** Maximum number of reads in a request. */
 	readonly readsMax: number;
 	/**
@@ -17,10 +17,10 @@ interface Joined<Options, Reply> {
 	readonly groupOf: (options: Options) => string | undefined;
 	readonly readAlone: (name: string, options: Options) => Promise<Reply>;
 	/** Returns undefined if the agent, or a proxy in front of it, does not support such requests. */
-	readonly readTogether: (names: readonly string[], options: Options) => Promise<readonly Part<Reply>[] | undefined>;
+	readonly readTogether: (names: readonly string[], options: Options) => Promise<readonly JoinedReadResult<Reply>[] | undefined>;
 }
 
-interface Wanted<Options, Result> {
+interface PendingRead<Options, Result> {
 	readonly name: string;
 	readonly options: Options;
 	readonly group: string;
@@ -36,21 +36,21 @@ interface Wanted<Options, Result> {
  */
 export function joinReads<Options extends { readonly signal?: AbortSignal | undefined }, Response>(
 	clock: Clock,
-	{ readsMax, groupOf, readAlone, readTogether }: Joined<Options, Response>,
+	{ readsMax, groupOf, readAlone, readTogether }: JoinSettings<Options, Response>,
 ): (name: string, options?: Options) => Promise<Response> {
-	type Read = Wanted<Options, Response>;
+	type Read = PendingRead<Options, Response>;
 	let waiting: Read[] = [];
 	let running = 0;
-	let isRefused = false;
+	let isUnsupported = false;
 
 	function start(): void {
 		while (waiting.length > 0 && running < requestsMax) {
 			const group = waiting[0]?.group;
-			const next = new Set(waiting.filter((each) => each.group === group).slice(0, readsMax));
-			waiting = waiting.filter((each) => !next.has(each));
+			const batch = new Set(waiting.filter((read) => read.group === group).slice(0, readsMax));
+			waiting = waiting.filter((read) => !batch.has(read));
 
 			running++;
-			void readAll([...next]).finally(() => {
+			void readAll([...batch]).finally(() => {
 				running--;
 				start();
 			});
@@ -58,30 +58,30 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 	}
 
 	/** Never fails, because the reads of a failed request are retried individually. */
-	async function readAll(wanted: readonly Read[]): Promise<void> {
-		const parts = await partsOf(wanted);
+	async function readAll(reads: readonly Read[]): Promise<void> {
+		const parts = await tryReadTogether(reads);
 
-		const again: Read[] = [];
-		for (const [at, each] of wanted.entries()) {
+		const retries: Read[] = [];
+		for (const [at, read] of reads.entries()) {
 			const part = parts?.[at] ?? "alone";
-			if (part === "alone") each.readAlone();
-			else if (part === "together") again.push(each);
-			else each.resolve(part.response);
+			if (part === "alone") read.readAlone();
+			else if (part === "together") retries.push(read);
+			else read.resolve(part.response);
 		}
 
-		if (again.length > 0) await readAll(again);
+		if (retries.length > 0) await readAll(retries);
 	}
 
-	async function partsOf(wanted: readonly Read[]): Promise<readonly Part<Response>[] | undefined> {
-		const [first] = wanted;
-		if (first === undefined || isRefused || wanted.length < readsMin) return undefined;
+	async function tryReadTogether(reads: readonly Read[]): Promise<readonly JoinedReadResult<Response>[] | undefined> {
+		const [first] = reads;
+		if (first === undefined || isUnsupported || reads.length < readsMin) return undefined;
 
 		try {
 			// Drop the signal, so that a caller that cancels its read does not cancel the others.
 			const { signal: _, ...options } = first.options;
-			const names = wanted.map(({ name }) => name);
+			const names = reads.map(({ name }) => name);
 			const parts = await readTogether(names, options as Options);
-			isRefused ||= parts === undefined;
+			isUnsupported ||= parts === undefined;
 			return parts;
 		} catch {
 			// Each read is sent again, and reports its own error.
@@ -91,24 +91,24 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 
 	return (name, options = {} as Options) => {
 		const { signal } = options;
-		const group = isRefused || signal?.aborted === true ? undefined : groupOf(options);
+		const group = isUnsupported || signal?.aborted === true ? undefined : groupOf(options);
 		if (group === undefined) return readAlone(name, options);
 
 		return new Promise((resolve) => {
 			let hasEnded = false;
 			const end = (response: Response | Promise<Response>) => {
 				hasEnded = true;
-				signal?.removeEventListener("abort", alone);
+				signal?.removeEventListener("abort", sendAlone);
 				resolve(response);
 			};
-			const alone = () => {
+			const sendAlone = () => {
 				// The joined request of a cancelled read may fail later. Do not read again then, because nothing would handle
 				// the error.
 				if (!hasEnded) end(readAlone(name, options));
 			};
 
-			signal?.addEventListener("abort", alone);
-			const waitingCount = waiting.push({ name, options, group, resolve: end, readAlone: alone });
+			signal?.addEventListener("abort", sendAlone);
+			const waitingCount = waiting.push({ name, options, group, resolve: end, readAlone: sendAlone });
 			if (waitingCount === 1) clock.after(0, start);
 		});
 	};

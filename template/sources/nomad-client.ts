@@ -5,7 +5,7 @@ import { connectionSettings } from "../../lib/secrets/settings.ts";
 import type { NomadRead } from "../dependencies/index.ts";
 
 /** How long Nomad may take to respond, in addition to the wait time of a blocking query. */
-const responseMs = 15_000;
+const responseTimeoutMs = 15_000;
 
 /**
  * Returns a function that reads from Nomad. With `compat`, a list that the token is not allowed to read is returned as
@@ -31,7 +31,7 @@ export function nomadReader(layer: NomadLayer, variables: Variables, compat: boo
 		for (const [name, value] of [...Object.entries(defaults), ...Object.entries(parameters)])
 			if (value) query.set(name, value);
 
-		const timeoutMs = responseMs + (index > 0 ? waitMs + waitMs / 16 : 0);
+		const timeoutMs = responseTimeoutMs + (index > 0 ? waitMs + waitMs / 16 : 0);
 		const response = await connection.send({ method: "GET", target: `${path}?${query}`, headers, timeoutMs, signal });
 		const { status, text } = response;
 		const meta = {
@@ -42,15 +42,15 @@ export function nomadReader(layer: NomadLayer, variables: Variables, compat: boo
 		const isMissing = status === 404 && path.startsWith("/v1/var/");
 		if (isMissing || (status === 403 && compat && path === "/v1/vars")) return { ...meta, value: undefined };
 
-		const what = `Nomad returned ${status} for GET ${path}`;
-		if (status === 403) throw new DiscoError("READ_DENIED", `${what}: ${text.trim().slice(0, 200)}; check NOMAD_TOKEN`);
-		if (status !== 200) throw new DiscoError("NOMAD_STATUS", `${what}: ${text.trim().slice(0, 1000)}`);
+		const summary = `Nomad returned ${status} for GET ${path}`;
+		if (status === 403) throw new DiscoError("READ_DENIED", `${summary}: ${text.trim().slice(0, 200)}; check NOMAD_TOKEN`);
+		if (status !== 200) throw new DiscoError("NOMAD_STATUS", `${summary}: ${text.trim().slice(0, 1000)}`);
 
 		try {
 			return { ...meta, value: JSON.parse(text) };
 		} catch {
 			// The parser's error may quote a secret.
-			throw new DiscoError("ANSWER_INVALID", `${what}, but the body is not JSON; check the address`);
+			throw new DiscoError("ANSWER_INVALID", `${summary}, but the body is not JSON; check the address`);
 		}
 	};
 }

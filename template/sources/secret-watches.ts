@@ -12,7 +12,7 @@ import type { Watches } from "../runner/index.ts";
 export function withSecrets(
 	watches: Watches,
 	secrets: Pick<ProcessSecrets, "follow">,
-	listenerOf: (dependency: Dependency) => SecretListener,
+	createListener: (dependency: Dependency) => SecretListener,
 	otherPaths: readonly string[],
 ): Watches {
 	const running = new Map<string, AbortController>();
@@ -20,46 +20,46 @@ export function withSecrets(
 	 * The secrets that were first used in this pass. Their watches start after the pass, when all files of a certificate
 	 * are known.
 	 */
-	const wanted = new Map<string, { dependency: Dependency; request: SecretRequest; files: CertificateFile[] }>();
+	const requested = new Map<string, { dependency: Dependency; request: SecretRequest; files: CertificateFile[] }>();
 	/** The secrets whose first read has not finished. */
-	const unanswered = new Set<string>();
+	const loading = new Set<string>();
 	let isClosed = false;
 
 	return {
-		isBusy: () => unanswered.size > busyAbove || watches.isBusy(),
+		isBusy: () => loading.size > busyThreshold || watches.isBusy(),
 		size: () => watches.size() + running.size,
 		has: (id) => running.has(id) || watches.has(id),
 		ensure(dependency) {
 			const { id, vault: request } = dependency;
 			if (request === undefined) watches.ensure(dependency);
 			else if (!running.has(id)) {
-				const files = [...(wanted.get(id)?.files ?? []), ...(request.files ?? [])];
-				wanted.set(id, { dependency, request, files });
+				const files = [...(requested.get(id)?.files ?? []), ...(request.files ?? [])];
+				requested.set(id, { dependency, request, files });
 			}
 		},
 		release(used) {
-			for (const [id, { dependency, request, files }] of wanted) {
+			for (const [id, { dependency, request, files }] of requested) {
 				if (isClosed || !used.has(id)) continue;
 				const abort = new AbortController();
 				running.set(id, abort);
-				unanswered.add(id);
-				const listener = noting(listenerOf(dependency), () => unanswered.delete(id));
+				loading.add(id);
+				const listener = withReadCallback(createListener(dependency), () => loading.delete(id));
 				secrets.follow({ ...request, files, otherPaths }, listener, abort.signal);
 			}
-			wanted.clear();
+			requested.clear();
 
 			const dropped = [...running.keys()].filter((id) => !used.has(id));
 			for (const id of dropped) {
-				running.get(id)?.abort(ended);
+				running.get(id)?.abort(abortReason);
 				running.delete(id);
-				unanswered.delete(id);
+				loading.delete(id);
 			}
 
 			return [...watches.release(used), ...dropped];
 		},
 		close() {
 			isClosed = true;
-			for (const abort of running.values()) abort.abort(ended);
+			for (const abort of running.values()) abort.abort(abortReason);
 			running.clear();
 			return watches.close();
 		},
@@ -67,23 +67,23 @@ export function withSecrets(
 }
 
 /** Returns a listener that also calls `onRead` after each read. */
-function noting(listener: SecretListener, note: () => void): SecretListener {
-	const noted =
+function withReadCallback(listener: SecretListener, onRead: () => void): SecretListener {
+	const wrap =
 		<Args extends unknown[]>(call: (...args: Args) => void) =>
 		(...args: Args) => {
-			note();
+			onRead();
 			call(...args);
 		};
 
 	return {
-		onValue: noted((value: unknown, endMs: number | undefined) => listener.onValue(value, endMs)),
-		onTrouble: noted((error: DiscoError) => listener.onTrouble(error)),
-		onFailure: noted((error: DiscoError) => listener.onFailure(error)),
+		onValue: wrap((value: unknown, endMs: number | undefined) => listener.onValue(value, endMs)),
+		onTrouble: wrap((error: DiscoError) => listener.onTrouble(error)),
+		onFailure: wrap((error: DiscoError) => listener.onFailure(error)),
 	};
 }
 
 /** While more initial reads than this are in progress, executing a template with partial data only wastes time. */
-const busyAbove = 4;
+const busyThreshold = 4;
 
 /** The abort reason. Without one, Node would create an error with a stack trace for each secret. */
-const ended = "the watch has ended";
+const abortReason = "the watch has ended";

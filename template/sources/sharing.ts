@@ -49,7 +49,7 @@ export interface SharingSettings {
 export function createSharing(settings: SharingSettings): Sharing {
 	const { client, clock, config, log } = settings;
 	const keys = settings.templates.map(
-		(template, position) => `${config.prefix}${identity(template, settings.contents[position] ?? "")}/data`,
+		(template, position) => `${config.prefix}${templateHash(template, settings.contents[position] ?? "")}/data`,
 	);
 
 	const leading = new Set<number>();
@@ -65,7 +65,7 @@ export function createSharing(settings: SharingSettings): Sharing {
 	};
 
 	let session: string | undefined;
-	let keeping: Promise<void> | undefined;
+	let sessionRequest: Promise<void> | undefined;
 	let renewal: Timer | undefined;
 
 	function setLeading(position: number, leads: boolean): void {
@@ -81,10 +81,10 @@ export function createSharing(settings: SharingSettings): Sharing {
 
 	/** Renews the session, or creates one. All templates share the session, so concurrent calls share one request. */
 	function keepSession(): Promise<void> {
-		keeping ??= renewOrCreate().finally(() => {
-			keeping = undefined;
+		sessionRequest ??= renewOrCreate().finally(() => {
+			sessionRequest = undefined;
 		});
-		return keeping;
+		return sessionRequest;
 	}
 
 	async function renewOrCreate(): Promise<void> {
@@ -124,12 +124,12 @@ export function createSharing(settings: SharingSettings): Sharing {
 
 				const holder = response.value?.Session;
 				if (holder === undefined && session !== undefined) {
-					const taken = await client.kv.put(key, "", { acquire: session, flags: lockFlag, signal });
-					if (taken) setLeading(position, true);
+					const acquired = await client.kv.put(key, "", { acquire: session, flags: lockFlag, signal });
+					if (acquired) setLeading(position, true);
 					index = 0;
 				} else if (holder !== session) {
 					setLeading(position, false);
-					if (response.value !== undefined) take(response.value);
+					if (response.value !== undefined) applySharedData(response.value);
 				}
 			} catch (error) {
 				if (signal.aborted) return;
@@ -139,7 +139,7 @@ export function createSharing(settings: SharingSettings): Sharing {
 		}
 	}
 
-	function take(pair: KvPair): void {
+	function applySharedData(pair: KvPair): void {
 		const bytes = kvBytes(pair);
 		if (bytes.length > 0) settings.onData(decodeShared(bytes));
 	}
@@ -148,7 +148,7 @@ export function createSharing(settings: SharingSettings): Sharing {
 		leads: (position) => leading.has(position),
 		publish(position, data) {
 			const key = keys[position];
-			const text = encodeText(data);
+			const text = encodeShared(data);
 			if (key === undefined || session === undefined || published.get(position) === text) return;
 
 			published.set(position, text);
@@ -174,7 +174,7 @@ export function createSharing(settings: SharingSettings): Sharing {
  * Returns a hash that identifies a template. Programs share a template only if its source, contents and destination are
  * the same.
  */
-function identity(template: TemplateConfig, contents: string): string {
+function templateHash(template: TemplateConfig, contents: string): string {
 	const text = [template.source ?? "", contents, template.destination].join("\0");
 	return createHash("sha256").update(text).digest("hex");
 }
@@ -183,7 +183,7 @@ function identity(template: TemplateConfig, contents: string): string {
  * Encodes shared data as JSON. Bigints, which occur in the flags of keys, are wrapped because JSON does not support
  * them.
  */
-function encodeText(data: SharedData): string {
+function encodeShared(data: SharedData): string {
 	return JSON.stringify([...data], (_, value: unknown) =>
 		typeof value === "bigint" ? { $bigint: String(value) } : value,
 	);

@@ -39,7 +39,7 @@ const fileKeys = [...sharedKeys, "cases"];
 const caseKeys = ["name", ...sharedKeys, "expect", "text", "files", "contains", "error", "waits", "check"];
 
 /** Creates the error for an invalid field. */
-type Wrong = (reason: string) => DiscoError;
+type ErrorFactory = (reason: string) => DiscoError;
 
 /**
  * Reads the cases in a YAML or JSON file (docs/reference/templates.md "Preview and tests"). Paths in the file are
@@ -48,67 +48,67 @@ type Wrong = (reason: string) => DiscoError;
  */
 export async function readSpec(path: string): Promise<readonly SpecCase[]> {
 	const dir = dirname(resolve(path));
-	const wrong = (reason: string, cause?: unknown) => new DiscoError("SPEC_INVALID", `${path}: ${reason}`, { cause });
+	const invalid = (reason: string, cause?: unknown) => new DiscoError("SPEC_INVALID", `${path}: ${reason}`, { cause });
 
-	const parsed = async (file: string, name: string): Promise<SpecValue> => {
+	const parseFile = async (file: string, name: string): Promise<SpecValue> => {
 		try {
 			return await parseSpecText(await readTextFile(file), name);
 		} catch (error) {
 			const reason = errorMessage(error);
-			if (!reason.startsWith(path)) throw wrong(reason, error);
+			if (!reason.startsWith(path)) throw invalid(reason, error);
 			throw new DiscoError("SPEC_INVALID", reason, { cause: error });
 		}
 	};
 
-	const dataOf = async (given: SpecValue, where: string): Promise<Readonly<Record<string, unknown>>> => {
+	const loadData = async (given: SpecValue, where: string): Promise<Readonly<Record<string, unknown>>> => {
 		const name = given.value;
-		const whole = typeof name === "string" ? await parsed(resolve(dir, name), name) : given;
-		if (whole.value === undefined) return {};
-		if (isMap(whole.value)) return withTextValues(whole.value, whole.written);
-		throw wrong(`${where}: data must be a map or the name of a file that contains a map`);
+		const data = typeof name === "string" ? await parseFile(resolve(dir, name), name) : given;
+		if (data.value === undefined) return {};
+		if (isMap(data.value)) return withTextValues(data.value, data.written);
+		throw invalid(`${where}: data must be a map or the name of a file that contains a map`);
 	};
 
-	const top = await parsed(resolve(path), path);
+	const top = await parseFile(resolve(path), path);
 	if (!isMap(top.value) || !Array.isArray(top.value["cases"]))
-		throw wrong("expected a list of cases, such as cases: [{ name: one }]");
-	refuseUnknown(top.value, fileKeys, (reason) => wrong(`top level: ${reason}`));
-	const topData = await dataOf(member(top, "data"), "top level");
+		throw invalid("expected a list of cases, such as cases: [{ name: one }]");
+	rejectUnknownKeys(top.value, fileKeys, (reason) => invalid(`top level: ${reason}`));
+	const topData = await loadData(member(top, "data"), "top level");
 
 	const cases: SpecCase[] = [];
 	for (const position of top.value["cases"].keys()) {
 		const given = member(member(top, "cases"), position);
-		if (!isMap(given.value)) throw wrong(`case ${position + 1}: expected a map`);
+		if (!isMap(given.value)) throw invalid(`case ${position + 1}: expected a map`);
 
-		const inCase =
-			(where: string): Wrong =>
+		const invalidAt =
+			(where: string): ErrorFactory =>
 			(reason) =>
-				wrong(`${where}: ${reason}`);
-		const name = textOf(member(given, "name"), "name", inCase(`case ${position + 1}`)) ?? `case ${position + 1}`;
-		const wrongHere = inCase(name);
-		refuseUnknown(given.value, caseKeys, wrongHere);
+				invalid(`${where}: ${reason}`);
+		const name = parseString(member(given, "name"), "name", invalidAt(`case ${position + 1}`)) ?? `case ${position + 1}`;
+		const invalidInCase = invalidAt(name);
+		rejectUnknownKeys(given.value, caseKeys, invalidInCase);
 
 		const inherited = (key: string) => (member(given, key).value === undefined ? member(top, key) : member(given, key));
 		cases.push({
 			name,
-			template: templateOf(inherited("template").value, dir, wrongHere),
-			data: { ...topData, ...(await dataOf(member(given, "data"), name)) },
+			template: parseTemplateConfig(inherited("template").value, dir, invalidInCase),
+			data: { ...topData, ...(await loadData(member(given, "data"), name)) },
 			environment: {
-				...textsByName(member(top, "environment"), "environment", wrongHere),
-				...textsByName(member(given, "environment"), "environment", wrongHere),
+				...parseStringMap(member(top, "environment"), "environment", invalidInCase),
+				...parseStringMap(member(given, "environment"), "environment", invalidInCase),
 			},
-			nowMs: parseSpecTime(textOf(inherited("time"), "time", wrongHere) ?? "2000-01-01T00:00:00Z", wrongHere),
-			expected: expectedOf(given, dir, wrongHere),
+			nowMs: parseSpecTime(parseString(inherited("time"), "time", invalidInCase) ?? "2000-01-01T00:00:00Z", invalidInCase),
+			expected: parseExpected(given, dir, invalidInCase),
 		});
 	}
 
 	return cases;
 }
 
-function expectedOf(given: SpecValue, dir: string, wrong: Wrong): Expected {
-	const text = (key: string) => textOf(member(given, key), key, wrong);
+function parseExpected(given: SpecValue, dir: string, invalid: ErrorFactory): Expected {
+	const text = (key: string) => parseString(member(given, key), key, invalid);
 	const expect = text("expect");
 	const file = expect === undefined ? undefined : resolve(dir, expect);
-	const wholeText = text("text") ?? (file === undefined ? undefined : readIfThere(file, wrong));
+	const wholeText = text("text") ?? (file === undefined ? undefined : readExpectedFile(file, invalid));
 	const error = text("error");
 
 	return {
@@ -116,11 +116,11 @@ function expectedOf(given: SpecValue, dir: string, wrong: Wrong): Expected {
 		file,
 		...(member(given, "files").value === undefined
 			? {}
-			: { files: textsByName(member(given, "files"), "files", wrong) }),
-		contains: list(member(given, "contains"), "contains", wrong),
+			: { files: parseStringMap(member(given, "files"), "files", invalid) }),
+		contains: parseStringList(member(given, "contains"), "contains", invalid),
 		error,
-		...(member(given, "waits").value === undefined ? {} : { waits: list(member(given, "waits"), "waits", wrong) }),
-		check: truthOf(member(given, "check").value, "check", wrong),
+		...(member(given, "waits").value === undefined ? {} : { waits: parseStringList(member(given, "waits"), "waits", invalid) }),
+		check: parseBoolean(member(given, "check").value, "check", invalid),
 	};
 }
 
@@ -134,31 +134,31 @@ function withTextValues(value: PlainMap, written: PlainYaml | undefined): PlainM
 	return Object.fromEntries(entries);
 }
 
-function refuseUnknown(map: PlainMap, known: readonly string[], wrong: Wrong): void {
+function rejectUnknownKeys(map: PlainMap, known: readonly string[], invalid: ErrorFactory): void {
 	const unknown = Object.keys(map).filter((key) => !known.includes(key));
 	if (unknown.length === 0) return;
 	const names = unknown.map((key) => JSON.stringify(key)).join(", ");
-	throw wrong(`unknown key${unknown.length > 1 ? "s" : ""} ${names}; valid keys are ${known.join(", ")}`);
+	throw invalid(`unknown key${unknown.length > 1 ? "s" : ""} ${names}; valid keys are ${known.join(", ")}`);
 }
 
 /** Builds a template's configuration from a path, or from the keys of a `template` block. */
-function templateOf(given: unknown, dir: string, wrong: Wrong): TemplateConfig {
+function parseTemplateConfig(given: unknown, dir: string, invalid: ErrorFactory): TemplateConfig {
 	const keys = typeof given === "string" ? { source: given } : given;
-	if (!isMap(keys)) throw wrong("template must be a path or a map with the keys of a template block");
+	if (!isMap(keys)) throw invalid("template must be a path or a map with the keys of a template block");
 
 	const { source, partials } = keys;
 	const paths = partials === undefined ? undefined : Array.isArray(partials) ? partials : [partials];
-	const located = {
+	const withAbsolutePaths = {
 		...keys,
 		...(typeof source === "string" ? { source: resolve(dir, source) } : {}),
 		...(paths === undefined ? {} : { partials: paths.map((path) => resolve(dir, String(path))) }),
 	};
 
 	try {
-		const [template] = loadConfigText(JSON.stringify({ template: [located] }), "template").templates;
+		const [template] = loadConfigText(JSON.stringify({ template: [withAbsolutePaths] }), "template").templates;
 		return template as TemplateConfig;
 	} catch (error) {
-		throw wrong(errorMessage(error));
+		throw invalid(errorMessage(error));
 	}
 }
 
@@ -166,38 +166,38 @@ function templateOf(given: unknown, dir: string, wrong: Wrong): TemplateConfig {
  * Reads an expected file in the same way as a template's source, because both are saved by the same editors. Returns
  * undefined if it does not exist.
  */
-function readIfThere(file: string, wrong: Wrong): string | undefined {
+function readExpectedFile(file: string, invalid: ErrorFactory): string | undefined {
 	try {
 		return readSourceText(file);
 	} catch (error) {
 		if (errorCode(error) === "ENOENT") return undefined;
-		throw wrong(`expect: ${errorMessage(error)}`);
+		throw invalid(`expect: ${errorMessage(error)}`);
 	}
 }
 
 /** Returns a value exactly as it was written, whether quoted or not. Returns undefined if the key is absent. */
-function textOf({ value, written }: SpecValue, key: string, wrong: Wrong): string | undefined {
+function parseString({ value, written }: SpecValue, key: string, invalid: ErrorFactory): string | undefined {
 	if (value === undefined) return undefined;
 	if (typeof written === "string") return written;
 	const found = written === null ? "an empty value" : "a list or a map";
-	throw wrong(`${key}: expected a string, got ${found}; put the text in quotes`);
+	throw invalid(`${key}: expected a string, got ${found}; put the text in quotes`);
 }
 
-function textsByName(given: SpecValue, key: string, wrong: Wrong): Readonly<Record<string, string>> {
+function parseStringMap(given: SpecValue, key: string, invalid: ErrorFactory): Readonly<Record<string, string>> {
 	if (given.value === undefined) return {};
-	if (!isMap(given.value)) throw wrong(`${key}: expected a map of strings`);
+	if (!isMap(given.value)) throw invalid(`${key}: expected a map of strings`);
 	const names = Object.keys(given.value);
-	return Object.fromEntries(names.map((name) => [name, textOf(member(given, name), `${key}: ${name}`, wrong) ?? ""]));
+	return Object.fromEntries(names.map((name) => [name, parseString(member(given, name), `${key}: ${name}`, invalid) ?? ""]));
 }
 
-function list(given: SpecValue, key: string, wrong: Wrong): readonly string[] {
+function parseStringList(given: SpecValue, key: string, invalid: ErrorFactory): readonly string[] {
 	if (given.value === undefined) return [];
-	if (!Array.isArray(given.value)) return [textOf(given, key, wrong) ?? ""];
-	return given.value.map((_, position) => textOf(member(given, position), key, wrong) ?? "");
+	if (!Array.isArray(given.value)) return [parseString(given, key, invalid) ?? ""];
+	return given.value.map((_, position) => parseString(member(given, position), key, invalid) ?? "");
 }
 
-function truthOf(value: unknown, key: string, wrong: Wrong): boolean {
+function parseBoolean(value: unknown, key: string, invalid: ErrorFactory): boolean {
 	if (value === undefined || value === false || value === "no") return false;
 	if (value === true || value === "yes") return true;
-	throw wrong(`${key}: expected true or false`);
+	throw invalid(`${key}: expected true or false`);
 }

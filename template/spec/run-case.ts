@@ -8,7 +8,7 @@ import { templateFunctions } from "../balancer/proxy/template-functions.ts";
 import { bytesOfText } from "../gotmpl/index.ts";
 import { serversId } from "../haproxy/index.ts";
 import { unifiedDiff } from "../publish/diff.ts";
-import { filesOfBundle } from "../render/bundle.ts";
+import { parseBundle } from "../render/bundle.ts";
 import { checkLimits } from "../render/limits.ts";
 import type { RenderingDependencies } from "../render/recorder.ts";
 import { createPacer, type Lookup, type Rendering } from "../runner/index.ts";
@@ -47,7 +47,7 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 		const lookup: Lookup = ({ id }) => (Object.hasOwn(data, id) ? { value: data[id] } : undefined);
 		rendering = await template.execute(lookup, createPacer(nodeClock));
 	} catch (error) {
-		return wantedError(errorMessage(error), expected.error);
+		return checkExpectedError(errorMessage(error), expected.error);
 	}
 
 	const missing = rendering.missing.map(({ id }) => id);
@@ -62,22 +62,22 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 			`the template waits for ${missing.join(", ")}, which is not in the data; available data: ${knownIds(data)}`,
 		);
 
-	if ("failed" in rendering.result) return wantedError(rendering.result.failed.message, expected.error);
+	if ("failed" in rendering.result) return checkExpectedError(rendering.result.failed.message, expected.error);
 	const { text } = rendering.result;
 	if (expected.error !== undefined) return failed(`rendered without the expected error "${expected.error}"`, text);
 	const difference = config.forEach === undefined ? textDifference(spec, text) : filesDifference(spec, text);
 	if (difference !== "") return failed(difference, text);
 
 	if (!expected.check) return passed(text);
-	const refusal = await refusalOf(spec, text);
-	return refusal === undefined ? passed(text) : failed(refusal, text);
+	const rejection = await runChecks(spec, text);
+	return rejection === undefined ? passed(text) : failed(rejection, text);
 }
 
 function passed(text?: string): CaseResult {
 	return { failure: undefined, text };
 }
 
-function wantedError(message: string, wanted: string | undefined): CaseResult {
+function checkExpectedError(message: string, wanted: string | undefined): CaseResult {
 	if (wanted !== undefined && message.includes(wanted)) return passed();
 	return {
 		failure: wanted === undefined ? message : `expected the error "${wanted}", got "${message}"`,
@@ -98,19 +98,19 @@ function textDifference({ expected }: SpecCase, text: string): string {
 }
 
 function filesDifference({ expected }: SpecCase, bundle: string): string {
-	const found = new Map(filesOfBundle(bundle).map(({ destination, text }) => [destination, text]));
+	const found = new Map(parseBundle(bundle).map(({ destination, text }) => [destination, text]));
 	const wanted = expected.files ?? {};
 	const names = [...new Set([...found.keys(), ...Object.keys(wanted)])].sort();
 	return names.map((name) => unifiedDiff(name, wanted[name], found.get(name))).join("");
 }
 
 /** Applies the template's limits and check to the text. Returns the error message if the text is rejected. */
-async function refusalOf({ template }: SpecCase, text: string): Promise<string | undefined> {
+async function runChecks({ template }: SpecCase, text: string): Promise<string | undefined> {
 	const dir = await mkdtemp(join(tmpdir(), "disco-template-test-"));
 
 	try {
 		const files =
-			template.forEach === undefined ? [{ destination: template.destination || "output", text }] : filesOfBundle(text);
+			template.forEach === undefined ? [{ destination: template.destination || "output", text }] : parseBundle(text);
 		for (const file of files) {
 			const temporary = join(dir, basename(file.destination));
 			const bytes = bytesOfText(file.text);

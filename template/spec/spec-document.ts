@@ -26,9 +26,9 @@ export function isMap(value: unknown): value is PlainMap {
 
 /** Returns a member of a map or list. */
 export function member({ value, written }: SpecValue, key: string | number): SpecValue {
-	const of = (whole: PlainYaml | undefined) =>
-		typeof whole === "object" && whole !== null
-			? (whole as unknown as Readonly<Record<string | number, PlainYaml>>)[key]
+	const get = (container: PlainYaml | undefined) =>
+		typeof container === "object" && container !== null
+			? (container as unknown as Readonly<Record<string | number, PlainYaml>>)[key]
 			: undefined;
-	return { value: of(value), written: of(written) };
+	return { value: get(value), written: get(written) };
 }

@@ -19,7 +19,7 @@ import { withoutValueMarks } from "./value-marks.ts";
  */
 export async function loadTemplate(config: TemplateConfig, deps: RenderingDependencies): Promise<Template> {
 	try {
-		const template = await parsedTemplate(config, deps);
+		const template = await parseTemplate(config, deps);
 		return {
 			...template,
 			execute: async (lookup, pacer) => {
@@ -50,7 +50,7 @@ function showInvisibleIn(error: Error): void {
 	error.message = showInvisible(error.message);
 }
 
-async function parsedTemplate(config: TemplateConfig, deps: RenderingDependencies): Promise<Template> {
+async function parseTemplate(config: TemplateConfig, deps: RenderingDependencies): Promise<Template> {
 	if (config.forEach !== undefined) await preloadFunctions(`${config.forEach} ${config.destination}`);
 	const renderer = await loadRenderer(config, deps);
 	if (config.forEach !== undefined) return forEachTemplate(renderer, config, config.forEach, deps.log);

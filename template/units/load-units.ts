@@ -26,7 +26,7 @@ export async function loadUnits(
 	const units: Unit[] = [];
 	const replaceable: Replaceable[] = [];
 
-	async function member(template: TemplateConfig): Promise<Member> {
+	async function loadMember(template: TemplateConfig): Promise<Member> {
 		const loaded = await loadTemplate(template, deps).catch((error: unknown) => {
 			// consul-template parses a template when it executes it, so `error_fatal` also applies to its syntax.
 			const isTolerated = config.compat && template.errorFatal === false && errorCode(error) === "TEMPLATE_PARSE";
@@ -35,19 +35,19 @@ export async function loadUnits(
 		});
 
 		if (!reloads || template.source === undefined) return { template: loaded, config: template };
-		const one = replaceableTemplate(loaded, template);
-		replaceable.push(one);
-		return { template: one.template, config: template };
+		const reloadable = replaceableTemplate(loaded, template);
+		replaceable.push(reloadable);
+		return { template: reloadable.template, config: template };
 	}
 
 	for (const template of config.templates) {
 		const wait = template.wait ?? config.wait;
-		units.push({ group: undefined, members: [await member(template)], actions: template, wait });
+		units.push({ group: undefined, members: [await loadMember(template)], actions: template, wait });
 	}
 
 	for (const { name, templates, actions, wait = config.wait } of config.groups) {
 		const members: Member[] = [];
-		for (const template of templates) members.push(await member(template));
+		for (const template of templates) members.push(await loadMember(template));
 		units.push({ group: name, members, actions, wait });
 	}
 

@@ -14,11 +14,11 @@ import type { Leftovers } from "../publish/leftovers.ts";
 import { publicChange } from "../publish/public-change.ts";
 import { type FileCache, type Publication, type PublishedFile, publishFiles } from "../publish/publish.ts";
 import { SecretFiles } from "../publish/secret-files.ts";
-import { differs, type PreparedFile } from "../publish/write-file.ts";
-import { type BundledFile, bundleText, filesOfBundle } from "../render/bundle.ts";
+import { wouldChange, type PreparedFile } from "../publish/write-file.ts";
+import { type BundledFile, bundleText, parseBundle } from "../render/bundle.ts";
 import { checkLimits } from "../render/limits.ts";
 import { createOwnership, type Ownership } from "../render/pruning.ts";
-import { logRendered, shownCommand } from "../report/progress-log.ts";
+import { logRendered, formatCommand } from "../report/progress-log.ts";
 import type { Lookup, Pacer, Rendering, RunnerTemplate, Template } from "../runner/index.ts";
 
 /** The maximum number of diff lines to log for a rejected change. */
@@ -50,7 +50,7 @@ export interface UnitDependencies {
 	/** Whether diffs also show files that use secrets. */
 	readonly showsSecrets: boolean;
 	/** Whether to warn if a file with secrets is world-readable and its permissions are not configured. */
-	readonly warnsOfOpenSecrets: boolean;
+	readonly warnsAboutReadableSecrets: boolean;
 	/** Whether to record on disk that a command is due, so that it is retried after a restart. */
 	readonly marksPending: boolean;
 	/** If set, files are written, but neither commands nor `verify` are run. */
@@ -64,30 +64,30 @@ export interface UnitDependencies {
 }
 
 /** Adapts a unit to the runner, by implementing how its files are written, activated, verified and rolled back. */
-export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTemplate {
-	const secretFiles = new SecretFiles(given.members.map(({ template }) => template));
+export function createRunnerTemplate(original: Unit, deps: UnitDependencies): RunnerTemplate {
+	const secretFiles = new SecretFiles(original.members.map(({ template }) => template));
 	const unit = {
-		...given,
-		members: given.members.map((member, at) => ({ ...member, template: secretFiles.observed(at) })),
+		...original,
+		members: original.members.map((member, at) => ({ ...member, template: secretFiles.observed(at) })),
 	};
 
 	const { actions, wait } = unit;
 	const { command, verify } = actions;
-	const several = unit.group !== undefined || unit.members.some(({ config }) => config.forEach !== undefined);
-	const template = several ? bundle(unit) : (unit.members[0] as Member).template;
-	const place = unit.group === undefined ? (unit.members[0]?.config.destination ?? "") : `group "${unit.group}"`;
+	const isBundle = unit.group !== undefined || unit.members.some(({ config }) => config.forEach !== undefined);
+	const template = isBundle ? bundleTemplates(unit) : (unit.members[0] as Member).template;
+	const label = unit.group === undefined ? (unit.members[0]?.config.destination ?? "") : `group "${unit.group}"`;
 
 	const owners = unit.members.map(({ config }) => (config.prune ? createOwnership(config.destination) : undefined));
 	const variables = () => deps.variablesFor(actions.commandEnvironment);
 	const fileCache: FileCache = new Map();
-	let latest: { readonly publication: Publication; readonly files: readonly string[] } | undefined;
+	let lastWrite: { readonly publication: Publication; readonly files: readonly string[] } | undefined;
 
-	function filesOf(text: string): readonly BundledFile[] {
-		if (several) return filesOfBundle(text);
+	function splitIntoFiles(text: string): readonly BundledFile[] {
+		if (isBundle) return parseBundle(text);
 		return [{ member: 0, destination: unit.members[0]?.config.destination ?? "", text }];
 	}
 
-	function published({ member, destination, text }: BundledFile): PublishedFile {
+	function toPublishedFile({ member, destination, text }: BundledFile): PublishedFile {
 		return {
 			settings: { ...(unit.members[member] as Member).config, destination },
 			text,
@@ -101,22 +101,22 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 		try {
 			await checkLimits(candidate, settings.limits, variables());
 		} catch (error) {
-			if (isSecret !== true) reportRefused(file, text, deps.log);
+			if (isSecret !== true) logRejectedChange(file, text, deps.log);
 			throw error;
 		}
 	}
 
-	async function run(what: string, action: Command | undefined, timeoutMs: number): Promise<void> {
+	async function run(errorPrefix: string, action: Command | undefined, timeoutMs: number): Promise<void> {
 		if (action === undefined) return;
 
-		const capture = what === "verify: ";
+		const capture = errorPrefix === "verify: ";
 		await runCommand(action, { environment: variables(), timeoutMs, capture }).catch((error: unknown) => {
-			throw new DiscoError(errorCode(error) ?? "COMMAND_FAILED", `${place}: ${what}${errorMessage(error)}`, {
+			throw new DiscoError(errorCode(error) ?? "COMMAND_FAILED", `${label}: ${errorPrefix}${errorMessage(error)}`, {
 				cause: error,
 			});
 		});
 
-		if (!capture) deps.log.info(`ran command: ${shownCommand(action)}`);
+		if (!capture) deps.log.info(`ran command: ${formatCommand(action)}`);
 	}
 
 	const runsCommands = !deps.dry && !deps.noCommands;
@@ -125,13 +125,13 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 	const mark = needsMark ? new PendingMark(markedPath(unit), (message) => deps.log.warn(message)) : undefined;
 
 	/** Compares the new text of each destination with the file that HAProxy has loaded. */
-	async function compare(files: readonly BundledFile[]): Promise<ReadonlyMap<string, "foreign" | "same" | "other">> {
+	async function compareWithLoaded(files: readonly BundledFile[]): Promise<ReadonlyMap<string, "foreign" | "same" | "other">> {
 		const marks = command !== undefined && runsCommands;
-		const found = new Map<string, "foreign" | "same" | "other">();
+		const comparisons = new Map<string, "foreign" | "same" | "other">();
 		for (const { destination, text } of files) {
-			found.set(destination, (await haproxy?.files.compare(destination, text, marks)) ?? "foreign");
+			comparisons.set(destination, (await haproxy?.files.compare(destination, text, marks)) ?? "foreign");
 		}
-		return found;
+		return comparisons;
 	}
 
 	return {
@@ -142,18 +142,18 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 		...(actions.maxAgeMs === undefined ? {} : { aging: { maxAgeMs: actions.maxAgeMs, onStale: actions.onStale } }),
 		...(command === undefined || !runsCommands ? {} : { commandKey: JSON.stringify(command) }),
 		async write(text) {
-			const files = filesOf(text);
+			const files = splitIntoFiles(text);
 			const destinations = destinationsByMember(files, unit.members.length);
 
 			try {
 				if (!deps.dry) for (const { destination } of files) await deps.leftovers.remove(destination);
-				if (deps.dry) return { changed: await show(files.map(published), destinations, owners, secretFiles, deps) };
+				if (deps.dry) return { changed: await printDryRun(files.map(toPublishedFile), destinations, owners, secretFiles, deps) };
 
-				const isPending = latest === undefined && mark?.exists() === true;
+				const isPending = lastWrite === undefined && mark?.exists() === true;
 				await claim(owners, destinations);
-				const loaded = await compare(files);
+				const loaded = await compareWithLoaded(files);
 
-				const publication = await publishFiles(files.map(published), check, fileCache, async (changing) => {
+				const publication = await publishFiles(files.map(toPublishedFile), check, fileCache, async (changing) => {
 					// A stream needs no mark, because it is written and its command is run at every start anyway.
 					if (changing.some((file) => !file.isStream && loaded.get(file.destination) !== "same")) await mark?.set();
 				});
@@ -162,29 +162,29 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 					publication.changed.map(({ destination }) => destination),
 				);
 
-				const secret = new Map(
+				const secretMembers = new Map(
 					files.filter(({ member }) => secretFiles.has(member)).map((file) => [file.destination, file.member]),
 				);
 				for (const { destination, worldReadable } of publication.changed) {
-					const member = secret.get(destination);
-					const isOpen = member !== undefined && worldReadable && unit.members[member]?.config.mode === undefined;
-					if (isOpen && deps.warnsOfOpenSecrets) secretFiles.warnOnce(member, destination, deps.log);
+					const member = secretMembers.get(destination);
+					const isExposed = member !== undefined && worldReadable && unit.members[member]?.config.mode === undefined;
+					if (isExposed && deps.warnsAboutReadableSecrets) secretFiles.warnOnce(member, destination, deps.log);
 				}
 
 				const pruned = await prune(owners, destinations);
 				if (pruned.length > 0) await mark?.set();
 				for (const path of pruned) deps.log.info(`removed ${path}`);
-				latest = { publication, files: files.map(({ destination }) => destination) };
+				lastWrite = { publication, files: files.map(({ destination }) => destination) };
 
-				const others = publication.changed.filter(({ destination }) => loaded.get(destination) !== "same");
+				const needingReload = publication.changed.filter(({ destination }) => loaded.get(destination) !== "same");
 				// A file may have been written by a process that was killed before it ran the command.
-				const unloaded = [...loaded.values()].includes("other");
+				const hasUnloadedFile = [...loaded.values()].includes("other");
 				return {
-					changed: publication.changed.length > 0 || pruned.length > 0 || unloaded,
+					changed: publication.changed.length > 0 || pruned.length > 0 || hasUnloadedFile,
 					isPending,
-					silent: others.length === 0 && pruned.length === 0 && !unloaded,
+					silent: needingReload.length === 0 && pruned.length === 0 && !hasUnloadedFile,
 					change: publicChange(
-						publication.changed.filter(({ destination }) => !secret.has(destination)),
+						publication.changed.filter(({ destination }) => !secretMembers.has(destination)),
 						files,
 					),
 				};
@@ -197,7 +197,7 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 		runCommand: () => run("", command, actions.commandTimeoutMs),
 		async settled() {
 			if (!runsCommands) return;
-			const { files = [] } = latest ?? {};
+			const { files = [] } = lastWrite ?? {};
 
 			await haproxy?.files.loaded(files);
 			if (command !== undefined) haproxy?.reloaded(files);
@@ -210,13 +210,13 @@ export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTempl
 			? {}
 			: {
 					async rollBack({ runsCommand: reloads }) {
-						if (latest === undefined) return;
-						const { publication, files } = latest;
+						if (lastWrite === undefined) return;
+						const { publication, files } = lastWrite;
 						const { changed } = publication;
 
 						await publication.rollBack();
-						latest = undefined;
-						deps.log.warn(`${place}: restored the old ${changed.length === 1 ? "file" : "files"}`);
+						lastWrite = undefined;
+						deps.log.warn(`${label}: restored the old ${changed.length === 1 ? "file" : "files"}`);
 						if (!reloads) return;
 
 						// If no previous file existed, there is no need to run the command again.
@@ -254,13 +254,13 @@ function markedPath({ members }: Unit): string {
  * Combines the templates of a unit into one template, which is complete when all of them are, and fails if any of them
  * fails.
  */
-function bundle({ group, members }: Unit): Template {
+function bundleTemplates({ group, members }: Unit): Template {
 	const only = members.length === 1 ? members[0] : undefined;
 	return {
 		name: group === undefined ? (only?.template.name ?? "") : `group "${group}"`,
 		text: members.map(({ template }) => template.text).join("\0"),
 		async execute(lookup: Lookup, pacer: Pacer): Promise<Rendering> {
-			const parts: Part[] = [];
+			const parts: MemberRendering[] = [];
 			for (const [member, { template, config }] of members.entries()) {
 				const rendering = await template.execute(lookup, pacer);
 				const { forEach, destination } = config;
@@ -270,13 +270,13 @@ function bundle({ group, members }: Unit): Template {
 
 			const failed = parts.find(({ rendering }) => "failed" in rendering.result)?.rendering.result;
 			const distinct = (list: "used" | "missing") => [
-				...new Map(parts.flatMap(({ rendering }) => rendering[list]).map((one) => [one.id, one])).values(),
+				...new Map(parts.flatMap(({ rendering }) => rendering[list]).map((dependency) => [dependency.id, dependency])).values(),
 			];
 
 			const files = parts.flatMap(({ rendering, isBundle, destination, member }): readonly BundledFile[] => {
 				if (!("text" in rendering.result)) return [];
 				const { text } = rendering.result;
-				return isBundle ? filesOfBundle(text).map((file) => ({ ...file, member })) : [{ member, destination, text }];
+				return isBundle ? parseBundle(text).map((file) => ({ ...file, member })) : [{ member, destination, text }];
 			});
 
 			return {
@@ -284,16 +284,16 @@ function bundle({ group, members }: Unit): Template {
 				missing: distinct("missing"),
 				result: failed ?? { text: bundleText(files) },
 				sourceOf(id) {
-					const part = parts.find(({ rendering }) => rendering.used.some((one) => one.id === id));
+					const part = parts.find(({ rendering }) => rendering.used.some((dependency) => dependency.id === id));
 					return part?.rendering.sourceOf?.(id) ?? part?.template.name;
 				},
-				placeOf: (id) => parts.map(({ rendering }) => rendering.placeOf?.(id)).find((place) => place !== undefined),
+				placeOf: (id) => parts.map(({ rendering }) => rendering.placeOf?.(id)).find((label) => label !== undefined),
 			};
 		},
 	};
 }
 
-interface Part {
+interface MemberRendering {
 	readonly template: Template;
 	readonly rendering: Rendering;
 	/** Whether the text is itself a bundle (`for_each`). */
@@ -325,7 +325,7 @@ async function prune(
 }
 
 /** Prints what would be written (`-dry`), and returns whether anything would change. */
-async function show(
+async function printDryRun(
 	files: readonly PublishedFile[],
 	destinations: Destinations,
 	owners: readonly (Ownership | undefined)[],
@@ -341,7 +341,7 @@ async function show(
 	};
 
 	for (const { settings, text, isSecret = false } of files) {
-		if (!(await differs(settings, bytesOfText(text)))) continue;
+		if (!(await wouldChange(settings, bytesOfText(text)))) continue;
 		changed = true;
 		const { destination } = settings;
 		if (deps.diff) deps.print(await diff(destination, text, isSecret));
@@ -367,7 +367,7 @@ async function currentText(path: string): Promise<string | undefined> {
  * Logs the diff of a rejected change. It does so only if the file is world-readable, because other people can read the
  * log.
  */
-function reportRefused({ destination, previous, worldReadable }: PreparedFile, text: string, log: Logger): void {
+function logRejectedChange({ destination, previous, worldReadable }: PreparedFile, text: string, log: Logger): void {
 	if (!worldReadable) return;
 	const before = previous === undefined ? undefined : textOfBytes(previous);
 	log.warn(`${destination}: this change was rejected:`);

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type Pair, startPair } from "./differential/agents.ts";
 import { Dice } from "./differential/dice.ts";
-import { compareSequence, forget } from "./differential/sequence.ts";
+import { compareSequence, clearSide } from "./differential/sequence.ts";
 import { nodes, services } from "./differential/words.ts";
 
 // The real Consul and disco get tokens with the same random policies, and then the same random requests with those
@@ -87,7 +87,7 @@ describe("responses to requests with tokens match the real Consul's", () => {
 		it(`${family}: ${sequences} sequences of ${requests} requests`, async () => {
 			for (let number = 0; number < sequences; number++) {
 				const seed = firstSeed + number;
-				for (const side of pair.sides) await forget(side);
+				for (const side of pair.sides) await clearSide(side);
 				const tokens = [...(await createTokens(pair, seed)), "", management, unknown];
 				const found = await compareSequence(pair.sides, seed, drawn, requests, tokens);
 				expect(found, `PROPERTY_SEED=${seed}`).toBeUndefined();

@@ -23,7 +23,7 @@ globalThis.setTimeout = (callback, ms = 0, ...rest) => real(callback, ms * 60, .
  * Creates a directory with `disco` for the PATH and one shell's completion script, under the name that the shell looks
  * for.
  */
-async function prepared(shell: string, name: string) {
+async function prepareShell(shell: string, name: string) {
 	const dir = temporaryDir();
 	writeFileSync(join(dir, "slow.cjs"), slowTimers);
 	writeFileSync(join(dir, "disco"), `#!/bin/sh\nexec ${process.execPath} -r ${dir}/slow.cjs ${program} "$@"\n`);
@@ -40,7 +40,7 @@ async function prepared(shell: string, name: string) {
 
 describe("completion", () => {
 	it("fish", async () => {
-		const { run } = await prepared("fish", "disco.fish");
+		const { run } = await prepareShell("fish", "disco.fish");
 		const lines = ["kv g", "kv get -b", "trace pa", String.raw`kv get app/a\ `, "validate disco.f"];
 		const output = await run(`source disco.fish; ${lines.map((line) => `complete -C 'disco ${line}'`).join("; ")}`);
 		expect(output.split("\n").map((line) => line.split("\t")[0])).toEqual([
@@ -59,7 +59,7 @@ describe("completion", () => {
 		["zsh", "_disco", "-f", "fpath=($PWD $fpath); autoload -Uz compinit; compinit -u -D"],
 		["zsh", "_disco", "-f", "autoload -Uz compinit; compinit -u -D; source ./_disco"],
 	])("%s, %s %s after %s", async (shell, name, option, start) => {
-		const { dir, run } = await prepared(shell, name);
+		const { dir, run } = await prepareShell(shell, name);
 		const script = `
 zmodload zsh/zpty
 zpty -b terminal "${shell} ${option} -i"

@@ -83,7 +83,7 @@ function open(port: number): Connection {
 }
 
 /** Opens a connection and returns the name of the server that it reaches, or an empty string if it is refused. */
-async function whoAnswers(port: number): Promise<string> {
+async function fetchServerName(port: number): Promise<string> {
 	const { socket, text } = open(port);
 	socket.on("data", () => socket.end());
 	await closed(socket);
@@ -108,7 +108,7 @@ test("balances connections, follows changes, keeps open connections, and sends n
 	await said(first, "a\n");
 	await register("redis", "b", b.port);
 	// A new connection goes to the instance with the fewest connections.
-	await eventually("the new instance", async () => (await whoAnswers(port)) === "b");
+	await eventually("the new instance", async () => (await fetchServerName(port)) === "b");
 	await agent.client.call({ method: "PUT", path: "/v1/agent/service/drain/a", query: { for: "1h" } });
 	await eventually("nobody new at a", async () => {
 		const held = [open(port), open(port), open(port)];
@@ -120,14 +120,14 @@ test("balances connections, follows changes, keeps open connections, and sends n
 	await said(first, "still here\n");
 	await agent.client.agent.deregisterService(registered.shift() ?? "");
 	await agent.client.agent.failCheck("b");
-	await eventually("no instance", async () => (await whoAnswers(port)) === "");
+	await eventually("no instance", async () => (await fetchServerName(port)) === "");
 	first.socket.write("and still\n");
 	await said(first, "and still\n");
 	await eventually("the reason", () =>
 		/redis: a connection was refused: no instance is healthy/.test(program.output()),
 	);
 	await agent.client.agent.passCheck("b");
-	await eventually("it is back", async () => (await whoAnswers(port)) === "b");
+	await eventually("it is back", async () => (await fetchServerName(port)) === "b");
 	first.socket.end();
 	await closed(first.socket);
 });
@@ -139,8 +139,8 @@ test("forwards several ports, passes on data after one side has ended, and repla
 	await register("db", "d1", db.port);
 	await register("db", "d2", await freePort(host));
 	await proxy("-listen", `${host}:${ports[0]}`, "-service", "web", "-listen", `${host}:${ports[1]}`, "-service", "db");
-	expect(await whoAnswers(ports[0])).toBe("web");
-	for (let count = 0; count < 10; count++) expect(await whoAnswers(ports[1])).toBe("db");
+	expect(await fetchServerName(ports[0])).toBe("web");
+	for (let count = 0; count < 10; count++) expect(await fetchServerName(ports[1])).toBe("db");
 	const { socket, text } = open(ports[0]);
 	const sent = Buffer.alloc(8 * 1024 * 1024, "0123456789abcdef\n");
 	// The other side finishes receiving only after this side has closed.
@@ -182,7 +182,7 @@ test("limits the number of connections, and stops the sender if the receiver doe
 		stuck = !(await Promise.race([taken, patience]));
 	}
 	expect(stuck).toBe(true);
-	expect(await whoAnswers(port)).toBe("");
+	expect(await fetchServerName(port)).toBe("");
 	await eventually("the reason", () => /the limit of 2 connections is reached/.test(program.output()));
 	for (const { socket } of [one, two]) socket.destroy();
 });
@@ -199,13 +199,13 @@ test("uses the last instances while the agent is away, and follows changes again
 		await said(connection, "a\n");
 		await gate.down();
 		await eventually("it is told", () => /far: .*; retrying in/.test(program.output()));
-		expect(await whoAnswers(port)).toBe("a");
+		expect(await fetchServerName(port)).toBe("a");
 		connection.socket.write("still here\n");
 		await said(connection, "still here\n");
 		await register("far", "fb", b.port);
 		await agent.client.agent.failCheck("fa");
 		await gate.up();
-		await eventually("the other one", async () => (await whoAnswers(port)) === "b");
+		await eventually("the other one", async () => (await fetchServerName(port)) === "b");
 		connection.socket.write("and still\n");
 		await said(connection, "and still\n");
 	} finally {
@@ -226,8 +226,8 @@ test("a tag selects instances of a service", async () => {
 	const listen = (port: number) => ["-listen", `${host}:${port}`, "-service"];
 	await proxy(...listen(ports[0]), "primary.pg", ...listen(ports[1]), "replica.pg@dc1");
 	for (let count = 0; count < 5; count++) {
-		expect(await whoAnswers(ports[0])).toBe("primary");
-		expect(await whoAnswers(ports[1])).toBe("replica");
+		expect(await fetchServerName(ports[0])).toBe("primary");
+		expect(await fetchServerName(ports[1])).toBe("replica");
 	}
 });
 

@@ -68,7 +68,7 @@ async function addresses(name: string): Promise<readonly number[]> {
  * Returns the IDs of all processes that `disco dev` started, which have the directory or the address in their command
  * line or environment.
  */
-function processesOf(dir: string): readonly string[] {
+function findProcesses(dir: string): readonly string[] {
 	return readdirSync("/proc")
 		.filter((pid) => /^\d+$/.test(pid) && Number(pid) !== process.pid)
 		.filter((pid) => {
@@ -86,7 +86,7 @@ function readOr(path: string): string {
 }
 
 async function expectNothingLeft(dir: string): Promise<void> {
-	await eventually("no process is left", () => processesOf(dir).length === 0);
+	await eventually("no process is left", () => findProcesses(dir).length === 0);
 	expect(existsSync(join(dir, ".disco"))).toBe(false);
 	for (const port of [8500, 8600, 8080]) {
 		const server = createServer().listen(port, host);
@@ -136,7 +136,7 @@ describe("disco dev", () => {
 		const isMaster = (pid: string) =>
 			readOr(`/proc/${pid}/cmdline`).startsWith("haproxy\0-W") &&
 			childrenOf(program.child.pid).flatMap(childrenOf).includes(Number(pid));
-		process.kill(Number(await eventually("HAProxy's master", () => processesOf(dir).find(isMaster))), "SIGKILL");
+		process.kill(Number(await eventually("HAProxy's master", () => findProcesses(dir).find(isMaster))), "SIGKILL");
 		await eventually("HAProxy ended", async () => program.output().includes("restarting in 0.5 s"));
 		await eventually("HAProxy is started again", async () => (await ask("api.localhost")).startsWith("Hello from"));
 		expect((await status()).Proxy).toMatchObject({ Running: true, Problem: "" });

@@ -4,7 +4,7 @@ import { eventually } from "../support/programs.ts";
 import { type Pair, startPair } from "./differential/agents.ts";
 import type { Comparer } from "./differential/compare.ts";
 import type { Step } from "./differential/dice.ts";
-import { compareResponses, comparerOf, compareState, forget } from "./differential/sequence.ts";
+import { compareResponses, createComparer, compareState, clearSide } from "./differential/sequence.ts";
 import type { WireReply } from "./differential/sides.ts";
 
 // Tests what ends a session, what happens to its locks, and how long they stay locked: the real Consul and disco get
@@ -21,12 +21,12 @@ describe("sessions and locks behave like those of the real Consul", () => {
 	});
 	afterAll(() => pair.stop());
 	beforeEach(async () => {
-		for (const side of pair.sides) await forget(side);
-		comparer = comparerOf(pair.sides);
+		for (const side of pair.sides) await clearSide(side);
+		comparer = createComparer(pair.sides);
 	});
 
 	/** Sends a request to both agents. Fails if the responses differ, or if the resulting state does. */
-	async function same(method: string, path: string, body?: unknown, gives?: string): Promise<WireReply> {
+	async function sendToBoth(method: string, path: string, body?: unknown, gives?: string): Promise<WireReply> {
 		const step: Step = {
 			method,
 			path,
@@ -39,24 +39,24 @@ describe("sessions and locks behave like those of the real Consul", () => {
 		return own;
 	}
 
-	const session = (name: string, fields: object = {}) => same("PUT", "/v1/session/create", fields, name);
+	const session = (name: string, fields: object = {}) => sendToBoth("PUT", "/v1/session/create", fields, name);
 	const register = (fields: object) =>
-		same("PUT", "/v1/catalog/register", { Node: "alpha", Address: "10.0.0.1", ...fields });
+		sendToBoth("PUT", "/v1/catalog/register", { Node: "alpha", Address: "10.0.0.1", ...fields });
 	const check = { CheckID: "c1", Name: "c1", ServiceID: "web", Status: "passing" };
 	const bound = { Node: "alpha", NodeChecks: [], ServiceChecks: [{ ID: "c1" }], LockDelay: lockDelay };
 	const acquire = async (key: string, name: string) =>
-		(await same("PUT", `/v1/kv/${key}?acquire=${name}`, "held")).body.trim();
+		(await sendToBoth("PUT", `/v1/kv/${key}?acquire=${name}`, "held")).body.trim();
 
 	const ends: Readonly<Record<string, (holder: string) => Promise<unknown>>> = {
 		"its check turns critical": () => register({ Check: { ...check, Status: "critical" } }),
-		"its check goes": () => same("PUT", "/v1/catalog/deregister", { Node: "alpha", CheckID: "c1" }),
-		"its service goes": () => same("PUT", "/v1/catalog/deregister", { Node: "alpha", ServiceID: "web" }),
-		"its node goes": () => same("PUT", "/v1/catalog/deregister", { Node: "alpha" }),
-		"it is destroyed": (holder) => same("PUT", `/v1/session/destroy/${holder}`),
+		"its check goes": () => sendToBoth("PUT", "/v1/catalog/deregister", { Node: "alpha", CheckID: "c1" }),
+		"its service goes": () => sendToBoth("PUT", "/v1/catalog/deregister", { Node: "alpha", ServiceID: "web" }),
+		"its node goes": () => sendToBoth("PUT", "/v1/catalog/deregister", { Node: "alpha" }),
+		"it is destroyed": (holder) => sendToBoth("PUT", `/v1/session/destroy/${holder}`),
 		"its check turns critical in a transaction": () =>
-			same("PUT", "/v1/txn", [{ Check: { Verb: "set", Check: { Node: "alpha", ...check, Status: "critical" } } }]),
+			sendToBoth("PUT", "/v1/txn", [{ Check: { Verb: "set", Check: { Node: "alpha", ...check, Status: "critical" } } }]),
 		"its node goes in a transaction": () =>
-			same("PUT", "/v1/txn", [{ Node: { Verb: "delete", Node: { Node: "alpha" } } }]),
+			sendToBoth("PUT", "/v1/txn", [{ Node: { Verb: "delete", Node: { Node: "alpha" } } }]),
 	};
 
 	it("the end of a session releases or removes its keys, which can be locked again after the lock-delay", async () => {
@@ -70,9 +70,9 @@ describe("sessions and locks behave like those of the real Consul", () => {
 				expect(await acquire(key, holder)).toBe("true");
 				expect(await acquire(key, "{other}")).toBe("false");
 				await end(holder);
-				await same("GET", `/v1/session/info/${holder}`);
-				await same("GET", `/v1/kv/${key}`);
-				await same("PUT", `/v1/session/renew/${holder}`);
+				await sendToBoth("GET", `/v1/session/info/${holder}`);
+				await sendToBoth("GET", `/v1/kv/${key}`);
+				await sendToBoth("PUT", `/v1/session/renew/${holder}`);
 				expect(await acquire(key, "{other}")).toBe("false");
 				closed.push(key);
 			}
@@ -85,11 +85,11 @@ describe("sessions and locks behave like those of the real Consul", () => {
 		await register({ Check: check, Service: { ID: "web", Service: "web" } });
 		await session("{holder}", bound);
 		expect(await acquire("given-back", "{holder}")).toBe("true");
-		await same("PUT", "/v1/kv/given-back?release={holder}");
+		await sendToBoth("PUT", "/v1/kv/given-back?release={holder}");
 		expect(await acquire("given-back", "{other}")).toBe("true");
 		await session("{short}", { ...bound, LockDelay: "0s" });
 		expect(await acquire("short", "{short}")).toBe("true");
-		await same("PUT", "/v1/session/destroy/{short}");
+		await sendToBoth("PUT", "/v1/session/destroy/{short}");
 		expect(await acquire("short", "{other}")).toBe("true");
 	});
 
@@ -101,6 +101,6 @@ describe("sessions and locks behave like those of the real Consul", () => {
 				async () => (await side.send({ method: "PUT", path, body: "held" })).body.trim() === "true",
 			);
 		}
-		await same("GET", `/v1/kv/${key}`);
+		await sendToBoth("GET", `/v1/kv/${key}`);
 	}
 });

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type Pair, startPair } from "./differential/agents.ts";
-import { compareSequence, forget } from "./differential/sequence.ts";
+import { compareSequence, clearSide } from "./differential/sequence.ts";
 
 // The real Consul and disco get the same random requests, and the status, headers and body of their responses must
 // match. After each write, all state that the API exposes is compared. Their indexes must map one to one.
@@ -29,7 +29,7 @@ describe("HTTP responses match the real Consul's", () => {
 	for (const [name, drawn] of Object.entries(families)) {
 		it(`${name}: ${sequences} sequences of ${requests} requests`, async () => {
 			for (let number = 0; number < sequences; number++) {
-				for (const side of pair.sides) await forget(side);
+				for (const side of pair.sides) await clearSide(side);
 				const found = await compareSequence(pair.sides, firstSeed + number, drawn, requests);
 				expect(found, `PROPERTY_SEED=${firstSeed + number}`).toBeUndefined();
 			}

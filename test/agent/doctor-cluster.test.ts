@@ -24,7 +24,7 @@ async function run(command: string, host: string, args: readonly string[] = []) 
 }
 
 /** Reruns `disco doctor` until it finds exactly these problems, and returns them. */
-async function finds(host: string, codes: readonly string[]): Promise<readonly Found[]> {
+async function waitForFindings(host: string, codes: readonly string[]): Promise<readonly Found[]> {
 	let last: readonly string[] = [];
 	const seen = eventually(codes.join() || "nothing", async () => {
 		const found = (await run("doctor", host)).json as readonly Found[];
@@ -52,8 +52,8 @@ describe("disco doctor in a cluster that loses its servers", () => {
 	afterAll(() => cluster.close());
 
 	it("finds no problems in a healthy cluster, on servers or clients", async () => {
-		await finds(`${prefix}.1`, []);
-		await finds(`${prefix}.4`, []);
+		await waitForFindings(`${prefix}.1`, []);
+		await waitForFindings(`${prefix}.4`, []);
 		const { exitCode, json } = await run("status", `${prefix}.4`);
 		expect({ exitCode, json }).toMatchObject({
 			exitCode: 0,
@@ -65,11 +65,11 @@ describe("disco doctor in a cluster that loses its servers", () => {
 		const join = [1, 2, 3].map((number) => `-retry-join=${prefix}.${number}`);
 		const fourth = new ClusterAgent("s4", `${prefix}.5`, ["-server", `-data-dir=${temporaryDir()}`, ...join]);
 		fourth.start();
-		await finds(`${prefix}.1`, ["SERVERS_EVEN"]);
+		await waitForFindings(`${prefix}.1`, ["SERVERS_EVEN"]);
 		await outcome(process.execPath, [program, "leave", "-http-addr", `${fourth.host}:8500`]);
 		fourth.client.close();
 		await fourth.end("SIGKILL");
-		await finds(`${prefix}.1`, []);
+		await waitForFindings(`${prefix}.1`, []);
 	});
 
 	it("finds that the leader is missing, and says how to recover after two servers were lost", async () => {
@@ -84,7 +84,7 @@ describe("disco doctor in a cluster that loses its servers", () => {
 			return exitCode > 0 && codes.includes("NO_SPARE_SERVER");
 		});
 		await second.end("SIGKILL");
-		const [fault] = await finds(left.host, ["NO_LEADER"]);
+		const [fault] = await waitForFindings(left.host, ["NO_LEADER"]);
 		const advice = fault?.Advice ?? "";
 		for (const words of [
 			["force-leave", second.name],
@@ -126,10 +126,10 @@ describe("disco doctor finds", () => {
 	it("a server that waits for others, and an agent that has not found any servers", async () => {
 		const alone = startOne("alone", `${network}.1`, ["-server", "-bootstrap-expect=3"]);
 		await eventually("the first agent", () => alone.client.agent.members());
-		const [waiting] = await finds(`${network}.1`, ["NO_LEADER"]);
+		const [waiting] = await waitForFindings(`${network}.1`, ["NO_LEADER"]);
 		expect(waiting).toMatchObject({ Text: expect.stringContaining("is waiting for 3 servers, and 1 is present") });
 		startOne("lost", `${network}.2`, []);
-		const [lost] = await finds(`${network}.2`, ["NO_LEADER"]);
+		const [lost] = await waitForFindings(`${network}.2`, ["NO_LEADER"]);
 		expect(lost).toMatchObject({ Text: expect.stringContaining("has not found any servers") });
 	});
 
@@ -137,7 +137,7 @@ describe("disco doctor finds", () => {
 		startOne("s1", `${network}.11`, ["-server", "-bootstrap"]);
 		for (const [at, name] of ["Web", "web"].entries())
 			startOne(name, `${network}.1${at + 2}`, [`-retry-join=${network}.11`]);
-		const [fault] = await finds(`${network}.11`, ["NAME_DOUBLE"]);
+		const [fault] = await waitForFindings(`${network}.11`, ["NAME_DOUBLE"]);
 		expect(fault).toMatchObject({
 			Text: expect.stringMatching(new RegExp(`Web at ${network}.12:8301 and web at ${network}.13:8301`)),
 		});
@@ -145,25 +145,25 @@ describe("disco doctor finds", () => {
 
 	it("a second server with its own state", async () => {
 		startOne("s1", `${network}.21`, ["-server", "-bootstrap"]);
-		await finds(`${network}.21`, []);
+		await waitForFindings(`${network}.21`, []);
 		startOne("s2", `${network}.22`, ["-server", "-bootstrap"]);
-		await finds(`${network}.22`, []);
+		await waitForFindings(`${network}.22`, []);
 		await outcome(process.execPath, [program, "join", `-http-addr=${network}.21:8500`, `${network}.22`]);
-		await finds(`${network}.21`, ["SERVER_SEPARATE"]);
+		await waitForFindings(`${network}.21`, ["SERVER_SEPARATE"]);
 	});
 
 	it("a member without the current gossip key", async () => {
 		const key = randomBytes(32).toString("base64");
 		const server = startOne("s1", `${network}.31`, ["-server", "-bootstrap", `-encrypt=${key}`]);
-		await finds(`${network}.31`, []);
+		await waitForFindings(`${network}.31`, []);
 		const install = ["keyring", "-install", randomBytes(32).toString("base64"), `-http-addr=${network}.31:8500`];
 		expect((await outcome(process.execPath, [program, ...install])).exitCode).toBe(0);
 		// Restart the server, because a new member would otherwise be given the key that was just installed.
 		await server.end("SIGKILL");
 		server.start();
-		await finds(`${network}.31`, []);
+		await waitForFindings(`${network}.31`, []);
 		startOne("c1", `${network}.32`, [`-encrypt=${key}`, `-retry-join=${network}.31`]);
-		await finds(`${network}.31`, ["GOSSIP_KEYS_DIFFER"]);
+		await waitForFindings(`${network}.31`, ["GOSSIP_KEYS_DIFFER"]);
 	});
 
 	it("that no other server may be stopped while one is lost", async () => {
@@ -174,13 +174,13 @@ describe("disco doctor finds", () => {
 		const [, second, third] = hosts.map((host, at) =>
 			startOne(`s${at + 1}`, host, ["-server", "-bootstrap-expect=3", "-hcl", keep, ...join]),
 		);
-		await finds(`${network}.41`, []);
+		await waitForFindings(`${network}.41`, []);
 		await third?.end("SIGKILL");
-		await finds(`${network}.41`, ["SERVER_FAILED", "NO_SPARE_SERVER"]);
+		await waitForFindings(`${network}.41`, ["SERVER_FAILED", "NO_SPARE_SERVER"]);
 		const refused = await outcome(process.execPath, [program, "leave", `-http-addr=${second?.host}:8500`]);
 		expect(refused.exitCode).toBe(1);
 		expect(refused.stderr).toMatch(/removing s2 would block all writes.*Restart s3 or/);
-		await finds(`${network}.41`, ["SERVER_FAILED", "NO_SPARE_SERVER"]);
+		await waitForFindings(`${network}.41`, ["SERVER_FAILED", "NO_SPARE_SERVER"]);
 	}, 90_000);
 
 	it("a server whose clock is wrong", async () => {

@@ -30,7 +30,7 @@ async function doctor(address: string, args: readonly string[] = []) {
 }
 
 /** Starts an HTTP server that stands in for the agent. */
-async function instead(listener: RequestListener): Promise<string> {
+async function startFakeAgent(listener: RequestListener): Promise<string> {
 	const server = createServer(listener).listen(0, host);
 	await once(server, "listening");
 	server.unref();
@@ -124,15 +124,15 @@ describe("disco doctor finds", () => {
 
 	it.each([
 		["AGENT_UNREACHABLE", async () => `${host}:1`],
-		["NOT_AN_AGENT", () => instead((_, response) => response.writeHead(404).end("<html>"))],
-		["TOKEN_REFUSED", () => instead((_, response) => response.writeHead(403).end("Permission denied"))],
-		["AGENT_SILENT", () => instead(() => {})],
+		["NOT_AN_AGENT", () => startFakeAgent((_, response) => response.writeHead(404).end("<html>"))],
+		["TOKEN_REFUSED", () => startFakeAgent((_, response) => response.writeHead(403).end("Permission denied"))],
+		["AGENT_SILENT", () => startFakeAgent(() => {})],
 	])("%s", async (code, address) => {
 		expect(await doctor(await address())).toEqual({ exitCode: 1, codes: [code] });
 	});
 
 	it("CLOCK_DIFFERS", async () => {
-		const passedOn = await instead((request, response) => {
+		const passedOn = await startFakeAgent((request, response) => {
 			fetch(`http://${agent.httpAddress}${request.url}`).then(async (reply) => {
 				const body = Buffer.from(await reply.arrayBuffer());
 				const late = new Date(Date.now() - 60_000).toUTCString();

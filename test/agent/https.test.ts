@@ -30,7 +30,7 @@ async function connected(port: number, options: ConnectionOptions = {}): Promise
 const get = (path: string, more = "") => `GET ${path} HTTP/1.1\r\nHost: x\r\n${more}\r\n`;
 
 /** Sends a request and reads until `until` arrives. Rejects if the connection closes first. */
-function response(socket: TLSSocket, request: string, until: string): Promise<string> {
+function sendAndRead(socket: TLSSocket, request: string, until: string): Promise<string> {
 	return new Promise((resolve, reject) => {
 		let text = "";
 		const onData = (chunk: Buffer) => {
@@ -57,11 +57,11 @@ describe("HTTPS", () => {
 		const socket = await connected(port);
 		expect(socket.alpnProtocol).toBe(false);
 		const put = "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc";
-		expect(await response(socket, put, "true")).toContain("200 OK");
+		expect(await sendAndRead(socket, put, "true")).toContain("200 OK");
 		// Send two pipelined quick requests, then one that moves the connection to node:http, and then one more.
-		expect(await response(socket, get("/v1/kv/a?raw") + get("/v1/kv/a?raw"), "abc")).toContain("200 OK");
-		expect(await response(socket, get("/v1/kv/a?raw", "Keep-Alive: timeout=5\r\n"), "abc")).toContain("200 OK");
-		expect(await response(socket, get("/v1/status/leader"), leader)).toContain("200 OK");
+		expect(await sendAndRead(socket, get("/v1/kv/a?raw") + get("/v1/kv/a?raw"), "abc")).toContain("200 OK");
+		expect(await sendAndRead(socket, get("/v1/kv/a?raw", "Keep-Alive: timeout=5\r\n"), "abc")).toContain("200 OK");
+		expect(await sendAndRead(socket, get("/v1/status/leader"), leader)).toContain("200 OK");
 		socket.destroy();
 	});
 
@@ -76,7 +76,7 @@ describe("HTTPS", () => {
 		const { port } = await secureAgent(tls(server, true));
 		const refused = async (options: ConnectionOptions) => {
 			const socket = await connected(port, options);
-			return response(socket, get("/v1/status/leader"), leader).then(
+			return sendAndRead(socket, get("/v1/status/leader"), leader).then(
 				() => "answered",
 				() => "refused",
 			);
@@ -93,16 +93,16 @@ describe("HTTPS", () => {
 		const before = await connected(port);
 		const next = ours.issue(["localhost"]);
 		running.replaceTls(tls(next, true));
-		expect(await response(before, get("/v1/status/leader"), leader)).toContain("200 OK");
+		expect(await sendAndRead(before, get("/v1/status/leader"), leader)).toContain("200 OK");
 		const client = ours.issue(["client"]);
 		const after = await connected(port, { cert: client.cert, key: client.key });
 		expect(after.getPeerCertificate().serialNumber).not.toBe(before.getPeerCertificate().serialNumber);
-		expect(await response(after, get("/v1/status/leader"), leader)).toContain("200 OK");
+		expect(await sendAndRead(after, get("/v1/status/leader"), leader)).toContain("200 OK");
 		const without = await connected(port);
-		await expect(response(without, get("/v1/status/leader"), leader)).rejects.toThrow();
+		await expect(sendAndRead(without, get("/v1/status/leader"), leader)).rejects.toThrow();
 		running.replaceTls(tls(next));
 		const again = await connected(port);
-		expect(await response(again, get("/v1/status/leader"), leader)).toContain("200 OK");
+		expect(await sendAndRead(again, get("/v1/status/leader"), leader)).toContain("200 OK");
 		for (const socket of [before, after, again]) socket.destroy();
 	});
 
@@ -111,18 +111,18 @@ describe("HTTPS", () => {
 		const socket = await connected(port);
 		const value = "x".repeat(400_000);
 		const put = `PUT /v1/kv/large HTTP/1.1\r\nHost: x\r\nContent-Length: ${value.length}\r\nExpect: 100-continue\r\n\r\n`;
-		expect(await response(socket, put, "\r\n\r\n")).toMatch(/^HTTP\/1.1 100 /);
-		expect(await response(socket, value, "true")).toContain("200 OK");
+		expect(await sendAndRead(socket, put, "\r\n\r\n")).toMatch(/^HTTP\/1.1 100 /);
+		expect(await sendAndRead(socket, value, "true")).toContain("200 OK");
 		expect(store.kvGet("large").value?.value).toHaveLength(value.length);
 		const read = get("/v1/kv/large?raw", "Range: bytes=0-\r\n");
-		expect((await response(socket, read, value)).endsWith(value)).toBe(true);
+		expect((await sendAndRead(socket, read, value)).endsWith(value)).toBe(true);
 		socket.destroy();
 	});
 
 	it("counts for the limit of a client's connections", async () => {
 		const { port } = await secureAgent(tls(server), { connectionsPerClientMax: 1 });
 		const first = await connected(port);
-		expect(await response(first, get("/v1/status/leader"), leader)).toContain("200 OK");
+		expect(await sendAndRead(first, get("/v1/status/leader"), leader)).toContain("200 OK");
 		await expect(connected(port)).rejects.toThrow();
 		first.destroy();
 		await eventually("room for another connection", () =>
@@ -141,7 +141,7 @@ describe("HTTPS", () => {
 		plain.resume();
 		await once(plain, "close");
 		const socket = await connected(port);
-		expect(await response(socket, get("/v1/status/leader"), leader)).toContain("200 OK");
+		expect(await sendAndRead(socket, get("/v1/status/leader"), leader)).toContain("200 OK");
 		socket.destroy();
 	});
 });

@@ -52,7 +52,7 @@ it(`loses no acknowledged write when it is killed ${kills} times at random momen
 		for (const [key, value] of known.values) {
 			const kept = (await agent.client.kv.raw(key)).value?.toString() ?? "nothing";
 			// The write after the last acknowledged one may have been stored even though it got no response.
-			expect(later(kept, value), `${key} is ${kept}, acknowledged was ${value}`).toBe(true);
+			expect(isSameOrLater(kept, value), `${key} is ${kept}, acknowledged was ${value}`).toBe(true);
 		}
 		const here = await agent.client.agent.services();
 		const inCatalog = new Set((await agent.client.catalog.service("s")).value.map(({ ServiceID }) => ServiceID));
@@ -72,7 +72,7 @@ it(`loses no acknowledged write when it is killed ${kills} times at random momen
 }, 240_000);
 
 /** Returns whether `kept` is `acknowledged` (`ROUND.COUNT`) or a later value. */
-function later(kept: string, acknowledged: string): boolean {
+function isSameOrLater(kept: string, acknowledged: string): boolean {
 	const [keptRound = -1, keptCount = -1] = kept.split(".").map(Number);
 	const [round = 0, count = 0] = acknowledged.split(".").map(Number);
 	return keptRound > round || (keptRound === round && keptCount >= count);

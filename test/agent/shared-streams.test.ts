@@ -36,7 +36,7 @@ const reached = (clients: Client[], index: number) =>
 	});
 
 /** Returns the keys that a client knows from its snapshots and deltas. */
-function keysOf({ text }: Client) {
+function knownKeys({ text }: Client) {
 	let known: Record<string, unknown> = {};
 	for (const [, event, json = ""] of text.matchAll(/^event: (.*)\ndata: (.*)/gm)) {
 		const data = JSON.parse(json);
@@ -95,7 +95,7 @@ describe("shared event streams", () => {
 		await reached(clients, store.kvGet("p/last").index);
 		const expected = await (await fetch(`${base}/v1/kv/p/?recurse`)).json();
 		for (const client of clients) {
-			expect(keysOf(client)).toEqual(expected);
+			expect(knownKeys(client)).toEqual(expected);
 			expect(idsOf(client)).toEqual([...new Set(idsOf(client))].sort((a, b) => a - b));
 		}
 	});
@@ -113,7 +113,7 @@ describe("shared event streams", () => {
 		slow.response.resume();
 		await reached([slow], store.kvGet("a").index);
 		expect(idsOf(slow).length).toBeLessThan(writes);
-		expect(keysOf(slow)).toEqual(await (await fetch(`${base}/v1/kv/a`)).json());
+		expect(knownKeys(slow)).toEqual(await (await fetch(`${base}/v1/kv/a`)).json());
 	});
 
 	it("end with an error when their token is deleted, and refuse it afterwards", async () => {

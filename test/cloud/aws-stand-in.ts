@@ -19,7 +19,7 @@ const roleKeys = (id: string): Response => [
 export function awsStandIn(serverAddress: string, signers: string[]): RequestListener {
 	function reply(request: IncomingMessage, body: string): Response {
 		if (request.method !== "POST") return metadata(request);
-		const signer = signerOf(request, body);
+		const signer = verifySigner(request, body);
 		if (signer === undefined)
 			return [401, "<Response><Errors><Error><Code>AuthFailure</Code></Error></Errors></Response>"];
 		signers.push(signer);
@@ -50,7 +50,7 @@ function metadata({ url = "", method, headers }: IncomingMessage): Response {
 }
 
 /** Verifies a Signature Version 4 independently of the library that created it. */
-export function signerOf(
+export function verifySigner(
 	{ method, url = "", headers }: IncomingMessage,
 	body: string,
 	wantedScope?: string,

@@ -7,7 +7,7 @@ import { nodeClock } from "../../lib/node/index.ts";
 import { openProvider } from "../../template/balancer/dns/providers.ts";
 import { problemOf, startDnsSite } from "../routes/dns-site.ts";
 import { checkHosts, checkProvider, setHosts, threeMachines } from "../support/dns-contract.ts";
-import { providerWorld } from "../support/name-servers.ts";
+import { providerDependencies } from "../support/name-servers.ts";
 import { cloudflareError, cloudflareStandIn } from "./cloudflare-stand-in.ts";
 import { type Mirror, serve } from "./dns-stand-in.ts";
 import { route53Error, route53Keys, route53StandIn } from "./route53-stand-in.ts";
@@ -45,7 +45,7 @@ async function standIn(name: "cloudflare" | "route53", mirror?: Mirror) {
 		...route53Keys,
 	};
 	const open = (more = {}, clock = nodeClock) =>
-		openProvider(name, providerWorld({ ...env, ...more }, new Resolver(), clock));
+		openProvider(name, providerDependencies({ ...env, ...more }, new Resolver(), clock));
 	return { ...api, env, open };
 }
 
@@ -86,7 +86,7 @@ for (const name of ["cloudflare", "route53"] as const) {
 
 	await check(`a balancer orders a wildcard with ${name}, and nothing with wrong credentials`, async () => {
 		const site = await startDnsSite((stop) => void stops.push(stop));
-		const knot = openProvider("rfc2136", providerWorld(site.primary.env, site.primary.resolver));
+		const knot = openProvider("rfc2136", providerDependencies(site.primary.env, site.primary.resolver));
 		const { env } = await standIn(name, (action, owner, text) =>
 			knot[action](zone, { name: owner, type: "TXT", value: text.slice(1, -1) }),
 		);
@@ -222,7 +222,7 @@ await check("Route 53 loses no value of another writer, and is asked again when 
 		route53Error(400, "PriorRequestNotComplete", ""),
 	);
 	const change = await open().add(zone, record);
-	deepStrictEqual([await change.hasSpread(), await change.hasSpread()], [false, true]);
+	deepStrictEqual([await change.hasPropagated(), await change.hasPropagated()], [false, true]);
 	deepStrictEqual((await open().list(zone, record.name, "TXT")).toSorted(), ["a", "b", "text"]);
 });
 

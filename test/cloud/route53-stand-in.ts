@@ -1,4 +1,4 @@
-import { secretPrefix, signerOf } from "./aws-stand-in.ts";
+import { secretPrefix, verifySigner } from "./aws-stand-in.ts";
 import { type Answer, type Api, type Mirror, zoneNames } from "./dns-stand-in.ts";
 
 export const route53Keys = { AWS_ACCESS_KEY_ID: "given", AWS_SECRET_ACCESS_KEY: `${secretPrefix}given` };
@@ -56,7 +56,7 @@ export function route53StandIn(mirror?: Mirror): Api {
 	}
 
 	return async (request, { pathname, searchParams: query }, body) => {
-		if (signerOf(request, body, "us-east-1/route53") === undefined)
+		if (verifySigner(request, body, "us-east-1/route53") === undefined)
 			return route53Error(403, "SignatureDoesNotMatch", `wrong signature\n\n${request.rawHeaders.join()}`);
 		if (pathname === "/2013-04-01/hostedzonesbyname") return listZones(query);
 		if (pathname === "/2013-04-01/change/C1") {

@@ -86,7 +86,7 @@ async function create(host: string, path: string, body: object): Promise<Created
  * Resolves when the agent responds and knows the token. A server that could not reach the primary datacenter grants the
  * management token its permissions a second later.
  */
-async function isReady(host: string, secret = management): Promise<void> {
+async function waitUntilReady(host: string, secret = management): Promise<void> {
 	await eventually(`${host} knows the token`, async () => {
 		// With `stale`, a follower responds from its own state.
 		const response = await send(host, "GET", "/v1/acl/token/self?stale", undefined, secret).catch(() => undefined);
@@ -124,11 +124,11 @@ describe("tokens and their permissions", () => {
 			const role = host === last ? [] : ["-server", "-bootstrap-expect=3"];
 			startAgent("disco", host, [...role, ...hosts.slice(0, 3).map((each) => `-retry-join=${each}`)]);
 		}
-		for (const host of hosts) await isReady(host);
+		for (const host of hosts) await waitUntilReady(host);
 		const token = await createToken(last);
 		for (const host of hosts) {
 			// A follower learns of a change with the leader's next message.
-			await isReady(host, token.SecretID);
+			await waitUntilReady(host, token.SecretID);
 			await expectPermissions(host, token);
 		}
 		// A token is valid immediately on the server that created it, even if that server is a follower.
@@ -150,7 +150,7 @@ describe("tokens and their permissions", () => {
 		const [serverHost, clientHost] = [`${prefix}.1`, `${prefix}.2`];
 		startAgent(server, serverHost, ["-server", "-bootstrap-expect=1"]);
 		startAgent(client, clientHost, [`-retry-join=${serverHost}`]);
-		await isReady(clientHost);
+		await waitUntilReady(clientHost);
 		await expectPermissions(clientHost, await createToken(clientHost));
 		if (server === "consul") return;
 		const template = { TemplateName: "builtin/service", TemplateVariables: { Name: "tpl" } };
@@ -166,10 +166,10 @@ describe("tokens and their permissions", () => {
 	] as const)("of a primary datacenter of %s are copied to one of %s", async (primary, secondary, prefix) => {
 		const [near, far] = [`${prefix}.1`, `${prefix}.2`];
 		startAgent(primary, near, ["-server", "-bootstrap-expect=1", "-datacenter=dc1"]);
-		await isReady(near);
+		await waitUntilReady(near);
 		const joining = [`-retry-join-wan=${near}`, "-retry-interval-wan=500ms"];
 		startAgent(secondary, far, ["-server", "-bootstrap-expect=1", "-datacenter=dc2", ...joining]);
-		await isReady(far);
+		await waitUntilReady(far);
 		const token = await createToken(near);
 		const isKnown = async () =>
 			(await send(far, "GET", "/v1/acl/token/self", undefined, token.SecretID)).status === 200;
@@ -192,11 +192,11 @@ describe("tokens and their permissions", () => {
 		async (primary, prefix) => {
 			const [near, far, client] = [`${prefix}.1`, `${prefix}.2`, `${prefix}.3`];
 			startAgent(primary, near, ["-server", "-bootstrap-expect=1", "-datacenter=dc1"], false);
-			await isReady(near);
+			await waitUntilReady(near);
 			const joining = [`-retry-join-wan=${near}`, "-retry-interval-wan=500ms"];
 			startAgent("disco", far, ["-server", "-bootstrap-expect=1", "-datacenter=dc2", ...joining], false);
 			startAgent("disco", client, ["-datacenter=dc2", `-retry-join=${far}`], false);
-			for (const host of [far, client]) await isReady(host);
+			for (const host of [far, client]) await waitUntilReady(host);
 			const token = await createToken(near);
 			const unknown = "0f6a6bd5-6a39-4d2b-8c88-3b3d5b0f5d52";
 			for (const host of [far, client]) {

@@ -53,7 +53,7 @@ function startOurs(name: string, host: string, args: readonly string[]): void {
 }
 
 /** Resolves when the agent knows a server and its node is in the catalog. */
-async function isReady(host: string, nodes: number): Promise<void> {
+async function waitUntilReady(host: string, nodes: number): Promise<void> {
 	const client = createClient({ address: `${host}:8500` });
 	await eventually(
 		`${nodes} nodes in the catalog at ${host}`,
@@ -82,7 +82,7 @@ describe("with the real Consul", () => {
 		const [server, client] = [`${network}.1`, `${network}.2`];
 		startConsulAgent(server, ["-server", "-bootstrap-expect=1", "-hcl", "performance { raft_multiplier = 1 }"]);
 		startOurs("ours", client, [`-retry-join=${server}`, "-retry-interval=500ms"]);
-		await isReady(client, 2);
+		await waitUntilReady(client, 2);
 		expect((await replay(client, domains)).passed).toBeGreaterThanOrEqual(isLong ? 850 : 500);
 	}, 320_000);
 
@@ -91,7 +91,7 @@ describe("with the real Consul", () => {
 		startOurs("ours", server, ["-server", "-bootstrap-expect=1"]);
 		// Keep its defaults, so that it uses gRPC to watch service health.
 		startConsulAgent(client, [`-retry-join=${server}`, "-retry-interval=500ms"]);
-		await isReady(client, 2);
+		await waitUntilReady(client, 2);
 		expect((await replay(client, domains)).passed).toBeGreaterThanOrEqual(isLong ? 850 : 500);
 		const blocking = isLong ? [] : ["--only", "block-service"];
 		expect((await replay(client, ["blocking.json"], blocking)).passed).toBeGreaterThanOrEqual(isLong ? 141 : 18);

@@ -5,7 +5,7 @@ import { afterEach, expect, it } from "vitest";
 import { start, temporaryDir } from "../agent/support.ts";
 import { eventually, succeed } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
-import { answersOf, previousAnswers, previousArchive, previousPrefix } from "./former-data.ts";
+import { readStoredState, previousAnswers, previousArchive, previousPrefix } from "./former-data.ts";
 
 // Uses this build to open data directories that servers of the previous build wrote (record-former-data.ts).
 
@@ -30,7 +30,7 @@ it("servers load all data written by the previous build, and continue to use it"
 	cluster = await startCluster(previousPrefix, { dir });
 	for (const { client, name } of cluster.servers)
 		await eventually(`${name} has applied it all`, async () => {
-			const responses = await answersOf(client);
+			const responses = await readStoredState(client);
 			expect(responses).toEqual(recorded);
 			return true;
 		});

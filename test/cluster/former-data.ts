@@ -48,7 +48,7 @@ const questions = [
 ];
 
 /** Returns a server's responses from its own state, with their indexes. */
-export async function answersOf(client: Client): Promise<Readonly<Record<string, unknown>>> {
+export async function readStoredState(client: Client): Promise<Readonly<Record<string, unknown>>> {
 	const responses: Record<string, unknown> = {};
 	for (const question of questions) {
 		const [path = "", query = ""] = question.split("?");

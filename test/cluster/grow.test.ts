@@ -51,7 +51,7 @@ async function leads(agent: ClusterAgent): Promise<void> {
 }
 
 /** Resolves when exactly these servers are voters according to `agent`. */
-async function votersAre(agent: ClusterAgent, voters: readonly ClusterAgent[]): Promise<void> {
+async function waitForVoters(agent: ClusterAgent, voters: readonly ClusterAgent[]): Promise<void> {
 	const wanted = voters.map(({ name }) => name).sort();
 	await soon(agent, `the voters are ${wanted.join(" ")}`, async () => {
 		const { Servers } = await agent.client.operator.raftConfiguration();
@@ -64,7 +64,7 @@ describe("one server", () => {
 	it("grows to three under load, loses the first one and gets it back, and shrinks to one without losing a write", async () => {
 		const first = server("s1", `${network}.1`, ["-bootstrap", `-retry-join=${network}.2`]);
 		await leads(first);
-		await votersAre(first, [first]);
+		await waitForVoters(first, [first]);
 		// A session needs the node and its check, which the leader registers after its election.
 		await soon(first, "it is in the catalog", async () => {
 			return (await first.client.health.node(first.name)).value.some(({ CheckID }) => CheckID === "serfHealth");
@@ -80,7 +80,7 @@ describe("one server", () => {
 		const second = server("s2", `${network}.2`, join);
 		const third = server("s3", `${network}.3`, ["-bootstrap-expect=3", ...join]);
 		const servers = [first, second, third];
-		await votersAre(first, servers);
+		await waitForVoters(first, servers);
 		await load.acknowledgedBy([first], 10);
 		// A query that began before the other servers joined is still waiting.
 		await second.client.kv.put("awaited", "here");
@@ -94,14 +94,14 @@ describe("one server", () => {
 		for (const each of [second, third]) expect(await load.missingAt(each, "consistent"), each.name).toEqual([]);
 		expect((await second.client.kv.get("lock")).value?.Session).toBe(session);
 		first.start();
-		await votersAre(second, servers);
+		await waitForVoters(second, servers);
 		await soon(first, "it is back", async () => (await rest.missingAt(first, "stale")).length === 0);
 		await rest.stop();
 
 		await third.client.agent.leave();
-		await votersAre(first, [first, second]);
+		await waitForVoters(first, [first, second]);
 		await second.client.agent.leave();
-		await votersAre(first, [first]);
+		await waitForVoters(first, [first]);
 		await leads(first);
 		await first.client.kv.put("alone", "again");
 		for (const each of [load, rest]) expect(await each.missingAt(first, "consistent")).toEqual([]);
@@ -119,8 +119,8 @@ describe("one server", () => {
 			await soon(each, "it says so", async () =>
 				/refused to add a server to the cluster: server=s[12].*another cluster/.test(each.output()),
 			);
-		await votersAre(ours, [ours]);
-		await votersAre(other, [other]);
+		await waitForVoters(ours, [ours]);
+		await waitForVoters(other, [other]);
 		expect((await ours.client.kv.raw("whose")).value?.toString()).toBe("ours");
 		expect((await other.client.kv.raw("whose")).value?.toString()).toBe("theirs");
 	}, 60_000);
@@ -153,7 +153,7 @@ describe("servers of the real Consul", () => {
 			/refusing Raft calls from another server: .*it is not a disco server/.test(joiner.output()),
 		);
 		expect((await joiner.client.agent.self()).Stats?.["raft"]?.["last_log_index"]).toBe("0");
-		await votersAre(ours, [ours]);
+		await waitForVoters(ours, [ours]);
 		await ours.client.kv.put("still", "there");
 	}, 60_000);
 });

@@ -57,20 +57,20 @@ export class Histories {
 	}
 
 	/** Returns the current key and its history. */
-	#present(): { readonly key: string; readonly history: TimedOperation[] } {
+	#current(): { readonly key: string; readonly history: TimedOperation[] } {
 		const last = this.#histories.at(-1) as TimedOperation[];
 		if (last.length < operationsMax && this.#unknown < unknownMax) {
 			return { key: `${this.#prefix}/${this.#histories.length}`, history: last };
 		}
 		this.#unknown = 0;
 		this.#histories.push([]);
-		return this.#present();
+		return this.#current();
 	}
 
 	async #read({ host, name }: Reached): Promise<void> {
 		const connection = new Agent({ keepAlive: true, maxSockets: 1 });
 		while (!this.#over) {
-			const { key, history } = this.#present();
+			const { key, history } = this.#current();
 			const invokedMs = performance.now();
 			const response = await read(`http://${host}:8500/v1/kv/${key}?raw`, connection, this.#options.token);
 			const value = response?.status === 200 ? response.body : undefined;
@@ -84,10 +84,10 @@ export class Histories {
 
 	async #write({ client, name }: Reached): Promise<void> {
 		for (let count = 1; !this.#over; count++) {
-			const { key, history } = this.#present();
+			const { key, history } = this.#current();
 			const value = `${name}.${count}`;
 			const invokedMs = performance.now();
-			const isWritten = await settled(() => client.kv.put(key, value));
+			const isWritten = await succeeds(() => client.kv.put(key, value));
 			if (!isWritten) this.#unknown++;
 			const returnedMs = isWritten ? performance.now() : Number.POSITIVE_INFINITY;
 			history.push({ client: name, operation: { kind: "write", value }, invokedMs, returnedMs });
@@ -117,7 +117,7 @@ async function read(
 }
 
 /** Runs `act` and returns whether it succeeded. Only a `DiscoError` counts as a failure; other errors are rethrown. */
-async function settled(act: () => Promise<unknown>): Promise<boolean> {
+async function succeeds(act: () => Promise<unknown>): Promise<boolean> {
 	try {
 		await act();
 		return true;

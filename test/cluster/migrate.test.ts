@@ -94,7 +94,7 @@ describe("disco migrate", () => {
 	}
 
 	/** Runs the migration, and starts over if the leader changes before anything was modified. */
-	async function moved(args: readonly string[], leader: () => Promise<string>): Promise<string> {
+	async function runMigration(args: readonly string[], leader: () => Promise<string>): Promise<string> {
 		const { exitCode, stdout, stderr } = await eventually("a move from the leader", async () => {
 			const from = `-from=${(await leader()).split(":")[0]}:8500`;
 			const ended = await outcome(process.execPath, [...args, from], { timeoutMs: 120_000 });
@@ -192,7 +192,7 @@ describe("disco migrate", () => {
 		);
 		const waiting = user.kv.get("later", { index: (await user.kv.get("lock")).index, waitMs: 60_000 });
 		const args = disco("-run", `-stop=${stop}`, `-file=${join(dir, "moved.snap")}`);
-		const said = await moved(args, async () => (await user.status.leader()) ?? "");
+		const said = await runMigration(args, async () => (await user.status.leader()) ?? "");
 		expect(said).toMatch(/^Done: the datacenter uses the new servers/m);
 		await eventually("a write", () => user.kv.put("later", "2"));
 		await waiting;
@@ -213,7 +213,7 @@ describe("disco migrate", () => {
 			back.close();
 			startWriters("out");
 			const own = [`-http-addr=${hosts.back[0]}:8500`, `-token=${tokens.old}`, "-run", `-stop=${stop}`];
-			const said = await moved([program, "migrate", ...own, `-file=${join(dir, "back.snap")}`], newLeader);
+			const said = await runMigration([program, "migrate", ...own, `-file=${join(dir, "back.snap")}`], newLeader);
 			expect(said).toMatch(/^Done: the datacenter uses the new servers/m);
 			await eventually("a write", () => user.kv.put("later", "3"));
 			expect((await user.kv.get("lock-2")).value?.Session).toBe(token);

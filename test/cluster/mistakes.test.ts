@@ -30,7 +30,7 @@ async function stop(agent: ClusterAgent, signal: NodeJS.Signals): Promise<void> 
 }
 
 /** Resolves when `agent` has a leader and these voters, at the addresses with these numbers. */
-async function votersAre(agent: ClusterAgent, wanted: Readonly<Record<string, number>>): Promise<void> {
+async function waitForVoters(agent: ClusterAgent, wanted: Readonly<Record<string, number>>): Promise<void> {
 	const expected = Object.entries(wanted).map(([name, number]) => `${name} ${addressOf(number)}:8300`);
 	let last = "";
 	const seen = eventually(
@@ -55,7 +55,7 @@ describe("a cluster whose operators make mistakes keeps its data", () => {
 	beforeAll(async () => {
 		const first = start("s1", 1, [2, 3], ["-bootstrap"]);
 		servers = [first, start("s2", 2, [1, 3]), start("s3", 3, [1, 2])];
-		await votersAre(first, { s1: 1, s2: 2, s3: 3 });
+		await waitForVoters(first, { s1: 1, s2: 2, s3: 3 });
 		await first.client.kv.put("k", "v");
 	}, 120_000);
 	afterAll(async () => {
@@ -71,7 +71,7 @@ describe("a cluster whose operators make mistakes keeps its data", () => {
 		servers = [rebuilt, ...others];
 		await eventually("it leaves the cluster alone", () => rebuilt.output().includes("-bootstrap has no effect"));
 		await eventually("the data", async () => (await valueAt(rebuilt)) === "v");
-		await votersAre(others[0], { s1: 1, s2: 2, s3: 3 });
+		await waitForVoters(others[0], { s1: 1, s2: 2, s3: 3 });
 	}, 120_000);
 
 	it("when a copy of a server's data directory runs next to the original", async () => {
@@ -84,7 +84,7 @@ describe("a cluster whose operators make mistakes keeps its data", () => {
 				[first, second, third].some((each) => each.output().includes("two servers have the same ID")),
 			);
 			await first.client.kv.put("k", "w");
-			await votersAre(first, { s1: 1, s2: 2, s3: 3 });
+			await waitForVoters(first, { s1: 1, s2: 2, s3: 3 });
 		} finally {
 			await stop(copy, "SIGKILL");
 		}
@@ -93,7 +93,7 @@ describe("a cluster whose operators make mistakes keeps its data", () => {
 	it("when all servers start with other addresses", async () => {
 		await Promise.all(servers.map((agent) => stop(agent, "SIGTERM")));
 		servers = [1, 2, 3].map((number) => start(`s${number}`, number + 10, [11, 12, 13]));
-		await votersAre(servers[0] as ClusterAgent, { s1: 11, s2: 12, s3: 13 });
+		await waitForVoters(servers[0] as ClusterAgent, { s1: 11, s2: 12, s3: 13 });
 		expect(await valueAt(servers[0] as ClusterAgent)).toBe("w");
 	}, 120_000);
 });

@@ -104,7 +104,7 @@ describe("servers whose network falls apart", () => {
 	}
 
 	/** Asserts that a server without a quorum rejects consistent requests, because its data can be stale. */
-	async function isRefused({ client }: ClusterAgent): Promise<void> {
+	async function expectRejection({ client }: ClusterAgent): Promise<void> {
 		const read = client.kv.get("written", { consistency: "consistent" });
 		const written = client.kv.put("refused", "");
 		await Promise.all([expect(read).rejects.toMatchObject(refusal), expect(written).rejects.toMatchObject(refusal)]);
@@ -115,7 +115,7 @@ describe("servers whose network falls apart", () => {
 			await underLoad(async ({ load, leader, followers, number }) => {
 				await networks.split([number(leader)], followers.map(number));
 				await load.acknowledgedBy(followers, acknowledgedMin);
-				await isRefused(leader);
+				await expectRejection(leader);
 				// This works regardless of which server the client agent was using.
 				await load.acknowledgedBy([(cluster as TestCluster).clientAgent]);
 			});
@@ -126,7 +126,7 @@ describe("servers whose network falls apart", () => {
 				const rest = [leader, other as ClusterAgent];
 				await networks.split([number(cut as ClusterAgent)], [...rest.map(number), clientNumber]);
 				await load.acknowledgedBy([...rest, (cluster as TestCluster).clientAgent], acknowledgedMin);
-				await isRefused(cut as ClusterAgent);
+				await expectRejection(cut as ClusterAgent);
 				// It continues to serve stale reads.
 				const { client } = cut as ClusterAgent;
 				expect((await client.kv.keys("", { consistency: "stale" })).value).not.toEqual([]);
@@ -137,7 +137,7 @@ describe("servers whose network falls apart", () => {
 			await underLoad(async ({ load, leader, followers, number }) => {
 				for (const follower of followers) await networks.deafen(number(follower), [number(leader)]);
 				await load.acknowledgedBy(followers, acknowledgedMin);
-				await isRefused(leader);
+				await expectRejection(leader);
 			});
 		});
 
@@ -145,7 +145,7 @@ describe("servers whose network falls apart", () => {
 			await underLoad(async ({ load, leader, followers, number }) => {
 				await networks.deafen(number(leader), followers.map(number));
 				await load.acknowledgedBy(followers, acknowledgedMin);
-				await isRefused(leader);
+				await expectRejection(leader);
 			});
 		});
 
@@ -157,8 +157,8 @@ describe("servers whose network falls apart", () => {
 					() => acknowledged++,
 					() => undefined,
 				);
-				await Promise.all([leader, ...followers].map(isRefused));
-				await Promise.all(agents.map(isRefused));
+				await Promise.all([leader, ...followers].map(expectRejection));
+				await Promise.all(agents.map(expectRejection));
 				expect(acknowledged).toBe(0);
 			});
 		});

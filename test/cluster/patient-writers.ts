@@ -2,7 +2,7 @@ import type { Client } from "../../client/index.ts";
 import { writePauseMs } from "./load.ts";
 
 /** How many times a failed write is retried, as a program would if the outcome is unknown. */
-const againMax = 3;
+const retriesMax = 3;
 
 /** Writers whose writes must all eventually succeed. */
 export class PatientWriters {
@@ -37,7 +37,7 @@ export class PatientWriters {
 	async #writeUntilOver(id: number): Promise<void> {
 		for (let each = 0; !this.#over; each++) {
 			const begunMs = performance.now();
-			await this.#put(`${this.#prefix}${id}/${each}`, againMax);
+			await this.#put(`${this.#prefix}${id}/${each}`, retriesMax);
 			this.longestMs = Math.max(this.longestMs, performance.now() - begunMs);
 			this.count++;
 			if (this.#pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, this.#pauseMs));

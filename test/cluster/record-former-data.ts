@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { temporaryDir } from "../agent/support.ts";
 import { succeed } from "../support/programs.ts";
 import { startCluster } from "./cluster.ts";
-import { answersOf, fillCluster, previousAnswers, previousArchive, previousPrefix } from "./former-data.ts";
+import { readStoredState, fillCluster, previousAnswers, previousArchive, previousPrefix } from "./former-data.ts";
 import { previousBuild } from "./previous-build.ts";
 
 const dir = temporaryDir();
@@ -24,7 +24,7 @@ await fillCluster(cluster.clientAgent.client);
 await leader.client.operator.transferLeadership();
 await cluster.isBack(leader);
 await cluster.clientAgent.client.kv.put("after", "a change of leaders", { flags: 1 });
-const responses = await answersOf((await cluster.leader()).client);
+const responses = await readStoredState((await cluster.leader()).client);
 for (const agent of [cluster.clientAgent, ...cluster.servers]) await agent.end("SIGTERM");
 cpSync(data, kept, { recursive: true });
 await cluster.close();

@@ -42,7 +42,7 @@ function start(name: Name, ...words: readonly string[]) {
 const stop = (...names: readonly Name[]) => Promise.all(names.map((name) => running.get(name)?.stop("SIGKILL")));
 
 /** Returns a client for an agent, with the management token. */
-async function clientOf(name: Name): Promise<Client> {
+async function managementClient(name: Name): Promise<Client> {
 	const { token } = JSON.parse(await readFile(join(dir, ".config", "disco", "profile.json"), "utf8"));
 	const client = createClient({ address: `${hosts[name]}:8500`, token });
 	clients.push(client);
@@ -55,7 +55,7 @@ const textOf = async (client: Client, key: string) =>
 async function add(name: Name, kind: "server" | "client") {
 	const [, , , token = ""] = (await disco("cluster", "token", "create", kind)).trim().split(" ");
 	start(name, "join", token);
-	const client = await clientOf("s1");
+	const client = await managementClient("s1");
 	await eventually(`${name} in the pool`, async () =>
 		(await client.agent.members()).some(({ Name: member, Status: status }) => member === name && status === 1),
 	);
@@ -65,7 +65,7 @@ describe("a cluster that has lost its servers", () => {
 	beforeAll(async () => {
 		dir = await temporaryDir();
 		start("s1", "init");
-		const client = await eventually("the management token", () => clientOf("s1"));
+		const client = await eventually("the management token", () => managementClient("s1"));
 		await eventually("the cluster", async () => client.kv.put("a", "1"));
 		for (const name of others) await add(name, "server");
 		await add("c1", "client");
@@ -90,7 +90,7 @@ describe("a cluster that has lost its servers", () => {
 		);
 		await stop(...others);
 		start("s1", "recover");
-		const client = await clientOf("s1");
+		const client = await managementClient("s1");
 		await eventually("s1 alone", async () => client.kv.put("b", "2"));
 		expect((await readdir(join(dir, "s1"))).filter((name) => name.startsWith("raft-before-recovery"))).toHaveLength(1);
 		expect([await textOf(client, "a"), await textOf(client, "b")]).toEqual(["1", "2"]);
@@ -99,9 +99,9 @@ describe("a cluster that has lost its servers", () => {
 	longIt(
 		"is not changed by the lost servers when they return",
 		async () => {
-			const client = await clientOf("s1");
+			const client = await managementClient("s1");
 			for (const name of others) start(name, "join", "disco-join-1-used");
-			const other = await clientOf("s2");
+			const other = await managementClient("s2");
 			await eventually("the former cluster has a leader", async () => {
 				const leader = await other.status.leader();
 				return leader !== "" && !leader.startsWith(hosts.s1);
@@ -133,7 +133,7 @@ describe("a cluster that has lost its servers", () => {
 		await rm(join(dir, "s1"), { recursive: true });
 		await rm(join(dir, ".config"), { recursive: true });
 		start("s1", "init", `-restore=${join(dir, "backup.snap")}`, `-restore-identity=${join(dir, "identity.json")}`);
-		const client = await eventually("the new management token", () => clientOf("c1"));
+		const client = await eventually("the new management token", () => managementClient("c1"));
 		await eventually("c1 has a server", async () => (await textOf(client, "b")) === "2");
 		await eventually("c1 in the pool", async () =>
 			(await client.agent.members()).some(({ Name: name, Status: status }) => name === "s1" && status === 1),
@@ -155,11 +155,11 @@ describe("a cluster that has lost its servers", () => {
 		const early = await outcome(process.execPath, line("s5", ...restore), { env: env() });
 		expect(early.stderr).toContain(`the server at ${hosts.s1}:8300 can be reached`);
 
-		const original = await clientOf("s1");
+		const original = await managementClient("s1");
 		await stop("s1");
 		await rm(join(dir, ".config"), { recursive: true });
 		start("s5", ...restore);
-		const client = await eventually("the new management token", () => clientOf("c1"));
+		const client = await eventually("the new management token", () => managementClient("c1"));
 		await eventually("c1 uses the restored server", () => client.kv.put("after", "1"));
 		start("s1", "join", "disco-join-1-used");
 		await eventually("the old server leads again", () => original.kv.put("old", "1"));
@@ -169,7 +169,7 @@ describe("a cluster that has lost its servers", () => {
 		});
 		await eventually("s5 sees both, too", async () => (await status("s5")).includes("TWO_INCARNATIONS"));
 		expect((await client.agent.self()).Stats?.["consul"]?.["known_servers"]).toBe("1");
-		const restored = await clientOf("s5");
+		const restored = await managementClient("s5");
 		expect([await textOf(restored, "after"), await textOf(original, "after"), await textOf(client, "old")]).toEqual([
 			"1",
 			"",

@@ -34,7 +34,7 @@ export class Register {
 	async #writeUntilOver(agents: readonly ClusterAgent[]): Promise<void> {
 		for (let at = 0; !this.#over; at++) {
 			const { client } = agents[at % agents.length] as ClusterAgent;
-			await tried(async () => {
+			await tryAndPause(async () => {
 				const { value } = await client.kv.get(this.#key, { consistency: "consistent" });
 				const number = this.#next++;
 				if (await client.kv.put(this.#key, `${number}`, { cas: value?.ModifyIndex ?? 0 })) this.#learn(number);
@@ -44,7 +44,7 @@ export class Register {
 
 	async #readUntilOver({ client, name }: ClusterAgent): Promise<void> {
 		while (!this.#over) {
-			await tried(async () => {
+			await tryAndPause(async () => {
 				const atLeast = this.#known;
 				const { value } = await client.kv.raw(this.#key, { consistency: "consistent" });
 				const number = Number(value?.toString() ?? 0);
@@ -64,7 +64,7 @@ export class Register {
  * Runs `act`, ignores errors and then pauses, because these requests should observe everything without using much CPU
  * time.
  */
-async function tried(act: () => Promise<void>): Promise<void> {
+async function tryAndPause(act: () => Promise<void>): Promise<void> {
 	try {
 		await act();
 	} catch (error) {

@@ -26,7 +26,7 @@ const disco = (...args: readonly string[]) => succeed(process.execPath, [program
 const verifyAll = "verify_incoming = true verify_outgoing = true";
 
 /** Returns the TLS settings for a key pair from `tls cert create`, such as `dc1-server-consul-0`. */
-function tlsOf(pair: string, verify = verifyAll): string {
+function tlsSettings(pair: string, verify = verifyAll): string {
 	const path = (name: string) => `"${join(dir, name)}"`;
 	const files = `ca_file = ${path("consul-agent-ca.pem")} cert_file = ${path(`${pair}.pem`)} key_file = ${path(`${pair}-key.pem`)}`;
 	return `tls { internal_rpc { ${files} ${verify} verify_server_hostname = ${verify !== ""} } }`;
@@ -72,12 +72,12 @@ function startConsul(name: string, number: number, hcl: string, role: readonly s
  * Asserts that a key written through one agent can be read through the other, and that a blocking query sees a new
  * service.
  */
-async function serves(one: Client, other: Client, name: string): Promise<void> {
+async function expectServing(one: Client, other: Client, name: string): Promise<void> {
 	await eventually(`${name} has a server`, async () => (await one.status.leader()) !== "");
 	await eventually(`${name} is written`, () => one.kv.put(`of/${name}`, name));
 	await eventually("the other has a server", async () => (await other.status.leader()) !== "");
 	expect((await other.kv.raw(`of/${name}`, { consistency: "consistent" })).value?.toString()).toBe(name);
-	const seen = untilThere(one, name);
+	const seen = waitForService(one, name);
 	await other.catalog.register({ Node: `node-${name}`, Address: "10.1.1.1", Service: { Service: name, Port: 1 } });
 	expect(await seen).toEqual([name]);
 	expect((await one.catalog.services()).value).toHaveProperty(name);
@@ -87,7 +87,7 @@ async function serves(one: Client, other: Client, name: string): Promise<void> {
  * Uses blocking queries to wait for the services with this name, and returns them. Other catalog changes can also end a
  * wait.
  */
-async function untilThere(client: Client, name: string): Promise<string[]> {
+async function waitForService(client: Client, name: string): Promise<string[]> {
 	for (let index = 0; ; ) {
 		const response = await client.health.service(name, index === 0 ? {} : { index, waitMs: 60_000 });
 		if (response.value.length > 0) return response.value.map(({ Service }) => Service.Service);
@@ -109,10 +109,10 @@ describe("agents that verify everything", () => {
 	let client: ClusterAgent;
 
 	beforeAll(async () => {
-		const hclOf = (pair: string) => `${tlsOf(pair)} auto_encrypt { allow_tls = true }`;
+		const hclOf = (pair: string) => `${tlsSettings(pair)} auto_encrypt { allow_tls = true }`;
 		servers = [1, 2].map((number) => ours(`s${number}`, number, hclOf(`dc1-server-consul-${number}`), role));
 		servers = [...servers, ours("s3", 3, hclOf("s3"), role)];
-		client = ours("c1", 4, tlsOf("dc1-client-consul-0"), [joinFirst]);
+		client = ours("c1", 4, tlsSettings("dc1-client-consul-0"), [joinFirst]);
 		const all = () => [...servers, client].map((each) => each.output()).join("\n");
 		await eventually("a leader", async () => (await client.client.status.leader()) !== "").catch((error: unknown) => {
 			throw new Error(all(), { cause: error });
@@ -120,7 +120,7 @@ describe("agents that verify everything", () => {
 	});
 
 	it("serve requests, save and restore", async () => {
-		for (const server of servers) await serves(client.client, server.client, server.name);
+		for (const server of servers) await expectServing(client.client, server.client, server.name);
 		const archive = join(dir, "saved.snap");
 		await disco("snapshot", "save", `-http-addr=${prefix}.4:8500`, archive);
 		await client.client.kv.put("of/s1", "changed");
@@ -132,7 +132,7 @@ describe("agents that verify everything", () => {
 	it("refuse connections without TLS, and servers with a client's certificate", async () => {
 		// Only this agent gives up early. The others must be able to wait for an election.
 		const plain = ours("plain", 5, "", [joinFirst, "-hcl", 'performance { rpc_hold_timeout = "1s" }']);
-		const rogue = ours("rogue", 6, tlsOf("dc1-client-consul-0"), ["-server", joinFirst]);
+		const rogue = ours("rogue", 6, tlsSettings("dc1-client-consul-0"), ["-server", joinFirst]);
 		const said = (agents: readonly ClusterAgent[], pattern: RegExp) =>
 			eventually(`${pattern} in a log`, () => agents.some((each) => pattern.test(each.output()))).catch(
 				(error: unknown) => {
@@ -153,7 +153,7 @@ describe("agents that verify everything", () => {
 				.map(({ Node }) => Node)
 				.sort(),
 		).toEqual(["s1", "s2", "s3"]);
-		await serves(client.client, (servers[0] as ClusterAgent).client, "still");
+		await expectServing(client.client, (servers[0] as ClusterAgent).client, "still");
 		await rogue.end("SIGKILL");
 	});
 
@@ -177,13 +177,13 @@ describe("agents that verify everything", () => {
 	});
 
 	it("serve a client of the real Consul", async () => {
-		const theirs = startConsul("k1", 7, tlsOf("dc1-client-consul-0"), [joinFirst]);
-		await serves(theirs, (servers[1] as ClusterAgent).client, "k1");
+		const theirs = startConsul("k1", 7, tlsSettings("dc1-client-consul-0"), [joinFirst]);
+		await expectServing(theirs, (servers[1] as ClusterAgent).client, "k1");
 	});
 
 	it("give a client its certificate, with which it also serves HTTPS", async () => {
 		const client = ours("c2", 11, `${askingHcl()} ports { https = 8501 }`, [joinFirst]);
-		await serves(client.client, (servers[1] as ClusterAgent).client, "c2");
+		await expectServing(client.client, (servers[1] as ClusterAgent).client, "c2");
 		const roots = await fetch(`http://${prefix}.11:8500/v1/connect/ca/roots`);
 		const caFile = join(dir, "roots.pem");
 		writeFileSync(
@@ -198,13 +198,13 @@ describe("agents that verify everything", () => {
 
 	it("give a client of the real Consul its certificate", async () => {
 		const theirs = startConsul("k2", 10, askingHcl(), [joinFirst]);
-		await serves(theirs, (servers[1] as ClusterAgent).client, "k2");
+		await expectServing(theirs, (servers[1] as ClusterAgent).client, "k2");
 	});
 });
 
 it("a client of ours in a datacenter of the real Consul that verifies everything", async () => {
 	const joinTheirs = `-retry-join=${prefix}.8`;
-	const server = startConsul("k8", 8, tlsOf("dc1-server-consul-0"), ["-server", "-bootstrap-expect=1"]);
-	const client = ours("c9", 9, tlsOf("dc1-client-consul-0"), [joinTheirs]);
-	await serves(client.client, server, "c9");
+	const server = startConsul("k8", 8, tlsSettings("dc1-server-consul-0"), ["-server", "-bootstrap-expect=1"]);
+	const client = ours("c9", 9, tlsSettings("dc1-client-consul-0"), [joinTheirs]);
+	await expectServing(client.client, server, "c9");
 });

@@ -2,7 +2,7 @@ import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../lib/api/
 import type { DeploymentProgress } from "../../lib/catalog/deployments.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { addCounts, noCounts } from "../../lib/traffic/index.ts";
-import { GateIndex, standsByAmong } from "../../template/balancer/routes/deployment-gates.ts";
+import { GateIndex, standbyPredicate } from "../../template/balancer/routes/deployment-gates.ts";
 import { type ContainerModel, type DockerModel, serviceOf } from "./docker.ts";
 
 export const route = "http://shop.test";
@@ -79,7 +79,7 @@ export class ClusterModel {
 
 	#inRotation(): Routed[] {
 		const usable = this.#routed().filter((each) => this.#isHealthy(each) && !this.#maintenance.has(each.container));
-		const standsBy = standsByAmong(usable.map((each) => this.#gate(each)));
+		const standsBy = standbyPredicate(usable.map((each) => this.#gate(each)));
 		return usable.filter((each) => !standsBy(this.#gate(each)));
 	}
 

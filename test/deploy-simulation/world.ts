@@ -107,7 +107,7 @@ export class World {
 		const [aborted, killed] = [new AbortController(), new AbortController()];
 
 		// A killed command makes no more calls, but Docker and Compose complete the call in progress.
-		const mortal = <Calls extends object>(calls: Calls): Calls =>
+		const killable = <Calls extends object>(calls: Calls): Calls =>
 			new Proxy(calls, {
 				get(target, name) {
 					const call = Reflect.get(target, name);
@@ -118,9 +118,9 @@ export class World {
 
 		const hosts = this.dockers.map((docker) => ({
 			...{ node: docker.node, nodes: this.dockers.map(({ node }) => node), disco: undefined },
-			engine: mortal(docker.engine()),
-			agent: mortal(cluster.agent(docker)),
-			compose: mortal(new ComposeModel(docker, project, registry, clock)),
+			engine: killable(docker.engine()),
+			agent: killable(cluster.agent(docker)),
+			compose: killable(new ComposeModel(docker, project, registry, clock)),
 			containers: async (service?: string) =>
 				docker.all
 					.filter((each) => service === undefined || serviceOf(each) === service)

@@ -4,7 +4,7 @@ import { type DnsAddress, overTcp, overUdp } from "./exchange.ts";
 import { describeQuestion, type FuzzQuestion, questionPacket } from "./fuzz-questions.ts";
 
 /** The parts of an answer that are compared. The record order, the SOA serial number and the message ID are ignored. */
-interface Seen {
+interface ComparedAnswer {
 	readonly head: string;
 	readonly sections: readonly (readonly string[])[];
 	readonly bytes: number;
@@ -52,7 +52,7 @@ function sameSet(left: ReadonlySet<string>, right: ReadonlySet<string>): boolean
 	return left.size === right.size && [...left].every((item) => right.has(item));
 }
 
-function facts({ head, sections, bytes }: Seen, withLength: boolean): readonly string[] {
+function facts({ head, sections, bytes }: ComparedAnswer, withLength: boolean): readonly string[] {
 	return [
 		head,
 		...(withLength ? [`bytes ${bytes}`] : []),
@@ -60,11 +60,11 @@ function facts({ head, sections, bytes }: Seen, withLength: boolean): readonly s
 	];
 }
 
-function text({ head, sections, bytes }: Seen): string {
+function text({ head, sections, bytes }: ComparedAnswer): string {
 	return `${head} ${bytes} bytes [${sections.map((records) => [...records].sort().join(", ")).join("] [")}]`;
 }
 
-function seen(reply: Buffer | undefined, packet: Buffer, host: string): Seen {
+function seen(reply: Buffer | undefined, packet: Buffer, host: string): ComparedAnswer {
 	if (reply === undefined) return { head: "silence", sections: [], bytes: 0 };
 	const flags = reply.readUInt16BE(2).toString(16);
 	const sameId = reply.readUInt16BE(0) === packet.readUInt16BE(0);

@@ -142,7 +142,7 @@ function addressLabel(random: Random, { addresses }: Vocabulary): string {
 	];
 	if (chance(random, 0.3)) return pick(random, odd);
 	return address.includes(":")
-		? expanded(address)
+		? expandAddress(address)
 		: address
 				.split(".")
 				.map((part) => Number(part).toString(16).padStart(2, "0"))
@@ -162,12 +162,12 @@ function reverseName(address: string, random: Random): string {
 			"1.0.ip6.arpa",
 			"1.0.0.127.in-addr.arpa",
 		]);
-	if (address.includes(":")) return `${[...expanded(address)].reverse().join(".")}.ip6.arpa`;
+	if (address.includes(":")) return `${[...expandAddress(address)].reverse().join(".")}.ip6.arpa`;
 	return `${address.split(".").reverse().join(".")}.in-addr.arpa`;
 }
 
 /** Returns the 32 hexadecimal digits of an IPv6 address. */
-function expanded(address: string): string {
+function expandAddress(address: string): string {
 	const [head = "", tail] = address.split("::");
 	const groups = (text: string) => (text === "" ? [] : text.split(":"));
 	const [left, right] = [groups(head), groups(tail ?? "")];
@@ -208,7 +208,7 @@ function optRecord({ udpSizeBytes, dnssecOk, subnet }: NonNullable<FuzzQuestion[
 function subnetOption(subnet: string): Buffer {
 	const [address = "", prefix = "0"] = subnet.split("/");
 	const bytes = address.includes(":")
-		? Buffer.from(expanded(address), "hex")
+		? Buffer.from(expandAddress(address), "hex")
 		: Buffer.from(address.split(".").map(Number));
 	const content = bytes.subarray(0, Math.ceil(Number(prefix) / 8));
 	const head = Buffer.alloc(8);

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { parseContainer } from "../../registrator/docker/container.ts";
-import { type Declaration, parseSource, readerOf } from "../../registrator/sources/index.ts";
+import { type Declaration, parseSource, createSourceReader } from "../../registrator/sources/index.ts";
 import { outcome } from "../support/programs.ts";
 
 // The registrator must find the same containers in each file in compose-files/ as in that file's
@@ -17,7 +17,7 @@ afterAll(() => rmSync(work, { recursive: true }));
 async function read(paths: readonly string[], environment: Readonly<Record<string, string>>) {
 	const source = parseSource(`compose=${paths.join(":")}`);
 	if (source.kind === "docker") throw new Error("not a file");
-	return readerOf(source, environment)();
+	return createSourceReader(source, environment)();
 }
 
 /** Returns what Docker Compose reads from the files, or its error. */

@@ -44,7 +44,7 @@ export const healthyCount = (count: number) =>
 export const apiHost = "api.haproxy.service.consul";
 
 /** Sends this many requests through HAProxy and returns the instances that served them. */
-export async function answering(requests: number): Promise<Set<string>> {
+export async function servingInstances(requests: number): Promise<Set<string>> {
 	const seen = new Set<string>();
 	for (let turn = 0; turn < requests; turn++) {
 		const response = await curl("-f", "-H", `Host: ${apiHost}`, "http://127.0.0.1:8080/");
@@ -55,6 +55,6 @@ export async function answering(requests: number): Promise<Set<string>> {
 
 export const answeringExactly = (count: number) =>
 	eventually(`${count} instances answer through HAProxy`, async () => {
-		const seen = await answering(2 * count);
+		const seen = await servingInstances(2 * count);
 		return seen.size === count && seen;
 	});

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { longIt } from "../support/long.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import {
-	answering,
+	servingInstances,
 	answeringExactly,
 	compose,
 	composeDown,
@@ -76,7 +76,7 @@ describe("docker compose up demo", () => {
 
 	it("follows `docker stop`, without a failed request", async () => {
 		const stopping = succeed("docker", ["stop", "disco-api-1"]);
-		const responses = await answering(40);
+		const responses = await servingInstances(40);
 		await stopping;
 		expect(responses.size).toBeGreaterThanOrEqual(3);
 		await healthyCount(3);
@@ -89,7 +89,7 @@ describe("docker compose up demo", () => {
 		).trim();
 		await healthyCount(4);
 		await eventually("the container answers through HAProxy", async () =>
-			(await answering(8)).has(container.slice(0, 12)),
+			(await servingInstances(8)).has(container.slice(0, 12)),
 		);
 		startedByHand = (await succeed("docker", ["inspect", container, "--format", "{{.Name}}"])).trim().slice(1);
 		await succeed("docker", ["rm", "-f", container]);

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "vitest";
-import { blocksOf, expectScript } from "../documents/pages.ts";
+import { readBlocks, expectScript } from "../documents/pages.ts";
 import { newDir } from "../routes/support.ts";
 import { background, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
@@ -9,7 +9,7 @@ import { ThreeMachines } from "./edge-cluster.ts";
 import { postgres } from "./recipe-images.ts";
 
 const guide = "docs/start/deploy.md";
-const commands = (heading: string) => blocksOf(guide, "bash", heading);
+const commands = (heading: string) => readBlocks(guide, "bash", heading);
 
 /** Starts sshd on each machine, and returns the client's configuration. */
 async function startSshServers(cluster: ThreeMachines, directory: string) {
@@ -93,7 +93,7 @@ test -s visits; test -z "$(grep -v ' 200$' visits)"
 for host in m1 m3; do docker -H ssh://$host kill disco; done
 shows 'no quorum' disco deploy -H ssh://m2
 `;
-	const [file = ""] = blocksOf(guide, "yaml");
+	const [file = ""] = readBlocks(guide, "yaml");
 	const onFirstMachine = cluster.at(0).command("env").flat().join(" ");
 	await expectScript(
 		`export -f soon prints shows; here=$PWD; cd ${process.cwd()}; ${onFirstMachine} -C "$here" bash -eux guide || { cd "$here"; exit 1; }`,

@@ -33,7 +33,7 @@ describe("DNS for containers", () => {
 		expect(response.status).toBe(200);
 	};
 	/** Returns how a container's own resolver library resolves a name. */
-	const resolved = (name: string, ...options: string[]) =>
+	const resolveInContainer = (name: string, ...options: string[]) =>
 		succeed("docker", [
 			"run",
 			"--rm",
@@ -50,15 +50,15 @@ describe("DNS for containers", () => {
 
 	it("resolves services with --dns and --dns-search, whole names and short ones", async () => {
 		await put("/catalog/register", { Node: "n1", Address: "10.5.0.1", Service: { Service: "web", Port: 80 } });
-		expect(await resolved("web.service.consul")).toBe("10.5.0.1\n");
-		expect(await resolved("web")).toBe("10.5.0.1\n");
-		expect(await resolved("nobody.service.consul")).toBe("ENOTFOUND\n");
+		expect(await resolveInContainer("web.service.consul")).toBe("10.5.0.1\n");
+		expect(await resolveInContainer("web")).toBe("10.5.0.1\n");
+		expect(await resolveInContainer("nobody.service.consul")).toBe("ENOTFOUND\n");
 	});
 
 	it("also resolves them on a user-defined network, where Docker's resolver is asked first", async () => {
 		await succeed("docker", ["network", "create", "disco-dns-test"]);
 		try {
-			expect(await resolved("web", "--network", "disco-dns-test")).toBe("10.5.0.1\n");
+			expect(await resolveInContainer("web", "--network", "disco-dns-test")).toBe("10.5.0.1\n");
 		} finally {
 			await succeed("docker", ["network", "rm", "disco-dns-test"]);
 		}

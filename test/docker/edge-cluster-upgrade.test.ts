@@ -8,7 +8,7 @@ import { startPebble } from "../support/pebble.ts";
 import { eventually, succeed } from "../support/programs.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
 import { edgeMachine } from "./edge-machine.ts";
-import { logged } from "./edge-upgrade.ts";
+import { waitForLog } from "./edge-upgrade.ts";
 
 beforeAll(async () => {
 	const build = `git archive ${releases["0.3.0"]} | docker build --network=host --target=edge -t disco-edge:0.3.0 -`;
@@ -85,7 +85,7 @@ it("a cluster of 0.3.0 with published ports upgrades one machine at a time, whil
 			await docker("rename", "disco", "disco-old");
 			await docker("tag", "disco-edge:new", "disco-edge");
 			await start([], [...socketOptions, `--hostname=m${number}`, "-eDISCO_LOG_LEVEL=info"]);
-			await logged(at(number), "disco", "0.3.0, which cannot hand over");
+			await waitForLog(at(number), "disco", "0.3.0, which cannot hand over");
 			await docker("stop", "disco-old");
 			await docker("rm", "disco-old");
 			await everywhere(ca);

@@ -4,7 +4,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
 import { eventually, outcome } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
-import { logged, runEcho, withoutFailedRequest } from "./edge-upgrade.ts";
+import { waitForLog, runEcho, withoutFailedRequest } from "./edge-upgrade.ts";
 
 // Tests docs/operate/upgrade.md on one machine. Each test continues with the previous test's containers.
 // edge-cluster.test.ts upgrades three machines.
@@ -35,8 +35,8 @@ async function beginRequest(): Promise<() => Promise<string>> {
 }
 
 it("logs only the version, the ports, the routes and the next command", async () => {
-	await logged(machine, "disco", "route echo.test -> echo, certificate from the local CA until");
-	await logged(machine, "disco", "next:");
+	await waitForLog(machine, "disco", "route echo.test -> echo, certificate from the local CA until");
+	await waitForLog(machine, "disco", "next:");
 	const lines = (await machine.logs()).trim().split("\n");
 	expect(lines.filter((line) => !/^disco-edge: (route echo|no routes yet)/.test(line))).toEqual([
 		expect.stringMatching(/^disco-edge: version \S+ on a single machine; the data is in the volume at \/data$/),
@@ -50,20 +50,20 @@ it("the old container continues if the new one has a wrong option, cannot start 
 	await machine.docker("rename", "disco", "disco-old");
 	await withoutFailedRequest(machine, site, async () => {
 		await machine.start(["-frob"]);
-		await logged(machine, "disco", "failed to take over: the agent rejected its options");
+		await waitForLog(machine, "disco", "failed to take over: the agent rejected its options");
 		await machine.docker("rm", "-f", "disco");
 
 		await machine.start(["-http-port=80"]);
-		await logged(machine, "disco", "failed to take over: the agent exited", 2);
-		await logged(machine, "disco-old", serving, 2);
+		await waitForLog(machine, "disco", "failed to take over: the agent exited", 2);
+		await waitForLog(machine, "disco-old", serving, 2);
 		expect((await machine.logs()).match(/taking over/g)).toHaveLength(1);
 		await machine.docker("rm", "-f", "disco");
 
 		// The balancer cannot find this agent, so the handover stalls halfway.
 		await machine.start(["-http-port=8501"]);
-		await logged(machine, "disco", "the data is in");
+		await waitForLog(machine, "disco", "the data is in");
 		await machine.docker("rm", "-f", "disco");
-		await logged(machine, "disco-old", serving, 3);
+		await waitForLog(machine, "disco-old", serving, 3);
 	});
 	expect(await machine.docker("exec", "disco-old", "disco", "kv", "get", "kept")).toBe("yes\n");
 }, 300_000);
@@ -72,7 +72,7 @@ it("the old container finishes its requests after a handover", async () => {
 	const complete = await beginRequest();
 	await withoutFailedRequest(machine, site, async () => {
 		await machine.start();
-		await logged(machine, "disco-old", "can be removed");
+		await waitForLog(machine, "disco-old", "can be removed");
 	});
 	expect(await complete()).toBe("begun and ended");
 }, 300_000);
@@ -80,7 +80,7 @@ it("the old container finishes its requests after a handover", async () => {
 it("the newer container serves after both were killed and started", async () => {
 	await machine.docker("kill", "disco-old", "disco");
 	await machine.docker("start", "disco-old", "disco");
-	await logged(machine, "disco-old", "can be removed", 2);
+	await waitForLog(machine, "disco-old", "can be removed", 2);
 	await machine.docker("rm", "-f", "disco-old");
 	// A reboot would restart it, too.
 	await machine.docker("restart", "-t", "0", "echo");

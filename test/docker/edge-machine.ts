@@ -1,7 +1,7 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { commandOf } from "../documents/pages.ts";
+import { findPageCommand } from "../documents/pages.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 
 /** A Docker host that runs disco-edge. */
@@ -41,7 +41,7 @@ export function edgeMachine(
 		get,
 		/** Runs the command in docs/start/domains.md. `options` replace its socket and its ACME address. */
 		start(words: readonly string[] = [], options = socketOptions) {
-			const line = commandOf("docs/start/domains.md", "docker run").replace(
+			const line = findPageCommand("docs/start/domains.md", "docker run").replace(
 				/ -v \S+docker.sock| -e DISCO_ACME_EMAIL=\S+/g,
 				"",
 			);

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
-import { commandOf } from "../documents/pages.ts";
+import { findPageCommand } from "../documents/pages.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 
@@ -27,12 +27,12 @@ afterAll(async () => {
 });
 
 it("two lines give the host the programs and a token", async () => {
-	const install = commandOf("README.md", "docker run --rm");
+	const install = findPageCommand("README.md", "docker run --rm");
 	await shell(install.replace("--rm", "--rm --log-driver none").replace("sudo ", "").replace("/usr/local", "."));
 	expect(readdirSync(join(home, "bin"))).toEqual(["disco", "disco-env", "disco-registrator", "disco-template"]);
 	expect(readdirSync(join(home, "lib/disco/examples/haproxy"))).toContain("reload");
 
-	await shell(commandOf("README.md", "disco login"));
+	await shell(findPageCommand("README.md", "disco login"));
 	expect(statSync(join(home, ".config/disco/profile.json")).mode & 0o777).toBe(0o600);
 	expect(await shell("disco kv put app/GREETING Hello && disco-env -prefix app printenv GREETING")).toMatch(/^Hello$/m);
 

@@ -47,7 +47,7 @@ export async function withoutFailedRequest(
 }
 
 /** Waits until a container's log contains `text` `count` times. */
-export async function logged(machine: EdgeMachine, container: string, text: string, count = 1): Promise<void> {
+export async function waitForLog(machine: EdgeMachine, container: string, text: string, count = 1): Promise<void> {
 	const log = async () => (await outcome(...machine.command("docker", "logs", container))).stderr;
 	await eventually(`${container} logs "${text}"`, async () => (await log()).split(text).length > count, 90_000);
 }
@@ -56,7 +56,7 @@ export async function logged(machine: EdgeMachine, container: string, text: stri
 export async function upgrade(machine: EdgeMachine): Promise<void> {
 	await machine.docker("rename", "disco", "disco-old");
 	await machine.start();
-	await logged(machine, "disco-old", "can be removed");
+	await waitForLog(machine, "disco-old", "can be removed");
 	await machine.docker("stop", "disco-old");
 	await machine.docker("rm", "disco-old");
 }

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { commandOf } from "../documents/pages.ts";
+import { findPageCommand } from "../documents/pages.ts";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 import { answeringExactly, composeEnvironment, curl } from "./compose-project.ts";
@@ -26,7 +26,7 @@ const shell = (line: string) => succeed("sh", ["-c", line], { cwd: clone, env, t
 
 /** Returns the guide's command that begins with these words, adapted to use the test engine's socket. */
 const guideLine = (beginning: string) =>
-	commandOf(join(clone, "docs/start/try.md"), beginning).replace("-v /var/run/docker.sock:", `-v ${socket}:`);
+	findPageCommand(join(clone, "docs/start/try.md"), beginning).replace("-v /var/run/docker.sock:", `-v ${socket}:`);
 
 /** Runs a command in the background until the test ends. */
 function keepRunning(line: string, more: Readonly<Record<string, string>> = {}, cwd = clone): Background {
@@ -36,7 +36,7 @@ function keepRunning(line: string, more: Readonly<Record<string, string>> = {}, 
 }
 
 /** Waits until exactly these containers respond at a URL. */
-const answeredBy = (url: string, containers: readonly string[], ...options: string[]) =>
+const waitUntilServedBy = (url: string, containers: readonly string[], ...options: string[]) =>
 	eventually(`${containers.length} containers answer at ${url}`, async () => {
 		const responses = await curl("-f", ...options, url, url, url, url);
 		const seen = new Set([...responses.matchAll(/"instance":"(\w+)"/g)].map(([, instance]) => instance));
@@ -99,10 +99,10 @@ describe("one container for everything", () => {
 
 	it("docker run -e SERVICE_5000_NAME=api", async () => {
 		apis.push(await startApi());
-		await answeredBy("http://api.localhost", apis);
+		await waitUntilServedBy("http://api.localhost", apis);
 		expect(await shell(guideLine("curl http://api.localhost"))).toContain('"service":"api"');
 		apis.push(await startApi());
-		await answeredBy("http://api.localhost", apis);
+		await waitUntilServedBy("http://api.localhost", apis);
 		expect(await curl("-f", "http://127.0.0.1:8500/ui/")).toContain("<html");
 		const format = "{{.HostConfig.RestartPolicy.Name}} {{range .Mounts}}{{.Name}}{{end}}";
 		expect(await docker("inspect", "--format", format, "disco")).toBe("unless-stopped disco\n");
@@ -112,7 +112,7 @@ describe("one container for everything", () => {
 		await run("docker run -d --expose 5984 busybox:static httpd -f -p 5984");
 		// Once the registrator serves this later container, it must also have seen the unnamed one.
 		const web = await run("docker run -d -e SERVICE_5000_NAME=web disco-demo-api");
-		await answeredBy("http://web.localhost", [web]);
+		await waitUntilServedBy("http://web.localhost", [web]);
 		const services = JSON.parse(await curl("http://127.0.0.1:8500/v1/catalog/services")) as object;
 		expect(Object.keys(services).sort()).toEqual(["api", "consul", "haproxy", "web"]);
 
@@ -141,7 +141,7 @@ describe("one container for everything", () => {
 
 	it("a second container of any service needs no reload", async () => {
 		const first = await run("docker run -d -e SERVICE_5000_NAME=shop disco-demo-api");
-		await answeredBy("http://shop.localhost", [first]);
+		await waitUntilServedBy("http://shop.localhost", [first]);
 		// The balancer registers the name after it has logged the reload.
 		await eventually("the tag of the new service", async () =>
 			(await curl("http://127.0.0.1:8500/v1/catalog/service/haproxy")).includes('"shop"'),
@@ -150,9 +150,9 @@ describe("one container for everything", () => {
 		expect(await reloads()).not.toEqual([]);
 		const before = await reloads();
 		const second = await run("docker run -d -e SERVICE_5000_NAME=shop disco-demo-api");
-		await answeredBy("http://shop.localhost", [first, second]);
+		await waitUntilServedBy("http://shop.localhost", [first, second]);
 		await docker("rm", "-f", first);
-		await answeredBy("http://shop.localhost", [second]);
+		await waitUntilServedBy("http://shop.localhost", [second]);
 		expect(await reloads()).toEqual(before);
 	});
 
@@ -164,7 +164,7 @@ describe("one container for everything", () => {
 		const line = "disco-template -template haproxy.ctmpl:haproxy.cfg -exec reload";
 		expect(readFileSync(join(clone, "README.md"), "utf8")).toContain(line);
 		keepRunning(line, { HAPROXY_BIND: bind }, here);
-		const served = () => answeredBy(`http://${bind}/`, apis, "-H", "Host: api.localhost");
+		const served = () => waitUntilServedBy(`http://${bind}/`, apis, "-H", "Host: api.localhost");
 		await served();
 		apis.push(await startApi());
 		await served();

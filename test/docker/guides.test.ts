@@ -1,5 +1,5 @@
 import { afterEach, beforeAll, it } from "vitest";
-import { blocksOf, expectScript, withChecks } from "../documents/pages.ts";
+import { readBlocks, expectScript, withChecks } from "../documents/pages.ts";
 import { outcome, succeed } from "../support/programs.ts";
 import { composeEnvironment } from "./compose-project.ts";
 
@@ -24,7 +24,7 @@ function follow(script: string): Promise<void> {
 		answers() { shows hello curl -sk -m 5 --resolve shop.test:443:127.0.0.1 https://shop.test/; }
 		routed() { answers; soon docker exec disco disco routes; prints shop.test docker exec disco disco routes; }
 	`;
-	const files = { "compose.yaml": local(blocksOf("docs/start/domains.md", "yaml").join("")) };
+	const files = { "compose.yaml": local(readBlocks("docs/start/domains.md", "yaml").join("")) };
 	return expectScript(prelude + local(script), { files, sharesNetwork: true, timeoutMs: 240_000 });
 }
 
@@ -42,7 +42,7 @@ afterEach(async () => {
 }, 120_000);
 
 it.each(["Start disco", "Run without the host's network"])("containers on a domain: %s", options, (start) => {
-	const blocks = [start, "Add an application"].flatMap((heading) => blocksOf("docs/start/domains.md", "bash", heading));
+	const blocks = [start, "Add an application"].flatMap((heading) => readBlocks("docs/start/domains.md", "bash", heading));
 	return follow(withChecks(blocks, { "docker compose up": "routed" }));
 });
 
@@ -55,6 +55,6 @@ it.each([
 ])("move in from %s", options, (_, labels) => {
 	// This container only occupies the previous balancer's ports.
 	const before = `docker run -d --name proxy -p 80:5000 -p 443:5000 shop:1\ndocker run -d --name shop ${labels} shop:1\n`;
-	const blocks = blocksOf("docs/start/move.md", "bash", "Traefik and nginx-proxy");
+	const blocks = readBlocks("docs/start/move.md", "bash", "Traefik and nginx-proxy");
 	return follow(before + withChecks(blocks, { "docker run": "routed" }));
 });

@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { blocksOf } from "../documents/pages.ts";
+import { readBlocks } from "../documents/pages.ts";
 import { outcome, succeed } from "../support/programs.ts";
 
 // Tests the images of projects that migrate from registrator and consul-template (docs/start/move.md).
 
-const [debian = "", alpine = ""] = blocksOf("docs/start/move.md", "dockerfile", "In your own nginx or HAProxy image");
+const [debian = "", alpine = ""] = readBlocks("docs/start/move.md", "dockerfile", "In your own nginx or HAProxy image");
 const image = "own-balancer";
 
 /** Builds the image, and returns the output of a script in it. */

@@ -2,12 +2,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { blocksOf, commandOf } from "../documents/pages.ts";
+import { readBlocks, findPageCommand } from "../documents/pages.ts";
 import { startEngine } from "../support/docker-engine.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { composeEnvironment } from "./compose-project.ts";
 import { edgeMachine } from "./edge-machine.ts";
-import { logged, runEcho, withoutFailedRequest } from "./edge-upgrade.ts";
+import { waitForLog, runEcho, withoutFailedRequest } from "./edge-upgrade.ts";
 import { createRegistry } from "./registry.ts";
 
 // Tests docs/operate/publish-images.md, and the Compose file in docs/start/domains.md. The arm64 base images contain
@@ -101,7 +101,7 @@ describe("publish:images", () => {
 		const other = edgeMachine(engine.inside, socket);
 		await registry.serve(engine.inside);
 		const image = `${owner}/disco-edge`;
-		const line = local(commandOf("README.md", "docker run"), socket).replace(/disco-edge$/, image);
+		const line = local(findPageCommand("README.md", "docker run"), socket).replace(/disco-edge$/, image);
 		await succeed(...other.command("sh", "-c", line), { timeoutMs: 120_000 });
 		await succeed("sh", ["-c", 'docker save busybox:static | "$@" docker load', "-", ...engine.inside]);
 		const server = "echo hello >index.html && exec httpd -f -p 5000";
@@ -138,23 +138,23 @@ it("the Compose file starts disco-edge, hands over without a failed request, and
 		rmSync(dir, { recursive: true });
 	});
 	const follow = (script: string) => succeed("sh", ["-ec", script], { cwd: dir, env: composeEnvironment });
-	const [file = "", newName = ""] = blocksOf(guide, "yml");
+	const [file = "", newName = ""] = readBlocks(guide, "yml");
 	const write = (text: string) =>
 		writeFileSync(join(dir, "compose.yaml"), local(text, composeEnvironment["DOCKER_SOCK"] ?? ""));
 
 	write(file);
-	await follow(blocksOf(guide, "bash", "Start disco with Compose").join(""));
+	await follow(readBlocks(guide, "bash", "Start disco with Compose").join(""));
 	// Without the hold, even a short gap fails a request.
 	await runEcho(machine, "echo.test", "-e", "SERVICE_5000_ROUTE_HOLD=0s");
 	await machine.answers("echo.test", "echo");
 	await machine.disco("kv", "put", "kept", "yes");
 
 	write(file.replace(/^.*\n/, newName));
-	const [start = "", finish = ""] = blocksOf(guide, "bash", "Upgrade with Compose");
+	const [start = "", finish = ""] = readBlocks(guide, "bash", "Upgrade with Compose");
 	await withoutFailedRequest(machine, { addresses: ["127.0.0.1"], hosts: ["echo.test"] }, async () => {
 		await follow(start);
-		await logged(machine, "disco", "serving");
-		await logged(machine, "disco-old", "can be removed");
+		await waitForLog(machine, "disco", "serving");
+		await waitForLog(machine, "disco-old", "can be removed");
 	});
 	await follow(`${finish}docker compose down -v && docker compose up -d`);
 	await machine.answers("echo.test", "echo");

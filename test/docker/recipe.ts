@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
-import { blocksOf } from "../documents/pages.ts";
+import { readBlocks } from "../documents/pages.ts";
 import { newDir } from "../routes/support.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { composeEnvironment } from "./compose-project.ts";
@@ -47,7 +47,7 @@ export class Recipe {
 
 	/** Returns a code block from the section with this heading. */
 	block(language: "yaml" | "bash" | "text", heading: string, at = 0): string {
-		const block = blocksOf(this.#page, language, heading)[at];
+		const block = readBlocks(this.#page, language, heading)[at];
 		if (block === undefined) throw new Error(`"${heading}" in ${this.#page} has no ${language} block ${at}`);
 		return block;
 	}

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { countOf, curl, removeContainers, run, start, testedAgents } from "./registrator-world.ts";
+import { waitForServiceCount, curl, removeContainers, run, start, testedAgents } from "./registrator-world.ts";
 
 // Tests whether clients see that a registered service should not be used: while it drains or is paused, when Docker's
 // HEALTHCHECK fails, and after a restart of the agent.
@@ -19,7 +19,7 @@ interface Check {
 
 const id = `${hostname()}:rt-one:80`;
 /** Options for a container that ignores its stop signal, so that there is time to check the registry. */
-const deaf = ["--expose", "80", "--stop-signal", "SIGQUIT"];
+const ignoringStopSignal = ["--expose", "80", "--stop-signal", "SIGQUIT"];
 
 describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 	let registry: Background;
@@ -43,7 +43,7 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 	});
 	afterEach(async () => {
 		await removeContainers();
-		await countOf(agent.address, 0);
+		await waitForServiceCount(agent.address, 0);
 	});
 	afterAll(async () => {
 		await registrator?.stop();
@@ -51,8 +51,8 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 	});
 
 	it("docker stop: the service is in maintenance until the container has ended, and then removed with its check", async () => {
-		await run("rt-one", ...deaf);
-		await countOf(agent.address, 1);
+		await run("rt-one", ...ignoringStopSignal);
+		await waitForServiceCount(agent.address, 1);
 		await eventually("it passes", async () => (await passing()) === 1);
 		const before = Date.now();
 		const stopped = outcome("docker", ["stop", "-t", "50", "rt-one"]);
@@ -61,31 +61,31 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		const until = /^draining until (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)$/.exec(check.Notes)?.[1] ?? "";
 		expect(Date.parse(until)).toBeGreaterThanOrEqual(before + 20_000);
 		await eventually("readers see it leave", async () => (await passing()) === 0);
-		expect((await countOf(agent.address, 1))[0]?.ID).toBe(id);
+		expect((await waitForServiceCount(agent.address, 1))[0]?.ID).toBe(id);
 		await succeed("docker", ["kill", "rt-one"]);
 		await stopped;
-		await countOf(agent.address, 0);
+		await waitForServiceCount(agent.address, 0);
 		expect(await maintenance()).toBeUndefined();
 	});
 
 	it("signals that do not stop the container have no effect, and docker kill does not start draining", async () => {
 		const before = registrator.output().length;
-		await run("rt-one", ...deaf);
-		await countOf(agent.address, 1);
+		await run("rt-one", ...ignoringStopSignal);
+		await waitForServiceCount(agent.address, 1);
 		await succeed("docker", ["kill", "-s", "HUP", "rt-one"]);
 		await succeed("docker", ["kill", "-s", "TERM", "rt-one"]);
 		// When the second container is registered, the registrator has also handled the earlier signals.
 		await run("rt-two", "--expose", "80");
-		await countOf(agent.address, 2);
+		await waitForServiceCount(agent.address, 2);
 		expect(await maintenance()).toBeUndefined();
 		await succeed("docker", ["kill", "rt-one"]);
-		await countOf(agent.address, 1);
+		await waitForServiceCount(agent.address, 1);
 		expect(registrator.output().slice(before)).not.toContain("draining");
 	});
 
 	it("a restart ends the draining", async () => {
-		await run("rt-one", ...deaf);
-		await countOf(agent.address, 1);
+		await run("rt-one", ...ignoringStopSignal);
+		await waitForServiceCount(agent.address, 1);
 		await succeed("docker", ["kill", "-s", "QUIT", "rt-one"]);
 		await eventually("maintenance", maintenance);
 		await succeed("docker", ["restart", "-t", "0", "rt-one"]);
@@ -96,7 +96,7 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 	it("the service has a check that follows the HEALTHCHECK", async () => {
 		const healthCheck = ["--health-cmd", "cat /tmp/state", "--health-interval", "500ms", "--health-retries", "1"];
 		await run("rt-one", "--expose", "80", ...healthCheck);
-		await countOf(agent.address, 1);
+		await waitForServiceCount(agent.address, 1);
 		// The check is registered with its status, and gets its output with the next request.
 		const follows = (status: string) =>
 			eventually(`the check is ${status}`, async () => {
@@ -135,7 +135,7 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 
 	it("SERVICE_CHECK_DOCKER=off: the service does not have this check", async () => {
 		await run("rt-one", "--expose", "80", "--health-cmd", "false", "-e", "SERVICE_CHECK_DOCKER=off");
-		await countOf(agent.address, 1);
+		await waitForServiceCount(agent.address, 1);
 		expect(await checks()).toEqual({});
 	});
 });
@@ -172,5 +172,5 @@ it("a restarted agent uses a container only after the registrator has confirmed 
 	expect(await passing()).toEqual(["vm"]);
 	registrator = startRegistrator();
 	await passes(id, "vm");
-	await countOf(address, 2);
+	await waitForServiceCount(address, 2);
 });

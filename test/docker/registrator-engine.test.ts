@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Verdict } from "../../lib/api/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
-import { agents, countOf, label, removeContainers, run, start } from "./registrator-world.ts";
+import { agents, waitForServiceCount, label, removeContainers, run, start } from "./registrator-world.ts";
 
 // Tests a real engine that stops responding, and ports that differ only in their protocol.
 
@@ -31,7 +31,7 @@ describe("disco-registrator and its engine", () => {
 	it("TCP, UDP and SCTP on one port are three services; a container without ports is logged", async () => {
 		await run("rt-dns", "--expose", "53/tcp", "--expose", "53/udp", "--expose", "53/sctp");
 		await run("rt-none");
-		const found = await countOf(disco.address, 3);
+		const found = await waitForServiceCount(disco.address, 3);
 		const id = `${hostname()}:rt-dns:53`;
 		expect(found.map(({ ID, Tags }) => [ID, Tags]).sort()).toEqual([
 			[id, []],
@@ -73,7 +73,7 @@ describe("disco-registrator and its engine", () => {
 		const fail = (name: string) => docker("exec", "-d", name, "touch", "/fail").then(() => docker("wait", name));
 		await launch("rt-task", "--label=com.docker.compose.oneoff=True");
 		for (const name of ["rt-stopped", "rt-failed", "rt-killed"]) await launch(name);
-		await countOf(disco.address, 6);
+		await waitForServiceCount(disco.address, 6);
 
 		await fail("rt-task");
 		await docker("stop", "-t", "0", "rt-stopped");
@@ -82,7 +82,7 @@ describe("disco-registrator and its engine", () => {
 
 		const failed = "container rt-failed has crashed (exit code 3)";
 		await expectCrashed(failed, "container rt-killed has crashed (exit code 137)");
-		await countOf(disco.address, 3);
+		await waitForServiceCount(disco.address, 3);
 
 		await docker("rm", "rt-killed");
 		await expectCrashed(failed);
@@ -102,6 +102,6 @@ describe("disco-registrator and its engine", () => {
 			process.kill(engine, "SIGCONT");
 		}
 		await eventually("ready again", async () => (await ready()) === 200, 60_000);
-		await countOf(disco.address, 3);
+		await waitForServiceCount(disco.address, 3);
 	});
 });

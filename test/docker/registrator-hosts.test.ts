@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { agents, countOf, removeContainers, run, start } from "./registrator-world.ts";
+import { agents, waitForServiceCount, removeContainers, run, start } from "./registrator-world.ts";
 import { makeTlsFiles } from "./tls-files.ts";
 
 // Tests two Docker engines. The second one uses TLS, and is stopped and started again while its containers continue to
@@ -24,13 +24,13 @@ describe("disco-registrator with two Docker hosts", () => {
 	let registrator: Background;
 	const env = () => ({ DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: dir });
 	/** Runs a command on the second engine, whose containers use the host's network. */
-	const there = (...args: string[]) => succeed("docker", ["-H", url, ...args], { env: env() });
+	const onSecondEngine = (...args: string[]) => succeed("docker", ["-H", url, ...args], { env: env() });
 	const runThere = (name: string, port: number, ...options: string[]) =>
-		there(
+		onSecondEngine(
 			...["run", "-d", "--name", name, "--network", "host", "--expose", String(port), "-e", "SERVICE_NAME=rt-there"],
 			...[...options, "busybox:static", "sleep", "1000"],
 		);
-	const ids = async (count: number) => (await countOf(agent.address, count)).map(({ ID }) => ID).sort();
+	const ids = async (count: number) => (await waitForServiceCount(agent.address, count)).map(({ ID }) => ID).sort();
 
 	const startSecond = async () => {
 		const tls = ["--tlscacert", "ca.pem", "--tlscert", "server.pem", "--tlskey", "server-key.pem"];
@@ -52,7 +52,7 @@ describe("disco-registrator with two Docker hosts", () => {
 		]);
 		await eventually("the second Docker answers", async () => {
 			expect(second.child.exitCode, second.output()).toBeNull();
-			return (await there("version")) !== "";
+			return (await onSecondEngine("version")) !== "";
 		});
 	};
 
@@ -89,8 +89,8 @@ describe("disco-registrator with two Docker hosts", () => {
 		await registrator?.stop();
 		await registry?.stop("SIGKILL");
 		if (second !== undefined) {
-			const left = (await there("ps", "-aq")).split("\n").filter(Boolean);
-			if (left.length > 0) await there("rm", "-f", ...left);
+			const left = (await onSecondEngine("ps", "-aq")).split("\n").filter(Boolean);
+			if (left.length > 0) await onSecondEngine("rm", "-f", ...left);
 			await second.stop();
 			await succeed("ip", ["link", "delete", bridge]);
 		}
@@ -106,10 +106,10 @@ describe("disco-registrator with two Docker hosts", () => {
 		await run("rt-one", "--expose", "80");
 		await runThere("rt-one", 8080);
 		expect(await ids(2)).toEqual([`${hostname()}:rt-one:80`, "second:rt-one:8080"].sort());
-		const found = (await countOf(agent.address, 2)).find(({ ID }) => ID.startsWith("second:"));
+		const found = (await waitForServiceCount(agent.address, 2)).find(({ ID }) => ID.startsWith("second:"));
 		// Ports are published on the host where Docker runs.
 		expect(found).toMatchObject({ Address: address, Port: 8080 });
-		await there("rm", "-f", "rt-one");
+		await onSecondEngine("rm", "-f", "rt-one");
 		expect(await ids(1)).toEqual([`${hostname()}:rt-one:80`]);
 	});
 
@@ -117,7 +117,7 @@ describe("disco-registrator with two Docker hosts", () => {
 		await runThere("rt-stays", 8081);
 		await runThere("rt-goes", 8082);
 		expect(await ids(3)).toEqual([`${hostname()}:rt-one:80`, "second:rt-goes:8082", "second:rt-stays:8081"].sort());
-		const pid = (await there("inspect", "-f", "{{.State.Pid}}", "rt-goes")).trim();
+		const pid = (await onSecondEngine("inspect", "-f", "{{.State.Pid}}", "rt-goes")).trim();
 		await second.stop();
 		await eventually("it is missed", () => registrator.output().includes(`cannot reach Docker at ${url}`));
 		process.kill(Number(pid), "SIGKILL");

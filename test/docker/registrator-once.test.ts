@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { countOf, curl, removeContainers, run, start, testedAgents } from "./registrator-world.ts";
+import { waitForServiceCount, curl, removeContainers, run, start, testedAgents } from "./registrator-world.ts";
 
 // Tests `-once`, the status pages, and containers in several networks, one of them with IPv6.
 
@@ -41,7 +41,7 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		expect(await registrator("diff")).toEqual(missing);
 		expect((await registrator("-once")).exitCode).toBe(0);
 		expect(await registrator("diff")).toEqual({ exitCode: 0, stdout: "", stderr: "" });
-		const [service] = await countOf(agent.address, 1);
+		const [service] = await waitForServiceCount(agent.address, 1);
 		expect(service).toMatchObject({
 			Address: address,
 			Port: 80,

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { agents, countOf, curl, removeContainers, run, start } from "./registrator-world.ts";
+import { agents, waitForServiceCount, curl, removeContainers, run, start } from "./registrator-world.ts";
 
 // Tests that the registrator uses only the Docker API calls that docs/reference/registrator.md lists, and that it works
 // without root.
@@ -77,7 +77,7 @@ describe("disco-registrator behind a filtering proxy", () => {
 	it("registers, drains and removes services with the documented calls, without root", async () => {
 		const address = agent.address;
 		await run("rt-one", "--expose", "80", "--health-cmd", "true", "--health-interval", "500ms");
-		await countOf(address, 1);
+		await waitForServiceCount(address, 1);
 		const status = await readFile(`/proc/${registrator.child.pid}/status`, "utf8");
 		expect(status).toMatch(new RegExp(`^Uid:\\t${user}\\t${user}\\t`, "m"));
 		const passing = async () =>
@@ -88,7 +88,7 @@ describe("disco-registrator behind a filtering proxy", () => {
 		await eventually("it drains", () => registrator.output().includes("draining=true"));
 		await succeed("docker", ["kill", "rt-one"]);
 		await stopped;
-		await countOf(address, 0);
+		await waitForServiceCount(address, 0);
 		expect(refused).toEqual([]);
 		expect(asked.size).toBe(4);
 	});

@@ -66,7 +66,7 @@ async function services(address: string): Promise<Service[]> {
 }
 
 /** Waits until the agent has `count` of our services. */
-export const countOf = (address: string, count: number) =>
+export const waitForServiceCount = (address: string, count: number) =>
 	eventually(
 		`${count} services at ${address}`,
 		async () => {

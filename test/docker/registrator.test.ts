@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { countOf, curl, removeContainers, run, runMany, start, testedAgents } from "./registrator-world.ts";
+import { waitForServiceCount, curl, removeContainers, run, runMany, start, testedAgents } from "./registrator-world.ts";
 
 // Tests the registrator with its default settings (the replay covers `-compat`), with the real Consul, with disco, and
 // with a real engine: the registry always lists what Docker runs, even if one of the programs fails.
@@ -26,7 +26,7 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 	});
 	afterEach(async () => {
 		await removeContainers();
-		await countOf(agent.address, 0);
+		await waitForServiceCount(agent.address, 0);
 	});
 	afterAll(async () => {
 		await registrator?.stop();
@@ -45,7 +45,7 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 			"-e",
 			"SERVICE_CHECK_TTL=30s",
 		);
-		const [service] = await countOf(agent.address, 1);
+		const [service] = await waitForServiceCount(agent.address, 1);
 		const address = (
 			await succeed("docker", ["inspect", "-f", "{{.NetworkSettings.Networks.bridge.IPAddress}}", "rt-one"])
 		).trim();
@@ -59,26 +59,26 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		});
 		expect(service?.Meta).not.toHaveProperty("check_ttl");
 		await succeed("docker", ["kill", "rt-one"]);
-		await countOf(agent.address, 0);
+		await waitForServiceCount(agent.address, 0);
 	});
 
 	it(`loses nothing when ${containersInBurst} containers are killed at the same time`, async () => {
 		const names = await runMany(containersInBurst);
-		await countOf(agent.address, containersInBurst);
+		await waitForServiceCount(agent.address, containersInBurst);
 		await succeed("docker", ["kill", ...names]);
-		await countOf(agent.address, 0);
+		await waitForServiceCount(agent.address, 0);
 	});
 
 	it("registers everything again after the registry has lost its data", async () => {
 		await run("rt-one", "--expose", "80");
-		await countOf(agent.address, 1);
+		await waitForServiceCount(agent.address, 1);
 		await registry.stop("SIGKILL");
 		await run("rt-two", "--expose", "80");
 		await eventually("the registrator says that the registry is away", () =>
 			registrator.output().includes("cannot reach the agent"),
 		);
 		registry = await start(agent);
-		await countOf(agent.address, 2);
+		await waitForServiceCount(agent.address, 2);
 	});
 
 	it("removes the services of containers that ended while it was killed, and keeps those of others", async () => {
@@ -86,21 +86,21 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		await curl("-X", "PUT", "-d", JSON.stringify(others), `http://${agent.address}:8500/v1/agent/service/register`);
 		await run("rt-one", "--expose", "80");
 		await run("rt-two", "--expose", "80");
-		await countOf(agent.address, 3);
+		await waitForServiceCount(agent.address, 3);
 		await registrator.stop("SIGKILL");
 		await succeed("docker", ["kill", "rt-one"]);
 		startRegistrator();
-		const left = await countOf(agent.address, 2);
+		const left = await waitForServiceCount(agent.address, 2);
 		expect(left.map(({ ID }) => ID).sort()).toEqual([`${hostname()}:rt-two:80`, "someone:else:80"].sort());
 		await curl("-X", "PUT", `http://${agent.address}:8500/v1/agent/service/deregister/someone:else:80`);
 	});
 
 	it("ends with status 0 after a signal, and keeps the services", async () => {
 		await run("rt-one", "--expose", "80");
-		await countOf(agent.address, 1);
+		await waitForServiceCount(agent.address, 1);
 		registrator.child.kill("SIGTERM");
 		expect(await registrator.exited).toEqual({ code: 0, signal: null });
-		await countOf(agent.address, 1);
+		await waitForServiceCount(agent.address, 1);
 		startRegistrator();
 	});
 });

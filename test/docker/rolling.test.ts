@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { startLoad } from "../support/load.ts";
 import { background, eventually, outcome, succeed } from "../support/programs.ts";
 import {
-	answering,
+	servingInstances,
 	answeringExactly,
 	apiHost,
 	compose,
@@ -116,9 +116,9 @@ describe("containers of the demo under load", () => {
 		const options = ["-d", "--name", "disco-gated", "-e", "SERVICE_5000_NAME=api", ...health];
 		const host = (await succeed("docker", ["run", ...options, "disco-demo-api"])).trim().slice(0, 12);
 		await eventually("it is known", () => catalogHas("disco-gated"));
-		expect(await answering(10)).not.toContain(host);
+		expect(await servingInstances(10)).not.toContain(host);
 		await succeed("docker", ["exec", "disco-gated", "touch", "/tmp/ready"]);
-		await eventually("it answers", async () => (await answering(6)).has(host));
+		await eventually("it answers", async () => (await servingInstances(6)).has(host));
 		await succeed("docker", ["stop", "disco-gated"]);
 		await succeed("docker", ["rm", "disco-gated"]);
 	});

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { declarationsOfUnits, shownProperties } from "../../registrator/sources/systemd.ts";
+import { parseSystemdDeclarations, unitProperties } from "../../registrator/sources/systemd.ts";
 import { succeed } from "../support/programs.ts";
 
 // Tests how the registrator reads units of a real systemd, which runs in a separate namespace.
@@ -14,11 +14,11 @@ ExecStart=/bin/sleep 1000
 UNIT
 systemctl --user daemon-reload
 systemctl --user start odd
-systemctl --user show --property=${shownProperties.join(",")} -- odd`;
+systemctl --user show --property=${unitProperties.join(",")} -- odd`;
 
 it("line breaks and other escapes in Environment are read as the unit has them", async () => {
 	const shown = await succeed("bash", ["test/examples/private-systemd.sh", "bash", "-c", script]);
-	expect(declarationsOfUnits(shown, "test")).toMatchObject([
+	expect(parseSystemdDeclarations(shown, "test")).toMatchObject([
 		{
 			name: "odd",
 			inspect: {

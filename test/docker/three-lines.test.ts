@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { freePort } from "../agent/support.ts";
-import { blocksOf } from "../documents/pages.ts";
+import { readBlocks } from "../documents/pages.ts";
 import { startLoad } from "../support/load.ts";
 import { background, eventually, outcome, succeed } from "../support/programs.ts";
 
@@ -20,7 +20,7 @@ async function buildImage(): Promise<void> {
 		cpSync(join("examples", file), join(directory, "app", file.split("/").at(-1) ?? ""));
 	}
 
-	const [base = ""] = blocksOf("docs/start/move.md", "dockerfile", "In your own nginx or HAProxy image");
+	const [base = ""] = readBlocks("docs/start/move.md", "dockerfile", "In your own nginx or HAProxy image");
 	const own =
 		"RUN ln -s /opt/disco/disco-env.js /usr/local/bin/disco-env\nCOPY app /app\nWORKDIR /app\nENV PATH=$PATH:/app";
 	writeFileSync(join(directory, "Dockerfile"), `${base}${own}\n`);

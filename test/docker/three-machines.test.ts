@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { blocksOf } from "../documents/pages.ts";
+import { readBlocks } from "../documents/pages.ts";
 import { newDir } from "../routes/support.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
@@ -30,7 +30,7 @@ it("three rented machines run the guide's Compose file, whose database only its 
 		await cluster.stop().finally(dir.remove);
 	}, 180_000);
 	const { bin, volumes, services } = overrides(dir.path);
-	const [file = ""] = blocksOf("docs/start/three-machines.md", "yaml");
+	const [file = ""] = readBlocks("docs/start/three-machines.md", "yaml");
 	expect(file).not.toMatch(/ports:|\d+\.\d+\.\d+\.\d+/);
 	writeFileSync(join(dir.path, "compose.yaml"), file.replace("shop.example.com", "shop.test"));
 	writeFileSync(join(dir.path, "compose.override.yaml"), JSON.stringify({ services }));

@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { blocksOf, expectScript } from "./pages.ts";
+import { readBlocks, expectScript } from "./pages.ts";
 
 // Runs the blocks marked `sh` of each page as one script, with an agent that uses the default ports.
 
@@ -9,7 +9,7 @@ const testedElsewhere = ["docs/reference/metrics.md"];
 /** The commands of these pages start the agents that they need. */
 const withOwnAgents = ["docs/reference/configuration.md", "docs/operate/datacenters.md", "docs/operate/tls.md"];
 
-const commandsOf = (page: string) => blocksOf(page, "sh").join("\n");
+const commandsOf = (page: string) => readBlocks(page, "sh").join("\n");
 const pages = readdirSync("docs", { recursive: true, encoding: "utf8" })
 	.map((name) => `docs/${name}`)
 	.filter((name) => name.endsWith(".md") && !testedElsewhere.includes(name) && commandsOf(name) !== "");

@@ -1,5 +1,5 @@
 import { it } from "vitest";
-import { blocksOf, commandOf, expectScript, withChecks } from "./pages.ts";
+import { readBlocks, findPageCommand, expectScript, withChecks } from "./pages.ts";
 
 // Follows the guides that need no Docker, each in a network with only loopback. test/docker/guides.test.ts follows the
 // others.
@@ -8,7 +8,7 @@ const timeoutMs = 240_000;
 const options = { timeout: timeoutMs + 10_000 };
 
 it("try it on a laptop", options, () => {
-	const script = withChecks(blocksOf("docs/start/try.md", "bash", "Without Docker"), {
+	const script = withChecks(readBlocks("docs/start/try.md", "bash", "Without Docker"), {
 		"disco dev": "shows api curl -s http://127.0.0.1:8080/",
 		"disco services register": `shows hello curl -s http://web.localhost:8080/
 			prints 9000 dig @127.0.0.1 -p 8600 web.service.consul SRV +short`,
@@ -31,7 +31,7 @@ it("settings and secrets for a program", options, () => {
 		soon vault kv put secret/ready is=yes
 	`;
 	const responses = (text: string) => `shows '${text}' curl -s http://127.0.0.1:5000/`;
-	const script = withChecks(blocksOf("docs/start/settings.md", "sh|bash"), {
+	const script = withChecks(readBlocks("docs/start/settings.md", "sh|bash"), {
 		"disco-env -prefix service/api/prod flask": responses("Hello None"),
 		"disco kv put service/api/prod/GREETING Welcome": responses("Welcome None"),
 		"disco kv rollback": responses("Hello None"),
@@ -49,7 +49,7 @@ app.get("/")(lambda: f"{os.environ['GREETING']} {os.environ.get('DB_PASSWORD')}"
 
 it("three machines", options, () => {
 	const page = "docs/start/three-machines.md";
-	const [start = "", joining = ""] = blocksOf(page, "bash", "With the programs alone");
+	const [start = "", joining = ""] = readBlocks(page, "bash", "With the programs alone");
 	const [init, createToken] = start.split("\n");
 	const join = joining.replace(/disco-join-\S+/, "$TOKEN");
 	// Each machine is a process with its own network, host name, home directory and /var/lib.
@@ -67,7 +67,7 @@ it("three machines", options, () => {
 		export TOKEN=$(grep -o 'disco-join-[^ ]*' line)
 		for n in 2 3; do on $n '${join}' >m$n.log 2>&1; done
 		shows '^3$' on 1 'disco operator raft list-peers | grep -c " true "'
-		for n in 1 2 3; do soon on $n '${blocksOf(page, "bash", "Check the cluster").join("")}'; done
+		for n in 1 2 3; do soon on $n '${readBlocks(page, "bash", "Check the cluster").join("")}'; done
 		ip link set m3 down
 		soon on 1 'disco kv put kept yes'
 	`;
@@ -85,7 +85,7 @@ it("move in from Consul and consul-template", options, () => {
 		soon consul kv put -http-addr=10.0.0.1:8500 app/name shop
 		shows 8300 curl -s 10.0.0.11:8500/v1/status/leader
 	`;
-	const template = commandOf("docs/start/move.md", "disco-template").replace("/etc/consul-template.d", "template.hcl");
+	const template = findPageCommand("docs/start/move.md", "disco-template").replace("/etc/consul-template.d", "template.hcl");
 	const afterwards = `
 		export CONSUL_HTTP_ADDR=10.0.0.11:8500
 		prints shop disco kv get app/name
@@ -96,7 +96,7 @@ it("move in from Consul and consul-template", options, () => {
 		"bin/ssh": '#!/bin/sh\nkill "$(cat "$1.pid")"\n',
 		"template.hcl": 'template { contents = "{{ key \\"app/name\\" }}" destination = "name" }',
 	};
-	return expectScript([servers, ...blocksOf("docs/start/move.md", "bash", "Servers"), afterwards].join("\n"), {
+	return expectScript([servers, ...readBlocks("docs/start/move.md", "bash", "Servers"), afterwards].join("\n"), {
 		files,
 		timeoutMs,
 	});

@@ -8,7 +8,7 @@ import { outcome } from "../support/programs.ts";
 // of the guides run them.
 
 /** Returns a page's blocks in these languages (`sh|bash`), or only those of the section with this heading. */
-export function blocksOf(page: string, languages: string, heading?: string): string[] {
+export function readBlocks(page: string, languages: string, heading?: string): string[] {
 	const whole = readFileSync(page, "utf8");
 	const text = heading === undefined ? whole : whole.split(/^#{2,} /m).find((part) => part.startsWith(`${heading}\n`));
 	if (text === undefined) throw new Error(`${page} has no section "${heading}"`);
@@ -17,8 +17,8 @@ export function blocksOf(page: string, languages: string, heading?: string): str
 }
 
 /** Returns a page's first command that begins with these words, on one line. */
-export function commandOf(page: string, beginning: string): string {
-	const lines = blocksOf(page, "sh|bash")
+export function findPageCommand(page: string, beginning: string): string {
+	const lines = readBlocks(page, "sh|bash")
 		.join("")
 		.replaceAll(/\\\n */g, "")
 		.split("\n");

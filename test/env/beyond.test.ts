@@ -329,7 +329,7 @@ describe("functions that only disco-env has", () => {
 	}
 
 	/** Returns the highest number of children that were stopped at the same time. */
-	function downMax(these: readonly Event[]): number {
+	function peakStoppedCount(these: readonly Event[]): number {
 		let down = 0;
 		return Math.max(0, ...these.map(({ what }) => (what === "end" ? ++down : --down)));
 	}
@@ -342,7 +342,7 @@ describe("functions that only disco-env has", () => {
 		await seen("start", 2 * count);
 		// Each child was running again before the next one was stopped.
 		const order = events().slice(count);
-		expect(downMax(order)).toBe(1);
+		expect(peakStoppedCount(order)).toBe(1);
 		expect(order.filter(({ what }) => what === "end").every(({ A }) => A === "1")).toBe(true);
 		expect(order.filter(({ what }) => what === "start").every(({ A }) => A === "2")).toBe(true);
 		expect(new Set(order.map(({ WHO }) => WHO)).size).toBe(count);
@@ -375,6 +375,6 @@ describe("functions that only disco-env has", () => {
 			await agent.client.kv.put("app/A", String(round));
 			await seen("start", round * count);
 		}
-		expect(downMax(events().slice(count))).toBeLessThanOrEqual(2);
+		expect(peakStoppedCount(events().slice(count))).toBeLessThanOrEqual(2);
 	});
 });

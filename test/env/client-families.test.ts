@@ -37,7 +37,7 @@ function ended(client: Client, agent: DevAgent): Promise<void> {
 }
 
 /** Waits until a new leader has created the management token and registered its node. */
-const established = (client: Client) =>
+const waitUntilEstablished = (client: Client) =>
 	eventually("the service consul", async () => (await client.health.service("consul")).value[0]);
 
 const subjects: readonly [string, () => Promise<Subject>][] = [
@@ -66,7 +66,7 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 	beforeAll(async () => {
 		subject = await start();
 		client = subject.client;
-		await established(client);
+		await waitUntilEstablished(client);
 		node = (await client.agent.self()).Config.NodeName;
 	});
 	afterAll(() => subject?.stop());
@@ -240,7 +240,7 @@ describe("permissions, of the real Consul", () => {
 		const agent = await startDevAgent([consul], `${network}.3`, ["-config-file", permissions]);
 		client = createClient({ address: agent.address, token: management });
 		subject = { client, stop: () => ended(client, agent) };
-		await established(client);
+		await waitUntilEstablished(client);
 	});
 	afterAll(() => subject?.stop());
 

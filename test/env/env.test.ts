@@ -52,7 +52,7 @@ const starts = () => events().filter(({ start }) => start);
 const signals = () => events().flatMap(({ signal }) => signal ?? []);
 
 /** Waits until the child has been started `count` times, and returns the last start. */
-const started = (count: number) =>
+const waitForStart = (count: number) =>
 	eventually(`start ${count}`, () => (starts().length === count ? (starts().at(-1) as Event) : undefined));
 
 function alive(pid: number): boolean {
@@ -67,9 +67,9 @@ function alive(pid: number): boolean {
 const env = (address = consul.address) => ({ CONSUL_HTTP_ADDR: address, CONSUL_HTTP_TOKEN: "", DISCO_COMPAT: "" });
 
 function start(args: readonly string[], address?: string): Background {
-	const started = background(process.execPath, [discoEnv, ...args], { env: env(address) });
-	running.push(started);
-	return started;
+	const waitForStart = background(process.execPath, [discoEnv, ...args], { env: env(address) });
+	running.push(waitForStart);
+	return waitForStart;
 }
 
 const once = (args: readonly string[], address?: string) =>
@@ -98,11 +98,11 @@ describe("disco-env", () => {
 	test("the keys are the child's environment, a change restarts it, its exit code is passed on", async () => {
 		await consul.client.kv.put("service/api/prod/SHADE", "red");
 		const running = start(["-prefix", "service/api/prod", ...childWords()]);
-		expect((await started(1)).env).toMatchObject({ SHADE: "red", HOME: process.env["HOME"] });
+		expect((await waitForStart(1)).env).toMatchObject({ SHADE: "red", HOME: process.env["HOME"] });
 		await consul.client.kv.put("service/api/prod/SHADE", "blue");
-		expect((await started(2)).env).toMatchObject({ SHADE: "blue" });
+		expect((await waitForStart(2)).env).toMatchObject({ SHADE: "blue" });
 		await consul.client.kv.delete("service/api/prod/SHADE");
-		expect((await started(3)).env).not.toHaveProperty("SHADE");
+		expect((await waitForStart(3)).env).not.toHaveProperty("SHADE");
 		expect(starts().filter(({ pid }) => alive(pid))).toHaveLength(1);
 		running.child.kill("SIGTERM");
 		expect(await running.exited).toEqual({ code: 7, signal: null });
@@ -119,7 +119,7 @@ describe("disco-env", () => {
 	test("arguments arrive exactly as given", async () => {
 		const words = ["a b", "", "$HOME", "*", "'\"", "-x", "--prefix=zz", "é\n"];
 		start(["-prefix", "app", ...childWords(...words)]);
-		expect((await started(1)).words).toEqual(words);
+		expect((await waitForStart(1)).words).toEqual(words);
 	});
 
 	test("a prefix is a path, so that other keys with the same beginning are not read", async () => {
@@ -142,7 +142,7 @@ describe("disco-env", () => {
 		await eventually("a warning", () => /cannot reach the agent at .*; retrying/.test(running.output()));
 		expect(starts()).toHaveLength(0);
 		await gate.up();
-		const first = await started(1);
+		const first = await waitForStart(1);
 		expect(first.env).toMatchObject({ a: "1" });
 		const before = running.output().length;
 		await gate.down();
@@ -152,7 +152,7 @@ describe("disco-env", () => {
 		);
 		expect(alive(first.pid)).toBe(true);
 		await gate.up();
-		expect((await started(2)).env).toMatchObject({ a: "2" });
+		expect((await waitForStart(2)).env).toMatchObject({ a: "2" });
 		await gate.down();
 	});
 
@@ -166,25 +166,25 @@ describe("disco-env", () => {
 
 	test("signals are passed on", async () => {
 		const running = start(["-prefix", "app", ...childWords()]);
-		await started(1);
+		await waitForStart(1);
 		for (const signal of ["SIGUSR1", "SIGUSR2"] as const) {
 			running.child.kill(signal);
 			await eventually(signal, () => signals().includes(signal));
 		}
-		expect(alive((await started(1)).pid)).toBe(true);
+		expect(alive((await waitForStart(1)).pid)).toBe(true);
 		running.child.kill("SIGINT");
 		expect(await running.exited).toEqual({ code: 12, signal: null });
 	});
 
 	test("the exit code for a child that a signal ended is that of a shell", async () => {
 		const running = start(["-prefix", "app", ...childWords()]);
-		process.kill((await started(1)).pid, "SIGKILL");
+		process.kill((await waitForStart(1)).pid, "SIGKILL");
 		expect(await running.exited).toEqual({ code: 137, signal: null });
 	});
 
 	test("kills a child that does not end, immediately after the second signal", async () => {
 		const running = start(["-prefix", "app", ...childWords("ignore")]);
-		const { pid } = await started(1);
+		const { pid } = await waitForStart(1);
 		running.child.kill("SIGINT");
 		await eventually("the first signal", () => signals().includes("SIGINT"));
 		running.child.kill("SIGINT");
@@ -194,7 +194,7 @@ describe("disco-env", () => {
 
 	test("starts no new child if it was asked to end while the old one was stopping", async () => {
 		const running = start(["-prefix", "app", ...childWords("ignore")]);
-		const { pid } = await started(1);
+		const { pid } = await waitForStart(1);
 		await consul.client.kv.put("app/a", "1");
 		await eventually("the restart's signal", () => signals().includes("SIGINT"));
 		running.child.kill("SIGTERM");
@@ -221,7 +221,7 @@ describe("disco-env", () => {
 		const file = join(dir, "config.hcl");
 		writeFileSync(file, "upcase = false");
 		const running = start(["-config", file, "-prefix", "app", ...childWords()]);
-		const { pid } = await started(1);
+		const { pid } = await waitForStart(1);
 		writeFileSync(file, "upcase = = true");
 		running.child.kill("SIGHUP");
 		await eventually("the error", () =>
@@ -230,7 +230,7 @@ describe("disco-env", () => {
 		expect(alive(pid)).toBe(true);
 		writeFileSync(file, "upcase = true");
 		running.child.kill("SIGHUP");
-		expect((await started(2)).env).toMatchObject({ A: "1" });
+		expect((await waitForStart(2)).env).toMatchObject({ A: "1" });
 	});
 
 	test.each<[string, string[], number, RegExp]>([

@@ -123,17 +123,17 @@ async function query(text: string): Promise<readonly Sample[]> {
 }
 
 /** Returns the names of all alerts that have fired so far. */
-async function fired(): Promise<readonly string[]> {
+async function firedAlerts(): Promise<readonly string[]> {
 	const found = await query('count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m]))');
 	return found.map(({ metric }) => metric["alertname"] ?? "").sort();
 }
 
 async function expectAlerts(expected: readonly string[]): Promise<void> {
-	await expect.poll(fired, { timeout: 40_000, interval: 500 }).toEqual(expect.arrayContaining([...expected]));
+	await expect.poll(firedAlerts, { timeout: 40_000, interval: 500 }).toEqual(expect.arrayContaining([...expected]));
 }
 
 /** Returns the dashboard queries that return no data. */
-async function silent(): Promise<readonly string[]> {
+async function emptyQueries(): Promise<readonly string[]> {
 	const queries = ["servers", "changes"].flatMap((name) => {
 		const text = readFileSync(join(example, `dashboards/${name}.json`), "utf8");
 		const { panels } = JSON.parse(text) as { panels: { targets: { expr: string }[] }[] };
@@ -192,7 +192,7 @@ test("real failures raise the alerts, and a healthy cluster raises none", { time
 		const responses = await query("sum_over_time(up[5m])");
 		return responses.length === 7 && responses.every(({ value }) => Number(value[1]) >= 10);
 	});
-	expect(await fired()).toEqual([]);
+	expect(await firedAlerts()).toEqual([]);
 
 	const leading = await leader();
 	const [first, second] = servers.filter((server) => server !== leading);
@@ -209,7 +209,7 @@ test("real failures raise the alerts, and a healthy cluster raises none", { time
 	await expectAlerts([...toolsFail, ...oneServerFails]);
 
 	// The leader measures changes half a minute after they happened.
-	await expect.poll(silent, { timeout: 60_000, interval: 2_000 }).toEqual([]);
+	await expect.poll(emptyQueries, { timeout: 60_000, interval: 2_000 }).toEqual([]);
 
 	// Without a leader, a newly started program gets no variables.
 	await second?.end("SIGKILL");
@@ -219,5 +219,5 @@ test("real failures raise the alerts, and a healthy cluster raises none", { time
 	await expectAlerts(["DiscoNoLeader"]);
 	runEnv();
 	await expectAlerts(twoServersFail);
-	expect(await fired()).toEqual([...toolsFail, ...oneServerFails, ...twoServersFail].sort());
+	expect(await firedAlerts()).toEqual([...toolsFail, ...oneServerFails, ...twoServersFail].sort());
 });

@@ -10,7 +10,7 @@ const program = programPath("prometheus-discovery");
  * Returns the targets of each service, from the last groups that Prometheus' own discovery
  * (test/examples/prometheus-discovery) printed.
  */
-function found(output: string): Record<string, readonly string[]> {
+function parseTargets(output: string): Record<string, readonly string[]> {
 	const line =
 		output
 			.trim()
@@ -46,7 +46,7 @@ test("Prometheus' consul_sd_configs follows disco's catalog", async () => {
 		try {
 			const finds = (wanted: Record<string, readonly string[]>) =>
 				eventually(`${JSON.stringify(wanted)}: ${discovery.output()}`, () => {
-					expect(found(discovery.output())).toEqual(wanted);
+					expect(parseTargets(discovery.output())).toEqual(wanted);
 					return true;
 				});
 			await finds({ shop: [`${host}:9001`] });

@@ -15,21 +15,21 @@ export function filesIn(dir: string, pattern: RegExp, bytesMax = sampleBytesMax)
 /** Returns every `hex` value that appears under one of the given keys in the recorded messages in `test/vectors`. */
 export function vectors(name: string, ...keys: readonly string[]): Buffer[] {
 	const recorded = JSON.parse(readFileSync(`test/vectors/${name}-vectors.json`, "utf8")) as Record<string, unknown>;
-	return keys.flatMap((key) => valuesOf(recorded[key], "hex")).map((hex) => Buffer.from(hex, "hex"));
+	return keys.flatMap((key) => findStrings(recorded[key], "hex")).map((hex) => Buffer.from(hex, "hex"));
 }
 
 /** Returns all strings with this name in a JSON value. */
-function valuesOf(value: unknown, name: string): string[] {
+function findStrings(value: unknown, name: string): string[] {
 	if (typeof value !== "object" || value === null) return [];
 	return Object.entries(value).flatMap(([key, member]) =>
-		key === name && typeof member === "string" ? [member] : valuesOf(member, name),
+		key === name && typeof member === "string" ? [member] : findStrings(member, name),
 	);
 }
 
 /** Returns all strings with this name in the recorded cases of `test/conformance`. */
 export function recorded(dir: string, name: string): string[] {
 	const texts = filesIn(`test/conformance/${dir}`, /\.json$/, Number.POSITIVE_INFINITY).map((file) =>
-		valuesOf(JSON.parse(file.toString()), name),
+		findStrings(JSON.parse(file.toString()), name),
 	);
 	return [...new Set(texts.flat())];
 }

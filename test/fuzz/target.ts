@@ -28,7 +28,7 @@ export interface Target {
  * Calls `parse` and returns its result. Returns undefined if it throws an error that `isExpected` accepts, which is how
  * a parser rejects input.
  */
-export function refused<Value>(parse: () => Value, isExpected: (error: Error) => boolean): Value | undefined {
+export function catchExpected<Value>(parse: () => Value, isExpected: (error: Error) => boolean): Value | undefined {
 	try {
 		return parse();
 	} catch (error) {

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { expect, it } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
-import { lineOf, readCorpus } from "./engine/corpus.ts";
+import { formatCorpusLine, readCorpus } from "./engine/corpus.ts";
 import { createMutator } from "./engine/mutate.ts";
 import type { Target } from "./target.ts";
 
@@ -16,7 +16,7 @@ it.each(names)("%s: real and changed inputs are parsed or refused", { timeout: 6
 		try {
 			await target.run(input, () => undefined);
 		} catch (error) {
-			throw new Error(`the input was ${lineOf(input)}`, { cause: error });
+			throw new Error(`the input was ${formatCorpusLine(input)}`, { cause: error });
 		}
 	};
 	const known = readCorpus(name);

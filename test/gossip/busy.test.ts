@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { startAgent, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type Background, eventually } from "../support/programs.ts";
-import { askForEver, changeForEver, fillWithLargeResponses } from "./busy.ts";
+import { requestForever, changeForever, fillWithLargeResponses } from "./busy.ts";
 import { startSerf } from "./pool.ts";
 
 const network = newNetwork();
@@ -42,7 +42,7 @@ describe("an agent whose HTTP server continuously encodes 31 MB responses", () =
 			await agent.client.agent.join(`${serf.host}:7946`);
 			for (const one of [serf, other])
 				await eventually(`${one.name} sees it`, async () => (await one.statusOf("n1")) === "alive");
-			clients = [...askForEver(questions), changeForEver(agent)];
+			clients = [...requestForever(questions), changeForever(agent)];
 			await eventually(
 				"an answer to each client",
 				async () => (await state()).answers.slice(0, 4).every((count) => count > 0),

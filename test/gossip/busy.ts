@@ -15,7 +15,7 @@ export async function fillWithLargeResponses({ client, httpAddress }: TestAgent)
  * Repeats each request from two clients until they are stopped. One of them accepts compressed responses. Prints the
  * size of each response on its own line.
  */
-export function askForEver(questions: readonly string[]): readonly Background[] {
+export function requestForever(questions: readonly string[]): readonly Background[] {
 	return questions.flatMap((question) =>
 		["", "--compressed "].map((option) =>
 			forEver(`curl -s ${option}-o /dev/null -w '%{size_download}\\n' '${question}'`),
@@ -24,7 +24,7 @@ export function askForEver(questions: readonly string[]): readonly Background[] 
 }
 
 /** Keeps changing the data behind these requests, so that each response must be encoded again. */
-export function changeForEver({ httpAddress }: TestAgent): Background {
+export function changeForever({ httpAddress }: TestAgent): Background {
 	const put = (path: string, body: string) => `curl -s -o /dev/null -X PUT -d '${body}' 'http://${httpAddress}${path}'`;
 	const node = '{"Node": "large-0", "Address": "192.0.2.\'$((i % 250))\'"}';
 	return forEver(

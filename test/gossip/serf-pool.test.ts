@@ -161,10 +161,10 @@ describe("lost packets", () => {
 			const probesOf = (name: string) => own.serf.swim.members.list.get(name)?.status;
 			await eventually("both are there", () => own.statusOf("s1") === "alive" && own.statusOf("s2") === "alive");
 			// Its direct pings are lost. Without indirect ones, it would fail after 500 ms of probing and 1 s of suspicion.
-			await watch(own, 6_000);
+			await expectNoFailures(own, 6_000);
 			expect(probesOf("s2")).not.toBe("dead");
 			drops = [first.host, second.host];
-			await watch(own, 6_000);
+			await expectNoFailures(own, 6_000);
 			expect([probesOf("s1"), probesOf("s2")]).not.toContain("dead");
 		} finally {
 			await own.serf.close();
@@ -175,7 +175,7 @@ describe("lost packets", () => {
 });
 
 /** Asserts that no member fails during this time. */
-async function watch(own: OwnMember, ms: number): Promise<void> {
+async function expectNoFailures(own: OwnMember, ms: number): Promise<void> {
 	const untilMs = performance.now() + ms;
 	await eventually(
 		"the time to pass",

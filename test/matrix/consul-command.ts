@@ -104,7 +104,7 @@ export const consulCommandRows: readonly Row[] = [
 	row("lock and semaphore, shared with `disco lock`", async (consul, world) => {
 		expect(await consul("lock", "locks/a", "echo", "held")).toBe("held\n");
 		expect(await consul("lock", "-n=2", "locks/b", "echo", "held")).toBe("held\n");
-		await exclude(world, "disco");
+		await expectMutualExclusion(world, "disco");
 	}),
 	row("snapshot save, restore", async (consul, { disco, dir }) => {
 		const file = join(dir(), "state.snap");
@@ -166,7 +166,7 @@ export const consulCommandRows: readonly Row[] = [
 ];
 
 /** Checks that `disco lock` waits while `consul lock` holds the lock on `server`, and vice versa. */
-export async function exclude(world: World, server: "disco" | "consul"): Promise<void> {
+export async function expectMutualExclusion(world: World, server: "disco" | "consul"): Promise<void> {
 	const agent = world[server];
 	const dir = world.dir();
 	const report = join(dir, "report");

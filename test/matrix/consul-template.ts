@@ -14,7 +14,7 @@ const row = (what: string, run: (world: World) => Promise<void>): Row => ({
 const contents = (file: string) => (existsSync(file) ? readFileSync(file, "utf8") : "");
 
 /** Runs the real consul-template against our agent until `body` finishes. */
-async function rendering(world: World, args: readonly string[], body: () => Promise<void>): Promise<void> {
+async function withConsulTemplate(world: World, args: readonly string[], body: () => Promise<void>): Promise<void> {
 	const program = background("consul-template", ["-consul-addr", world.disco.address, "-wait=0s", ...args]);
 	try {
 		await body();
@@ -58,7 +58,7 @@ use_backend {{ .Name }}_backend if host_{{ .Name }}
 			'{{ keyOrDefault "t/a" "none" }} {{ range ls "t/" }}{{ .Key }},{{ end }} {{ range service "t" }}{{ .Port }}{{ end }} {{ len nodes }} {{ datacenters }}',
 		);
 		const args = ["-template", `${template}:${output}:cat ${output} >> ${output}.log; echo >> ${output}.log`];
-		await rendering(world, args, async () => {
+		await withConsulTemplate(world, args, async () => {
 			await eventually("the first", () => contents(output) === "none   1 [dc1]");
 			await kv.put("t/a", "1");
 			await eventually("the key", () => contents(output) === "1 a,  1 [dc1]");
@@ -82,9 +82,9 @@ use_backend {{ .Name }}_backend if host_{{ .Name }}
 			const log = output("log");
 			const exec = `sh -c 'cat ${output("x")} >> ${log}; echo >> ${log}; exec sleep 60 >/dev/null 2>&1'`;
 			const dedup = (name: string) => ["-dedup", "-template", `${template}:${output(name)}`];
-			await rendering(world, ["-template", `${template}:${output("x")}`, "-exec", exec], () =>
-				rendering(world, dedup("y"), () =>
-					rendering(world, dedup("z"), async () => {
+			await withConsulTemplate(world, ["-template", `${template}:${output("x")}`, "-exec", exec], () =>
+				withConsulTemplate(world, dedup("y"), () =>
+					withConsulTemplate(world, dedup("z"), async () => {
 						await eventually("the first", () => contents(log) === "1\n" && contents(output("z")) === "1");
 						await kv.put("e/a", "2");
 						await eventually("the child, again", () => contents(log) === "1\n2\n");

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { background, eventually, succeed } from "../support/programs.ts";
-import { exclude } from "./consul-command.ts";
+import { expectMutualExclusion } from "./consul-command.ts";
 import type { Row, World } from "./row.ts";
 
 const row = (ours: string, what: string, run: (world: World) => Promise<void>): Row => ({
@@ -42,7 +42,7 @@ export const onConsulRows: readonly Row[] = [
 		await disco("kv", "delete", "-recurse", "m/");
 	}),
 	row("`disco` command", "lock, shared with `consul lock`; watch", async (world) => {
-		await exclude(world, "consul");
+		await expectMutualExclusion(world, "consul");
 		const watched = JSON.parse(await world.discoCommand(world.consul, "watch", "-type=service", "-service=consul"));
 		expect(watched).toMatchObject([{ Service: { Service: "consul" } }]);
 	}),

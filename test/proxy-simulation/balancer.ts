@@ -5,15 +5,15 @@ import { edgeBalancerDir } from "../../lib/routes/local-routes.ts";
 import type { HostCertificate } from "../../template/balancer/certificates/index.ts";
 import { type Compiled, compile } from "../../template/balancer/compile.ts";
 import { type DesiredState, ManagedProxy, type ProxyProcess } from "../../template/balancer/proxy/managed-proxy.ts";
-import { hostsOf, snapshotOf } from "../../template/balancer/proxy/snapshot.ts";
+import { httpsHosts, buildSnapshot } from "../../template/balancer/proxy/snapshot.ts";
 import type { RoutesRecord } from "../../template/balancer/proxy/template-data.ts";
 import { Reconciler } from "../../template/balancer/reconcile.ts";
-import { type Claim, claimsOf } from "../../template/balancer/routes/labels.ts";
-import { numbersOf } from "../../template/balancer/routes/table.ts";
+import { type Claim, parseClaims } from "../../template/balancer/routes/labels.ts";
+import { backendNumbersByKey } from "../../template/balancer/routes/table.ts";
 import type { RouteTable } from "../../template/balancer/routes/types.ts";
 import { routesConfig } from "../../template/config/index.ts";
 import type { Dependency } from "../../template/dependencies/index.ts";
-import { structureOf } from "../../template/haproxy/index.ts";
+import { extractStructure } from "../../template/haproxy/index.ts";
 import { faultyClient } from "./faulty-client.ts";
 import { render, simulatedFiles } from "./files.ts";
 import type { World } from "./world.ts";
@@ -123,17 +123,17 @@ export class Balancer {
 
 		const claims = this.#services.flatMap((service) => this.#claims(service));
 		const records = { ...noRecords, owners: stored.table?.owners ?? new Map() };
-		const numbers = stored.table === undefined ? new Map() : numbersOf(stored.table);
+		const numbers = stored.table === undefined ? new Map() : backendNumbersByKey(stored.table);
 		const nowMs = this.#world.nowMs;
 		this.#compiled = compile({ ...fixedInput, claims, records, numbers, backendCount, nowMs }, this.#compiled);
 		const { table } = this.#compiled;
 		stored.table = table;
 
-		const wanted = hostsOf(table);
+		const wanted = httpsHosts(table);
 		const byHost = new Map([...stored.certificates].filter(([host]) => wanted.has(host)));
 		const certificates = { certificates: byHost, problems: new Map(), thumbprint: undefined };
 		const input = { table, users: records.users, instancesOf: () => [], certificates };
-		const snapshot = snapshotOf(input, this.reconciler.desired?.snapshot);
+		const snapshot = buildSnapshot(input, this.reconciler.desired?.snapshot);
 		return { snapshot, machine, hasPorts: true, isLive: true, saved: undefined, expiresAtMs: table.expiresAtMs };
 	}
 
@@ -146,7 +146,7 @@ export class Balancer {
 		const { id: ID, name: Name, address: Address, port: Port, meta: Meta } = service;
 		const indexes = { CreateIndex: claims.size, ModifyIndex: claims.size };
 		const health = { Status: "passing", Failing: "", Weights: { Passing: 1, Warning: 1 } } as const;
-		const made = claimsOf({ Node: "node", ID, Name, Address, Port, Meta, Tags: [], ...indexes, ...health }, false);
+		const made = parseClaims({ Node: "node", ID, Name, Address, Port, Meta, Tags: [], ...indexes, ...health }, false);
 		claims.set(key, made);
 		return made;
 	}
@@ -168,7 +168,7 @@ export class Balancer {
 			await this.#work(5 * this.#world.latencyMs);
 			this.#world.disk.config = text;
 			const previous = structure;
-			structure = structureOf(text);
+			structure = extractStructure(text);
 
 			await this.proxy.rendered(structure !== previous, haproxy);
 			this.reconciler.wake();

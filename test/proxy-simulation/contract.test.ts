@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type HaproxySystem, nodeHaproxySystem } from "../../images/haproxy/system.ts";
 import { errorCode } from "../../lib/errors.ts";
-import { HaproxyClient, HaproxyMaster, ignoreSilence, nodeHaproxyClient } from "../../lib/haproxy/index.ts";
+import { HaproxyClient, HaproxyMaster, ignoreNoReply, nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { haproxyCommand } from "../../template/balancer/proxy/built-in.ts";
 import { routePaths } from "../../template/balancer/proxy/files.ts";
@@ -119,7 +119,7 @@ function commands({ map, certificateList: list, certificates }: Paths, pem: stri
 }
 
 /** Returns what our code reads from a reply. For a message, that is how it begins and whether it reports success. */
-function meaning(command: string, reply: string): unknown {
+function interpretReply(command: string, reply: string): unknown {
 	if (command === "show info") return parseInfo(reply).stopping;
 	if (command === "show backend") return parseBackends(reply);
 	if (command.startsWith("show map")) return reply.replace(/^0x\w+/gm, "");
@@ -150,7 +150,7 @@ async function observe({ system, client, breakFile, holdRequest }: Subject, path
 	const status = async () => ({ ...(await master.settled({ timeoutMs, signal, pid })), pid: 0 });
 	seen.push(await status());
 
-	for (const command of commands(paths, pem)) seen.push([command.split("\n")[0], meaning(command, await ask(command))]);
+	for (const command of commands(paths, pem)) seen.push([command.split("\n")[0], interpretReply(command, await ask(command))]);
 
 	// A transaction that was left open does not block other certificates.
 	await ask(`set ssl cert ${paths.certificates}/a.pem <<\n${pem}\n`);
@@ -165,7 +165,7 @@ async function observe({ system, client, breakFile, holdRequest }: Subject, path
 	// path.
 	const moved = `${paths.master}.moved`;
 	system.move(paths.master, moved);
-	await client.askMaster(moved, "reload", timeoutMs).catch(ignoreSilence);
+	await client.askMaster(moved, "reload", timeoutMs).catch(ignoreNoReply);
 	seen.push(await status(), await system.accepts(moved), await master.openStreams());
 	seen.push((await master.oldWorkers(timeoutMs)).length, await ask(`show ssl crt-list ${paths.certificateList}`));
 

@@ -1,9 +1,9 @@
 import { it } from "vitest";
 import { checksTimeoutMs, expectChecks } from "../support/checks.ts";
-import { compat, portsOf, recordings, replayer } from "./support.ts";
+import { compat, replayPortsEnv, recordings, replayer } from "./support.ts";
 
 it("the recorded DNS answers", { timeout: checksTimeoutMs }, () => {
 	const agent = "node dist/disco.js agent -dev -config-file {config}";
 	const command = replayer("dns/replay.mjs", "--agent", agent, ...recordings("dns/scenarios"));
-	return expectChecks({ passed: 828 }, { command, env: { ...compat, ...portsOf(0, 1) } });
+	return expectChecks({ passed: 828 }, { command, env: { ...compat, ...replayPortsEnv(0, 1) } });
 });

@@ -3,7 +3,7 @@ import { startAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { checksTimeoutMs, expectChecks } from "../support/checks.ts";
 import { eventually } from "../support/programs.ts";
-import { divided, freshAgent, recordings, replayer, testDir } from "./support.ts";
+import { splitRoundRobin, freshAgent, recordings, replayer, testDir } from "./support.ts";
 
 const scenarios = recordings("http/scenarios");
 const token = "2b778dd9-f5f1-6f29-b4b4-9a5fa948757a";
@@ -37,7 +37,7 @@ describe("the recorded HTTP API", { timeout: checksTimeoutMs }, () => {
 	it("in dev mode", async () => {
 		const settings = 'telemetry { prometheus_retention_time = "60s" }';
 		const parts = [
-			...divided(scenarios, 2).map((files) => ["--no-slow", ...files]),
+			...splitRoundRobin(scenarios, 2).map((files) => ["--no-slow", ...files]),
 			// The only slow scenario waits until a session expires.
 			["--only", "session-ttl", ...scenarios],
 		];

@@ -2,7 +2,7 @@ import { it, onTestFinished } from "vitest";
 import { type Checker, checksTimeoutMs, expectChecks } from "../support/checks.ts";
 import { startEngine } from "../support/docker-engine.ts";
 import { background, succeed, whileRunning } from "../support/programs.ts";
-import { compat, divided, dividedCases, replayer, testDir } from "./support.ts";
+import { compat, splitRoundRobin, splitCases, replayer, testDir } from "./support.ts";
 
 /** `needs` names the registry that a case requires, if it is not Consul. */
 type Case = { readonly name: string; readonly needs?: string };
@@ -38,9 +38,9 @@ async function prepare(cases: string, hasAllRegistries: boolean, version?: strin
 }
 
 it("the recorded runs of registrator, with Consul, etcd and ZooKeeper", { timeout: checksTimeoutMs }, async () => {
-	const files = dividedCases<Case>("registrator/cases.json", (cases) => {
+	const files = splitCases<Case>("registrator/cases.json", (cases) => {
 		const withConsul = cases.filter((each) => each.needs === undefined && !needsOldEngine(each));
-		const [first = [], ...others] = divided(withConsul, 3);
+		const [first = [], ...others] = splitRoundRobin(withConsul, 3);
 		return [[...first, ...cases.filter(({ needs }) => needs !== undefined)], ...others, cases.filter(needsOldEngine)];
 	});
 	const parts = files.map((file, part) => prepare(file, part === 0, file === files.at(-1) ? "old" : undefined));

@@ -25,7 +25,7 @@ export const recordings = (dir: string) =>
 		.map((name) => `${recorded}/${dir}/${name}`);
 
 /** Distributes items round-robin. Replays mostly wait, so their parts run concurrently, each with its own agent. */
-export function divided<Item>(items: readonly Item[], count: number): readonly (readonly Item[])[] {
+export function splitRoundRobin<Item>(items: readonly Item[], count: number): readonly (readonly Item[])[] {
 	return Array.from({ length: count }, (_, part) => items.filter((_, at) => at % count === part));
 }
 
@@ -37,7 +37,7 @@ export function testDir(): string {
 }
 
 /** Splits the `cases` of a recording across several files, and returns their paths. */
-export function dividedCases<Case>(
+export function splitCases<Case>(
 	path: string,
 	divide: (cases: readonly Case[]) => readonly (readonly Case[])[],
 ): readonly string[] {
@@ -54,7 +54,7 @@ export function dividedCases<Case>(
  * Returns the variable that gives one of `count` replayers its share of this worker's ports, for the agents that it
  * starts.
  */
-export function portsOf(part: number, count: number): { readonly REPLAY_PORTS: string } {
+export function replayPortsEnv(part: number, count: number): { readonly REPLAY_PORTS: string } {
 	const share = Math.floor(workerPorts.count / count);
 	return { REPLAY_PORTS: `${workerPorts.first + part * share}+${share}` };
 }

@@ -1,6 +1,6 @@
 import type { Checker } from "../support/checks.ts";
 import type { DevAgent } from "../support/dev-agents.ts";
-import { compat, divided, dividedCases, replayer } from "./support.ts";
+import { compat, splitRoundRobin, splitCases, replayer } from "./support.ts";
 
 type Start = () => Promise<DevAgent>;
 
@@ -11,13 +11,13 @@ export function templateReplay(part: string, { address }: DevAgent, ...args: rea
 
 /** Returns the replays of consul-template's runner, each with an agent from `start`. */
 export function runnerReplays(start: Start): Promise<Checker[]> {
-	const files = dividedCases("template/runner-cases.json", (cases) => divided(cases, 2));
+	const files = splitCases("template/runner-cases.json", (cases) => splitRoundRobin(cases, 2));
 	return Promise.all(files.map(async (file) => templateReplay("runner", await start(), "--cases", file)));
 }
 
 /** Returns the replays of envconsul, each with an agent from `start`. */
 export function envReplays(start: Start): Promise<Checker[]> {
-	const replays = dividedCases("envconsul/cases.json", (cases) => divided(cases, 2)).map(async (file) => {
+	const replays = splitCases("envconsul/cases.json", (cases) => splitRoundRobin(cases, 2)).map(async (file) => {
 		const own = ["--bin", "node dist/disco-env.js -compat", "--http", `http://${(await start()).address}`];
 		return { command: replayer("envconsul/replay.mjs", ...own, "--cases", file), env: compat };
 	});

@@ -12,7 +12,7 @@ import { askByTcp } from "../../template/balancer/dns/transport.ts";
 import { freePort } from "../agent/support.ts";
 import { checkHosts, checkProvider } from "../support/dns-contract.ts";
 import {
-	providerWorld,
+	providerDependencies,
 	startBind,
 	startKnot,
 	type TestNameServer,
@@ -47,7 +47,7 @@ describe.each([
 	let server: TestNameServer;
 	let port: number;
 	const open = (env = {}, clock = nodeClock) =>
-		openProvider("rfc2136", providerWorld({ ...server.env, ...env }, server.resolver, clock));
+		openProvider("rfc2136", providerDependencies({ ...server.env, ...env }, server.resolver, clock));
 	beforeAll(async () => {
 		port = await freePort(host);
 		server = await start({ host, port, dir: dir.path, zones });

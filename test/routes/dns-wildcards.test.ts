@@ -8,7 +8,7 @@ import type { Records } from "../../template/balancer/certificates/store.ts";
 import { openProvider } from "../../template/balancer/dns/providers.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
-import { providerWorld, startKnot, type TestNameServer } from "../support/name-servers.ts";
+import { providerDependencies, startKnot, type TestNameServer } from "../support/name-servers.ts";
 import { newDir } from "./support.ts";
 
 const [host, dir] = [newHost(), newDir()];
@@ -39,7 +39,7 @@ afterAll(async () => {
 	dir.remove();
 });
 
-const providerWith = (env = {}) => openProvider("rfc2136", providerWorld({ ...knot.env, ...env }, knot.resolver));
+const providerWith = (env = {}) => openProvider("rfc2136", providerDependencies({ ...knot.env, ...env }, knot.resolver));
 
 function challenges(provider = providerWith()): DnsChallenges {
 	const secret = new Secret(new Uint8Array(32), nodeRandom);

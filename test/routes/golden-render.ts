@@ -3,17 +3,17 @@ import { join } from "node:path";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { parseFlags } from "../../lib/options/flags.ts";
-import { accessOf } from "../../template/balancer/inside/callers.ts";
+import { computeAccess } from "../../template/balancer/inside/callers.ts";
 import { withScope } from "../../template/balancer/inside/claims.ts";
 import { LinkFiles } from "../../template/balancer/link/files.ts";
 import { parseUsers } from "../../template/balancer/options/auth-users.ts";
 import { builtIns, builtInTemplate } from "../../template/balancer/proxy/built-in.ts";
 import { RouteFiles } from "../../template/balancer/proxy/files.ts";
 import { mapEntries, numberedBackends } from "../../template/balancer/proxy/map-entries.ts";
-import { hostsOf, snapshotOf } from "../../template/balancer/proxy/snapshot.ts";
+import { httpsHosts, buildSnapshot } from "../../template/balancer/proxy/snapshot.ts";
 import { TemplateData } from "../../template/balancer/proxy/template-data.ts";
 import { templateFunctions } from "../../template/balancer/proxy/template-functions.ts";
-import { claimsOf } from "../../template/balancer/routes/labels.ts";
+import { parseClaims } from "../../template/balancer/routes/labels.ts";
 import { privateNetworks } from "../../template/balancer/routes/private-names.ts";
 import { withSchemes } from "../../template/balancer/routes/schemes.ts";
 import { buildTable } from "../../template/balancer/routes/table.ts";
@@ -66,7 +66,7 @@ export async function renderGolden(lines: readonly string[], kind: "haproxy" | "
 			]
 		: [shop];
 	const table = buildTable({
-		claims: withSchemes(instances.flatMap((each) => claimsOf(each, false)).map(withScope)),
+		claims: withSchemes(instances.flatMap((each) => parseClaims(each, false)).map(withScope)),
 		records: { users, reserved: new Map(), owners: new Map() },
 		settings: { ...config, partials: new Set(["cors"]) },
 		previous: new Map(),
@@ -76,8 +76,8 @@ export async function renderGolden(lines: readonly string[], kind: "haproxy" | "
 	});
 	const { cert, key } = writeCertificate(dir, ["shop.example.com"]);
 	const certificate = { source: "file", pem: cert + key, notAfterMs: 0 } as const;
-	const certificates = new Map([...hostsOf(table)].map((host) => [host, certificate]));
-	const snapshot = snapshotOf(
+	const certificates = new Map([...httpsHosts(table)].map((host) => [host, certificate]));
+	const snapshot = buildSnapshot(
 		{
 			table: { ...table, backendCount: table.routes.size + table.authServices.size },
 			users,
@@ -117,7 +117,7 @@ async function linkIn(dir: string, runDir: string) {
 
 function insideOf({ routes }: RouteTable) {
 	const scoped = [...routes.values()].filter(({ address }) => address.scope !== undefined);
-	const access = accessOf(scoped, [{ name: "web", project: "shop", services: ["web"], addresses: ["172.18.0.2"] }]);
+	const access = computeAccess(scoped, [{ name: "web", project: "shop", services: ["web"], addresses: ["172.18.0.2"] }]);
 	const ports = scoped.flatMap(({ address }) => address.port || []);
 	return scoped.length === 0
 		? undefined

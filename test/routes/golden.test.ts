@@ -25,7 +25,7 @@ function rendered(lines: readonly string[], kind: Kind) {
 }
 
 /** Renders the files, which every supported program must accept without a warning. */
-async function checked(lines: readonly string[], kind: Kind) {
+async function renderAndCheck(lines: readonly string[], kind: Kind) {
 	const result = await rendered(lines, kind);
 	// nginx opens its ports during a check.
 	writeFileSync(result.file, readFileSync(result.file, "utf8").replaceAll("listen 0.0.0.0", `listen ${newHost()}`));
@@ -53,7 +53,7 @@ test.each(readdirSync(dir))("%s", async (name) => {
 	const parts = [`${lines.join("\n")}\n`];
 	for (const kind of ["haproxy", "nginx"] as const) {
 		if (kind === "nginx" && lines.some((line) => line === "-by-name" || line === "-http3")) continue;
-		const { text, map, problems } = await checked(lines, kind);
+		const { text, map, problems } = await renderAndCheck(lines, kind);
 		const plain = await rendered(inputOf("plain.txt"), kind);
 		const closed = problems.map((problem) => `closed: ${problem}\n`).join("");
 		if (kind === "haproxy") parts.push(`=== routes.map\n${map}`);
@@ -71,5 +71,5 @@ test.each(["haproxy", "nginx"] as const)("%s accepts all options together", asyn
 	const options = labelled.filter((option) => kind === "haproxy" || (worksWithNginx(option) && !option.needs));
 	const others = kind === "haproxy" ? ["tcp-and-tls.txt", "by-name.txt", "http3.txt"] : [];
 	const lines = [...others, "settings.txt", ...options.map(({ key }) => fileOf(key))].flatMap(inputOf);
-	expect((await checked([...lines, "ROUTE=shop.internal"], kind)).problems).toEqual([]);
+	expect((await renderAndCheck([...lines, "ROUTE=shop.internal"], kind)).problems).toEqual([]);
 });

@@ -4,7 +4,7 @@ import { afterAll, beforeEach, expect, test } from "vitest";
 import { freezeTree } from "../support/balancer.ts";
 import { isLong } from "../support/long.ts";
 import { outcome, whileRunning } from "../support/programs.ts";
-import { received, useMachines } from "./machines.ts";
+import { readUntilClosed, useMachines } from "./machines.ts";
 import { startApplication } from "./support.ts";
 
 const { m1, m2, network, agent, causes } = useMachines({ isFreshForEachTest: true });
@@ -60,7 +60,7 @@ async function application(name: string) {
 	return started;
 }
 
-const db = (from: string, port = 15432, machine = m1) => received(machine.node.Address, port, from);
+const db = (from: string, port = 15432, machine = m1) => readUntilClosed(machine.node.Address, port, from);
 const refused = /^(?:ECONNRESET)?$/;
 
 test("two projects have the same names, and each reaches only its own", async () => {

@@ -15,7 +15,7 @@ import { createIdentity } from "../../template/balancer/link/identity.ts";
 import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { freezeTree } from "../support/balancer.ts";
 import { faults, startReplica } from "./faulty-replica.ts";
-import { type LinkedMachine, received, useMachines } from "./machines.ts";
+import { type LinkedMachine, readUntilClosed, useMachines } from "./machines.ts";
 import { startShop } from "./order-shop.ts";
 import { startApplication, writeCertificate } from "./support.ts";
 
@@ -39,7 +39,7 @@ async function application(name: string) {
 }
 
 /** Returns the number of connections that a machine has failed to deliver. */
-async function undelivered({ dir }: LinkedMachine, backend: string): Promise<number> {
+async function countUndelivered({ dir }: LinkedMachine, backend: string): Promise<number> {
 	const all = parseCounters(
 		await nodeHaproxyClient.ask({ path: join(dir, "run/haproxy.sock") }, countersCommand, 10_000),
 	);
@@ -152,14 +152,14 @@ test("a POST for an instance that has gone waits, and reaches its successor on a
 	await m2.run("move", first, labels);
 	for (const { balancer } of [m1, m2]) await balancer.until("http://move.test/", "first");
 	await first.close();
-	const before = await undelivered(m2, "link_http");
+	const before = await countUndelivered(m2, "link_http");
 	const headers = { host: "move.test", "content-length": 5, expect: "100-continue" };
 	const post = request({ host: m1.balancer.host, port: m1.balancer.httpPort, method: "POST", headers, agent: false });
 	const answered = once(
 		post.on("continue", () => post.end("order")),
 		"response",
 	);
-	await expect.poll(() => undelivered(m2, "link_http")).toBeGreaterThan(before);
+	await expect.poll(() => countUndelivered(m2, "link_http")).toBeGreaterThan(before);
 	await m1.run("move", second, labels);
 	await m2.remove("move");
 	expect((await answered)[0].resume().statusCode).toBe(200);
@@ -221,8 +221,8 @@ test("h2c, HTTPS, TCP and a login service work across the link", async () => {
 		await balancer.report("tcp://:7000", "tcp", ({ Problems }) => !Problems.join().includes("not loaded"));
 	}
 	for (const { balancer } of [m1, m2]) await balancer.oldWorkersEnded();
-	const waiting = received(m1.node.Address, 7000);
-	await expect.poll(() => undelivered(m2, "link_tcp")).toBeGreaterThan(0);
+	const waiting = readUntilClosed(m1.node.Address, 7000);
+	await expect.poll(() => countUndelivered(m2, "link_tcp")).toBeGreaterThan(0);
 	await listening(
 		createTcpServer((socket) => socket.on("error", () => {}).end("ready")),
 		7001,

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { blocksOf } from "../documents/pages.ts";
+import { readBlocks } from "../documents/pages.ts";
 import { newHost } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { inEachView, openBrowser, type UiBrowser } from "../ui/browser.ts";
@@ -22,7 +22,7 @@ describe("-access-log=haproxy", () => {
 		await eventually("the line", () => balancer.output().includes(" 401 "));
 		const [log, filter] = [join(dir, "access.log"), join(dir, "disco.conf")];
 		writeFileSync(log, balancer.output());
-		writeFileSync(filter, blocksOf("docs/recipes/ban-clients.md", "ini")[0] ?? "");
+		writeFileSync(filter, readBlocks("docs/recipes/ban-clients.md", "ini")[0] ?? "");
 		expect((await outcome("fail2ban-regex", ["-o", "ip", log, filter])).stdout).toBe(`${from}\n`);
 	});
 });

@@ -145,7 +145,7 @@ export function useMachines({ isFreshForEachTest = false } = {}) {
 }
 
 /** Returns what a TCP server sends until it closes the connection, or the error code. */
-export function received(host: string, port: number, localAddress = host): Promise<string> {
+export function readUntilClosed(host: string, port: number, localAddress = host): Promise<string> {
 	return connect({ host, port, localAddress })
 		.toArray()
 		.then(

@@ -21,7 +21,7 @@ export function spelledPath(names: readonly string[]): fc.Arbitrary<string> {
  * Returns the ways in which applications might interpret a received path. Some applications apply each of these steps,
  * and others do not.
  */
-export function readingsOf(received: string): readonly string[] {
+export function pathInterpretations(received: string): readonly string[] {
 	const steps = [
 		decodeURIComponent,
 		(path: string) => path.replaceAll(/;[^/]*/g, ""),

@@ -23,7 +23,7 @@ export interface Request {
 }
 
 /** The values that middlewares refer to. */
-export interface Surroundings {
+export interface MiddlewareValues {
 	readonly office: string;
 	readonly loginUrl: string;
 }
@@ -40,7 +40,7 @@ function tools(random: Random) {
 	return { pick, happens: (share: number) => random.next() < share };
 }
 
-export function randomSetUp(random: Random, number: number, { office, loginUrl }: Surroundings): SetUp {
+export function randomSetUp(random: Random, number: number, { office, loginUrl }: MiddlewareValues): SetUp {
 	const { pick, happens } = tools(random);
 	const domain = `s${number}.example.com`;
 	const entryPoint = pick("websecure", "https");
@@ -129,7 +129,7 @@ export function randomSetUp(random: Random, number: number, { office, loginUrl }
  * Moves a container's middlewares into the `http` section of a file. If `target` gives its service's URL or provider,
  * moves its routers too. Returns the remaining labels.
  */
-export function movedToFile(
+export function moveToFile(
 	labels: SetUp["containers"][number],
 	http: object,
 	service: string,

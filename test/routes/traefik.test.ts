@@ -13,7 +13,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { Client } from "../../client/index.ts";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
 import { parseContainer } from "../../registrator/docker/container.ts";
-import { type TraefikSettings, traefikSettings } from "../../registrator/mapping/labels/index.ts";
+import { type TraefikSettings, parseTraefikSettings } from "../../registrator/mapping/labels/index.ts";
 import { servicesFromContainer } from "../../registrator/mapping/services-from-container.ts";
 import { inspectResponse } from "../../registrator/testing/containers.ts";
 import { plainMapping } from "../../registrator/testing/mapping.ts";
@@ -23,7 +23,7 @@ import { isExploring } from "../support/long.ts";
 import { background, whileRunning } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { type Application, newDir, register, startApplication, startBalancer, writeCertificate } from "./support.ts";
-import { movedToFile, type Request, randomRequest, randomSetUp } from "./traefik-set-ups.ts";
+import { moveToFile, type Request, randomRequest, randomSetUp } from "./traefik-set-ups.ts";
 
 /** The password is "secret". */
 const staff = "ada:$6$saltsalt$TVLlQcbpFVof5W3Yz4DTP6gRstiNuHwwTt6GLc1E5n0U0aDehy0S5knV8wiOQSpT0Y77vwPZN.Pq.H91p5hVO1";
@@ -59,7 +59,7 @@ test.each(cases)("disco serves no request that Traefik refuses (%j)", { timeout 
 			const [name, application] = [`c${number}-${at}`, applications[at] as Application];
 			const url = `http://${host}:${application.Port}`;
 			const target = labels === ready ? undefined : [url, url, "@consulcatalog"][Math.floor(random.next() * 5)];
-			const left = imports ? movedToFile(labels, http, name, target) : labels;
+			const left = imports ? moveToFile(labels, http, name, target) : labels;
 			const port = { [`traefik.http.services.${name}.loadbalancer.server.port`]: String(application.Port) };
 			return imports && target === url
 				? []
@@ -79,7 +79,7 @@ test.each(cases)("disco serves no request that Traefik refuses (%j)", { timeout 
 		);
 		expect(variables).toHaveProperty("DISCO_TRAEFIK_ROUTERS");
 	} else await agent.client.kv.put("disco/routes/users/staff", staff);
-	for (const draft of drafts) await registerContainer(agent.client, draft, traefikSettings(variables));
+	for (const draft of drafts) await registerContainer(agent.client, draft, parseTraefikSettings(variables));
 	const certificates = join(dir.path, "certificates");
 	const { ca } = writeCertificate(
 		certificates,
@@ -93,7 +93,7 @@ test.each(cases)("disco serves no request that Traefik refuses (%j)", { timeout 
 	});
 	onTestFinished(() => balancer.stop());
 	const traefik = await startTraefik(host, agent.httpAddress, dir.path, http);
-	const ask = asker({ host, ca, office, stranger });
+	const ask = createRequester({ host, ca, office, stranger });
 	const probe = {
 		scheme: "http",
 		host: "ready.example.com",
@@ -199,7 +199,7 @@ async function startTraefik(host: string, agent: string, dir: string, http: obje
  * Returns a function that sends a request on a keep-alive connection. It returns the name of the application, or
  * undefined if none responded.
  */
-function asker({ host, ca, office, stranger }: Readonly<Record<"host" | "ca" | "office" | "stranger", string>>) {
+function createRequester({ host, ca, office, stranger }: Readonly<Record<"host" | "ca" | "office" | "stranger", string>>) {
 	const agents = { http: new HttpAgent({ keepAlive: true }), https: new HttpsAgent({ keepAlive: true, ca }) };
 	for (const agent of Object.values(agents)) onTestFinished(() => agent.destroy());
 	return async (port: number, { scheme, host: name, path, method, isInOffice, headers }: Request) => {

@@ -10,7 +10,7 @@ import { plainMapping } from "../../registrator/testing/mapping.ts";
 import { startAgent, type TestAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { isLong } from "../support/long.ts";
-import { readingsOf, spelledPath } from "./path-spellings.ts";
+import { pathInterpretations, spelledPath } from "./path-spellings.ts";
 import {
 	type Application,
 	newDir,
@@ -127,7 +127,7 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 		const isProtected = (path: string) => /^\/(?:admin\/?)?$|^\/hub\/admin(?:\/|$)/.test(path);
 		const property = fc.asyncProperty(spelledPath(["hub", "admin"]), async (path) => {
 			const { echo } = await balancer.ask(site + path);
-			expect(echo === undefined ? [] : readingsOf(echo.url).filter(isProtected)).toEqual([]);
+			expect(echo === undefined ? [] : pathInterpretations(echo.url).filter(isProtected)).toEqual([]);
 		});
 		await fc.assert(property, { numRuns: isLong ? 5_000 : 300 });
 	});

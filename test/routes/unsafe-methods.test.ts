@@ -85,7 +85,7 @@ describe.each(routeHaproxies().map((program) => ({ program, title: basename(prog
 	}
 
 	/** Sends the requests, and returns whether each one arrived on a reused connection. */
-	async function reuseOf(name: Name, send: Send, methods: readonly string[]): Promise<readonly boolean[]> {
+	async function detectReuse(name: Name, send: Send, methods: readonly string[]): Promise<readonly boolean[]> {
 		for (const method of methods) expect(await send(method, "/")).toBe(200);
 		return shops[name].arrivals.slice(-methods.length).map(({ isReused }) => isReused);
 	}
@@ -95,7 +95,7 @@ describe.each(routeHaproxies().map((program) => ({ program, title: basename(prog
 	test.each(cases)("an application that dies causes 502: $name over $open.name", async ({ name, open }) => {
 		for (const method of ["POST", "PUT", "PATCH", "DELETE"]) {
 			const send = open(name);
-			await reuseOf(name, send, ["GET", "GET", method, method]);
+			await detectReuse(name, send, ["GET", "GET", method, method]);
 			const before = shops[name].arrivals.length;
 
 			expect(await send(method, "/die"), method).toBe(502);
@@ -116,14 +116,14 @@ describe.each(routeHaproxies().map((program) => ({ program, title: basename(prog
 
 	test("only unsafe methods get a new connection", async () => {
 		const methods = ["GET", "GET", "POST", "POST", "DELETE", "GET", "OPTIONS", "HEAD"];
-		const reused = await reuseOf("plain", http1("plain"), methods);
+		const reused = await detectReuse("plain", http1("plain"), methods);
 
 		expect(reused.slice(2, 5)).toEqual(Array(3).fill(!opensNewConnections));
 		expect(reused.slice(5)).toEqual([true, true, true]);
 	});
 
 	test.each(["busy", "h2c"] as const)("the route %s keeps its connections", async (name) => {
-		const reused = await reuseOf(name, http1(name), ["POST", "POST", "POST", "POST"]);
+		const reused = await detectReuse(name, http1(name), ["POST", "POST", "POST", "POST"]);
 
 		expect(reused.slice(2)).toEqual([true, true]);
 	});
@@ -151,7 +151,7 @@ describe.each(routeHaproxies().map((program) => ({ program, title: basename(prog
 
 	test("a stream that the application cancels is not reported as refused", async () => {
 		const send = http2("h2c");
-		await reuseOf("h2c", send, ["POST", "POST"]);
+		await detectReuse("h2c", send, ["POST", "POST"]);
 
 		expect(await send("POST", "/cancel")).toBe(502);
 	});

@@ -5,7 +5,7 @@ import type { SoakAgent, World } from "./world.ts";
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Injects the fault, waits for its duration, and removes it. */
-export async function cause(world: World, engine: Engine, fault: Fault): Promise<void> {
+export async function injectFault(world: World, engine: Engine, fault: Fault): Promise<void> {
 	const { networks, agents } = world;
 	switch (fault.kind) {
 		case "kill":

@@ -24,7 +24,7 @@ const hourMs = 3_600_000;
  * `settlingMs` of the start of a life are ignored, because caches are filling and code is being compiled. Returns
  * undefined if too few are left.
  */
-export function growthOf(samples: readonly Sample[], settlingMs: number): Growth | undefined {
+export function estimateGrowth(samples: readonly Sample[], settlingMs: number): Growth | undefined {
 	const lives = new Map<number, Sample[]>();
 	const begins = new Map<number, number>();
 	for (const sample of samples) {

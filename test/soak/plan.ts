@@ -5,14 +5,14 @@ import { between } from "../../lib/env/testing/index.ts";
  * Agents that may be killed or restarted. The others run from the upgrade to the end, so that slow memory leaks show
  * up, but they can still be frozen and cut off.
  */
-const mortals = ["s1", "s2", "d1"] as const;
+const killableAgents = ["s1", "s2", "d1"] as const;
 const all = ["s1", "s2", "s3", "c1", "d1"] as const;
 /** `leader` is whichever server leads when the fault begins. */
 export type Target = (typeof all)[number] | "leader";
 
 export type Fault =
 	/** Stops the process, and starts it again after `forMs`. */
-	| { readonly kind: "kill" | "restart"; readonly target: (typeof mortals)[number]; readonly forMs: number }
+	| { readonly kind: "kill" | "restart"; readonly target: (typeof killableAgents)[number]; readonly forMs: number }
 	/** Suspends the process for a while, like a virtual machine that is being migrated. */
 	| { readonly kind: "freeze"; readonly target: Target; readonly forMs: number }
 	/** Drops all packets to and from the agent. */
@@ -33,8 +33,8 @@ export function* faults(random: Random): Generator<Fault, never, undefined> {
 	const one = <T>(from: readonly T[]): T => from[between(random, 0, from.length - 1)] as T;
 	const target = () => one([...all, "leader", "leader", "leader"] as const);
 	const makers: readonly (() => Fault)[] = [
-		() => ({ kind: "kill", target: one(mortals), forMs: between(random, 0, 6_000) }),
-		() => ({ kind: "restart", target: one(mortals), forMs: between(random, 0, 3_000) }),
+		() => ({ kind: "kill", target: one(killableAgents), forMs: between(random, 0, 6_000) }),
+		() => ({ kind: "restart", target: one(killableAgents), forMs: between(random, 0, 3_000) }),
 		() => ({ kind: "freeze", target: target(), forMs: between(random, 500, 12_000) }),
 		() => ({ kind: "cut off", target: target(), forMs: between(random, 1_000, 12_000) }),
 		() => ({ kind: "deafen", target: target(), forMs: between(random, 1_000, 10_000) }),

@@ -1,7 +1,7 @@
 import { appendFileSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { errorCode } from "../../lib/errors.ts";
-import { type Allowance, growthOf, limitPerHour, type Sample } from "./growth.ts";
+import { type Allowance, estimateGrowth, limitPerHour, type Sample } from "./growth.ts";
 import type { SoakProgram } from "./program.ts";
 
 /** The measured values, and how much they may grow. */
@@ -58,7 +58,7 @@ export class Samples {
 		let measuredCount = 0;
 		for (const [program, series] of this.#series) {
 			const cells = names.map((measure) => {
-				const growth = growthOf(series.get(measure) ?? [], settlingMs);
+				const growth = estimateGrowth(series.get(measure) ?? [], settlingMs);
 				if (growth === undefined) return "-";
 				const limit = limitPerHour(measures[measure], growth.observedMs);
 				const text = `${growth.last.toFixed(1)} ${growth.perHour < 0 ? "" : "+"}${growth.perHour.toFixed(1)}/${limit.toFixed(0)}`;
@@ -81,14 +81,14 @@ export class Samples {
 			const { life, pid } = program;
 			const heap = await program.heap();
 			if (heap === undefined || pid === undefined || program.pid !== pid) continue;
-			const ofThisProcess = ofProcess(pid);
+			const processUsage = readProcessUsage(pid);
 			// The process was killed a moment ago.
-			if (ofThisProcess === undefined) continue;
+			if (processUsage === undefined) continue;
 			const atMs = performance.now();
 			const values: Record<Measure, number> = {
 				"heap MB": heap.dataBytes / 1e6,
 				"open resources": Object.values(heap.resources).reduce((sum, count) => sum + count, 0),
-				...ofThisProcess,
+				...processUsage,
 				"disk MB": dataDir === undefined ? 0 : dirBytes(dataDir) / 1e6,
 			};
 			appendFileSync(
@@ -107,22 +107,22 @@ export class Samples {
 	}
 }
 
-type OfProcess = Pick<Record<Measure, number>, "resident MB" | "descriptors" | "socket queues KB">;
+type ProcessUsage = Pick<Record<Measure, number>, "resident MB" | "descriptors" | "socket queues KB">;
 
 /** Linux returns these errors for a process that has exited. */
 const endedCodes: ReadonlySet<string> = new Set(["ENOENT", "ESRCH", "EINVAL", "EACCES"]);
 
 /** Returns a process's resource usage, or undefined if it has exited. */
-function ofProcess(pid: number): OfProcess | undefined {
+function readProcessUsage(pid: number): ProcessUsage | undefined {
 	try {
-		return ofRunning(pid);
+		return readRunningUsage(pid);
 	} catch (error) {
 		if (endedCodes.has(errorCode(error) ?? "")) return undefined;
 		throw error;
 	}
 }
 
-function ofRunning(pid: number): OfProcess {
+function readRunningUsage(pid: number): ProcessUsage {
 	// The network namespace of the process has only its own sockets and those of the programs on the same machine.
 	const queues = ["tcp", "udp"].flatMap((protocol) =>
 		readFileSync(`/proc/${pid}/net/${protocol}`, "utf8")

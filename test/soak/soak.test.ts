@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
-import { growthOf, limitPerHour, type Sample } from "./growth.ts";
+import { estimateGrowth, limitPerHour, type Sample } from "./growth.ts";
 import { Expectation } from "./load/expectation.ts";
 import { faults } from "./plan.ts";
 
@@ -17,10 +17,10 @@ it("finds a slow leak although the program was restarted and its memory is uneve
 		const age = life === 1 ? atMs : atMs - (80 * minuteMs) / 6;
 		return { atMs, life, value: 20 + 10 * life + (leakPerHour * age) / 3_600_000 + random.next() };
 	});
-	const growth = growthOf(samples, minuteMs);
+	const growth = estimateGrowth(samples, minuteMs);
 	expect(growth?.perHour).toBeGreaterThan(leakPerHour * 0.8);
 	expect(growth?.perHour).toBeLessThan(leakPerHour * 1.2);
-	expect(growthOf(samples.slice(0, 3), minuteMs)).toBeUndefined();
+	expect(estimateGrowth(samples.slice(0, 3), minuteMs)).toBeUndefined();
 	expect(limitPerHour({ once: 1, perHour: 4 }, 30 * minuteMs)).toBe(6);
 });
 

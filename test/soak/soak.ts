@@ -4,7 +4,7 @@ import { errorMessage } from "../../lib/errors.ts";
 import { previousBuild } from "../cluster/previous-build.ts";
 import type { SeparateNetworks } from "../cluster/separate-networks.ts";
 import { eventually } from "../support/programs.ts";
-import { cause } from "./faults.ts";
+import { injectFault } from "./faults.ts";
 import { type Engine, realEngine, simulatedEngine } from "./load/containers.ts";
 import type { Load } from "./load/load.ts";
 import { type Loads, startGuarded, startLoads } from "./loads.ts";
@@ -30,7 +30,7 @@ const calmMs = 3_000;
 const settlingShare = 1 / 3;
 const settlingMsMin = 60_000;
 /** Each new leader resets the TTL of all sessions, so they expire late on a busy machine. */
-const rightWithinMs = 120_000;
+const convergenceTimeoutMs = 120_000;
 
 export interface SoakResult {
 	readonly violations: readonly string[];
@@ -62,7 +62,7 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
 		await disturb(world, engine, { seed, untilMs: performance.now() + options.forMs, note });
 		await Promise.all(loads.all.map((load) => load.stop()));
 		note("the load has stopped");
-		for (const load of loads.all) violations.push(...(await judged(load, say)));
+		for (const load of loads.all) violations.push(...(await remainingProblems(load, say)));
 		const growth = await samples.end(Math.max(settlingMsMin, options.forMs * settlingShare), say);
 		violations.push(...growth.tooFast);
 		measuredCount = growth.measuredCount;
@@ -117,21 +117,21 @@ async function disturb(
 	for (const fault of faults(fakeRandom(seed))) {
 		if (performance.now() > untilMs) return;
 		note(describeFault(fault));
-		await cause(world, engine, fault);
+		await injectFault(world, engine, fault);
 		await world.isWhole();
 		await new Promise((resolve) => setTimeout(resolve, calmMs));
 	}
 }
 
 /** Waits until the load reports no problems, and returns those that remain after the timeout. */
-async function judged(load: Load, say: (text: string) => void): Promise<readonly string[]> {
+async function remainingProblems(load: Load, say: (text: string) => void): Promise<readonly string[]> {
 	let wrong: readonly string[] = [];
 	const isRight = async () => {
 		wrong = await load.wrong();
 		return wrong.length === 0;
 	};
 	try {
-		await eventually(load.name, isRight, rightWithinMs);
+		await eventually(load.name, isRight, convergenceTimeoutMs);
 	} catch (error) {
 		if (wrong.length === 0) wrong = [errorMessage((error as Error).cause ?? error)];
 	}

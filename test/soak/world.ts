@@ -121,7 +121,7 @@ export class World {
 	}
 
 	/** Returns options that the released version does not have. */
-	#presentWords({ datacenter }: (typeof machines)[number]): readonly string[] {
+	#newerOptions({ datacenter }: (typeof machines)[number]): readonly string[] {
 		const options = [
 			// Before its upgrade, the first datacenter has no tokens that the second one could replicate.
 			...(datacenter === "dc2" ? [secondary] : []),
@@ -146,7 +146,7 @@ export class World {
 			`-config-file=${join(this.dir, "common.hcl")}`,
 			`-config-file=${this.#tlsFile(datacenter)}`,
 			...role,
-			...(made.build === this.build("disco.js") ? this.#presentWords(machine) : []),
+			...(made.build === this.build("disco.js") ? this.#newerOptions(machine) : []),
 			...joined.map((each) => `-retry-join=${prefix}.${each}`),
 			...(datacenter === "dc1" ? [] : [`-retry-join-wan=${prefix}.1`, `-retry-join-wan=${prefix}.3`]),
 		];

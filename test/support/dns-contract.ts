@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
-import { batchesOf, type HostProvider } from "../../template/balancer/dns/host-records.ts";
+import { splitIntoBatches, type HostProvider } from "../../template/balancer/dns/host-records.ts";
 import type { DnsProvider } from "../../template/balancer/dns/provider.ts";
 import type { Need } from "../../template/balancer/records/names.ts";
 import { planHost } from "../../template/balancer/records/plan.ts";
@@ -45,7 +45,7 @@ export async function setHosts(
 	ok(zone !== undefined);
 	const ledger = { Owner: "test", Addresses, Known: threeMachines };
 	const plans = (await provider.readHosts(zone, names)).map((host) => planHost(host, { need, adopts: true }, ledger));
-	for (const batch of batchesOf(plans)) await provider.changeHosts(zone, batch);
+	for (const batch of splitIntoBatches(plans)) await provider.changeHosts(zone, batch);
 	return () => provider.readHosts(zone, names);
 }
 

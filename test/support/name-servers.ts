@@ -69,7 +69,7 @@ export function startBind(options: NameServerOptions): Promise<TestNameServer> {
 }
 
 /** Returns the dependencies for a provider that has only these variables and this resolver. */
-export function providerWorld(
+export function providerDependencies(
 	env: Readonly<Record<string, string | undefined>>,
 	resolver: Resolver,
 	clock = nodeClock,

@@ -61,7 +61,7 @@ afterAll(async () => {
 });
 
 /** Returns the text of an example as it would run on `host`. */
-async function rendered(example: string, host: string): Promise<string> {
+async function renderExample(example: string, host: string): Promise<string> {
 	const source = `examples/${example}`;
 	if (example.endsWith(".conf")) {
 		const text = readFileSync(source, "utf8")
@@ -144,7 +144,7 @@ test.each([
 	{ example: "nginx-zone/variable.conf" },
 ])("$example", async ({ example, names }) => {
 	const host = newHost();
-	const text = await rendered(example, host);
+	const text = await renderExample(example, host);
 	const balancer = await startBalancer(example, text, host);
 
 	const forged = { "x-forwarded-for": "203.0.113.9", "x-forwarded-proto": "https" };

@@ -95,7 +95,7 @@ describe.each(programs)("%s", (program) => {
 	}
 
 	/** Waits until exactly these servers accept requests and disco-template reports no error. */
-	const serves = (balancer: Balancer, ports: readonly number[]) =>
+	const waitForServers = (balancer: Balancer, ports: readonly number[]) =>
 		eventually(`requests go to ${ports.join()}`, async () => {
 			expect(await balancer.ready()).toEqual(ports.map((port) => `${upstreamHost}:${port}`).sort());
 			const ready = await fetch(`http://${http}/ready`);
@@ -104,7 +104,7 @@ describe.each(programs)("%s", (program) => {
 		});
 
 	/** Waits for the file, which is written a moment after the commands to the socket. */
-	const fileHas = (balancer: Balancer, lines: readonly string[]) =>
+	const waitForFile = (balancer: Balancer, lines: readonly string[]) =>
 		eventually("the file has the servers", () => {
 			expect(balancer.serversInFile()).toEqual(lines);
 			return true;
@@ -152,24 +152,24 @@ describe.each(programs)("%s", (program) => {
 			await register("n1", { port: one });
 			await register("n2", { port: two });
 			const { balancer } = await started('server_line = "check inter 2s"', balance);
-			await serves(balancer, [one, two]);
+			await waitForServers(balancer, [one, two]);
 			await maintenance("n2", true);
-			await serves(balancer, [one]);
-			await fileHas(balancer, await balancer.servers());
+			await waitForServers(balancer, [one]);
+			await waitForFile(balancer, await balancer.servers());
 			// The new process starts from the file, in which a draining server has weight 0, and rejects all other weights.
 			await balancer.kill();
 			await balancer.start();
 			const before = balancer.reloads();
 			await maintenance("n2", false);
-			await serves(balancer, [one, two]);
+			await waitForServers(balancer, [one, two]);
 			expect(balancer.reloads()).toBe(before + 1);
 			await register("n1", { port: one, weight: 7 });
 			await register("n3", { port: three });
 			await agent.client.catalog.deregister({ Node: "n2" });
-			await serves(balancer, [one, three]);
+			await waitForServers(balancer, [one, three]);
 			await eventually("the weight", async () => (await balancer.servers()).some((line) => line.endsWith(" ready 7")));
 			expect(balancer.reloads()).toBeLessThanOrEqual(before + 3);
-			await fileHas(balancer, await balancer.servers());
+			await waitForFile(balancer, await balancer.servers());
 		},
 	);
 
@@ -190,12 +190,12 @@ describe.each(programs)("%s", (program) => {
 			);
 			const [one = 0, two = 0] = upstreams.ports;
 			await register("n1", { id: "first", port: one });
-			await serves(balancer, [one]);
+			await waitForServers(balancer, [one]);
 			await eventually("the agent is asked", () => asked.includes('first "is" well?'));
 			await eventually("half of its weight", async () => (await balancer.servers())[0]?.endsWith(" ready 5") === true);
 			await register("n2", { id: "second", port: two });
 			await agent.client.catalog.deregister({ Node: "n1" });
-			await serves(balancer, [two]);
+			await waitForServers(balancer, [two]);
 			asked.length = 0;
 			// HAProxy must report the same state after starting from the file.
 			await balancer.kill();
@@ -212,13 +212,13 @@ describe.each(programs)("%s", (program) => {
 		await register("n1", { id: "web", port: one });
 		const written = `	server sorry ${upstreamHost}:${sorry} backup\n{{ haproxyServers "api" }}`;
 		const { balancer } = await started('server_line = "check inter 2s"', undefined, written);
-		await serves(balancer, [one, sorry]);
+		await waitForServers(balancer, [one, sorry]);
 		await register("n2", { id: "sorry", port: two });
 		await agent.client.catalog.deregister({ Node: "n1" });
-		await serves(balancer, [two, sorry]);
-		await fileHas(balancer, [`sorry_n2 ${upstreamHost}:${two} ready 1`]);
+		await waitForServers(balancer, [two, sorry]);
+		await waitForFile(balancer, [`sorry_n2 ${upstreamHost}:${two} ready 1`]);
 		await agent.client.catalog.deregister({ Node: "n2" });
-		await serves(balancer, [sorry]);
+		await waitForServers(balancer, [sorry]);
 		expect(balancer.reloads()).toBe(1);
 	});
 
@@ -227,10 +227,10 @@ describe.each(programs)("%s", (program) => {
 		await register("n1", { port: one });
 		const { balancer } = await started('service = "shop.api" server_line = "check inter 2s"');
 		await register("n2", { id: "dotted", service: "shop.api", port: two });
-		await serves(balancer, [two]);
+		await waitForServers(balancer, [two]);
 		await agent.client.catalog.deregister({ Node: "n2" });
 		await register("n1", { port: one, tags: ["shop"] });
-		await serves(balancer, [one]);
+		await waitForServers(balancer, [one]);
 	});
 
 	test("leaves out only entries that HAProxy cannot represent, and the others keep their names", async () => {
@@ -248,9 +248,9 @@ describe.each(programs)("%s", (program) => {
 		await register("n7", { id: "name", port: 80, address: "no.such.host.invalid" });
 		await register("n8", { id: "none", port: 0 });
 		const { balancer, renderer } = await started('server_line = "check inter 2s"');
-		await serves(balancer, [one, two, three, four]);
+		await waitForServers(balancer, [one, two, three, four]);
 		const names = await balancer.servers();
-		await fileHas(balancer, names);
+		await waitForFile(balancer, names);
 		for (const id of ["typo", "line\\nserver evil 127.0.0.1:1", "name", "none"]) {
 			expect(renderer.output().split(`service "${id}" on node`)).toHaveLength(2);
 		}
@@ -258,9 +258,9 @@ describe.each(programs)("%s", (program) => {
 		await renderer.stop("SIGKILL");
 		await agent.client.catalog.deregister({ Node: "n3" });
 		daemon("-config", path("template.hcl"), "-http", http);
-		await serves(balancer, [one, two, four]);
+		await waitForServers(balancer, [one, two, four]);
 		await register("n3", { id: "服务一; show info", port: three });
-		await serves(balancer, [one, two, three, four]);
+		await waitForServers(balancer, [one, two, three, four]);
 		expect(await balancer.servers()).toEqual(names);
 		expect(balancer.reloads()).toBe(1);
 	});

@@ -22,7 +22,7 @@ const isExploring = process.env["DISCO_EXPLORE"] !== undefined;
 const { path, file, daemon, run } = useDir();
 
 /** Creates instances of `api`, one for each port, on their own node. */
-function catalogOf(client: Client, ports: readonly number[]) {
+function createTestCatalog(client: Client, ports: readonly number[]) {
 	const there = new Set<number>();
 	const node = (port: number) => ({ Node: `n${port}`, Address: host });
 	return {
@@ -70,12 +70,12 @@ function catalogOf(client: Client, ports: readonly number[]) {
 describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 	let agent: DevAgent;
 	let upstreams: Upstreams;
-	let catalog: ReturnType<typeof catalogOf>;
+	let catalog: ReturnType<typeof createTestCatalog>;
 	const open: Balancer[] = [];
 	beforeAll(async () => {
 		agent = await startDevAgent([consulProgram() ?? "consul"], `${network}.2`);
 		upstreams = await startUpstreams(host, 8);
-		catalog = catalogOf(agent.client, upstreams.ports);
+		catalog = createTestCatalog(agent.client, upstreams.ports);
 	});
 	afterAll(async () => {
 		await upstreams.close();
@@ -83,7 +83,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 	});
 
 	/** Starts HAProxy and disco-template with `count` instances, until the end of the test. */
-	async function set(block: string, count: number, servers = '{{ haproxyServers "api" }}') {
+	async function setUp(block: string, count: number, servers = '{{ haproxyServers "api" }}') {
 		await catalog.clear();
 		for (const port of upstreams.ports.slice(0, count)) await catalog.add(port);
 		const balancer = createBalancer(path(""), bind, { program });
@@ -123,7 +123,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 		["dynamic servers", 'server_line = "check inter 2s" mode = "dynamic"'],
 		["slots", 'server_line = "check inter 2s" mode = "slots" slots = 9'],
 	])("%s change under load without a reload and without a failed request", async (_name, block) => {
-		const { balancer } = await set(block, 4);
+		const { balancer } = await setUp(block, 4);
 		const load = startLoad({ address: bind, host: "api", requestsPerSecond: 500 });
 		for (let event = 0; event < (isExploring ? 1_000 : 30); event++) {
 			await catalog.change(event * 3 + Math.floor(event / 8));
@@ -141,7 +141,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 	});
 
 	test("weights and draining work, and a download continues after its server was removed", async () => {
-		const { balancer } = await set('server_line = "check inter 2s pool-purge-delay 200ms"', 2);
+		const { balancer } = await setUp('server_line = "check inter 2s pool-purge-delay 200ms"', 2);
 		const [first = 0, second = 0] = upstreams.ports;
 		await catalog.add(first, { weight: 7 });
 		await eventually("the weight", async () =>
@@ -175,7 +175,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 	});
 
 	test("killed renderers and load balancers restore their state, and no backend is ever empty", async () => {
-		const { balancer, renderer: firstRenderer } = await set('server_line = "check inter 2s"', 3);
+		const { balancer, renderer: firstRenderer } = await setUp('server_line = "check inter 2s"', 3);
 		let renderer = firstRenderer;
 		let empty = 0;
 		let watching = true;
@@ -208,7 +208,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 	});
 
 	test("reloads once if the structure changes; a removed service returns 503; a new process gets its servers", async () => {
-		const { balancer, renderer } = await set('server_line = "check inter 2s"', 3);
+		const { balancer, renderer } = await setUp('server_line = "check inter 2s"', 3);
 		await agent.client.kv.put("haproxy/extra", "backend more\n\tserver x 127.0.0.1:1 disabled");
 		await renderer.stop("SIGTERM");
 		file("haproxy.ctmpl", `${balancer.template('{{ haproxyServers "api" }}')}\n{{ key "haproxy/extra" }}\n`);

@@ -45,7 +45,7 @@ async function submit(page: Page, title: string, verb: string): Promise<void> {
 }
 
 /** Lists the keys in a folder, including folder markers, with their values and flags. */
-const listOf = async (folder: string) =>
+const listKeys = async (folder: string) =>
 	(await agent.client.kv.list(folder)).value.map(({ Key: key, Value: value, Flags: itsFlags }) =>
 		[key.slice(folder.length), value, itsFlags].join(" "),
 	);
@@ -138,7 +138,7 @@ describe("keys in Chromium", () => {
 			await page.getByText("Overwrites 2 keys").waitFor();
 			await submit(page, "Copy prod/ to test/", "Copy");
 			await page.getByRole("heading", { name: "test/" }).waitFor();
-			expect(await listOf("test/")).toEqual(await listOf("prod/"));
+			expect(await listKeys("test/")).toEqual(await listKeys("prod/"));
 			const indexes = (await agent.client.kv.list("test/")).value.map(({ ModifyIndex: each }) => each);
 			expect(new Set(indexes).size).toBe(1);
 			await page.getByRole("row", { name: "Select test/empty/ empty/ 0 keys" }).waitFor();
@@ -211,7 +211,7 @@ describe("keys in Chromium", () => {
 		await submit(page, "Delete 2 entries", "Delete");
 		await page.getByText("2 keys deleted.").waitFor();
 		await page.getByText("This folder is empty.").waitFor();
-		expect(await listOf("test/")).toEqual([]);
+		expect(await listKeys("test/")).toEqual([]);
 		await button(page, "More").click();
 		const [chooser] = await Promise.all([page.waitForEvent("filechooser"), button(page, "Import").click()]);
 		await chooser.setFiles(file);
@@ -227,7 +227,7 @@ describe("keys in Chromium", () => {
 		expect(await textOf("test/key-1")).toBe("other");
 		await button(page, "Undo").click();
 		await page.getByText("This folder is empty.").waitFor();
-		expect(await listOf("test/")).toEqual([]);
+		expect(await listKeys("test/")).toEqual([]);
 		await ui.leave();
 	});
 

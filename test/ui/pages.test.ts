@@ -1,7 +1,7 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { healthy } from "../../lib/api/verdict/testing/facts.ts";
-import { verdictOf } from "../../lib/api/verdict/verdict.ts";
+import { buildVerdict } from "../../lib/api/verdict/verdict.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
@@ -162,7 +162,7 @@ describe("services and nodes in Chromium", () => {
 		});
 		await ui.page.route(/disco\/verdict/, async (route) => {
 			const { value: summaries } = await agent.client.summaries.briefServices();
-			await route.fulfill({ json: verdictOf({ ...healthy, summaries, lostServers: LostServers }, Date.now()) });
+			await route.fulfill({ json: buildVerdict({ ...healthy, summaries, lostServers: LostServers }, Date.now()) });
 		});
 		const page = await ui.open("");
 		await page.getByRole("heading", { name: "A server is lost, and a service is down" }).waitFor();

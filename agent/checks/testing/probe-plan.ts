@@ -1,7 +1,7 @@
 import type { ProbePlan } from "../plan.ts";
 
 /** Returns a check with simple default values, for tests. */
-export function probePlan(change: Partial<ProbePlan> = {}): ProbePlan {
+export function probePlan(overrides: Partial<ProbePlan> = {}): ProbePlan {
 	return {
 		content: { checkId: "c", status: "critical" },
 		kind: "http",
@@ -13,6 +13,6 @@ export function probePlan(change: Partial<ProbePlan> = {}): ProbePlan {
 		failuresBeforeCritical: 0,
 		outputSizeBytesMax: 0,
 		definition: {},
-		...change,
+		...overrides,
 	};
 }

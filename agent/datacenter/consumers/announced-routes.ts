@@ -56,55 +56,55 @@ export const routeBody = objectOf(
  * Converts a route from an announcement into a report, with defaults for missing fields. An unknown state counts as
  * unhealthy. `truncate` shortens strings that are too long.
  */
-export function routeOf(given: ReturnType<typeof routeBody>, short: (text: string | undefined) => string): RouteReport {
+export function toRouteReport(given: ReturnType<typeof routeBody>, truncate: (text: string | undefined) => string): RouteReport {
 	const { Certificate: certificate } = given;
 	const source = (["file", "local", "acme"] as const).find((each) => each === certificate?.Source) ?? "";
 	const cause = routeCauses.find((each) => each === given.Cause);
-	const [Since, ServedAt] = [timeOf(given.Since), timeOf(given.ServedAt)];
+	const [Since, ServedAt] = [normalizeTime(given.Since), normalizeTime(given.ServedAt)];
 
 	return {
-		Address: short(given.Address),
-		Service: short(given.Service),
-		...(given.Project && { Project: short(given.Project) }),
+		Address: truncate(given.Address),
+		Service: truncate(given.Service),
+		...(given.Project && { Project: truncate(given.Project) }),
 		State: (["ok", "degraded", "refused"] as const).find((state) => state === given.State) ?? "down",
 		Ready: given.Ready ?? 0,
 		Total: given.Total ?? 0,
-		Problems: (given.Problems ?? []).map(short),
+		Problems: (given.Problems ?? []).map(truncate),
 		...(cause && { Cause: cause }),
 		...(Since && { Since }),
 		...(ServedAt && { ServedAt }),
-		...(given.Warnings && { Warnings: given.Warnings.map(short) }),
-		Options: (given.Options ?? []).map(short),
-		...(certificate && { Certificate: { Source: source, NotAfter: short(certificate.NotAfter) } }),
-		Traffic: trafficOf(given.Traffic),
+		...(given.Warnings && { Warnings: given.Warnings.map(truncate) }),
+		Options: (given.Options ?? []).map(truncate),
+		...(certificate && { Certificate: { Source: source, NotAfter: truncate(certificate.NotAfter) } }),
+		Traffic: toRouteTraffic(given.Traffic),
 		Instances: (given.Instances ?? []).map(
 			(each): RouteInstanceReport => ({
-				ID: short(each.ID),
-				Node: short(each.Node),
-				Address: short(each.Address),
+				ID: truncate(each.ID),
+				Node: truncate(each.Node),
+				Address: truncate(each.Address),
 				State: (["ready", "draining", "critical"] as const).find((state) => state === each.State) ?? "invalid",
 				...(each.Reachable === undefined ? {} : { Reachable: each.Reachable }),
 				...(each.Ejected && { Ejected: true }),
-				...wayOf(each.Way),
-				Problem: short(each.Problem),
-				Traffic: trafficOf(each.Traffic),
+				...toWayField(each.Way),
+				Problem: truncate(each.Problem),
+				Traffic: toRouteTraffic(each.Traffic),
 			}),
 		),
 	};
 }
 
 /** Converts a time to ISO 8601 in UTC, so that times can be compared as strings. */
-function timeOf(given: string | undefined): string | undefined {
+function normalizeTime(given: string | undefined): string | undefined {
 	const timeMs = Date.parse(given ?? "");
 	return Number.isNaN(timeMs) ? undefined : new Date(timeMs).toISOString();
 }
 
-function wayOf(given: string | undefined): Pick<RouteInstanceReport, "Way"> {
+function toWayField(given: string | undefined): Pick<RouteInstanceReport, "Way"> {
 	const Way = (["local", "linked", "published", "down"] as const).find((each) => each === given);
 	return Way === undefined ? {} : { Way };
 }
 
-function trafficOf(given: ReturnType<typeof traffic> = {}): RouteTraffic {
+function toRouteTraffic(given: ReturnType<typeof traffic> = {}): RouteTraffic {
 	const { Requests = 0, Errors = 0, RequestsPerSecond = 0, ErrorsPerSecond = 0, ClientErrors, Open, MeanMs } = given;
 	return {
 		Requests,

@@ -11,7 +11,7 @@ import {
 import { DiscoError } from "../../../lib/errors.ts";
 import { boolean, listOf, number, objectOf, text } from "../../../lib/json/index.ts";
 import { noCounts } from "../../../lib/traffic/index.ts";
-import { short } from "./report.ts";
+import { truncateText } from "./report.ts";
 
 const lenient = { ignoreUnknown: true };
 const numbers = listOf(number);
@@ -63,64 +63,64 @@ export const routeTrafficBody = objectOf(
 );
 
 /** Converts a route in a balancer's response, with defaults for missing fields. */
-export function routeTrafficOf(given: ReturnType<typeof routeTrafficBody>): RouteTrafficDetail {
+export function toRouteTrafficDetail(given: ReturnType<typeof routeTrafficBody>): RouteTrafficDetail {
 	const Instances = given.Instances?.map(
 		({ ID, Node, InRotation = false, Ejected = false, StandsBy, Reachable, Counts, Probe, Role }): InstanceTraffic => ({
-			ID: short(ID),
-			Node: short(Node),
+			ID: truncateText(ID),
+			Node: truncateText(Node),
 			InRotation,
 			Ejected,
 			...(StandsBy && { StandsBy }),
 			...(Reachable !== undefined && { Reachable }),
 			Counts: { ...noCounts, ...Counts },
-			...(Probe && { Probe: probeOf(Probe) }),
+			...(Probe && { Probe: toInstanceProbe(Probe) }),
 			...(Role !== undefined && { Role: roles.find((role) => role === Role) ?? "none" }),
 		}),
 	);
 
 	return {
-		Address: short(given.Address),
-		...(given.Project && { Project: short(given.Project) }),
-		Service: short(given.Service),
+		Address: truncateText(given.Address),
+		...(given.Project && { Project: truncateText(given.Project) }),
+		Service: truncateText(given.Service),
 		...(Instances && { Instances }),
 		...(given.Counts && { Counts: { ...noCounts, ...given.Counts } }),
 		...(given.IsLoading && { IsLoading: true }),
-		...(given.History && { History: historyOf(given.History) }),
+		...(given.History && { History: toTrafficHistory(given.History) }),
 	};
 }
 
-function probeOf({ State, Status, Text, DurationMs }: ReturnType<typeof probe>): InstanceProbe {
+function toInstanceProbe({ State, Status, Text, DurationMs }: ReturnType<typeof probe>): InstanceProbe {
 	return {
 		State: State === "works" || State === "responds" || State === "fails" ? State : "pending",
 		...(Status !== undefined && { Status }),
-		Text: short(Text),
+		Text: truncateText(Text),
 		...(DurationMs !== undefined && { DurationMs }),
 	};
 }
 
-function historyOf(given: ReturnType<typeof history>): TrafficHistory {
+function toTrafficHistory(given: ReturnType<typeof history>): TrafficHistory {
 	const { StartMs = 0, EndMs = 0, StepMs = 0, Total, Instances = [], Marks = [] } = given;
 	return {
 		StartMs,
 		EndMs,
 		StepMs,
-		Total: seriesOf(Total),
-		Instances: Instances.map(({ Name, Series }) => ({ Name: short(Name), Series: seriesOf(Series) })),
+		Total: toTrafficSeries(Total),
+		Instances: Instances.map(({ Name, Series }) => ({ Name: truncateText(Name), Series: toTrafficSeries(Series) })),
 		Marks: Marks.flatMap(({ TimeMs = 0, Kind, Instance, Text }) =>
 			Kind === "deployment" || Kind === "ejection" || Kind === "readmission"
-				? { TimeMs, Kind, Instance: short(Instance), Text: short(Text) }
+				? { TimeMs, Kind, Instance: truncateText(Instance), Text: truncateText(Text) }
 				: [],
 		),
 	};
 }
 
-function seriesOf(given: ReturnType<typeof series> = {}): TrafficSeries {
+function toTrafficSeries(given: ReturnType<typeof series> = {}): TrafficSeries {
 	const { Requests = [], ClientErrors = [], Errors = [], MeanMs = [], Open = [] } = given;
 	return { Requests, ClientErrors, Errors, MeanMs, Open };
 }
 
 /** Validates the parameters of a traffic query. Fails with `JSON_FIELD_INVALID`. */
-export function trafficQuestionOf(
+export function parseTrafficQuestion(
 	Routes: readonly string[],
 	Services: readonly string[],
 	View: string,
@@ -138,5 +138,5 @@ export function trafficQuestionOf(
 	if (Probe !== undefined && View !== "counts")
 		throw new DiscoError("JSON_FIELD_INVALID", "Invalid value for view; probe requires the counts view");
 
-	return { Routes: Routes.map(short), Services: Services.map(short), View, ...(Probe !== undefined && { Probe }) };
+	return { Routes: Routes.map(truncateText), Services: Services.map(truncateText), View, ...(Probe !== undefined && { Probe }) };
 }

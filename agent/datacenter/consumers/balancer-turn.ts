@@ -1,8 +1,8 @@
 import { type BalancerLog, type BalancerTurn, loggedRequestsMax } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { boolean, integer, listOf, objectOf, text } from "../../../lib/json/index.ts";
-import { routeTrafficBody, routeTrafficOf } from "./balancer-traffic.ts";
-import { short } from "./report.ts";
+import { routeTrafficBody, toRouteTrafficDetail } from "./balancer-traffic.ts";
+import { truncateText } from "./report.ts";
 
 /**
  * The maximum JSON size of a turn. A turn is one poll by a balancer, which may carry its reply to the previous
@@ -47,30 +47,30 @@ export const turnBody = objectOf({ Balancer: text, Question: integer, Log: log }
  * Converts a balancer's turn, with defaults for missing fields, and truncates overlong strings and lists. Fails with
  * `JSON_FIELD_INVALID`.
  */
-export function turnOf({ Balancer = "", Question = 0, Log }: ReturnType<typeof turnBody>): BalancerTurn {
+export function toBalancerTurn({ Balancer = "", Question = 0, Log }: ReturnType<typeof turnBody>): BalancerTurn {
 	if (!/^\w{1,32}$/.test(Balancer))
 		throw new DiscoError("JSON_FIELD_INVALID", "Balancer must consist of 1 to 32 letters or digits");
-	return { Balancer, Question, ...(Log && { Log: logOf(Log) }) };
+	return { Balancer, Question, ...(Log && { Log: toBalancerLog(Log) }) };
 }
 
-function logOf(given: ReturnType<typeof log>): BalancerLog {
+function toBalancerLog(given: ReturnType<typeof log>): BalancerLog {
 	const { Requests = [], Last = 0, HasGap = false, Logs = false, Bans = false, TrustedProxies = [] } = given;
 
 	const requests = Requests.slice(-loggedRequestsMax).map((each) => ({
-		Time: short(each.Time),
-		Client: short(each.Client),
-		Method: short(each.Method),
-		Host: short(each.Host),
-		Path: short(each.Path),
+		Time: truncateText(each.Time),
+		Client: truncateText(each.Client),
+		Method: truncateText(each.Method),
+		Host: truncateText(each.Host),
+		Path: truncateText(each.Path),
 		Status: each.Status ?? 0,
 		DurationMs: each.DurationMs ?? 0,
-		Route: short(each.Route),
-		Service: short(each.Service),
-		Instance: short(each.Instance),
-		Termination: short(each.Termination),
-		Cause: short(each.Cause),
+		Route: truncateText(each.Route),
+		Service: truncateText(each.Service),
+		Instance: truncateText(each.Instance),
+		Termination: truncateText(each.Termination),
+		Cause: truncateText(each.Cause),
 	}));
 
-	const Traffic = given.Traffic?.map(routeTrafficOf);
+	const Traffic = given.Traffic?.map(toRouteTrafficDetail);
 	return { Requests: requests, Last, HasGap, Logs, Bans, TrustedProxies, ...(Traffic && { Traffic }) };
 }

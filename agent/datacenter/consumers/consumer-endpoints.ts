@@ -13,20 +13,20 @@ import {
 	type StateStore,
 } from "../../state/index.ts";
 import type { CommitTimes } from "./commit-times.ts";
-import { type ConsumerReport, clockDifference, decodeReport, renewalOf, type SeenClient, shifted } from "./report.ts";
+import { type ConsumerReport, clockDifference, decodeReport, encodeRenewal, type SeenClient, shiftChanges } from "./report.ts";
 import { RequestRelay } from "./request-relay.ts";
-import { type ReportedChange, traceOf } from "./traces.ts";
+import { type ReportedChange, buildTrace } from "./traces.ts";
 
 /** A report is valid for this long. Agents resend it every 30 s. */
 const reportKeptMs = 90_000;
 /** The maximum total size of all reports, in characters. */
-const reportsMax = 64 * 1024 * 1024;
+const reportsSizeMax = 64 * 1024 * 1024;
 /** The maximum number of entries in a response. */
 const consumersMax = 1_000;
 /** A clock difference up to this size is ignored in reports from this server's own agent. */
-const ownDifferenceMsMax = 5_000;
+const localClockToleranceMs = 5_000;
 
-interface Reported {
+interface StoredReport {
 	readonly report: ConsumerReport;
 	/**
 	 * `size` is the length that counts towards the limit. `fullSize` is the length of the last report that included
@@ -55,10 +55,10 @@ interface ConsumerDependencies {
  */
 export function consumerEndpoints(server: Server, deps: ConsumerDependencies): ConsumerEndpoints {
 	const { clock, commits, datacenter, ownNode } = deps;
-	const reports = new Map<string, Reported>();
+	const reports = new Map<string, StoredReport>();
 	const relay = new RequestRelay(clock);
 
-	function current(): readonly ConsumerReport[] {
+	function currentReports(): readonly ConsumerReport[] {
 		const nowMs = clock.monotonicMs();
 		for (const [node, { atMs }] of reports) if (nowMs - atMs > reportKeptMs) reports.delete(node);
 		return [...reports.values()].map(({ report, atMs, toolsValidMs }) =>
@@ -67,14 +67,14 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 	}
 
 	function balancerNodes(): readonly string[] {
-		return current().flatMap(({ Node, Tools }) => (Tools.some(({ Routes }) => Routes !== undefined) ? Node : []));
+		return currentReports().flatMap(({ Node, Tools }) => (Tools.some(({ Routes }) => Routes !== undefined) ? Node : []));
 	}
 
 	function requireRoom(node: string, encoded: string): void {
-		current();
+		currentReports();
 		let size = encoded.length;
 		for (const [other, reported] of reports) if (other !== node) size += reported.size;
-		if (size > reportsMax) {
+		if (size > reportsSizeMax) {
 			throw new DiscoError(
 				"CONSUMERS_TOO_MANY",
 				"the leader cannot store any more reports about agents' clients; see docs/reference/limits.md",
@@ -82,7 +82,7 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 		}
 	}
 
-	async function result<Value>(options: ReadOptions, read: () => Value | Promise<Value>): Promise<Result<Value>> {
+	async function respond<Value>(options: ReadOptions, read: () => Value | Promise<Value>): Promise<Result<Value>> {
 		await server.admit(options);
 		return { value: await read(), index: 1, knownLeader: true, lastContactMs: 0 };
 	}
@@ -106,31 +106,31 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 			const differenceMs = clockDifference(previous?.clockOffsetMs, report.SentMs, clock.nowMs());
 			// This server's own agent shares its clock, unless most servers agree that the clock is wrong and this server
 			// corrects for it.
-			const clockOffsetMs = node === ownNode() && Math.abs(differenceMs) <= ownDifferenceMsMax ? 0 : differenceMs;
-			const inOwnTime = (tool: Tool) =>
-				tool.Changes === undefined ? tool : { ...tool, Changes: shifted(tool.Changes, clockOffsetMs) };
+			const clockOffsetMs = node === ownNode() && Math.abs(differenceMs) <= localClockToleranceMs ? 0 : differenceMs;
+			const toServerTime = (tool: Tool) =>
+				tool.Changes === undefined ? tool : { ...tool, Changes: shiftChanges(tool.Changes, clockOffsetMs) };
 
 			reports.set(node, {
 				report: {
 					Clients: report.Clients ?? previous?.report.Clients ?? [],
-					Tools: report.Tools.map(inOwnTime),
+					Tools: report.Tools.map(toServerTime),
 					Node: node,
 				},
 				size: keptSize + encoded.length,
 				fullSize: report.Clients === undefined ? keptSize : encoded.length,
 				toolsValidMs: report.ToolsValidMs ?? reportKeptMs,
-				renewal: renewalOf(report.SentMs),
+				renewal: encodeRenewal(report.SentMs),
 				clockOffsetMs,
 				atMs: clock.monotonicMs(),
 			});
 		},
-		list: (subject, options) => result(options, () => consumersOf(subject, current(), server.store)),
-		tools: (options) => result(options, () => current().flatMap(toolsOf).sort(byName)),
-		requests: (question, options) => result(options, () => relay.read(question, balancerNodes())),
-		traffic: (question, options) => result(options, () => relay.traffic(question, balancerNodes())),
-		balancerTurn: (node, turn, options) => result(options, () => relay.turn(node, turn, options)),
+		list: (subject, options) => respond(options, () => findConsumers(subject, currentReports(), server.store)),
+		tools: (options) => respond(options, () => currentReports().flatMap(listTools).sort(compareTools)),
+		requests: (question, options) => respond(options, () => relay.read(question, balancerNodes())),
+		traffic: (question, options) => respond(options, () => relay.traffic(question, balancerNodes())),
+		balancerTurn: (node, turn, options) => respond(options, () => relay.turn(node, turn, options)),
 		traces: ({ service, sinceMs, untilMs = Number.POSITIVE_INFINITY, limit }, options) =>
-			result(options, () => {
+			respond(options, () => {
 				const question = {
 					kinds: ["service", "check"],
 					limit,
@@ -142,28 +142,28 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 				const isWanted = ({ serviceName = "", timeMs }: ChangeRecord) => serviceName !== "" && timeMs < untilMs;
 				const { changes } = server.store.timeline(question, undefined, isWanted).value;
 
-				const reported = byService(current().flatMap(changesOf));
+				const reported = groupByService(currentReports().flatMap(listChanges));
 				const leader = ownNode();
 				return changes.map((change): Trace => {
-					const ofService = reported.get(foldCase(change.serviceName ?? "")) ?? [];
-					return traceOf(change, ofService, { commits, leader, datacenter });
+					const serviceChanges = reported.get(foldCase(change.serviceName ?? "")) ?? [];
+					return buildTrace(change, serviceChanges, { commits, leader, datacenter });
 				});
 			}),
 	};
 }
 
-function toolsOf({ Node, Tools }: ConsumerReport): readonly Tool[] {
+function listTools({ Node, Tools }: ConsumerReport): readonly Tool[] {
 	return Tools.map(({ Changes: _, ...tool }) => ({ ...tool, Node }));
 }
 
-function changesOf({ Node, Tools }: ConsumerReport): readonly ReportedChange[] {
+function listChanges({ Node, Tools }: ConsumerReport): readonly ReportedChange[] {
 	return Tools.flatMap(({ Name, Host, Changes = [] }) =>
 		Changes.map((change) => ({ tool: { Name, Host, Node }, change })),
 	);
 }
 
 /** Groups changes by service, so that each trace only has to scan its own service's changes. */
-function byService(changes: readonly ReportedChange[]): ReadonlyMap<string, readonly ReportedChange[]> {
+function groupByService(changes: readonly ReportedChange[]): ReadonlyMap<string, readonly ReportedChange[]> {
 	const groups = new Map<string, ReportedChange[]>();
 	for (const each of changes) {
 		const name = foldCase(each.change.Service);
@@ -174,20 +174,20 @@ function byService(changes: readonly ReportedChange[]): ReadonlyMap<string, read
 	return groups;
 }
 
-function byName(a: Tool, b: Tool): number {
+function compareTools(a: Tool, b: Tool): number {
 	const [first, second] = [a, b].map(({ Name, Host, ID }) => `${Name}\n${Host}\n${ID}`) as [string, string];
 	return first < second ? -1 : 1;
 }
 
-function consumersOf(subject: Use, reports: readonly ConsumerReport[], store: StateStore): readonly Consumer[] {
-	const owners = ownersOf(store);
+function findConsumers(subject: Use, reports: readonly ConsumerReport[], store: StateStore): readonly Consumer[] {
+	const owners = addressOwners(store);
 	const found: (Consumer & { readonly sinceMs: number })[] = [];
 
 	for (const report of reports) {
 		const agent = store.nodeInfo(report.Node).value?.node;
 		for (const client of report.Clients) {
-			if (!concerns(client.Use, subject)) continue;
-			found.push({ ...consumerOf(client, report, { subject, agent, owners }), sinceMs: client.SinceMs });
+			if (!dependsOn(client.Use, subject)) continue;
+			found.push({ ...toConsumer(client, report, { subject, agent, owners }), sinceMs: client.SinceMs });
 		}
 	}
 
@@ -197,21 +197,21 @@ function consumersOf(subject: Use, reports: readonly ConsumerReport[], store: St
 		.map(({ sinceMs: _, ...consumer }) => consumer);
 }
 
-interface Known {
+interface ConsumerContext {
 	readonly subject: Use;
 	/** The node of the agent that the client talks to. */
 	readonly agent: NodeRecord | undefined;
 	readonly owners: Owners;
 }
 
-function consumerOf(client: SeenClient, { Node, Tools }: ConsumerReport, { subject, agent, owners }: Known): Consumer {
-	const { Use: _, SinceMs: sinceMs, LastSeenMs: lastSeenMs, ...shown } = client;
+function toConsumer(client: SeenClient, { Node, Tools }: ConsumerReport, { subject, agent, owners }: ConsumerContext): Consumer {
+	const { Use: _, SinceMs: sinceMs, LastSeenMs: lastSeenMs, ...fields } = client;
 	const isLocal = isLoopback(client.Address) || client.Address === agent?.address;
 	const tool = Tools.find(({ ID, Name }) => ID !== "" && ID === client.ClientID && Name === client.Client);
-	const files = (tool?.Files ?? []).filter(({ Uses: uses }) => uses.some((use) => concerns(use, subject)));
+	const files = (tool?.Files ?? []).filter(({ Uses: uses }) => uses.some((use) => dependsOn(use, subject)));
 
 	return {
-		...shown,
+		...fields,
 		Host: client.Host || (isLocal ? Node : (owners.nodes.get(client.Address) ?? client.Address)),
 		Node,
 		Service: isLoopback(client.Address) ? "" : (owners.services.get(client.Address) ?? ""),
@@ -226,7 +226,7 @@ function isLoopback(address: string): boolean {
 }
 
 /** Returns whether a program that reads `use` depends on `subject`. */
-export function concerns(use: Use, subject: Use): boolean {
+export function dependsOn(use: Use, subject: Use): boolean {
 	const isKey = (kind: Use["Kind"]) => kind === "key" || kind === "prefix";
 	if (!isKey(subject.Kind)) {
 		// DNS clients may write names in any case.
@@ -252,11 +252,11 @@ interface Owners {
  */
 const cache = new WeakMap<object, Owners>();
 
-function ownersOf(store: StateStore): Owners {
+function addressOwners(store: StateStore): Owners {
 	const { value: services } = withoutPause(store.allServices(undefined));
-	const made = cache.get(services) ?? findOwners(services);
-	cache.set(services, made);
-	return made;
+	const owners = cache.get(services) ?? findOwners(services);
+	cache.set(services, owners);
+	return owners;
 }
 
 function findOwners(all: readonly (readonly InstanceRecord[])[]): Owners {

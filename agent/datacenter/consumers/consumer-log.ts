@@ -1,7 +1,7 @@
 import type { ReceivedAnnouncement, Tool, Use } from "../../../lib/api/index.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
-import { type ConsumerReport, type SeenClient, short } from "./report.ts";
+import { type ConsumerReport, type SeenClient, truncateText } from "./report.ts";
 import { ToolList } from "./tool-list.ts";
 
 /** The maximum number of clients that are recorded as waiting for changes. Any more are not listed. */
@@ -71,15 +71,15 @@ export class ConsumerLog {
 	}
 
 	/** Records a request that waits for changes. Call the returned function when it ends. */
-	watching(asked: WatchingClient): () => void {
-		const { use, request, address, userAgent, tool } = asked;
-		const key = `${short(address)}\n${use.Kind}\n${short(request)}\n${short(tool)}\n${short(userAgent)}`;
+	recordWatch(watchingClient: WatchingClient): () => void {
+		const { use, request, address, userAgent, tool } = watchingClient;
+		const key = `${truncateText(address)}\n${use.Kind}\n${truncateText(request)}\n${truncateText(tool)}\n${truncateText(userAgent)}`;
 
 		let watcher = this.#watchers.get(key);
 		if (watcher === undefined) {
 			if (this.#watchers.size >= watchersMax) return ignore;
 			const nowMs = this.#clock.nowMs();
-			watcher = { client: clientOf(asked, nowMs), lastSeenMs: nowMs, waiting: 0 };
+			watcher = { client: toSeenClient(watchingClient, nowMs), lastSeenMs: nowMs, waiting: 0 };
 			this.#watchers.set(key, watcher);
 			this.#clientsVersion++;
 		}
@@ -93,7 +93,7 @@ export class ConsumerLog {
 	}
 
 	/** Records that a DNS client looked up a name, at most once every 10 s for the same client and name. */
-	lookedUp(use: Use, request: string, address: string): void {
+	recordLookup(use: Use, request: string, address: string): void {
 		const key = `${request}\n${address}`;
 		const known = this.#lookups.peek(key);
 		const nowMs = this.#clock.nowMs();
@@ -118,9 +118,9 @@ export class ConsumerLog {
 	 * Stores the state of a tool. `owner` is the accessor ID of its token, or empty. Returns false if there are too many
 	 * tools.
 	 */
-	announced(announcement: ReceivedAnnouncement, address: string, owner = ""): boolean {
+	recordAnnouncement(announcement: ReceivedAnnouncement, address: string, owner = ""): boolean {
 		const { version } = this.#tools;
-		const isStored = this.#tools.announced(announcement, address, owner);
+		const isStored = this.#tools.recordAnnouncement(announcement, address, owner);
 		if (this.#tools.version !== version) this.onToolChanged?.();
 		return isStored;
 	}
@@ -171,16 +171,16 @@ export class ConsumerLog {
 	}
 }
 
-function clientOf({ use, request, address, userAgent, tool }: WatchingClient, nowMs: number): Watcher["client"] {
-	const [name = "", id = "", host = ""] = tool.split(";", 3).map((part) => short(part.trim()));
+function toSeenClient({ use, request, address, userAgent, tool }: WatchingClient, nowMs: number): Watcher["client"] {
+	const [name = "", id = "", host = ""] = tool.split(";", 3).map((part) => truncateText(part.trim()));
 	return {
 		Kind: "watch",
-		Client: name || short(userAgent),
+		Client: name || truncateText(userAgent),
 		ClientID: id,
 		Host: host,
-		Address: short(address),
-		Request: short(request),
-		Use: { ...use, Name: short(use.Name) },
+		Address: truncateText(address),
+		Request: truncateText(request),
+		Use: { ...use, Name: truncateText(use.Name) },
 		SinceMs: nowMs,
 	};
 }

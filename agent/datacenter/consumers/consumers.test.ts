@@ -2,9 +2,9 @@ import { expect, it } from "vitest";
 import type { ToolFile } from "../../../lib/api/index.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { checkContent, read, registration, serviceContent, startServer, write } from "../testing/test-server.ts";
-import { concerns } from "./consumer-endpoints.ts";
+import { dependsOn } from "./consumer-endpoints.ts";
 import { ConsumerLog } from "./consumer-log.ts";
-import { renewalOf } from "./report.ts";
+import { encodeRenewal } from "./report.ts";
 
 const watching = {
 	use: { Kind: "service", Name: "web" },
@@ -38,13 +38,13 @@ const tool = {
 it("keeps a client between two requests, and forgets it later", async () => {
 	const clock = new FakeClock();
 	const log = new ConsumerLog(clock, "n1");
-	const end = log.watching(watching);
+	const end = log.recordWatch(watching);
 	await clock.advanceAsync(300_000);
 	log.prune();
 	end();
 	await clock.advanceAsync(30_000);
 	log.prune();
-	log.watching(watching)();
+	log.recordWatch(watching)();
 	expect(log.report().Clients).toMatchObject([{ Client: "curl/8", LastSeenMs: clock.nowMs() }]);
 	const { version } = log;
 	await clock.advanceAsync(61_000);
@@ -61,7 +61,7 @@ it("moves the times of a tool on another machine to its own clock", () => {
 	const change = { Service: "web", Instance: "", Target: "", Since: 1, Index: 2, Steps: [step] };
 	const startOf = () => log.report().Tools[0]?.Changes?.[0]?.Steps[0]?.StartUs;
 	const announce = (sentMs: number, address: string) =>
-		log.announced({ ...tool, Changes: [change], Clock: sentMs }, address);
+		log.recordAnnouncement({ ...tool, Changes: [change], Clock: sentMs }, address);
 	announce(7_000, "10.0.0.9");
 	expect(startOf()).toBe((nowMs - 2_000) * 1000);
 	// This announcement was delayed more, so the previous estimate of the clock offset is kept.
@@ -78,8 +78,8 @@ it("moves the times of a tool on another machine to its own clock", () => {
 it("cuts all texts that a client can choose", () => {
 	const long = "1".repeat(100_000);
 	const log = new ConsumerLog(new FakeClock(), "n1");
-	log.watching({ ...watching, request: long, address: long, userAgent: long });
-	log.watching({ ...watching, request: long, address: long, userAgent: `${long}2` });
+	log.recordWatch({ ...watching, request: long, address: long, userAgent: long });
+	log.recordWatch({ ...watching, request: long, address: long, userAgent: `${long}2` });
 	const [client, ...others] = log.report().Clients;
 	expect(others).toEqual([]);
 	expect([client?.Request, client?.Address, client?.Client].map((text) => text?.length)).toEqual([1000, 1000, 1000]);
@@ -89,7 +89,7 @@ it("records a DNS client once in ten seconds, and forgets the one that was not s
 	const clock = new FakeClock();
 	const log = new ConsumerLog(clock, "n1");
 	const { left } = log.period;
-	const look = (name: string) => log.lookedUp({ Kind: "service", Name: name }, name, "10.0.0.9");
+	const look = (name: string) => log.recordLookup({ Kind: "service", Name: name }, name, "10.0.0.9");
 	look("a");
 	look("a");
 	expect(log.period.left).toBe(left - 1);
@@ -107,30 +107,30 @@ it("records a DNS client once in ten seconds, and forgets the one that was not s
 it("says for which services, nodes and keys a request matters", () => {
 	const key = (Name: string) => ({ Kind: "key", Name }) as const;
 	const prefix = (Name: string) => ({ Kind: "prefix", Name }) as const;
-	expect(concerns({ Kind: "service", Name: "WEB" }, { Kind: "service", Name: "web" })).toBe(true);
-	expect(concerns({ Kind: "service", Name: "" }, { Kind: "service", Name: "web" })).toBe(true);
-	expect(concerns({ Kind: "node", Name: "web" }, { Kind: "service", Name: "web" })).toBe(false);
-	expect(concerns(key("a/b"), key("a/b"))).toBe(true);
-	expect(concerns(key("a/b"), key("a/"))).toBe(false);
-	expect(concerns(prefix("a/"), key("a/b"))).toBe(true);
-	expect(concerns(key("a/b"), prefix("a/"))).toBe(true);
-	expect(concerns(prefix("a/b/"), prefix("a/"))).toBe(true);
-	expect(concerns(prefix("c/"), prefix("a/"))).toBe(false);
+	expect(dependsOn({ Kind: "service", Name: "WEB" }, { Kind: "service", Name: "web" })).toBe(true);
+	expect(dependsOn({ Kind: "service", Name: "" }, { Kind: "service", Name: "web" })).toBe(true);
+	expect(dependsOn({ Kind: "node", Name: "web" }, { Kind: "service", Name: "web" })).toBe(false);
+	expect(dependsOn(key("a/b"), key("a/b"))).toBe(true);
+	expect(dependsOn(key("a/b"), key("a/"))).toBe(false);
+	expect(dependsOn(prefix("a/"), key("a/b"))).toBe(true);
+	expect(dependsOn(key("a/b"), prefix("a/"))).toBe(true);
+	expect(dependsOn(prefix("a/b/"), prefix("a/"))).toBe(true);
+	expect(dependsOn(prefix("c/"), prefix("a/"))).toBe(false);
 });
 
 it("shows the service at a client's address, and the files that a tool makes from a key", async () => {
 	const { endpoints, clock } = await startServer();
 	await endpoints.catalog.register(registration("n2", { address: "10.0.0.9", service: serviceContent("shop") }), write);
 	const log = new ConsumerLog(clock, "n1");
-	log.watching(watching);
-	log.watching({
+	log.recordWatch(watching);
+	log.recordWatch({
 		request: "/v1/kv/app/web.json",
 		address: "127.0.0.1",
 		userAgent: "",
 		tool: "disco-template;7;lb-1",
 		use: { Kind: "key", Name: "app/web.json" },
 	});
-	log.announced(tool, "127.0.0.1");
+	log.recordAnnouncement(tool, "127.0.0.1");
 	await endpoints.consumers.report("n1", JSON.stringify(log.report()), write);
 	const users = await endpoints.consumers.list({ Kind: "service", Name: "web" }, read);
 	expect(users.value).toMatchObject([{ Client: "curl/8", Host: "n2", Node: "n1", Service: "shop" }]);
@@ -166,7 +166,7 @@ it("limits traces only after other changes are left out", async () => {
 it("passes problems, causes and warnings on, keeps the clients after a report without them, and forgets tools in time", async () => {
 	const { endpoints, clock } = await startServer();
 	const log = new ConsumerLog(clock, "n1");
-	log.watching(watching);
+	log.recordWatch(watching);
 	await endpoints.consumers.report("n1", JSON.stringify(log.report()), write);
 	const state = {
 		Problems: [{ Code: "of-a-newer-tool", Text: "why", Advice: "do" }],
@@ -186,12 +186,12 @@ it("passes problems, causes and warnings on, keeps the clients after a report wi
 it("the leader extends only the report that a renewal names", async () => {
 	const { endpoints, clock } = await startServer();
 	const report = async (encoded: string) => endpoints.consumers?.report("n1", encoded, write);
-	await expect(report(renewalOf(1))).rejects.toThrow();
+	await expect(report(encodeRenewal(1))).rejects.toThrow();
 	await report(JSON.stringify({ SentMs: 1, Tools: [tool], ToolsValidMs: 6_000 }));
 
 	clock.advance(5_000);
-	await expect(report(renewalOf(2))).rejects.toThrow();
-	await report(renewalOf(1));
+	await expect(report(encodeRenewal(2))).rejects.toThrow();
+	await report(encodeRenewal(1));
 
 	clock.advance(5_000);
 	expect((await endpoints.consumers?.tools(read))?.value).toHaveLength(1);

@@ -21,7 +21,7 @@ import {
 	parseBody,
 	text,
 } from "../../../lib/json/index.ts";
-import { routeBody, routeOf } from "./announced-routes.ts";
+import { routeBody, toRouteReport } from "./announced-routes.ts";
 
 /** A client of one agent, as the agent has seen it. Times are in milliseconds since the Unix epoch. */
 export interface SeenClient extends Pick<Consumer, "Kind" | "Client" | "ClientID" | "Host" | "Address" | "Request"> {
@@ -50,7 +50,7 @@ interface ReceivedReport extends Omit<ConsumerReport, "Clients"> {
 const kinds: readonly Use["Kind"][] = ["service", "node", "key", "prefix"];
 
 /** Parses the subject of another agent's query. Fails with `CONSUMERS_INVALID`. */
-export function subjectOf(kind: string, name: string): Use {
+export function parseSubject(kind: string, name: string): Use {
 	const known = kinds.find((each) => each === kind);
 	if (known === undefined) throw new DiscoError("CONSUMERS_INVALID", `${kind} is not service, node, key or prefix`);
 	return { Kind: known, Name: name };
@@ -160,7 +160,7 @@ const clientsPerStep = 512;
  * Returns the message with which an agent confirms that the report it sent at `sentMs` is still current. The message
  * cannot be decoded as a report, so a leader that lacks that report, or runs an older release, rejects it.
  */
-export function renewalOf(sentMs: number | undefined): string {
+export function encodeRenewal(sentMs: number | undefined): string {
 	return `{"Tools":"unchanged since ${sentMs}"}`;
 }
 
@@ -170,20 +170,20 @@ export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 
 	const clients: ConsumerReport["Clients"][number][] = [];
 	for (const each of given.Clients ?? []) {
-		clients.push(clientOf(clientBody(each, `Clients[${clients.length}]`)));
+		clients.push(toSeenClient(clientBody(each, `Clients[${clients.length}]`)));
 		if (clients.length % clientsPerStep === 0) yield;
 	}
 
 	const tools: ConsumerReport["Tools"][number][] = [];
 	for (const each of given.Tools ?? []) {
 		const tool = toolBody(each, `Tools[${tools.length}]`);
-		tools.push({ ...announcementOf(tool), Node: short(tool.Node), Address: short(tool.Address) });
+		tools.push({ ...toAnnouncement(tool), Node: truncateText(tool.Node), Address: truncateText(tool.Address) });
 		if (encoded.length > smallLengthMax) yield;
 	}
 
 	const { SentMs: sentMs } = given;
 	return {
-		Node: short(given.Node),
+		Node: truncateText(given.Node),
 		Clients: given.Clients && clients,
 		ToolsValidMs: given.ToolsValidMs,
 		Tools: tools,
@@ -194,58 +194,58 @@ export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 /** If a report is no longer than this, its tools are decoded without pausing. */
 const smallLengthMax = 64 * 1024;
 
-function clientOf(client: ReturnType<typeof clientBody>): ConsumerReport["Clients"][number] {
+function toSeenClient(client: ReturnType<typeof clientBody>): ConsumerReport["Clients"][number] {
 	return {
 		Kind: client.Kind === "dns" ? "dns" : "watch",
-		Client: short(client.Client),
-		ClientID: short(client.ClientID),
-		Host: short(client.Host),
-		Address: short(client.Address),
-		Request: short(client.Request),
-		Use: useOf(client.Use),
+		Client: truncateText(client.Client),
+		ClientID: truncateText(client.ClientID),
+		Host: truncateText(client.Host),
+		Address: truncateText(client.Address),
+		Request: truncateText(client.Request),
+		Use: toUse(client.Use),
 		SinceMs: client.SinceMs ?? 0,
 		LastSeenMs: client.LastSeenMs ?? 0,
 	};
 }
 
 /** Fills in defaults for a decoded announcement, and truncates strings that are too long. */
-export function announcementOf(given: ReturnType<typeof announcementBody>): ReceivedAnnouncement {
+export function toAnnouncement(given: ReturnType<typeof announcementBody>): ReceivedAnnouncement {
 	return {
-		Name: short(given.Name),
-		ID: short(given.ID),
-		Host: short(given.Host),
-		Version: short(given.Version),
-		StartedAt: short(given.StartedAt),
+		Name: truncateText(given.Name),
+		ID: truncateText(given.ID),
+		Host: truncateText(given.Host),
+		Version: truncateText(given.Version),
+		StartedAt: truncateText(given.StartedAt),
 		Ready: given.Ready ?? false,
-		Summary: short(given.Summary),
+		Summary: truncateText(given.Summary),
 		Files: (given.Files ?? []).map((each) => ({
-			Name: short(each.Name),
-			Destination: short(each.Destination),
-			State: stateOf(each.State),
-			WaitsFor: (each.WaitsFor ?? []).map(short),
-			Uses: (each.Uses ?? []).map(useOf),
-			ChangedAt: short(each.ChangedAt),
-			Cause: short(each.Cause),
-			Error: short(each.Error),
+			Name: truncateText(each.Name),
+			Destination: truncateText(each.Destination),
+			State: toFileState(each.State),
+			WaitsFor: (each.WaitsFor ?? []).map(truncateText),
+			Uses: (each.Uses ?? []).map(toUse),
+			ChangedAt: truncateText(each.ChangedAt),
+			Cause: truncateText(each.Cause),
+			Error: truncateText(each.Error),
 			Diff: (each.Diff ?? "").slice(0, diffMax),
 		})),
 		...(given.Problems && {
 			Problems: given.Problems.slice(0, problemsMax).map(({ Code, Text, Advice, Container, Instances }) => ({
-				Code: short(Code),
-				Text: short(Text),
-				...(Advice && { Advice: short(Advice) }),
-				...(Container && { Container: short(Container) }),
+				Code: truncateText(Code),
+				Text: truncateText(Text),
+				...(Advice && { Advice: truncateText(Advice) }),
+				...(Container && { Container: truncateText(Container) }),
 				...(Instances && {
 					Instances: Instances.slice(0, problemsMax).map(({ Service, ID }) => ({
-						Service: short(Service),
-						ID: short(ID),
+						Service: truncateText(Service),
+						ID: truncateText(ID),
 					})),
 				}),
 			})),
 		}),
-		...(given.Changes === undefined ? {} : { Changes: given.Changes.slice(-changesMax).map(changeOf) }),
+		...(given.Changes === undefined ? {} : { Changes: given.Changes.slice(-changesMax).map(toToolChange) }),
 		...(given.Routes && {
-			Routes: given.Routes.map((route) => routeOf(route, short)),
+			Routes: given.Routes.map((route) => toRouteReport(route, truncateText)),
 			RoutesLeftOut: given.RoutesLeftOut ?? 0,
 		}),
 		...(given.Clock === undefined ? {} : { Clock: given.Clock }),
@@ -255,11 +255,11 @@ export function announcementOf(given: ReturnType<typeof announcementBody>): Rece
 
 const stepNames: readonly TraceStepName[] = ["event", "register", "raft", "watch", "render", "command", "runtime"];
 
-function changeOf(given: ReturnType<typeof change>): ToolChange {
+function toToolChange(given: ReturnType<typeof change>): ToolChange {
 	return {
-		Service: short(given.Service),
-		Instance: short(given.Instance),
-		Target: short(given.Target),
+		Service: truncateText(given.Service),
+		Instance: truncateText(given.Instance),
+		Target: truncateText(given.Target),
 		Since: given.Since ?? 0,
 		Index: given.Index ?? 0,
 		Steps: (given.Steps ?? []).slice(0, stepNames.length).flatMap((step) => {
@@ -281,29 +281,29 @@ const messageMsMax = 1_000;
  */
 export function clockDifference(previousMs: number | undefined, sentMs: number | undefined, nowMs: number): number {
 	if (sentMs === undefined) return 0;
-	const newMs = nowMs - sentMs;
-	return previousMs === undefined || newMs - previousMs > messageMsMax ? newMs : Math.min(newMs, previousMs + driftMs);
+	const measuredMs = nowMs - sentMs;
+	return previousMs === undefined || measuredMs - previousMs > messageMsMax ? measuredMs : Math.min(measuredMs, previousMs + driftMs);
 }
 
 /** Shifts the times of changes by the difference between two clocks. */
-export function shifted(changes: readonly ToolChange[], byMs: number): readonly ToolChange[] {
-	if (byMs === 0) return changes;
-	const byUs = Math.round(byMs * 1000);
+export function shiftChanges(changes: readonly ToolChange[], offsetMs: number): readonly ToolChange[] {
+	if (offsetMs === 0) return changes;
+	const byUs = Math.round(offsetMs * 1000);
 	return changes.map((each) => ({
 		...each,
 		Steps: each.Steps.map((step) => ({ ...step, StartUs: step.StartUs + byUs, EndUs: step.EndUs + byUs })),
 	}));
 }
 
-export function short(value: string | undefined): string {
+export function truncateText(value: string | undefined): string {
 	// A slice keeps the whole original string in memory, so force a copy by concatenating first.
 	return ` ${(value ?? "").slice(0, textMax)}`.slice(1);
 }
 
-function useOf(given: Decoded<{ Kind: typeof text; Name: typeof text }> | undefined): Use {
-	return { Kind: kinds.find((kind) => kind === given?.Kind) ?? "key", Name: short(given?.Name) };
+function toUse(given: Decoded<{ Kind: typeof text; Name: typeof text }> | undefined): Use {
+	return { Kind: kinds.find((kind) => kind === given?.Kind) ?? "key", Name: truncateText(given?.Name) };
 }
 
-function stateOf(given: string | undefined): Announcement["Files"][number]["State"] {
+function toFileState(given: string | undefined): Announcement["Files"][number]["State"] {
 	return given === "rendered" || given === "failed" || given === "stale" ? given : "waiting";
 }

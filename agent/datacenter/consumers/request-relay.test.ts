@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
-import { turnOf } from "./balancer-turn.ts";
+import { toBalancerTurn } from "./balancer-turn.ts";
 import { RequestRelay } from "./request-relay.ts";
 
 const all = { Address: "", Route: "", After: "", Follow: false, Limit: 10 };
@@ -16,7 +16,7 @@ it("merges the responses by time, lists unresponsive balancers, and keeps their 
 	for (const [Balancer, Time] of Object.entries({ a: "2", b: "1" }))
 		void relay.turn(
 			Balancer,
-			turnOf({ Balancer, Question: questions[0]?.ID ?? 0, Log: { Last: 4, Requests: [{ Time }] } }),
+			toBalancerTurn({ Balancer, Question: questions[0]?.ID ?? 0, Log: { Last: 4, Requests: [{ Time }] } }),
 			waits,
 		);
 	clock.advance(3_000);
@@ -33,8 +33,8 @@ it("the traffic of a balancer that ignores the question is unknown", async () =>
 	const report = relay.traffic({ Routes: [], Services: ["web"], View: "counts" }, ["new", "gone"]);
 
 	const Question = (await turn)?.ID ?? 0;
-	void relay.turn("new", turnOf({ Balancer: "new", Question, Log: { Traffic: [{ Service: "web" }] } }), waits);
-	void relay.turn("old", turnOf({ Balancer: "old", Question, Log: {} }), waits);
+	void relay.turn("new", toBalancerTurn({ Balancer: "new", Question, Log: { Traffic: [{ Service: "web" }] } }), waits);
+	void relay.turn("old", toBalancerTurn({ Balancer: "old", Question, Log: {} }), waits);
 
 	expect(await report).toMatchObject({
 		Balancers: [{ Node: "new", Routes: [{ Service: "web" }] }],

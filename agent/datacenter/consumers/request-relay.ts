@@ -15,19 +15,19 @@ import type { ReadOptions } from "../../endpoints/index.ts";
 /** A balancer waits this long for a question and then polls again, so that a new leader learns about it quickly. */
 export const turnWaitMs = 5_000;
 /** A reader waits this long for the balancers to reply. */
-const answerWaitMs = 3_000;
+const replyWaitMs = 3_000;
 const balancersMax = 100;
 const questionsMax = 16;
 /** The maximum number of requests in a response. Each balancer gets an equal share. */
 const requestsMax = 5_000;
 
-interface Known {
+interface KnownBalancer {
 	readonly node: string;
 	readonly seenMs: number;
 	readonly waiting: AbortController;
 }
 
-interface Open {
+interface OpenQuestion {
 	/** The question for each balancer that has not replied yet. */
 	readonly pending: Map<string, BalancerQuestion>;
 	readonly replies: { readonly id: string; readonly node: string; readonly log: BalancerLog }[];
@@ -40,8 +40,8 @@ interface Open {
  */
 export class RequestRelay {
 	readonly #clock: Clock;
-	readonly #balancers = new Map<string, Known>();
-	readonly #open = new Map<number, Open>();
+	readonly #balancers = new Map<string, KnownBalancer>();
+	readonly #open = new Map<number, OpenQuestion>();
 	#lastId = 0;
 
 	constructor(clock: Clock) {
@@ -57,20 +57,20 @@ export class RequestRelay {
 		turn: BalancerTurn,
 		{ maxWaitMs, signal }: Pick<ReadOptions, "maxWaitMs" | "signal">,
 	): Promise<BalancerQuestion | null> {
-		const { Balancer: id, Question: answered = 0, Log: log } = turn;
+		const { Balancer: id, Question: questionId = 0, Log: log } = turn;
 		this.#forgetSilent();
-		if (!this.#balancers.has(id) && this.#balancers.size >= balancersMax) throw busy(`${balancersMax} balancers`);
+		if (!this.#balancers.has(id) && this.#balancers.size >= balancersMax) throw busyError(`${balancersMax} balancers`);
 
 		const waiting = new AbortController();
 		// Only a balancer that is willing to wait receives new questions.
 		if (maxWaitMs > 0) this.#balancers.set(id, { node, seenMs: this.#clock.monotonicMs(), waiting });
 
-		const open = this.#open.get(answered);
+		const open = this.#open.get(questionId);
 		if (log !== undefined && open?.pending.delete(id)) {
 			open.replies.push({ id, node, log });
 			if (open.pending.size === 0) open.waiting.abort();
 		}
-		if (maxWaitMs === 0 || this.#next(id) !== null) return this.#next(id);
+		if (maxWaitMs === 0 || this.#nextQuestion(id) !== null) return this.#nextQuestion(id);
 
 		const leave = () => {
 			if (this.#balancers.get(id)?.waiting === waiting) this.#balancers.delete(id);
@@ -80,7 +80,7 @@ export class RequestRelay {
 		signal?.addEventListener("abort", leave);
 		await pause(Math.min(maxWaitMs, turnWaitMs), this.#clock, waiting.signal);
 		signal?.removeEventListener("abort", leave);
-		return this.#next(id);
+		return this.#nextQuestion(id);
 	}
 
 	/**
@@ -93,7 +93,7 @@ export class RequestRelay {
 		);
 		this.#forgetSilent();
 		const Limit = Math.min(question.Limit, loggedRequestsMax, Math.floor(requestsMax / this.#balancers.size));
-		const { asked, replies } = await this.#ask((id) => ({ ...question, Limit, After: cursor.get(id) ?? -1 }));
+		const { asked, replies } = await this.#askAll((id) => ({ ...question, Limit, After: cursor.get(id) ?? -1 }));
 
 		for (const { id, log } of replies) {
 			cursor.delete(id);
@@ -124,21 +124,21 @@ export class RequestRelay {
 	async traffic(Traffic: TrafficQuestion, expected: readonly string[]): Promise<TrafficReport> {
 		this.#forgetSilent();
 		const noRequests = { Address: "", Route: "", After: -1, Follow: false, Limit: 0 };
-		const { asked, replies } = await this.#ask(() => ({ ...noRequests, Traffic }));
+		const { asked, replies } = await this.#askAll(() => ({ ...noRequests, Traffic }));
 
-		const known = replies.filter(({ log }) => log.Traffic !== undefined);
+		const withTraffic = replies.filter(({ log }) => log.Traffic !== undefined);
 		// Check each balancer rather than each node, because a node can run two balancers and either may have open
 		// requests.
-		const failed = [...asked].flatMap(([id, { node }]) => (known.some((result) => result.id === id) ? [] : node));
-		const missing = expected.filter((name) => !known.some(({ node }) => node === name));
+		const failed = [...asked].flatMap(([id, { node }]) => (withTraffic.some((result) => result.id === id) ? [] : node));
+		const missing = expected.filter((name) => !withTraffic.some(({ node }) => node === name));
 		return {
-			Balancers: known.map(({ node, log }) => ({ Node: node, Routes: log.Traffic ?? [] })),
+			Balancers: withTraffic.map(({ node, log }) => ({ Node: node, Routes: log.Traffic ?? [] })),
 			Silent: [...new Set([...failed, ...missing])].sort(),
 		};
 	}
 
-	async #ask(questionFor: (id: string) => Omit<BalancerQuestion, "ID">) {
-		if (this.#open.size >= questionsMax) throw busy(`${questionsMax} readers at a time`);
+	async #askAll(questionFor: (id: string) => Omit<BalancerQuestion, "ID">) {
+		if (this.#open.size >= questionsMax) throw busyError(`${questionsMax} readers at a time`);
 		const asked = new Map(this.#balancers);
 		// IDs are based on the clock, so that a reply meant for a previous leader does not match one of this leader's
 		// questions.
@@ -146,25 +146,25 @@ export class RequestRelay {
 		this.#lastId = ID;
 
 		const pending = new Map([...asked.keys()].map((id) => [id, { ...questionFor(id), ID }]));
-		const open: Open = { pending, replies: [], waiting: new AbortController() };
+		const open: OpenQuestion = { pending, replies: [], waiting: new AbortController() };
 		this.#open.set(ID, open);
 		for (const { waiting } of asked.values()) waiting.abort();
 
-		if (asked.size > 0) await pause(answerWaitMs, this.#clock, open.waiting.signal);
+		if (asked.size > 0) await pause(replyWaitMs, this.#clock, open.waiting.signal);
 		this.#open.delete(ID);
 		return { asked, replies: open.replies };
 	}
 
-	#next(id: string): BalancerQuestion | null {
+	#nextQuestion(id: string): BalancerQuestion | null {
 		return [...this.#open.values()].find(({ pending }) => pending.has(id))?.pending.get(id) ?? null;
 	}
 
 	#forgetSilent(): void {
-		const oldestMs = this.#clock.monotonicMs() - turnWaitMs - answerWaitMs;
+		const oldestMs = this.#clock.monotonicMs() - turnWaitMs - replyWaitMs;
 		for (const [id, { seenMs }] of this.#balancers) if (seenMs < oldestMs) this.#balancers.delete(id);
 	}
 }
 
-function busy(limit: string): DiscoError {
+function busyError(limit: string): DiscoError {
 	return new DiscoError("REQUEST_LOG_BUSY", `the request log is limited to ${limit}; try again later`);
 }

@@ -18,7 +18,7 @@ const base = {
 function reported(change: Partial<ReceivedAnnouncement>, seconds = 10) {
 	const clock = new FakeClock();
 	const list = new ToolList(clock, "n1");
-	const announce = (more = {}) => list.announced({ ...base, ...change, ...more }, "127.0.0.1", "");
+	const announce = (more = {}) => list.recordAnnouncement({ ...base, ...change, ...more }, "127.0.0.1", "");
 	announce();
 	for (let second = 0; second < seconds; second++) {
 		clock.advance(1_000);
@@ -63,7 +63,7 @@ it("does not miss a registrator that ran once", () => {
 it("renews only a valid announcement of the same process and token", () => {
 	const clock = new FakeClock();
 	const list = new ToolList(clock, "n1");
-	list.announced({ ...base, StartedAt: new Date(9).toISOString(), ValidMs: 5_000 }, "127.0.0.1", "own");
+	list.recordAnnouncement({ ...base, StartedAt: new Date(9).toISOString(), ValidMs: 5_000 }, "127.0.0.1", "own");
 
 	clock.advance(4_000);
 	expect([list.renew("7-9", "other"), list.renew("7-8", "own"), list.renew("7-9", "own")]).toEqual([

@@ -1,6 +1,6 @@
 import type { ReceivedAnnouncement, Tool } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
-import { clockDifference, shifted, short } from "./report.ts";
+import { clockDifference, shiftChanges, truncateText } from "./report.ts";
 
 /** Bounds on how long an announcement is valid. Tools up to 0.3.0 do not specify a time, and get the maximum. */
 const validMsMin = 1_000;
@@ -43,29 +43,29 @@ export class ToolList {
 	}
 
 	/** Stores the state of a tool. Returns false if there are too many tools. */
-	announced(given: ReceivedAnnouncement, address: string, owner: string): boolean {
+	recordAnnouncement(given: ReceivedAnnouncement, address: string, owner: string): boolean {
 		const { Clock: clockMs, Changes: changes, ValidMs: validMs = validMsMax, ...announcement } = given;
 		// A caller without a token cannot replace the entry of a tool that has one.
 		const key = `${owner === ""}\n${announcement.Name}\n${announcement.Host}\n${announcement.ID}`;
-		const known = this.#entries.get(key);
+		const existing = this.#entries.get(key);
 
 		// Programs on this machine share the agent's clock.
 		const isLocal = address === "::1" || address.startsWith("127.");
-		const clockOffsetMs = isLocal ? 0 : clockDifference(known?.clockOffsetMs, clockMs, this.#clock.nowMs());
+		const clockOffsetMs = isLocal ? 0 : clockDifference(existing?.clockOffsetMs, clockMs, this.#clock.nowMs());
 		const tool = {
 			...announcement,
 			Node: this.#node,
-			Address: short(address),
-			...(changes === undefined ? {} : { Changes: shifted(changes, clockOffsetMs) }),
+			Address: truncateText(address),
+			...(changes === undefined ? {} : { Changes: shiftChanges(changes, clockOffsetMs) }),
 		};
 
-		if (known === undefined && this.#entries.size >= toolsMax && !this.#makeRoom(owner)) return false;
-		if (known === undefined || JSON.stringify(known.tool) !== JSON.stringify(tool)) this.version++;
+		if (existing === undefined && this.#entries.size >= toolsMax && !this.#makeRoom(owner)) return false;
+		if (existing === undefined || JSON.stringify(existing.tool) !== JSON.stringify(tool)) this.version++;
 
 		const nowMs = this.#clock.monotonicMs();
 		const untilMs = nowMs + Math.min(Math.max(validMs, validMsMin), validMsMax);
-		const times = { firstMs: known?.firstMs ?? nowMs, lastMs: nowMs, untilMs };
-		this.#entries.set(key, { tool, owner, clockOffsetMs, role: roleOf(tool), isSilent: false, ...times });
+		const times = { firstMs: existing?.firstMs ?? nowMs, lastMs: nowMs, untilMs };
+		this.#entries.set(key, { tool, owner, clockOffsetMs, role: detectRole(tool), isSilent: false, ...times });
 		return true;
 	}
 
@@ -100,9 +100,9 @@ export class ToolList {
 			if (nowMs <= untilMs && !(isSilent && this.#isReplaced(entry))) continue;
 
 			this.version++;
-			const isMissed = role !== undefined && lastMs - firstMs >= runningMsMin && nowMs <= lastMs + silentKeptMs;
-			if (isMissed && !this.#isReplaced(entry)) {
-				const tool = silent(entry.tool, role);
+			const shouldWarn = role !== undefined && lastMs - firstMs >= runningMsMin && nowMs <= lastMs + silentKeptMs;
+			if (shouldWarn && !this.#isReplaced(entry)) {
+				const tool = toSilentTool(entry.tool, role);
 				this.#entries.set(key, { ...entry, tool, isSilent: true, untilMs: lastMs + silentKeptMs });
 			} else this.#entries.delete(key);
 		}
@@ -125,20 +125,20 @@ export class ToolList {
 	 * no token can crowd out the others.
 	 */
 	#makeRoom(owner: string): boolean {
-		const keys = new Map<string, string[]>();
-		for (const [key, entry] of this.#entries) keys.set(entry.owner, [...(keys.get(entry.owner) ?? []), key]);
-		const [most = []] = [...keys.values()].sort((a, b) => b.length - a.length);
-		return most.length > (keys.get(owner)?.length ?? 0) + 1 && this.#entries.delete(most.at(-1) ?? "");
+		const keysByOwner = new Map<string, string[]>();
+		for (const [key, entry] of this.#entries) keysByOwner.set(entry.owner, [...(keysByOwner.get(entry.owner) ?? []), key]);
+		const [largestGroup = []] = [...keysByOwner.values()].sort((a, b) => b.length - a.length);
+		return largestGroup.length > (keysByOwner.get(owner)?.length ?? 0) + 1 && this.#entries.delete(largestGroup.at(-1) ?? "");
 	}
 }
 
-function roleOf({ Name, Routes }: Tool): Entry["role"] {
+function detectRole({ Name, Routes }: Tool): Entry["role"] {
 	if (Routes !== undefined) return "balancer";
 	return Name === "disco-registrator" ? "registrator" : undefined;
 }
 
 /** Returns what is still known about a tool that has stopped reporting. */
-function silent({ Name, ID, Host, Version, StartedAt, Node, Address }: Tool, role: NonNullable<Entry["role"]>): Tool {
+function toSilentTool({ Name, ID, Host, Version, StartedAt, Node, Address }: Tool, role: NonNullable<Entry["role"]>): Tool {
 	const text = `the ${role} has stopped reporting`;
 	const advice = `start it again; its log says why it exited. If you stopped it on purpose, this warning clears after ${silentKeptMs / 60_000} minutes`;
 

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { ToolChange } from "../../../lib/api/index.ts";
 import type { ChangeRecord } from "../../state/index.ts";
 import { CommitTimes } from "./commit-times.ts";
-import { type ReportedChange, traceOf } from "./traces.ts";
+import { type ReportedChange, buildTrace } from "./traces.ts";
 
 const startMs = 1_800_000_000_000;
 const commits = new CommitTimes();
@@ -37,7 +37,7 @@ const registration = reported("disco-registrator", instance, [0, 18, 30]);
 
 it("joins the steps of all programs", () => {
 	const rendering = reported("disco-template", { Since: 41, Index: 43, Target: "/etc/a" }, [27, 40, 90]);
-	const { Steps, ...trace } = traceOf(record, [rendering, registration], parts);
+	const { Steps, ...trace } = buildTrace(record, [rendering, registration], parts);
 	expect(trace).toMatchObject({ Index: 42, Service: "web", Instance: "host:web:80", TotalMs: 90 });
 	expect(trace.Time).toBe(new Date(startMs).toISOString());
 	expect(Steps.map(({ Name, StartMs, DurationMs }) => [Name, StartMs, DurationMs])).toEqual([
@@ -58,15 +58,15 @@ it("leaves out what belongs to other changes", () => {
 		reported("disco-registrator", { Instance: "host:web:81" }, [0, 18, 30]),
 		reported("disco-registrator", instance, [-9_000, -8_000, -7_000]),
 	];
-	expect(traceOf(record, others, parts).Steps.map(({ Name }) => Name)).toEqual(["raft"]);
-	expect(traceOf({ ...record, index: 7 }, [], parts)).toMatchObject({ TotalMs: 0, Steps: [] });
+	expect(buildTrace(record, others, parts).Steps.map(({ Name }) => Name)).toEqual(["raft"]);
+	expect(buildTrace({ ...record, index: 7 }, [], parts)).toMatchObject({ TotalMs: 0, Steps: [] });
 });
 
 it("chooses the nearest registration, and never returns negative times", () => {
 	const earlier = reported("disco-registrator", instance, [-200, -190, -180]);
 	// This machine's clock is behind, so it appears to have received the change before it was written.
 	const slow = reported("disco-template", { Since: 41, Index: 42 }, [10, 12, 14]);
-	const { Steps } = traceOf(record, [earlier, registration, slow], parts);
+	const { Steps } = buildTrace(record, [earlier, registration, slow], parts);
 	expect(Steps[0]).toMatchObject({ Name: "event", DurationMs: 18 });
 	expect(Steps.find(({ Name }) => Name === "watch")?.DurationMs).toBe(0);
 });

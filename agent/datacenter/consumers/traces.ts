@@ -22,7 +22,7 @@ interface TimedStep extends Omit<TraceStep, "StartMs" | "DurationMs"> {
  * which indexes they received. The registrator does not know the index, so its steps are matched by the instance and
  * the time of the write.
  */
-export function traceOf(
+export function buildTrace(
 	record: ChangeRecord,
 	reported: readonly ReportedChange[],
 	{
@@ -35,17 +35,17 @@ export function traceOf(
 	const commit = commits.get(index);
 	const committed = commit ?? { startMs: record.timeMs, endMs: record.timeMs };
 
-	const steps: TimedStep[] = registrationOf(record, reported, committed);
+	const steps: TimedStep[] = findRegistrationSteps(record, reported, committed);
 	if (commit !== undefined)
 		steps.push({ Name: "raft", Program: "disco", Host: leader, Node: leader, Target: "", ...commit });
 
 	for (const { tool, change } of reported) {
 		// Compare names last, because there may be a hundred thousand changes.
 		if (index <= change.Since || index > change.Index || !isSameName(change.Service, serviceName)) continue;
-		const own = stepsOf(tool, change);
-		const receivedMs = own[0]?.startMs ?? 0;
+		const toolSteps = toTimedSteps(tool, change);
+		const receivedMs = toolSteps[0]?.startMs ?? 0;
 		const startMs = Math.min(committed.endMs, receivedMs);
-		steps.push({ ...programOf(tool), Name: "watch", Target: change.Target, startMs, endMs: receivedMs }, ...own);
+		steps.push({ ...programFields(tool), Name: "watch", Target: change.Target, startMs, endMs: receivedMs }, ...toolSteps);
 	}
 
 	const startMs = Math.min(committed.startMs, ...steps.map((step) => step.startMs));
@@ -61,24 +61,24 @@ export function traceOf(
 		Check: checkName,
 		...(typeof before === "string" ? { Before: before } : {}),
 		...(typeof after === "string" ? { After: after } : {}),
-		TotalMs: rounded(endMs - startMs),
+		TotalMs: roundMs(endMs - startMs),
 		Steps: steps.map(({ startMs: start, endMs: end, ...step }) => ({
 			...step,
-			StartMs: rounded(start - startMs),
-			DurationMs: rounded(end - start),
+			StartMs: roundMs(start - startMs),
+			DurationMs: roundMs(end - start),
 		})),
 	};
 }
 
 /** Returns the steps of the tool that wrote the instance at the time of the change. */
-function registrationOf(
+function findRegistrationSteps(
 	{ serviceName = "", serviceId = "" }: ChangeRecord,
 	reported: readonly ReportedChange[],
 	commit: { readonly startMs: number; readonly endMs: number },
 ): TimedStep[] {
 	const found = reported
 		.filter(({ change }) => change.Instance === serviceId && serviceId !== "" && change.Service === serviceName)
-		.map(({ tool, change }) => stepsOf(tool, change))
+		.map(({ tool, change }) => toTimedSteps(tool, change))
 		.filter((steps) => {
 			const write = steps.at(-1);
 			if (write === undefined) return false;
@@ -90,9 +90,9 @@ function registrationOf(
 	return nearest;
 }
 
-function stepsOf(tool: ReportedChange["tool"], { Target, Steps }: ToolChange): TimedStep[] {
+function toTimedSteps(tool: ReportedChange["tool"], { Target, Steps }: ToolChange): TimedStep[] {
 	return Steps.map(({ Name, StartUs, EndUs }) => ({
-		...programOf(tool),
+		...programFields(tool),
 		Name,
 		Target,
 		startMs: StartUs / 1000,
@@ -100,7 +100,7 @@ function stepsOf(tool: ReportedChange["tool"], { Target, Steps }: ToolChange): T
 	}));
 }
 
-function programOf({ Name, Host, Node }: ReportedChange["tool"]) {
+function programFields({ Name, Host, Node }: ReportedChange["tool"]) {
 	return { Program: Name, Host, Node };
 }
 
@@ -108,7 +108,7 @@ function isSameName(a: string, b: string): boolean {
 	return a.toLowerCase() === b.toLowerCase();
 }
 
-function rounded(ms: number): number {
+function roundMs(ms: number): number {
 	return Math.round(Math.max(0, ms) * 1000) / 1000;
 }
 

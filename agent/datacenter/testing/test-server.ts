@@ -1,8 +1,8 @@
 import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import type { Endpoints, ReadOptions } from "../../endpoints/endpoints.ts";
 import { openToAll } from "../../endpoints/guarded-endpoints.ts";
-import { createLonelyServerPool } from "../../endpoints/server-pool.ts";
-import { type CommandResult, stateMachine } from "../../fsm/index.ts";
+import { createSingleServerPool } from "../../endpoints/server-pool.ts";
+import { type CommandResult, createStateMachine } from "../../fsm/index.ts";
 import { MemoryLog } from "../../raft/index.ts";
 import { createServerEndpoints } from "../../runtime/server-endpoints.ts";
 import { StateStore } from "../../state/index.ts";
@@ -25,11 +25,11 @@ export async function startServer({
 	Parameters<typeof createServerEndpoints>[0]
 > = {}) {
 	const store = new StateStore({ wakeSlices: (slice) => void clock.after(0, slice), hashSecret: String });
-	const log = new MemoryLog<CommandResult>({ machine: stateMachine(store) });
+	const log = new MemoryLog<CommandResult>({ machine: createStateMachine(store) });
 	if (start) await log.start();
 
 	const address = "10.0.0.1:8300";
-	const own = createServerEndpoints({
+	const endpoints = createServerEndpoints({
 		store,
 		log,
 		clock,
@@ -37,8 +37,8 @@ export async function startServer({
 		datacenter: "dc1",
 		leaderAddress: () => address,
 		peerAddresses: () => [address],
-		serverPool: createLonelyServerPool({ id: "id-1", node: "server-1", address, version: "1", log, clock }),
+		serverPool: createSingleServerPool({ id: "id-1", node: "server-1", address, version: "1", log, clock }),
 		...options,
 	}) as Required<Endpoints> & { readonly kv: Required<Endpoints["kv"]> };
-	return { endpoints: openToAll(own), clock, store, log };
+	return { endpoints: openToAll(endpoints), clock, store, log };
 }

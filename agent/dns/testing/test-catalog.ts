@@ -38,24 +38,24 @@ export function createTestCatalog(datacenter = "dc1"): TestCatalog {
 	const asked: ReadOptions[] = [];
 	let failure: Error | undefined;
 
-	const answerNow = <Value>(options: ReadOptions, make: () => Value): Result<Value> => {
+	const readNow = <Value>(options: ReadOptions, make: () => Value): Result<Value> => {
 		asked.push(options);
 		if (failure !== undefined) throw failure;
 		if (options.datacenter !== "") throw new DiscoError("DATACENTER_UNKNOWN", "no path to the datacenter");
 		return { value: make(), index: 1, knownLeader: true, lastContactMs: 0 };
 	};
 
-	const answer = async <Value>(options: ReadOptions, make: () => Value) => answerNow(options, make);
+	const read = async <Value>(options: ReadOptions, make: () => Value) => readNow(options, make);
 
-	const instancesOf = (name: string, { tags = [] }: { readonly tags?: readonly string[] }) => {
+	const findInstances = (name: string, { tags = [] }: { readonly tags?: readonly string[] }) => {
 		const wanted = tags.map((tag) => tag.toLowerCase());
 		return [...services.values()]
 			.filter((service) => service.service.toLowerCase() === name.toLowerCase())
 			.filter(({ tags }) => wanted.every((tag) => tags?.some((own) => own.toLowerCase() === tag)))
-			.map(instance);
+			.map(toInstance);
 	};
 
-	const instance = (service: ServiceRecord): InstanceRecord => ({
+	const toInstance = (service: ServiceRecord): InstanceRecord => ({
 		node: nodes.get(service.node.toLowerCase()) as NodeRecord,
 		service,
 		checks: checks.filter(
@@ -102,9 +102,9 @@ export function createTestCatalog(datacenter = "dc1"): TestCatalog {
 				datacenters: unexpected,
 				services: unexpected,
 				service: unexpected,
-				nodes: (options) => answer(options, () => [...nodes.values()]),
+				nodes: (options) => read(options, () => [...nodes.values()]),
 				node: (name, options) =>
-					answer(options, () => {
+					read(options, () => {
 						const node = nodes.get(name.toLowerCase());
 						return node === undefined ? undefined : { node, services: [] };
 					}),
@@ -113,11 +113,11 @@ export function createTestCatalog(datacenter = "dc1"): TestCatalog {
 				node: unexpected,
 				checks: unexpected,
 				state: unexpected,
-				service: (name, options) => answer(options, () => instancesOf(name, options)),
-				serviceNow: (name, options) => answerNow(options, () => instancesOf(name, options)),
+				service: (name, options) => read(options, () => findInstances(name, options)),
+				serviceNow: (name, options) => readNow(options, () => findInstances(name, options)),
 				byAddress: (address, options) =>
-					answer(options, () =>
-						[...services.values()].filter((service) => addressKey(service.address) === address).map(instance),
+					read(options, () =>
+						[...services.values()].filter((service) => addressKey(service.address) === address).map(toInstance),
 					),
 			},
 			kv: { write: unexpected, get: unexpected, list: unexpected, keys: unexpected },

@@ -1,4 +1,4 @@
-import { inSlices, type MaybeLater } from "../../../lib/async/in-slices.ts";
+import { inSlices, type MaybePromise } from "../../../lib/async/in-slices.ts";
 import { pauseCounter, type Steps } from "../../../lib/async/steps.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 
@@ -6,18 +6,18 @@ import { nodeClock } from "../../../lib/node/index.ts";
 const digestsPerStep = 64;
 
 /** Returns when an element last changed, in milliseconds since 1970, if that is known. */
-type ChangedMsOf<Source> = (source: Source) => number | undefined;
+type GetChangedMs<Source> = (source: Source) => number | undefined;
 
 /**
  * Returns functions that compute a digest for each element of a list, and cache it for as long as the state keeps the
  * element. A change leaves most elements as they were, so only the digests of the others are recomputed.
  */
 export function createDigests<Source extends object, Digest extends object>(
-	digestOf: (source: Source, changedMs: number | undefined) => Digest | Steps<Digest>,
+	computeDigest: (source: Source, changedMs: number | undefined) => Digest | Steps<Digest>,
 ) {
 	const digests = new WeakMap<Source, Digest>();
 	const sources = new WeakMap<Digest, Source>();
-	const lists = new WeakMap<readonly Source[], MaybeLater<readonly Digest[]>>();
+	const lists = new WeakMap<readonly Source[], MaybePromise<readonly Digest[]>>();
 
 	/**
 	 * The previous list and its digests. Most elements keep their position in the next list, which saves a map lookup.
@@ -26,22 +26,22 @@ export function createDigests<Source extends object, Digest extends object>(
 
 	const cachedAt = (source: Source, at: number) => (last.list[at] === source ? last.made[at] : digests.get(source));
 
-	function* make(source: Source, changedMsOf: ChangedMsOf<Source> | undefined): Steps<Digest> {
-		const begun = digestOf(source, changedMsOf?.(source));
-		const made = Symbol.iterator in begun ? yield* begun : begun;
+	function* make(source: Source, getChangedMs: GetChangedMs<Source> | undefined): Steps<Digest> {
+		const digestOrSteps = computeDigest(source, getChangedMs?.(source));
+		const made = Symbol.iterator in digestOrSteps ? yield* digestOrSteps : digestOrSteps;
 		digests.set(source, made);
 		sources.set(made, source);
 		return made;
 	}
 
-	function* makeAll(list: readonly Source[], changedMsOf?: ChangedMsOf<Source>): Steps<readonly Digest[]> {
+	function* makeAll(list: readonly Source[], getChangedMs?: GetChangedMs<Source>): Steps<readonly Digest[]> {
 		const made: Digest[] = [];
 		const isPauseDue = pauseCounter();
 		let newCount = 0;
 
 		for (const source of list) {
 			const cached = cachedAt(source, made.length);
-			made.push(cached ?? (yield* make(source, changedMsOf)));
+			made.push(cached ?? (yield* make(source, getChangedMs)));
 			const shouldPause = cached === undefined ? ++newCount % digestsPerStep === 0 : isPauseDue();
 			if (shouldPause) yield;
 		}
@@ -55,11 +55,11 @@ export function createDigests<Source extends object, Digest extends object>(
 		 * Returns the digests of a list; the same list yields the same array. If many digests are new, they are computed in
 		 * slices, and the result is a promise.
 		 */
-		all(list: readonly Source[], changedMsOf?: ChangedMsOf<Source>): MaybeLater<readonly Digest[]> {
-			const before = lists.get(list);
-			if (before !== undefined) return before;
+		all(list: readonly Source[], getChangedMs?: GetChangedMs<Source>): MaybePromise<readonly Digest[]> {
+			const cached = lists.get(list);
+			if (cached !== undefined) return cached;
 
-			const made = inSlices(makeAll(list, changedMsOf), nodeClock);
+			const made = inSlices(makeAll(list, getChangedMs), nodeClock);
 			lists.set(list, made);
 			if (made instanceof Promise) void made.then((digestsOfList) => lists.set(list, digestsOfList));
 			return made;

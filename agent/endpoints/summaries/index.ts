@@ -1,8 +1,8 @@
 import { createDigests } from "./digests.ts";
-import { digestOfNode } from "./node-summary.ts";
-import { digestOfService } from "./service-summary.ts";
+import { summarizeNode } from "./node-summary.ts";
+import { summarizeService } from "./service-summary.ts";
 
 export type { ServiceDigest } from "./service-summary.ts";
 
-export const serviceDigests = createDigests(digestOfService);
-export const nodeDigests = createDigests(digestOfNode);
+export const serviceDigests = createDigests(summarizeService);
+export const nodeDigests = createDigests(summarizeNode);

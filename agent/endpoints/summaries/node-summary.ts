@@ -1,31 +1,31 @@
 import type { BriefNodeSummary, HealthState } from "../../../lib/api/index.ts";
 import type { CheckRecord, NodeInfoRecord } from "../../state/index.ts";
-import { changedAt, nodeState, reasonOf } from "./health.ts";
+import { changedAt, nodeState, failureReason } from "./health.ts";
 
 /** Summarizes a node for disco's own pages. */
-export function digestOfNode(
+export function summarizeNode(
 	{ node, services, checks }: NodeInfoRecord,
 	changedMs: number | undefined,
 ): BriefNodeSummary {
-	const own = checks.filter(({ serviceId }) => serviceId === "");
+	const nodeChecks = checks.filter(({ serviceId }) => serviceId === "");
 	return Object.freeze({
 		ID: node.id,
 		Node: node.node,
 		Address: node.address,
 		Meta: node.meta,
-		Status: nodeState(own),
+		Status: nodeState(nodeChecks),
 		...changedAt(changedMs),
-		Reason: reasonOf(own),
+		Reason: failureReason(nodeChecks),
 		ServiceCount: services.length,
-		ServicesCritical: criticalServices(services, checks, own),
+		ServicesCritical: countCriticalServices(services, checks, nodeChecks),
 	});
 }
 
 /** Counts the instances that are down because of their own checks or those of the node. */
-function criticalServices(
+function countCriticalServices(
 	services: NodeInfoRecord["services"],
 	checks: readonly CheckRecord[],
-	own: readonly CheckRecord[],
+	nodeChecks: readonly CheckRecord[],
 ): number {
 	const failing = new Map<string, CheckRecord[]>();
 	for (const check of checks) {
@@ -35,9 +35,9 @@ function criticalServices(
 		else known.push(check);
 	}
 
-	const isNodePassing = own.every(({ status }) => status === "passing");
+	const isNodePassing = nodeChecks.every(({ status }) => status === "passing");
 	if (isNodePassing && failing.size === 0) return 0;
 
-	const stateOf = (id: string): HealthState => nodeState([...own, ...(failing.get(id) ?? [])]);
-	return services.filter(({ id }) => stateOf(id) === "critical").length;
+	const serviceState = (id: string): HealthState => nodeState([...nodeChecks, ...(failing.get(id) ?? [])]);
+	return services.filter(({ id }) => serviceState(id) === "critical").length;
 }

@@ -2,7 +2,7 @@ import { type BriefServiceSummary, type ServiceSummary, stateOfService } from ".
 import { forEachInSteps, type Steps } from "../../../lib/async/steps.ts";
 import { compareUtf8 } from "../../../lib/json/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../state/index.ts";
-import { changedAt, instanceState, reasonOf, worseCheck } from "./health.ts";
+import { changedAt, instanceState, failureReason, worseCheck } from "./health.ts";
 
 /** The metadata key under which tools such as Nomad identify themselves. */
 const sourceKey = "external-source";
@@ -13,7 +13,7 @@ const routeKeys = ["route", "ROUTE", "Route", "route_1", "route_2", "route_3", "
 export interface ServiceDigest extends ServiceSummary, BriefServiceSummary {}
 
 /** Summarizes the instances of a service. There must be at least one. */
-export function* digestOfService(
+export function* summarizeService(
 	instances: readonly InstanceRecord[],
 	changedMs: number | undefined,
 ): Steps<ServiceDigest> {
@@ -57,7 +57,7 @@ export function* digestOfService(
 	const digest: ServiceDigest = {
 		Name: first?.service.service ?? "",
 		Status: stateOfService(counts),
-		Reason: reasonOf(worst === undefined ? [] : [worst]),
+		Reason: failureReason(worst === undefined ? [] : [worst]),
 		Datacenter: first?.node.datacenter ?? "",
 		Tags: tags.size === 0 ? null : [...tags].sort(compareUtf8),
 		Nodes: nodes,

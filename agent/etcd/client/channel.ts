@@ -14,11 +14,11 @@ export function endpointName({ host, port }: Endpoint): string {
 }
 
 /** Returns the server name to send in the TLS handshake. It must not be an IP address (RFC 6066, section 3). */
-function sentName({ host }: Endpoint, { serverName }: TlsFiles): string {
+function sniName({ host }: Endpoint, { serverName }: TlsFiles): string {
 	return serverName ?? (isIP(host) === 0 ? host : "etcd");
 }
 
-function credentialsOf(endpoint: Endpoint, tls: TlsFiles | undefined): grpc.ChannelCredentials {
+function createCredentials(endpoint: Endpoint, tls: TlsFiles | undefined): grpc.ChannelCredentials {
 	if (tls === undefined) return credentials.createInsecure();
 
 	const [ca = null, key = null, cert = null] = [tls.ca, tls.key, tls.cert].map((pem) =>
@@ -45,14 +45,14 @@ export class Channel {
 
 	constructor(endpoint: Endpoint, tls: TlsFiles | undefined) {
 		this.name = endpointName(endpoint);
-		this.#client = new grpc.Client(this.name, credentialsOf(endpoint, tls), {
+		this.#client = new grpc.Client(this.name, createCredentials(endpoint, tls), {
 			"grpc.max_receive_message_length": replyBytesMax,
 			"grpc.enable_channelz": 0,
 			"grpc.enable_http_proxy": 0,
 			"grpc.enable_retries": 0,
 			"grpc.service_config_disable_resolution": 1,
 			"grpc.use_local_subchannel_pool": 1,
-			...(tls === undefined ? {} : { "grpc.ssl_target_name_override": sentName(endpoint, tls) }),
+			...(tls === undefined ? {} : { "grpc.ssl_target_name_override": sniName(endpoint, tls) }),
 		});
 	}
 
@@ -68,7 +68,7 @@ export class Channel {
 				encode,
 				decode,
 				request,
-				metadataOf(token),
+				createMetadata(token),
 				{ deadline: deadlineMs },
 				(error, reply) => {
 					if (error === null && reply !== undefined) resolve(reply);
@@ -85,7 +85,7 @@ export class Channel {
 		observer: { readonly received: (response: Response) => void; readonly ended: (error: Error) => void },
 	): Stream<Request> {
 		const options = deadlineMs === undefined ? {} : { deadline: deadlineMs };
-		const stream = this.#client.makeBidiStreamRequest(path, encode, decode, metadataOf(token), options);
+		const stream = this.#client.makeBidiStreamRequest(path, encode, decode, createMetadata(token), options);
 
 		let isOpen = true;
 		const end = (error: Error) => {
@@ -115,7 +115,7 @@ export class Channel {
 	}
 }
 
-function metadataOf(token: string): grpc.Metadata {
+function createMetadata(token: string): grpc.Metadata {
 	const metadata = new Metadata();
 	if (token !== "") metadata.set("token", token);
 	return metadata;

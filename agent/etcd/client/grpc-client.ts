@@ -13,7 +13,7 @@ import type {
 	WatchObserver,
 	WatchRequest,
 } from "./etcd-client.ts";
-import { errorOf, isLoginUnneeded, isMemberFailure, isTokenRefused } from "./grpc-errors.ts";
+import { fromGrpcError, isLoginUnneeded, isMemberFailure, isTokenRefused } from "./grpc-errors.ts";
 import {
 	authenticate,
 	type EncodedKeyValue,
@@ -21,7 +21,7 @@ import {
 	leaseKeepAlive,
 	leaseRevoke,
 	type Method,
-	numberOf,
+	longToNumber,
 	status,
 	txn,
 	type WatchResponse,
@@ -36,12 +36,12 @@ const timeoutMsDefault = 1_000;
 const loginTimeoutMs = 5_000;
 
 /** etcd's codes for the fields that a transaction can compare. */
-const targets = { createRevision: 1, value: 3 } as const;
+const compareTargets = { createRevision: 1, value: 3 } as const;
 
 /** Uses one etcd member until a call to it fails, then switches to the next. */
 export class GrpcEtcdClient implements EtcdClient {
 	readonly #options: EtcdClientOptions;
-	#position = 0;
+	#endpointIndex = 0;
 	#channel: Channel | undefined;
 	#token: Promise<string> | undefined;
 	#closed = false;
@@ -59,23 +59,23 @@ export class GrpcEtcdClient implements EtcdClient {
 	async transact(transaction: Transaction, options?: CallOptions): Promise<TransactionResult> {
 		const { compare = [], success, failure = [] } = transaction;
 		const request = {
-			compare: compare.map(comparisonOf),
-			success: success.map(operationOf),
-			failure: failure.map(operationOf),
+			compare: compare.map(encodeComparison),
+			success: success.map(encodeOperation),
+			failure: failure.map(encodeOperation),
 		};
 
 		const { header, succeeded, responses } = await this.#call(txn, request, options);
 		return {
 			succeeded,
-			revision: numberOf(header.revision),
-			read: responses.map(({ range }) => (range?.kvs ?? []).map(keyValueOf)),
+			revision: longToNumber(header.revision),
+			read: responses.map(({ range }) => (range?.kvs ?? []).map(decodeKeyValue)),
 		};
 	}
 
 	async grantLease(id: number, seconds: number, options?: CallOptions): Promise<number> {
 		const { TTL, error } = await this.#call(leaseGrant, { TTL: seconds, ID: id }, options);
 		if (error !== "") throw etcdError("ETCD_INVALID", `etcd refused to grant a lease: ${error}`);
-		return numberOf(TTL);
+		return longToNumber(TTL);
 	}
 
 	async renewLease(id: number, options?: CallOptions): Promise<number> {
@@ -85,7 +85,7 @@ export class GrpcEtcdClient implements EtcdClient {
 					const stream = channel.stream(
 						leaseKeepAlive,
 						{ deadlineMs: this.#deadline(options), token },
-						{ received: ({ TTL }) => resolve(numberOf(TTL)), ended: reject },
+						{ received: ({ TTL }) => resolve(longToNumber(TTL)), ended: reject },
 					);
 					stream.write({ ID: id });
 					// End the stream normally. etcd would count a cancelled stream as a failed call, which triggers its standard
@@ -127,11 +127,11 @@ export class GrpcEtcdClient implements EtcdClient {
 						if (failure !== undefined) {
 							if (isTokenRefused(failure)) this.#token = undefined;
 							end(failure);
-						} else if (response.events.length > 0) observer.changed(response.events.map(changeOf));
+						} else if (response.events.length > 0) observer.changed(response.events.map(decodeChange));
 					},
 					ended: (error) => {
-						this.#failed(channel, error);
-						end(errorOf(error, channel.name));
+						this.#failOver(channel, error);
+						end(fromGrpcError(error, channel.name));
 					},
 				},
 			);
@@ -152,14 +152,14 @@ export class GrpcEtcdClient implements EtcdClient {
 		const { version, dbSize, errors } = await this.#call(status, {}, options);
 		return {
 			version,
-			databaseBytes: numberOf(dbSize),
+			databaseBytes: longToNumber(dbSize),
 			hasNoSpace: errors.some((error) => error.includes("NOSPACE")),
 		};
 	}
 
 	close(): void {
 		this.#closed = true;
-		this.#leave(etcdError("ETCD_UNREACHABLE", "the etcd client is closed"));
+		this.#disconnect(etcdError("ETCD_UNREACHABLE", "the etcd client is closed"));
 	}
 
 	#call<Request, Response>(
@@ -177,21 +177,21 @@ export class GrpcEtcdClient implements EtcdClient {
 	 * Runs a call, and retries it once with a new token if etcd rejects the current one. This is safe, because the call
 	 * was not executed.
 	 */
-	async #attempt<Response>(act: (channel: Channel, token: string) => Promise<Response>): Promise<Response> {
+	async #attempt<Response>(send: (channel: Channel, token: string) => Promise<Response>): Promise<Response> {
 		const channel = this.#open();
 		try {
 			const token = this.#token;
 			try {
-				return await act(channel, await this.#login(channel));
+				return await send(channel, await this.#login(channel));
 			} catch (error) {
 				if (this.#options.login === undefined || !isTokenRefused(error) || token === undefined) throw error;
 				if (this.#token === token) this.#token = undefined;
-				return await act(channel, await this.#login(channel));
+				return await send(channel, await this.#login(channel));
 			}
 		} catch (error) {
 			if (error instanceof DiscoError) throw error;
-			this.#failed(channel, error);
-			throw errorOf(error, channel.name);
+			this.#failOver(channel, error);
+			throw fromGrpcError(error, channel.name);
 		}
 	}
 
@@ -199,7 +199,7 @@ export class GrpcEtcdClient implements EtcdClient {
 		if (this.#closed) throw etcdError("ETCD_UNREACHABLE", "the etcd client is closed");
 
 		const { endpoints, tls } = this.#options;
-		const endpoint = endpoints[this.#position % endpoints.length] as Endpoint;
+		const endpoint = endpoints[this.#endpointIndex % endpoints.length] as Endpoint;
 		try {
 			this.#channel ??= new Channel(endpoint, tls?.());
 			return this.#channel;
@@ -242,18 +242,18 @@ export class GrpcEtcdClient implements EtcdClient {
 	}
 
 	/** Switches to the next member if the error shows that this channel's member has failed. */
-	#failed(channel: Channel, error: unknown): void {
+	#failOver(channel: Channel, error: unknown): void {
 		if (channel !== this.#channel || !isMemberFailure(error)) return;
 
 		const { endpoints, logger } = this.#options;
-		this.#position = (this.#position + 1) % endpoints.length;
-		const next = endpointName(endpoints[this.#position] as Endpoint);
+		this.#endpointIndex = (this.#endpointIndex + 1) % endpoints.length;
+		const next = endpointName(endpoints[this.#endpointIndex] as Endpoint);
 		logger.debug("etcd is not responding; switching to the next endpoint", { endpoint: channel.name, next });
-		this.#leave(errorOf(error, channel.name));
+		this.#disconnect(fromGrpcError(error, channel.name));
 	}
 
 	/** Closes the current connection. Its calls continue until their deadlines, but its watches end. */
-	#leave(error: Error): void {
+	#disconnect(error: Error): void {
 		this.#channel?.close();
 		this.#channel = undefined;
 		for (const end of [...this.#watches]) end(error);
@@ -264,37 +264,37 @@ export class GrpcEtcdClient implements EtcdClient {
 	}
 }
 
-function comparisonOf(comparison: Comparison): object {
+function encodeComparison(comparison: Comparison): object {
 	return "value" in comparison
-		? { target: targets.value, ...comparison }
-		: { target: targets.createRevision, ...comparison };
+		? { target: compareTargets.value, ...comparison }
+		: { target: compareTargets.createRevision, ...comparison };
 }
 
-function operationOf(operation: Operation): object {
+function encodeOperation(operation: Operation): object {
 	const { type, ...request } = operation;
 	if (type === "get") return { range: request };
 	return type === "put" ? { put: request } : { deleteRange: request };
 }
 
-function keyValueOf({ key, value, createRevision, modRevision, lease }: EncodedKeyValue): KeyValue {
+function decodeKeyValue({ key, value, createRevision, modRevision, lease }: EncodedKeyValue): KeyValue {
 	return {
 		key,
 		value,
-		createRevision: numberOf(createRevision),
-		modRevision: numberOf(modRevision),
-		lease: numberOf(lease),
+		createRevision: longToNumber(createRevision),
+		modRevision: longToNumber(modRevision),
+		lease: longToNumber(lease),
 	};
 }
 
-function changeOf({ type, kv }: WatchResponse["events"][number]) {
-	const { key, value, createRevision, modRevision } = keyValueOf(kv);
+function decodeChange({ type, kv }: WatchResponse["events"][number]) {
+	const { key, value, createRevision, modRevision } = decodeKeyValue(kv);
 	return { key, value: type === 1 ? undefined : value, createRevision, modRevision };
 }
 
 function watchFailure(response: WatchResponse, endpoint: string): DiscoError | undefined {
 	const { canceled, cancelReason, compactRevision } = response;
 	if (!canceled) return undefined;
-	if (numberOf(compactRevision) > 0)
+	if (longToNumber(compactRevision) > 0)
 		return etcdError("ETCD_COMPACTED", `etcd at ${endpoint} has compacted the revisions that a watch needs`);
 
 	const isRefused = /permission|auth/i.test(cancelReason);

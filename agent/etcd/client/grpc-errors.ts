@@ -14,44 +14,44 @@ const tlsRefusal =
  * has changed, or etcd has started requiring logins.
  */
 const tokenRefusal = /invalid auth token|revision of auth store is old|user name is empty/;
-const noLogins = "authentication is not enabled";
+const authDisabledText = "authentication is not enabled";
 /**
  * A member that is still catching up rejects calls with this text: as `Unavailable` up to etcd 3.5, and as
  * `FailedPrecondition` after that.
  */
-const learner = "not supported for learner";
+const learnerText = "not supported for learner";
 
 /** Returns whether a new login can help. */
 export function isTokenRefused(error: unknown): boolean {
-	const { code, details } = partsOf(error);
+	const { code, details } = parseGrpcError(error);
 	return code === status.UNAUTHENTICATED || tokenRefusal.test(details);
 }
 
 /** Returns whether etcd rejected a login because authentication is disabled. */
 export function isLoginUnneeded(error: unknown): boolean {
-	return partsOf(error).details.includes(noLogins);
+	return parseGrpcError(error).details.includes(authDisabledText);
 }
 
 /** Returns whether the client should switch to the next member. */
 export function isMemberFailure(error: unknown): boolean {
-	const { code, details } = partsOf(error);
+	const { code, details } = parseGrpcError(error);
 	return (
-		details.includes(learner) || code === status.UNAVAILABLE || code === status.DEADLINE_EXCEEDED || code === undefined
+		details.includes(learnerText) || code === status.UNAVAILABLE || code === status.DEADLINE_EXCEEDED || code === undefined
 	);
 }
 
 /** Converts a grpc-js error to one of those in `errors.ts`. `endpoint` is the member that was called. */
-export function errorOf(error: unknown, endpoint: string): DiscoError {
-	const { code, details } = partsOf(error);
+export function fromGrpcError(error: unknown, endpoint: string): DiscoError {
+	const { code, details } = parseGrpcError(error);
 	return etcdError(
-		meanings[code ?? -1]?.(details) ?? "ETCD_UNREACHABLE",
+		codeByStatus[code ?? -1]?.(details) ?? "ETCD_UNREACHABLE",
 		`etcd at ${endpoint}: ${readableDetails(details)}`,
 		error,
 	);
 }
 
 /** Maps each gRPC status to an error code. A status that is not listed says nothing about the outcome. */
-const meanings: Readonly<Record<number, (details: string) => EtcdErrorCode>> = {
+const codeByStatus: Readonly<Record<number, (details: string) => EtcdErrorCode>> = {
 	[status.RESOURCE_EXHAUSTED]: (details) => (details.includes("space exceeded") ? "ETCD_NO_SPACE" : "ETCD_BUSY"),
 	[status.UNAUTHENTICATED]: () => "ETCD_REFUSED",
 	[status.PERMISSION_DENIED]: () => "ETCD_REFUSED",
@@ -59,12 +59,12 @@ const meanings: Readonly<Record<number, (details: string) => EtcdErrorCode>> = {
 		/authentication failed|user name is empty/.test(details) ? "ETCD_REFUSED" : "ETCD_INVALID",
 	[status.OUT_OF_RANGE]: () => "ETCD_COMPACTED",
 	[status.NOT_FOUND]: () => "ETCD_INVALID",
-	[status.FAILED_PRECONDITION]: (details) => (details.includes(learner) ? "ETCD_UNREACHABLE" : "ETCD_INVALID"),
+	[status.FAILED_PRECONDITION]: (details) => (details.includes(learnerText) ? "ETCD_UNREACHABLE" : "ETCD_INVALID"),
 	[status.UNIMPLEMENTED]: () => "ETCD_INVALID",
 	[status.UNAVAILABLE]: (details) => (tlsRefusal.test(details) ? "ETCD_REFUSED" : "ETCD_UNREACHABLE"),
 };
 
-function partsOf(error: unknown): { readonly code: number | undefined; readonly details: string } {
+function parseGrpcError(error: unknown): { readonly code: number | undefined; readonly details: string } {
 	if (!(error instanceof Error)) return { code: undefined, details: String(error) };
 	const { code, details } = error as Partial<grpc.ServiceError>;
 	return { code: typeof code === "number" ? code : undefined, details: details ?? error.message };

@@ -62,12 +62,12 @@ const root = protobuf.Root.fromJSON({
 	nested: Object.fromEntries(
 		Object.entries(definitions).map(([name, fields]) => [
 			name,
-			{ fields: Object.fromEntries(Object.entries(fields).map(([field, text]) => [field, fieldOf(text)])) },
+			{ fields: Object.fromEntries(Object.entries(fields).map(([field, text]) => [field, parseField(text)])) },
 		]),
 	),
 });
 
-function fieldOf(text: string) {
+function parseField(text: string) {
 	const [id = "", type = "", rule] = text.split(" ").reverse();
 	return { type, id: Number(id), ...(rule === undefined ? {} : { rule }) };
 }
@@ -75,7 +75,7 @@ function fieldOf(text: string) {
 /** A 64-bit integer as protobufjs decodes it. It is an object if the `long` package is loaded. */
 export type Long = number | { toNumber(): number };
 
-export function numberOf(value: Long): number {
+export function longToNumber(value: Long): number {
 	return typeof value === "number" ? value : value.toNumber();
 }
 
@@ -86,7 +86,7 @@ export interface Method<Request, Response> {
 	readonly decode: (encoded: Buffer) => Response;
 }
 
-function method<Request extends object, Response>(
+function defineMethod<Request extends object, Response>(
 	path: string,
 	request: string,
 	response: string,
@@ -129,22 +129,22 @@ interface StatusResponse {
 	readonly errors: readonly string[];
 }
 
-export const txn = method<object, TxnResponse>("KV/Txn", "TxnRequest", "TxnResponse");
-export const leaseGrant = method<{ TTL: number; ID: number }, { readonly TTL: Long; readonly error: string }>(
+export const txn = defineMethod<object, TxnResponse>("KV/Txn", "TxnRequest", "TxnResponse");
+export const leaseGrant = defineMethod<{ TTL: number; ID: number }, { readonly TTL: Long; readonly error: string }>(
 	"Lease/LeaseGrant",
 	"LeaseGrantRequest",
 	"LeaseGrantResponse",
 );
-export const leaseRevoke = method<{ ID: number }, object>("Lease/LeaseRevoke", "LeaseRevokeRequest", "Empty");
-export const leaseKeepAlive = method<{ ID: number }, { readonly TTL: Long }>(
+export const leaseRevoke = defineMethod<{ ID: number }, object>("Lease/LeaseRevoke", "LeaseRevokeRequest", "Empty");
+export const leaseKeepAlive = defineMethod<{ ID: number }, { readonly TTL: Long }>(
 	"Lease/LeaseKeepAlive",
 	"LeaseKeepAliveRequest",
 	"LeaseKeepAliveResponse",
 );
-export const watch = method<object, WatchResponse>("Watch/Watch", "WatchRequest", "WatchResponse");
-export const authenticate = method<{ name: string; password: string }, { readonly token: string }>(
+export const watch = defineMethod<object, WatchResponse>("Watch/Watch", "WatchRequest", "WatchResponse");
+export const authenticate = defineMethod<{ name: string; password: string }, { readonly token: string }>(
 	"Auth/Authenticate",
 	"AuthenticateRequest",
 	"AuthenticateResponse",
 );
-export const status = method<object, StatusResponse>("Maintenance/Status", "Empty", "StatusResponse");
+export const status = defineMethod<object, StatusResponse>("Maintenance/Status", "Empty", "StatusResponse");

@@ -18,20 +18,20 @@ export function openEtcdClient(options: EtcdClientOptions): EtcdClient {
 		return client;
 	}
 
-	async function loaded(): Promise<GrpcEtcdClient> {
+	async function getClient(): Promise<GrpcEtcdClient> {
 		loading ??= load();
 		return client ?? loading;
 	}
 
 	return {
-		transact: async (transaction, call) => (await loaded()).transact(transaction, call),
-		grantLease: async (id, seconds, call) => (await loaded()).grantLease(id, seconds, call),
-		renewLease: async (id, call) => (await loaded()).renewLease(id, call),
-		revokeLease: async (id, call) => (await loaded()).revokeLease(id, call),
+		transact: async (transaction, callOptions) => (await getClient()).transact(transaction, callOptions),
+		grantLease: async (id, seconds, callOptions) => (await getClient()).grantLease(id, seconds, callOptions),
+		renewLease: async (id, callOptions) => (await getClient()).renewLease(id, callOptions),
+		revokeLease: async (id, callOptions) => (await getClient()).revokeLease(id, callOptions),
 		watch(request, observer) {
 			let cancel: (() => void) | undefined;
 			let isCancelled = false;
-			loaded().then((ready) => {
+			getClient().then((ready) => {
 				if (!isCancelled) cancel = ready.watch(request, observer);
 			}, observer.ended);
 			return () => {
@@ -39,7 +39,7 @@ export function openEtcdClient(options: EtcdClientOptions): EtcdClient {
 				cancel?.();
 			};
 		},
-		status: async (call) => (await loaded()).status(call),
+		status: async (callOptions) => (await getClient()).status(callOptions),
 		get endpoint() {
 			return client?.endpoint ?? "";
 		},

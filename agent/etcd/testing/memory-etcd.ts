@@ -28,7 +28,7 @@ interface Watch extends WatchRequest {
 }
 
 /** How long a message takes in each direction. `Infinity` means that it is lost. */
-export interface Journey {
+export interface Latency {
 	readonly requestMs: number;
 	readonly answerMs: number;
 }
@@ -60,16 +60,16 @@ export class MemoryEtcd {
 	 * deadline. `clock` is the client's clock.
 	 */
 	client(
-		journey: () => Journey = () => ({ requestMs: 0, answerMs: 0 }),
+		latency: () => Latency = () => ({ requestMs: 0, answerMs: 0 }),
 		clock = this.#clock,
 	): EtcdClient & { readonly isClosed: boolean } {
 		let isClosed = false;
 
-		const call = <Value>(act: () => Value, timeoutMs = timeoutMsDefault): Promise<Value> =>
+		const call = <Value>(action: () => Value, timeoutMs = timeoutMsDefault): Promise<Value> =>
 			new Promise((resolve, reject) => {
 				if (isClosed) throw etcdError("ETCD_UNREACHABLE", "the client is closed");
 
-				const { requestMs, answerMs } = journey();
+				const { requestMs, answerMs } = latency();
 				const timer = clock.after(timeoutMs, () => reject(etcdError("ETCD_UNREACHABLE", "deadline exceeded")));
 
 				const reply = (settle: () => void) => {
@@ -84,7 +84,7 @@ export class MemoryEtcd {
 				this.#clock.after(requestMs, () => {
 					if (this.#isDown) return;
 					try {
-						const value = act();
+						const value = action();
 						reply(() => resolve(value));
 					} catch (error) {
 						reply(() => reject(error));
@@ -98,7 +98,7 @@ export class MemoryEtcd {
 			renewLease: (id) => call(() => this.#renew(id)),
 			revokeLease: (id) => call(() => this.#expire(id)),
 			status: () => call((): EtcdStatus => ({ version: "3.4.23", databaseBytes: 0, hasNoSpace: this.hasNoSpace })),
-			watch: (request, observer) => this.#watch(request, observer, journey, clock),
+			watch: (request, observer) => this.#watch(request, observer, latency, clock),
 			endpoint: "memory:2379",
 			get isClosed() {
 				return isClosed;
@@ -111,7 +111,7 @@ export class MemoryEtcd {
 
 	transact({ compare = [], success, failure = [] }: Transaction): TransactionResult {
 		const succeeded = compare.every((comparison) => {
-			const found = this.#at(comparison.key, this.#revision);
+			const found = this.#getAtRevision(comparison.key, this.#revision);
 			return "value" in comparison
 				? found !== undefined && Buffer.compare(found.value, comparison.value) === 0
 				: (found?.createRevision ?? 0) === comparison.createRevision;
@@ -123,7 +123,7 @@ export class MemoryEtcd {
 
 		const revision = this.#revision + 1;
 		const changes: KeyChange[] = [];
-		const read = operations.map((operation) => this.#operate(operation, revision, changes));
+		const read = operations.map((operation) => this.#execute(operation, revision, changes));
 		if (changes.length > 0) this.#commit(revision, changes);
 
 		return { succeeded, revision: this.#revision, read };
@@ -164,7 +164,7 @@ export class MemoryEtcd {
 		for (const { expiry } of this.#leases.values()) expiry.cancel();
 		return () => {
 			this.#isDown = false;
-			for (const [id, lease] of this.#leases) lease.expiry = this.#expiry(id, lease.seconds);
+			for (const [id, lease] of this.#leases) lease.expiry = this.#scheduleExpiry(id, lease.seconds);
 		};
 	}
 
@@ -183,7 +183,7 @@ export class MemoryEtcd {
 		return this.#range({ type: "get", key: "", rangeEnd: "\uffff" }).map(({ key }) => key);
 	}
 
-	#operate(operation: Operation, revision: number, changes: KeyChange[]): readonly KeyValue[] {
+	#execute(operation: Operation, revision: number, changes: KeyChange[]): readonly KeyValue[] {
 		if (operation.type === "get") return this.#range(operation);
 
 		if (operation.type === "put") {
@@ -191,7 +191,7 @@ export class MemoryEtcd {
 			if (lease !== 0 && !this.#leases.has(lease))
 				throw etcdError("ETCD_INVALID", "etcdserver: requested lease not found");
 
-			const createRevision = this.#at(key, revision)?.createRevision ?? revision;
+			const createRevision = this.#getAtRevision(key, revision)?.createRevision ?? revision;
 			const found = { key, value, createRevision, modRevision: revision, lease };
 			this.#record(key, { revision, found });
 			changes.push(found);
@@ -224,7 +224,7 @@ export class MemoryEtcd {
 		}
 	}
 
-	#at(key: string, revision: number): KeyValue | undefined {
+	#getAtRevision(key: string, revision: number): KeyValue | undefined {
 		return this.#versions.get(key)?.findLast((version) => version.revision <= revision)?.found;
 	}
 
@@ -240,7 +240,7 @@ export class MemoryEtcd {
 
 		const found: KeyValue[] = [];
 		for (const each of keys) {
-			const value = this.#at(each, at);
+			const value = this.#getAtRevision(each, at);
 			if (value !== undefined) found.push(value);
 			if (limit > 0 && found.length === limit) break;
 		}
@@ -250,7 +250,7 @@ export class MemoryEtcd {
 	#grant(id: number, seconds: number): number {
 		if (this.hasNoSpace) throw etcdError("ETCD_NO_SPACE", "etcdserver: mvcc: database space exceeded");
 		const granted = Math.max(seconds, leaseSecondsMin);
-		this.#leases.set(id, { seconds: granted, expiry: this.#expiry(id, granted) });
+		this.#leases.set(id, { seconds: granted, expiry: this.#scheduleExpiry(id, granted) });
 		return granted;
 	}
 
@@ -258,11 +258,11 @@ export class MemoryEtcd {
 		const lease = this.#leases.get(id);
 		if (lease === undefined) return 0;
 		lease.expiry.cancel();
-		lease.expiry = this.#expiry(id, lease.seconds);
+		lease.expiry = this.#scheduleExpiry(id, lease.seconds);
 		return lease.seconds;
 	}
 
-	#expiry(id: number, seconds: number): Timer {
+	#scheduleExpiry(id: number, seconds: number): Timer {
 		return this.#clock.after(seconds * 1000, () => this.#expire(id));
 	}
 
@@ -272,22 +272,22 @@ export class MemoryEtcd {
 
 		const revision = this.#revision + 1;
 		const changes: KeyChange[] = [];
-		for (const key of this.keys()) if (this.#at(key, revision)?.lease === id) this.#delete(key, revision, changes);
+		for (const key of this.keys()) if (this.#getAtRevision(key, revision)?.lease === id) this.#delete(key, revision, changes);
 		if (changes.length > 0) this.#commit(revision, changes);
 	}
 
-	#watch(request: WatchRequest, observer: WatchObserver, journey: () => Journey, clock: Clock): () => void {
+	#watch(request: WatchRequest, observer: WatchObserver, latency: () => Latency, clock: Clock): () => void {
 		let isOpen = true;
 		let arrivalMs = 0;
 
-		const deliver = (act: () => void) => {
-			const { answerMs } = journey();
+		const deliver = (action: () => void) => {
+			const { answerMs } = latency();
 			// A stream delivers messages in order. A lost message breaks the stream without the client noticing.
 			if (!Number.isFinite(answerMs)) isOpen = false;
 			if (!isOpen) return;
 			arrivalMs = Math.max(arrivalMs, clock.monotonicMs() + answerMs);
 			clock.after(arrivalMs - clock.monotonicMs(), () => {
-				if (isOpen) act();
+				if (isOpen) action();
 			});
 		};
 

@@ -21,7 +21,7 @@ const gravityRho = 150;
 const roundTripSecondsMax = 10;
 const zeroThreshold = 1e-6;
 /** Maximum number of nodes whose recent round-trip times are remembered. The oldest are evicted first. */
-const filteredMax = 10_000;
+const trackedNodesMax = 10_000;
 
 export const originCoordinate: Coordinate = {
 	Vec: new Array<number>(dimensions).fill(0),
@@ -45,10 +45,10 @@ export function distanceSeconds(a: Coordinate, b: Coordinate): number {
 /** Maintains this node's coordinate and updates it with every measured round trip (the Vivaldi algorithm). */
 export class CoordinateClient {
 	readonly #random: Random;
-	readonly #latencies = new BoundedMap<string, number[]>({ entriesMax: filteredMax });
+	readonly #latencies = new BoundedMap<string, number[]>({ entriesMax: trackedNodesMax });
 	#coordinate: Coordinate;
 	#adjustments: number[] = new Array<number>(adjustmentWindow).fill(0);
-	#adjustmentAt = 0;
+	#adjustmentIndex = 0;
 
 	constructor(random: Random, start: Coordinate = originCoordinate) {
 		this.#random = random;
@@ -71,7 +71,7 @@ export class CoordinateClient {
 	update(node: string, other: Coordinate, roundTripSeconds: number): boolean {
 		if (!isCoordinate(other) || roundTripSeconds < 0 || roundTripSeconds > roundTripSecondsMax) return false;
 
-		const seconds = this.#filtered(node, roundTripSeconds);
+		const seconds = this.#smoothLatency(node, roundTripSeconds);
 		let moved = this.#attract(other, seconds);
 		moved = this.#adjust(moved, other, seconds);
 		moved = this.#pullToOrigin(moved);
@@ -81,7 +81,7 @@ export class CoordinateClient {
 	}
 
 	/** Records a sample and returns the median of the node's recent round-trip times. */
-	#filtered(node: string, seconds: number): number {
+	#smoothLatency(node: string, seconds: number): number {
 		const samples = [...(this.#latencies.peek(node) ?? []), seconds].slice(-latencyWindow);
 		this.#latencies.set(node, samples);
 		return [...samples].sort((a, b) => a - b)[Math.floor(samples.length / 2)] ?? seconds;
@@ -91,29 +91,29 @@ export class CoordinateClient {
 		const self = this.#coordinate;
 		const seconds = Math.max(measuredSeconds, zeroThreshold);
 		const distance = distanceSeconds(self, other);
-		const wrongness = Math.abs(distance - seconds) / seconds;
+		const relativeError = Math.abs(distance - seconds) / seconds;
 
 		const totalError = Math.max(self.Error + other.Error, zeroThreshold);
 		const weight = self.Error / totalError;
-		const error = Math.min(errorMax, errorGain * weight * wrongness + self.Error * (1 - errorGain * weight));
+		const error = Math.min(errorMax, errorGain * weight * relativeError + self.Error * (1 - errorGain * weight));
 
-		return this.#push({ ...self, Error: error }, other, forceGain * weight * (seconds - distance));
+		return this.#applyForce({ ...self, Error: error }, other, forceGain * weight * (seconds - distance));
 	}
 
 	#adjust(moved: Coordinate, other: Coordinate, seconds: number): Coordinate {
-		this.#adjustments[this.#adjustmentAt] = seconds - rawDistance(moved, other);
-		this.#adjustmentAt = (this.#adjustmentAt + 1) % adjustmentWindow;
+		this.#adjustments[this.#adjustmentIndex] = seconds - rawDistance(moved, other);
+		this.#adjustmentIndex = (this.#adjustmentIndex + 1) % adjustmentWindow;
 		const sum = this.#adjustments.reduce((total, sample) => total + sample, 0);
 		return { ...moved, Adjustment: sum / (2 * adjustmentWindow) };
 	}
 
 	#pullToOrigin(moved: Coordinate): Coordinate {
 		const distance = distanceSeconds(originCoordinate, moved);
-		return this.#push(moved, originCoordinate, -1 * (distance / gravityRho) ** 2);
+		return this.#applyForce(moved, originCoordinate, -1 * (distance / gravityRho) ** 2);
 	}
 
 	/** Moves a coordinate by `force` away from the other, or towards it if `force` is negative. */
-	#push(self: Coordinate, other: Coordinate, force: number): Coordinate {
+	#applyForce(self: Coordinate, other: Coordinate, force: number): Coordinate {
 		const { unit, magnitude } = this.#direction(self.Vec, other.Vec);
 		const Vec = self.Vec.map((value, at) => value + (unit[at] ?? 0) * force);
 		const Height =
@@ -131,10 +131,10 @@ export class CoordinateClient {
 		const magnitude = length(between);
 		if (magnitude > zeroThreshold) return { unit: between.map((value) => value * (1 / magnitude)), magnitude };
 
-		const chance = to.map(() => this.#random.next() - 0.5);
-		const size = length(chance);
+		const randomVector = to.map(() => this.#random.next() - 0.5);
+		const size = length(randomVector);
 		const unit =
-			size > zeroThreshold ? chance.map((value) => value * (1 / size)) : to.map((_, at) => (at === 0 ? 1 : 0));
+			size > zeroThreshold ? randomVector.map((value) => value * (1 / size)) : to.map((_, at) => (at === 0 ? 1 : 0));
 		return { unit, magnitude: 0 };
 	}
 }

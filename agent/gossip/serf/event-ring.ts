@@ -1,13 +1,13 @@
 /** Remembers recent items by Lamport time, to recognize duplicates and items that are too old. */
 export class EventRing<T> {
 	readonly #slots: ({ readonly time: number; readonly items: T[] } | undefined)[];
-	readonly #same: (a: T, b: T) => boolean;
+	readonly #isSame: (a: T, b: T) => boolean;
 	/** Items with an earlier Lamport time are dropped. */
 	minTime = 0;
 
-	constructor(size: number, same: (a: T, b: T) => boolean) {
+	constructor(size: number, isSame: (a: T, b: T) => boolean) {
 		this.#slots = new Array(size).fill(undefined);
-		this.#same = same;
+		this.#isSame = isSame;
 	}
 
 	/**
@@ -25,7 +25,7 @@ export class EventRing<T> {
 			return true;
 		}
 
-		if (slot.items.some((known) => this.#same(known, item))) return false;
+		if (slot.items.some((known) => this.#isSame(known, item))) return false;
 		// Limit the number of items per Lamport time. No real pool produces this many, so any more are a flood.
 		if (slot.items.length >= size) return false;
 		slot.items.push(item);

@@ -2,17 +2,17 @@ import type { Address, Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { decode, encode } from "../../../lib/msgpack/index.ts";
-import { addressBytes, hostOf } from "../swim/pool-node.ts";
+import { addressBytes, hostFromBytes } from "../swim/pool-node.ts";
 import type { Keyring } from "../wire/keyring.ts";
 import { conflictResponse, serfType } from "../wire/serf-messages.ts";
 import {
-	answerKeyQuery,
+	handleKeyQuery,
 	encodeKeyRequest,
 	internalPrefix,
 	isKeyOperation,
 	type KeyOperation,
 	type KeyReport,
-	keyReport,
+	buildKeyReport,
 } from "./key-queries.ts";
 import type { Member, MemberStatus, QueryReceived } from "./member.ts";
 import type { QueryOptions, QueryReply, QueryResult } from "./query.ts";
@@ -20,7 +20,7 @@ import type { QueryOptions, QueryReply, QueryResult } from "./query.ts";
 const statusNumbers: Readonly<Record<MemberStatus, number>> = { alive: 1, leaving: 2, left: 3, failed: 4 };
 
 /** Maximum number of members that a retry addresses by name. More names would not fit into a query. */
-const askedAgainMax = 5;
+const retriedMembersMax = 5;
 
 export interface KeyQueryOptions extends QueryOptions {
 	readonly ignores?: (member: string) => boolean;
@@ -59,11 +59,11 @@ export class InternalQueries {
 		const { keyring, save, fetchKey, logger, responseSizeBytesMax } = this.#deps;
 		const name = received.name.slice(internalPrefix.length);
 
-		if (name === "conflict") this.#answerConflict(received);
+		if (name === "conflict") this.#respondToConflict(received);
 		else if (isKeyOperation(name)) {
 			// Leave room for the query response that wraps the payload.
 			const sizeBytesMax = responseSizeBytesMax - 128;
-			answerKeyQuery(name, received.payload, { keyring: keyring(), save, fetchKey, sizeBytesMax })
+			handleKeyQuery(name, received.payload, { keyring: keyring(), save, fetchKey, sizeBytesMax })
 				.then((payload) => received.respond(payload))
 				.catch((error: unknown) => logger.error(`failed to respond to ${received.name}: ${errorMessage(error)}`));
 		} else if (name !== "ping") logger.warn(`unhandled internal query '${received.name}'`);
@@ -78,28 +78,28 @@ export class InternalQueries {
 		const { ignores = () => false } = options;
 		const { clock, logger, ask } = this.#deps;
 
-		const asked = this.#deps
+		const expected = this.#deps
 			.members()
 			.flatMap(({ status, name }) => (status === "alive" && !ignores(name) ? [name] : []));
-		const missing = new Set(asked);
+		const missing = new Set(expected);
 		const replies = new Map<string, QueryReply>();
 
-		let allAnswered: () => void = () => undefined;
+		let onAllResponded: () => void = () => undefined;
 		const complete = new Promise<void>((resolve) => {
-			allAnswered = resolve;
+			onAllResponded = resolve;
 		});
 		const onResponse = (reply: QueryReply) => {
 			if (ignores(reply.from) || replies.has(reply.from)) return;
 			replies.set(reply.from, reply);
 			missing.delete(reply.from);
-			if (replies.size >= asked.length) allAnswered();
+			if (replies.size >= expected.length) onAllResponded();
 		};
 
 		const name = `${internalPrefix}${operation}`;
 		const payload = key === undefined ? new Uint8Array() : encodeKeyRequest(key);
 		const timeoutMs = options.timeoutMs ?? this.#deps.queryTimeoutMs();
-		const secondTry = clock.after(timeoutMs / 2, () => {
-			const nodes = [...missing].slice(0, askedAgainMax);
+		const retryTimer = clock.after(timeoutMs / 2, () => {
+			const nodes = [...missing].slice(0, retriedMembersMax);
 			ask(name, payload, { ...options, nodes, onResponse, timeoutMs: timeoutMs / 2 }).catch((error: unknown) =>
 				logger.warn(`failed to retry query ${name}: ${errorMessage(error)}`),
 			);
@@ -108,11 +108,11 @@ export class InternalQueries {
 		try {
 			await Promise.race([ask(name, payload, { ...options, onResponse, timeoutMs }), complete]);
 		} finally {
-			secondTry.cancel();
+			retryTimer.cancel();
 		}
 
-		if (missing.size > 0) logger.warn(`no response to ${name} from ${[...missing].slice(0, askedAgainMax).join(", ")}`);
-		return keyReport(asked.length, [...replies.values()]);
+		if (missing.size > 0) logger.warn(`no response to ${name} from ${[...missing].slice(0, retriedMembersMax).join(", ")}`);
+		return buildKeyReport(expected.length, [...replies.values()]);
 	}
 
 	/**
@@ -128,7 +128,7 @@ export class InternalQueries {
 			const matching = responses.filter(({ payload }) => {
 				if (payload[0] !== serfType.conflictResponse) return false;
 				const { Addr, Port } = decode(conflictResponse, payload, 1);
-				return hostOf(Addr) === address.host && Port === address.port;
+				return hostFromBytes(Addr) === address.host && Port === address.port;
 			}).length;
 			return matching >= Math.floor(responses.length / 2) + 1;
 		} catch (error) {
@@ -140,7 +140,7 @@ export class InternalQueries {
 	/**
 	 * Responds with the member that we know by the queried name. A node does not respond to a query about its own name.
 	 */
-	#answerConflict(received: QueryReceived): void {
+	#respondToConflict(received: QueryReceived): void {
 		const name = new TextDecoder().decode(received.payload);
 		if (name === this.#deps.name) return;
 		const member = this.#deps.members().find((candidate) => candidate.name === name);

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { keyReference } from "../../../lib/crypto/index.ts";
 import { Keyring } from "../wire/keyring.ts";
-import { answerKeyQuery, encodeKeyRequest, type KeyOperation, keyReport } from "./key-queries.ts";
+import { handleKeyQuery, encodeKeyRequest, type KeyOperation, buildKeyReport } from "./key-queries.ts";
 
 const [oldKey, newKey] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
 const reference = keyReference(newKey);
@@ -17,8 +17,8 @@ function member(isRemoved: boolean) {
 	};
 	const answer = async (operation: KeyOperation, key: Uint8Array = new Uint8Array()) => {
 		const parts = { keyring, fetchKey, save: async () => undefined, sizeBytesMax: 1_000 };
-		const payload = await answerKeyQuery(operation, encodeKeyRequest(key), parts);
-		const { errorCount, keys, primaryKeys, messages } = keyReport(1, [{ from: "n1", payload }]);
+		const payload = await handleKeyQuery(operation, encodeKeyRequest(key), parts);
+		const { errorCount, keys, primaryKeys, messages } = buildKeyReport(1, [{ from: "n1", payload }]);
 		return { errorCount, keys: [...keys.keys()], primary: [...primaryKeys.keys()], messages: [...messages.values()] };
 	};
 	return { keyring, answer };

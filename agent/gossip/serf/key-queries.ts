@@ -39,10 +39,10 @@ export interface KeyReport {
  * Executes a key query and returns the encoded response. A key list is truncated to fit into `sizeBytesMax`. The error
  * messages match Serf's.
  */
-export async function answerKeyQuery(
+export async function handleKeyQuery(
 	operation: KeyOperation,
 	payload: Uint8Array,
-	parts: {
+	deps: {
 		readonly keyring: Keyring | undefined;
 		/**
 		 * Resolves a key reference through a source that only trusted members can access. A member that was removed but is
@@ -54,33 +54,33 @@ export async function answerKeyQuery(
 		readonly sizeBytesMax: number;
 	},
 ): Promise<Uint8Array> {
-	const { keyring } = parts;
-	const refuse = (text: string) => encodeResponse({ Result: false, Message: text, Keys: null, PrimaryKey: "" });
+	const { keyring } = deps;
+	const failure = (text: string) => encodeResponse({ Result: false, Message: text, Keys: null, PrimaryKey: "" });
 
 	if (operation === "list-keys") {
-		if (keyring === undefined) return refuse("Keyring is empty (encryption not enabled)");
-		return listKeys(keyring, parts.sizeBytesMax);
+		if (keyring === undefined) return failure("Keyring is empty (encryption not enabled)");
+		return listKeys(keyring, deps.sizeBytesMax);
 	}
 
-	if (keyring === undefined) return refuse("No keyring to modify (encryption not enabled)");
+	if (keyring === undefined) return failure("No keyring to modify (encryption not enabled)");
 	try {
 		const { Key } = decode(keyRequest, payload, 1);
 		const given = Key ?? new Uint8Array();
 		const key = (isKeyReference(given) ? keyring.withReference(given) : undefined) ?? given;
 
-		if (operation === "install-key" && isKeyReference(key)) keyring.installSecret(await fetched(key, parts.fetchKey));
+		if (operation === "install-key" && isKeyReference(key)) keyring.installSecret(await fetchReferencedKey(key, deps.fetchKey));
 		else if (operation === "install-key") keyring.install(key);
 		else if (operation === "use-key") keyring.use(key);
 		else keyring.remove(key);
 
-		await parts.save();
+		await deps.save();
 		return encodeResponse({ Result: true, Message: "", Keys: null, PrimaryKey: "" });
 	} catch (error) {
-		return refuse(errorMessage(error));
+		return failure(errorMessage(error));
 	}
 }
 
-async function fetched(
+async function fetchReferencedKey(
 	reference: Uint8Array,
 	fetchKey: ((reference: Uint8Array) => Promise<Uint8Array>) | undefined,
 ): Promise<Uint8Array> {
@@ -93,16 +93,16 @@ function listKeys(keyring: Keyring, sizeBytesMax: number): Uint8Array {
 	const keys = keyring.shown.map(base64);
 	const PrimaryKey = base64(keyring.primary);
 
-	for (let shown = keys.length; ; shown--) {
-		const cut = `truncated key list response, showing first ${shown} of ${keys.length} keys`;
-		const Message = shown === keys.length ? "" : cut;
-		const encoded = encodeResponse({ Result: true, Message, Keys: keys.slice(0, shown), PrimaryKey });
-		if (encoded.length <= sizeBytesMax || shown === 0) return encoded;
+	for (let count = keys.length; ; count--) {
+		const truncatedMessage = `truncated key list response, showing first ${count} of ${keys.length} keys`;
+		const Message = count === keys.length ? "" : truncatedMessage;
+		const encoded = encodeResponse({ Result: true, Message, Keys: keys.slice(0, count), PrimaryKey });
+		if (encoded.length <= sizeBytesMax || count === 0) return encoded;
 	}
 }
 
 /** Combines the responses of all members into one report. */
-export function keyReport(
+export function buildKeyReport(
 	memberCount: number,
 	replies: readonly { readonly from: string; readonly payload: Uint8Array }[],
 ): KeyReport {

@@ -38,7 +38,7 @@ export class MemberTable {
 	/** Called when another member wrongly claims that we left. */
 	readonly #refuteLeave: () => void;
 
-	constructor(parts: {
+	constructor(deps: {
 		readonly self: string;
 		readonly directory: NodeDirectory;
 		readonly clock: Clock;
@@ -47,13 +47,13 @@ export class MemberTable {
 		readonly emit: (event: SerfEvent) => void;
 		readonly refuteLeave: () => void;
 	}) {
-		this.#self = parts.self;
-		this.#directory = parts.directory;
-		this.#clock = parts.clock;
-		this.#lamport = parts.lamport;
-		this.#settings = parts.settings;
-		this.#emit = parts.emit;
-		this.#refuteLeave = parts.refuteLeave;
+		this.#self = deps.self;
+		this.#directory = deps.directory;
+		this.#clock = deps.clock;
+		this.#lamport = deps.lamport;
+		this.#settings = deps.settings;
+		this.#emit = deps.emit;
+		this.#refuteLeave = deps.refuteLeave;
 	}
 
 	get(name: string): Member | undefined {
@@ -95,8 +95,8 @@ export class MemberTable {
 
 	/** Replaces the table's content with the other table's, like `NodeList.adopt`. */
 	adopt(other: MemberTable): void {
-		for (const number of other.#numbers()) this.#directory.takeAgain(number);
-		for (const number of this.#numbers()) this.#directory.giveBack(number);
+		for (const number of other.#numbers()) this.#directory.retain(number);
+		for (const number of this.#numbers()) this.#directory.release(number);
 
 		this.#announcements = other.#announcements.slice();
 		this.#statuses = other.#statuses.slice();
@@ -109,7 +109,7 @@ export class MemberTable {
 	joinIntent({ LTime, Node }: JoinIntent): boolean {
 		this.#lamport.witness(LTime);
 		const number = this.#numberOf(Node);
-		if (number === undefined) return this.#remember(Node, "join", LTime);
+		if (number === undefined) return this.#rememberIntent(Node, "join", LTime);
 
 		if (LTime <= (this.#statusTimes[number] as number)) return false;
 		this.#statusTimes[number] = LTime;
@@ -124,12 +124,12 @@ export class MemberTable {
 	leaveIntent({ LTime, Node, Prune }: LeaveIntent, isLeaving: boolean): boolean {
 		this.#lamport.witness(LTime);
 		const number = this.#numberOf(Node);
-		if (number === undefined) return this.#remember(Node, "leave", LTime);
+		if (number === undefined) return this.#rememberIntent(Node, "leave", LTime);
 
 		// Each push/pull advances the status time of a member that has left, so that time can overtake the intent to prune
 		// it.
-		const prunesLeft = Prune && this.#statusAt(number) === "left";
-		if (LTime <= (this.#statusTimes[number] as number) && !prunesLeft) return false;
+		const prunesDepartedMember = Prune && this.#statusAt(number) === "left";
+		if (LTime <= (this.#statusTimes[number] as number) && !prunesDepartedMember) return false;
 		if (Node === this.#self && !isLeaving) {
 			this.#refuteLeave();
 			return false;
@@ -195,12 +195,12 @@ export class MemberTable {
 		const nowMs = this.#clock.monotonicMs();
 		for (const [number, goneSinceMs] of [...this.#goneSinceMs]) {
 			const { status, tags } = this.#member(number);
-			const keptMs =
+			const retentionMs =
 				status === "left"
 					? this.#settings.tombstoneTimeoutMs
 					: // Consul's members announce their own reconnect timeout in the `rc_tm` tag.
 						(tryParseDurationMs(tags.get("rc_tm") ?? "") ?? this.#settings.reconnectTimeoutMs);
-			if (nowMs - goneSinceMs > keptMs) this.#erase(number);
+			if (nowMs - goneSinceMs > retentionMs) this.#erase(number);
 		}
 
 		for (const [name, intent] of this.#intents)
@@ -216,8 +216,8 @@ export class MemberTable {
 
 		const name = this.#nameOf(number);
 		this.#clock.after(broadcastTimeoutMs + leavePropagateDelayMs, () => {
-			const later = this.#numberOf(name);
-			if (later !== undefined && this.#statusAt(later) !== "alive") this.#erase(later);
+			const currentNumber = this.#numberOf(name);
+			if (currentNumber !== undefined && this.#statusAt(currentNumber) !== "alive") this.#erase(currentNumber);
 		});
 	}
 
@@ -226,7 +226,7 @@ export class MemberTable {
 		this.#statuses[number] = 0;
 		this.#announcements[number] = undefined;
 		this.#goneSinceMs.delete(number);
-		this.#directory.giveBack(number);
+		this.#directory.release(number);
 		this.#emit({ kind: "reap", member });
 	}
 
@@ -235,7 +235,7 @@ export class MemberTable {
 		return {
 			name,
 			address,
-			tags: tagsOf(meta),
+			tags: decodeTagsCached(meta),
 			status: this.#statusAt(number),
 			statusTime: this.#statusTimes[number] as number,
 			versions,
@@ -268,7 +268,7 @@ export class MemberTable {
 		this.#statuses[number] = statuses.indexOf(status);
 	}
 
-	#remember(name: string, kind: Intent["kind"], time: number): boolean {
+	#rememberIntent(name: string, kind: Intent["kind"], time: number): boolean {
 		const known = this.#intents.get(name);
 		if (known !== undefined && time <= known.time) return false;
 		if (known === undefined && this.#intents.size >= intentsMax) return false;
@@ -278,12 +278,12 @@ export class MemberTable {
 }
 
 /** Caches decoded tags by their encoded form, so that members that share an announcement decode it only once. */
-const tagsOfMeta = new WeakMap<Uint8Array, ReadonlyMap<string, string>>();
+const tagsByMeta = new WeakMap<Uint8Array, ReadonlyMap<string, string>>();
 
-function tagsOf(meta: Uint8Array): ReadonlyMap<string, string> {
-	const known = tagsOfMeta.get(meta);
+function decodeTagsCached(meta: Uint8Array): ReadonlyMap<string, string> {
+	const known = tagsByMeta.get(meta);
 	if (known !== undefined) return known;
 	const tags = decodeTags(meta);
-	tagsOfMeta.set(meta, tags);
+	tagsByMeta.set(meta, tags);
 	return tags;
 }

@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { encode, Reader } from "../../../lib/msgpack/index.ts";
 import { sameBytes } from "../../util/same-bytes.ts";
 import type { BroadcastQueue } from "../swim/broadcast-queue.ts";
-import { addressBytes, hostOf } from "../swim/pool-node.ts";
+import { addressBytes, hostFromBytes } from "../swim/pool-node.ts";
 import {
 	type Query,
 	type QueryResponse,
@@ -19,7 +19,7 @@ import { EventRing } from "./event-ring.ts";
 import { LamportClock } from "./lamport-clock.ts";
 import type { Member, QueryReceived, SerfEvent } from "./member.ts";
 import {
-	type Asker,
+	type QuerySender,
 	defaultQueryTimeoutMs,
 	encodeFilters,
 	OpenQuery,
@@ -105,7 +105,7 @@ export class Messenger {
 		const timeoutMs = options.timeoutMs ?? this.timeoutMs();
 		const self = this.#deps.self();
 
-		const asked: Query = {
+		const request: Query = {
 			LTime: this.queryClock.time,
 			ID: Math.floor(random.next() * 2 ** 32),
 			Addr: addressBytes(self.host),
@@ -118,20 +118,20 @@ export class Messenger {
 			Name: name,
 			Payload: orNil(payload),
 		};
-		const message = encode(query, asked, serfType.query);
+		const message = encode(query, request, serfType.query);
 
 		if (message.length > settings.querySizeBytesMax)
 			throw new DiscoError("QUERY_TOO_LARGE", `query exceeds limit of ${settings.querySizeBytesMax} bytes`);
 		if (this.#open.size >= openQueriesMax)
 			throw new DiscoError("QUERIES_TOO_MANY", `too many open queries (limit: ${openQueriesMax})`, { retryable: true });
 
-		const open = new OpenQuery(asked.ID, options);
-		this.#open.set(asked.LTime, open);
-		this.receiveQuery(asked);
+		const open = new OpenQuery(request.ID, options);
+		this.#open.set(request.LTime, open);
+		this.receiveQuery(request);
 		this.#deps.queryQueue.push(message);
 
 		await new Promise<void>((resolve) => void clock.after(timeoutMs, resolve));
-		this.#open.delete(asked.LTime);
+		this.#open.delete(request.LTime);
 		return open.result();
 	}
 
@@ -147,24 +147,24 @@ export class Messenger {
 		this.queryClock.witness(received.LTime);
 		if (!this.queries.add(received.LTime, received.ID, this.queryClock.time)) return false;
 
-		const isPassedOn = (received.Flags & queryFlag.noBroadcast) === 0;
-		const host = hostOf(received.Addr);
-		if (host === undefined || !passesFilters(received.Filters, { name, tags: tags() }, matches)) return isPassedOn;
+		const shouldRebroadcast = (received.Flags & queryFlag.noBroadcast) === 0;
+		const host = hostFromBytes(received.Addr);
+		if (host === undefined || !passesFilters(received.Filters, { name, tags: tags() }, matches)) return shouldRebroadcast;
 
-		const asker = {
+		const sender = {
 			address: { host, port: received.Port },
 			name: received.SourceNode,
 			relayFactor: received.RelayFactor,
 		};
 		const reply = { LTime: received.LTime, ID: received.ID, From: name };
-		if ((received.Flags & queryFlag.ack) !== 0) this.#answer({ ...reply, Flags: queryFlag.ack, Payload: null }, asker);
+		if ((received.Flags & queryFlag.ack) !== 0) this.#respond({ ...reply, Flags: queryFlag.ack, Payload: null }, sender);
 
-		const event = this.#received(received, (payload) => {
-			this.#answer({ ...reply, Flags: 0, Payload: orNil(payload) }, asker);
+		const event = this.#createQueryEvent(received, (payload) => {
+			this.#respond({ ...reply, Flags: 0, Payload: orNil(payload) }, sender);
 		});
 		if (event.name.startsWith("_serf_")) onInternalQuery(event);
 		else emit(event);
-		return isPassedOn;
+		return shouldRebroadcast;
 	}
 
 	receiveResponse(response: QueryResponse): void {
@@ -173,16 +173,16 @@ export class Messenger {
 	}
 
 	/** Forwards a wrapped message from another member to its final destination. */
-	relay(message: Uint8Array, bodyAt: number, to: { readonly IP: Uint8Array | null; readonly Port: number }): void {
-		const host = hostOf(to.IP);
-		if (host === undefined || to.Port <= 0 || to.Port > 65_535 || bodyAt >= message.length) return;
-		this.#deps.sendTo({ host, port: to.Port }, message.subarray(bodyAt));
+	relay(message: Uint8Array, bodyOffset: number, to: { readonly IP: Uint8Array | null; readonly Port: number }): void {
+		const host = hostFromBytes(to.IP);
+		if (host === undefined || to.Port <= 0 || to.Port > 65_535 || bodyOffset >= message.length) return;
+		this.#deps.sendTo({ host, port: to.Port }, message.subarray(bodyOffset));
 	}
 
-	#received(received: Query, send: (payload: Uint8Array) => void): QueryReceived {
+	#createQueryEvent(received: Query, send: (payload: Uint8Array) => void): QueryReceived {
 		const { clock, settings } = this.#deps;
 		const deadlineMs = clock.monotonicMs() + received.Timeout / 1e6;
-		let answered = false;
+		let hasResponded = false;
 
 		return {
 			kind: "query",
@@ -191,12 +191,12 @@ export class Messenger {
 			lamportTime: received.LTime,
 			from: received.SourceNode,
 			respond: (payload) => {
-				if (answered || clock.monotonicMs() > deadlineMs) return;
+				if (hasResponded || clock.monotonicMs() > deadlineMs) return;
 				const limit = settings.queryResponseSizeBytesMax;
 				if (payload.length > limit)
 					throw new DiscoError("QUERY_RESPONSE_TOO_LARGE", `response exceeds limit of ${limit} bytes`);
 
-				answered = true;
+				hasResponded = true;
 				send(payload);
 			},
 		};
@@ -206,42 +206,42 @@ export class Messenger {
 	 * Sends the response to the query's sender, plus copies through as many relays as it requested, in case the direct
 	 * path is broken.
 	 */
-	#answer(response: QueryResponse, { address, name, relayFactor }: Asker): void {
+	#respond(response: QueryResponse, { address, name, relayFactor }: QuerySender): void {
 		const message = encode(queryResponse, response, serfType.queryResponse);
 		this.#deps.sendTo(address, message);
 		if (relayFactor === 0) return;
 
 		const header = { DestAddr: { IP: addressBytes(address.host), Port: address.port, Zone: "" }, DestName: name };
 		const wrapped = Uint8Array.of(...encode(relayHeader, header, serfType.relay), ...message);
-		for (const member of this.#relays(relayFactor)) this.#deps.sendTo(member.address, wrapped);
+		for (const member of this.#pickRelays(relayFactor)) this.#deps.sendTo(member.address, wrapped);
 	}
 
-	#relays(count: number): readonly Member[] {
-		const fit = this.#deps
+	#pickRelays(count: number): readonly Member[] {
+		const candidates = this.#deps
 			.members()
 			.filter(
 				(member) =>
 					member.status === "alive" && member.name !== this.#deps.name && (member.versions[4] ?? 0) >= relayProtocolMin,
 			);
-		if (fit.length < count) return [];
+		if (candidates.length < count) return [];
 
 		// Partial Fisher-Yates shuffle: move `count` random candidates to the front.
 		for (let at = 0; at < count; at++) {
-			const other = at + Math.floor(this.#deps.random.next() * (fit.length - at));
-			[fit[at], fit[other]] = [fit[other] as Member, fit[at] as Member];
+			const other = at + Math.floor(this.#deps.random.next() * (candidates.length - at));
+			[candidates[at], candidates[other]] = [candidates[other] as Member, candidates[at] as Member];
 		}
-		return fit.slice(0, count);
+		return candidates.slice(0, count);
 	}
 }
 
 /** Reads the header of a relayed message: its destination, and the offset of the wrapped message. */
 export function readRelay(message: Uint8Array): {
 	readonly to: { readonly IP: Uint8Array | null; readonly Port: number };
-	readonly bodyAt: number;
+	readonly bodyOffset: number;
 } {
 	const reader = new Reader(message, 1);
 	const { DestAddr } = relayHeader.read(reader);
-	return { to: DestAddr, bodyAt: reader.offset };
+	return { to: DestAddr, bodyOffset: reader.offset };
 }
 
 /** Returns null for empty bytes, because Serf encodes them as nil. */

@@ -94,7 +94,7 @@ export interface QueryResult {
 }
 
 /** The member that sent a query. */
-export interface Asker {
+export interface QuerySender {
 	readonly address: Address;
 	readonly name: string;
 	readonly relayFactor: number;

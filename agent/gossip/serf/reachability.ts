@@ -2,7 +2,7 @@ import type { Member } from "./member.ts";
 import type { QueryOptions, QueryResult } from "./query.ts";
 
 /** A member, and how long it took to acknowledge our query. */
-export interface MemberReach {
+export interface MemberAck {
 	readonly member: Member;
 	/** Milliseconds since the query; undefined if no ack arrived in time. */
 	readonly ackMs: number | undefined;
@@ -11,7 +11,7 @@ export interface MemberReach {
 /** Reports which members received a query through gossip and acknowledged it. */
 export interface Reachability {
 	/** All known members. Failed members and those that left are included, although no ack is expected from them. */
-	readonly members: readonly MemberReach[];
+	readonly members: readonly MemberAck[];
 	/** Names of nodes that acknowledged the query but are not known members. */
 	readonly unknown: readonly string[];
 }
@@ -20,29 +20,29 @@ export interface Reachability {
  * Sends every member the `_serf_ping` query, which requests only an ack. Resolves when the query times out. Fails like
  * `Messenger.ask`.
  */
-export async function askReachability(
-	parts: {
+export async function queryReachability(
+	deps: {
 		readonly monotonicMs: () => number;
 		readonly members: () => readonly Member[];
 		readonly ask: (name: string, payload: Uint8Array, options: QueryOptions) => Promise<QueryResult>;
 	},
 	options: Pick<QueryOptions, "timeoutMs">,
 ): Promise<Reachability> {
-	const { monotonicMs, members, ask } = parts;
+	const { monotonicMs, members, ask } = deps;
 	const acks = new Map<string, number>();
 
 	// Use the status from before the query, so that a member that fails during it is reported as alive without an ack.
-	const asked = members();
-	const askedMs = monotonicMs();
+	const membersBefore = members();
+	const sentMs = monotonicMs();
 	await ask("_serf_ping", new Uint8Array(), {
 		...options,
 		ack: true,
-		onAck: (from) => void acks.set(from, monotonicMs() - askedMs),
+		onAck: (from) => void acks.set(from, monotonicMs() - sentMs),
 	});
 
-	const known = new Set([...asked, ...members()].map(({ name }) => name));
+	const known = new Set([...membersBefore, ...members()].map(({ name }) => name));
 	return {
-		members: asked.map((member) => ({ member, ackMs: acks.get(member.name) })),
+		members: membersBefore.map((member) => ({ member, ackMs: acks.get(member.name) })),
 		unknown: [...acks.keys()].filter((name) => !known.has(name)).sort(),
 	};
 }

@@ -30,7 +30,7 @@ import { MemberTable } from "./member-table.ts";
 import { Messenger, readRelay } from "./messenger.ts";
 import { NameConflicts } from "./name-conflicts.ts";
 import type { QueryOptions, QueryResult } from "./query.ts";
-import { askReachability, type Reachability } from "./reachability.ts";
+import { queryReachability, type Reachability } from "./reachability.ts";
 import type { SerfSettings } from "./settings.ts";
 import type { SnapshotClocks } from "./snapshot.ts";
 
@@ -118,7 +118,7 @@ export class Serf {
 		});
 
 		const versions = Uint8Array.of(1, 5, 2, 2, 5, options.protocol);
-		this.swim = new Swim({ ...swim, versions }, this.#delegate());
+		this.swim = new Swim({ ...swim, versions }, this.#createDelegate());
 
 		this.messenger = new Messenger({
 			name: swim.name,
@@ -162,7 +162,7 @@ export class Serf {
 	/** Starts the member. Fails like `Swim.start`. */
 	async start(): Promise<void> {
 		const { settings, clocks } = this.#options;
-		if (clocks !== undefined) this.#resume(clocks);
+		if (clocks !== undefined) this.#restoreClocks(clocks);
 		await this.swim.start();
 		this.#repeat("reap", settings.reapIntervalMs, () => this.#table.reap());
 		this.#repeat("reconnect", settings.reconnectIntervalMs, () => this.#reconnect());
@@ -237,7 +237,7 @@ export class Serf {
 	 * `Messenger.ask`.
 	 */
 	reachability(options: Pick<QueryOptions, "timeoutMs"> = {}): Promise<Reachability> {
-		return askReachability(
+		return queryReachability(
 			{
 				monotonicMs: () => this.#clock.monotonicMs(),
 				members: () => this.#table.all(),
@@ -280,7 +280,7 @@ export class Serf {
 		await this.swim.close();
 	}
 
-	#resume(clocks: SnapshotClocks): void {
+	#restoreClocks(clocks: SnapshotClocks): void {
 		const { messenger } = this;
 		this.clock.witness(clocks.clock);
 		messenger.eventClock.witness(clocks.eventClock);
@@ -289,12 +289,12 @@ export class Serf {
 		messenger.queries.minTime = clocks.queryClock + 1;
 	}
 
-	#delegate(): SwimDelegate {
+	#createDelegate(): SwimDelegate {
 		const refuse = this.#options.refuse;
 		return {
 			meta: () => encodeTags(this.#tags),
 			onMessage: (message, from) => this.#receive(message, from),
-			broadcasts: (limitBytes, overheadBytes) => this.#broadcasts(limitBytes, overheadBytes),
+			broadcasts: (limitBytes, overheadBytes) => this.#takeBroadcasts(limitBytes, overheadBytes),
 			localState: () => this.#localState(),
 			mergeRemoteState: (state, join) => this.#mergeRemoteState(state, join),
 			onJoin: (node) => this.#table.onJoin(node.announcement),
@@ -317,31 +317,31 @@ export class Serf {
 
 	#receive(message: Uint8Array, from: Address): void {
 		const { messenger } = this;
-		const passOn = <T>(codec: Codec<T>, queue: BroadcastQueue, handle: (value: T) => boolean) => {
+		const handleAndRebroadcast = <T>(codec: Codec<T>, queue: BroadcastQueue, handle: (value: T) => boolean) => {
 			if (handle(decode(codec, message, 1))) queue.push(message.slice());
 		};
 
 		const type = message[0];
-		if (type === serfType.join) passOn(joinIntent, this.#intents, (value) => this.#table.joinIntent(value));
+		if (type === serfType.join) handleAndRebroadcast(joinIntent, this.#intents, (value) => this.#table.joinIntent(value));
 		else if (type === serfType.leave)
-			passOn(leaveIntent, this.#intents, (value) => this.#table.leaveIntent(value, this.#state !== "alive"));
-		else if (type === serfType.userEvent) passOn(userEvent, this.#events, (value) => messenger.receiveEvent(value));
-		else if (type === serfType.query) passOn(query, this.#queries, (value) => messenger.receiveQuery(value));
+			handleAndRebroadcast(leaveIntent, this.#intents, (value) => this.#table.leaveIntent(value, this.#state !== "alive"));
+		else if (type === serfType.userEvent) handleAndRebroadcast(userEvent, this.#events, (value) => messenger.receiveEvent(value));
+		else if (type === serfType.query) handleAndRebroadcast(query, this.#queries, (value) => messenger.receiveQuery(value));
 		else if (type === serfType.queryResponse) messenger.receiveResponse(decode(queryResponse, message, 1));
 		else if (type === serfType.relay) {
-			const { to, bodyAt } = readRelay(message);
-			messenger.relay(message, bodyAt, to);
+			const { to, bodyOffset } = readRelay(message);
+			messenger.relay(message, bodyOffset, to);
 		} else this.#logger.debug(`unknown serf message type ${type} from ${from.host}`);
 	}
 
 	/** Takes queued messages for one packet: intents first, then queries, then events, like Serf. */
-	#broadcasts(limitBytes: number, overheadBytes: number): readonly Uint8Array[] {
+	#takeBroadcasts(limitBytes: number, overheadBytes: number): readonly Uint8Array[] {
 		const messages: Uint8Array[] = [];
-		let leftBytes = limitBytes;
+		let remainingBytes = limitBytes;
 		for (const queue of [this.#intents, this.#queries, this.#events])
-			for (const message of queue.take(leftBytes, overheadBytes)) {
+			for (const message of queue.take(remainingBytes, overheadBytes)) {
 				messages.push(message);
-				leftBytes -= message.length + overheadBytes;
+				remainingBytes -= message.length + overheadBytes;
 			}
 		return messages;
 	}
@@ -456,13 +456,13 @@ export class Serf {
 		this.swim.join([member.address]).catch(() => undefined);
 	}
 
-	#repeat(what: string, intervalMs: number, act: () => void): void {
+	#repeat(taskName: string, intervalMs: number, task: () => void): void {
 		const timer = this.#clock.after(intervalMs, () => {
 			if (this.#state === "closed") return;
-			act();
-			this.#repeat(what, intervalMs, act);
+			task();
+			this.#repeat(taskName, intervalMs, task);
 		});
-		this.#timers.set(what, timer);
+		this.#timers.set(taskName, timer);
 	}
 
 	#pause(ms: number): Promise<void> {

@@ -15,7 +15,7 @@ const member = (name: string, host: string): Member => ({
 	goneSinceMs: undefined,
 });
 
-async function world(content = "", rejoinAfterLeave = false) {
+async function setUp(content = "", rejoinAfterLeave = false) {
 	const disk = new FakeDisk();
 	const clock = new FakeClock();
 	if (content !== "") await disk.writeAtomic("pool", new TextEncoder().encode(content));
@@ -27,7 +27,7 @@ async function world(content = "", rejoinAfterLeave = false) {
 }
 
 it("reads what serf writes, and passes over the rest", async () => {
-	const { open } = await world(
+	const { open } = await setUp(
 		[
 			"alive: s1 10.0.0.1:7946",
 			"alive: with blank [fd00::1]:8301",
@@ -52,7 +52,7 @@ it("reads what serf writes, and passes over the rest", async () => {
 });
 
 it("writes what happens within half a second, and the clocks as what was last seen", async () => {
-	const { open, clock, clocks, text } = await world();
+	const { open, clock, clocks, text } = await setUp();
 	const snapshot = await open();
 	snapshot.onEvent({ kind: "join", member: member("a", "10.0.0.1") });
 	snapshot.onEvent({ kind: "join", member: member("b", "fd00::2") });
@@ -74,7 +74,7 @@ it.each([
 	[false, []],
 	[true, ["a"]],
 ])("after a leave (rejoin: %j) joins %j", async (rejoinAfterLeave, names) => {
-	const { open } = await world("", rejoinAfterLeave);
+	const { open } = await setUp("", rejoinAfterLeave);
 	const snapshot = await open();
 	snapshot.onEvent({ kind: "join", member: member("a", "10.0.0.1") });
 	await snapshot.leave();
@@ -85,7 +85,7 @@ it.each([
 });
 
 it("is rewritten with only the alive members when it has grown", async () => {
-	const { open, clock, text } = await world();
+	const { open, clock, text } = await setUp();
 	const snapshot = await open();
 	for (let at = 0; at < 6000; at++) {
 		snapshot.onEvent({ kind: "join", member: member("flapping", "10.0.0.1") });
@@ -98,18 +98,18 @@ it("is rewritten with only the alive members when it has grown", async () => {
 });
 
 it.each(["append", "write"] as const)("is whole again after the disk was full (%s)", async (failing) => {
-	const { disk, open, clock, text } = await world();
+	const { disk, open, clock, text } = await setUp();
 	const snapshot = await open();
 	snapshot.onEvent({ kind: "join", member: member("a", "10.0.0.1") });
-	disk.plant((operation) =>
+	disk.injectErrors((operation) =>
 		operation === "append" || operation === failing ? new DiscoError("ENOSPC", "no space left") : undefined,
 	);
 	await clock.advanceAsync(1_500);
-	disk.plant(undefined);
+	disk.injectErrors(undefined);
 	snapshot.onEvent({ kind: "join", member: member("b", "10.0.0.2") });
 	await clock.advanceAsync(500);
 	expect((await text()).match(/^alive: \w/gm)).toEqual(["alive: a", "alive: b"]);
-	disk.plant(() => new DiscoError("ENOSPC", "no space left"));
+	disk.injectErrors(() => new DiscoError("ENOSPC", "no space left"));
 	await snapshot.leave();
 	await snapshot.close();
 });

@@ -17,7 +17,7 @@ export interface RememberedMember {
 }
 
 /** The state that the previous run stored. */
-interface Remembered {
+interface SnapshotState {
 	readonly alive: ReadonlyMap<string, Address>;
 	readonly clock: number;
 	readonly eventClock: number;
@@ -53,7 +53,7 @@ export interface PoolSnapshot {
 }
 
 /** Reads the snapshot and opens it for writing. Fails with the system's error if the file cannot be read or opened. */
-export async function openSnapshot(parts: {
+export async function openSnapshot(deps: {
 	readonly disk: Disk;
 	/** The file's directory must exist. */
 	readonly path: string;
@@ -62,23 +62,23 @@ export async function openSnapshot(parts: {
 	readonly clocks: () => SnapshotClocks;
 	readonly logger: Logger;
 }): Promise<PoolSnapshot> {
-	const { disk, path, clock, logger } = parts;
-	const before = parseSnapshot(await disk.read(path), parts.rejoinAfterLeave);
-	const alive = new Map(before.alive);
+	const { disk, path, clock, logger } = deps;
+	const previous = parseSnapshot(await disk.read(path), deps.rejoinAfterLeave);
+	const alive = new Map(previous.alive);
 
 	let file: AppendFile = await disk.openAppend(path);
 	let pending: string[] = [];
-	let written: SnapshotClocks = before;
+	let written: SnapshotClocks = previous;
 	let writing: Promise<void> = Promise.resolve();
 	let timer: Timer | undefined;
 	let closed = false;
 	let hasLeft = false;
 	/** Set after a failed write. The end of the file is then in an unknown state, so the whole file must be rewritten. */
-	let isBroken = false;
+	let needsRewrite = false;
 	const warn = (error: unknown) => logger.warn(`cannot write ${path}: ${errorMessage(error)}; will retry`);
 
-	function clockLines(): readonly string[] {
-		const now = parts.clocks();
+	function takeClockLines(): readonly string[] {
+		const now = deps.clocks();
 		const lines: string[] = [];
 		// A clock holds the next unused time, but the file stores the last time that was seen.
 		if (now.clock - 1 > written.clock) lines.push(`clock: ${now.clock - 1}`);
@@ -94,46 +94,46 @@ export async function openSnapshot(parts: {
 	}
 
 	async function flush(): Promise<void> {
-		const lines = [...pending, ...clockLines()];
+		const lines = [...pending, ...takeClockLines()];
 		pending = [];
-		if (isBroken) return rewrite();
+		if (needsRewrite) return rewrite();
 		if (lines.length === 0) return;
 
-		isBroken = true;
-		await file.append([encode(lines)]);
-		isBroken = false;
+		needsRewrite = true;
+		await file.append([encodeLines(lines)]);
+		needsRewrite = false;
 
 		if (file.sizeBytes > Math.max(compactAboveBytes, compactBytesPerMember * alive.size)) await rewrite();
 	}
 
 	/** Replaces the file with one that contains only the current members and clocks. */
 	async function rewrite(): Promise<void> {
-		isBroken = true;
+		needsRewrite = true;
 		const members = [...alive].map(([name, address]) => aliveLine(name, address));
 		const { clock: time, eventClock, queryClock } = written;
 		const clocks = [`clock: ${time}`, `event-clock: ${eventClock}`, `query-clock: ${queryClock}`];
 
 		await file.close();
-		await disk.writeAtomic(path, encode([...members, ...clocks, ...(hasLeft ? ["leave"] : [])]), 0o600);
+		await disk.writeAtomic(path, encodeLines([...members, ...clocks, ...(hasLeft ? ["leave"] : [])]), 0o600);
 		file = await disk.openAppend(path);
-		isBroken = false;
+		needsRewrite = false;
 	}
 
-	function later(): void {
+	function scheduleFlush(): void {
 		// An agent that is alone flushes less often, so that the flush shares a wake-up with its other periodic tasks.
 		const intervalMs = alive.size === 1 ? 2 * flushIntervalMs : flushIntervalMs;
 		timer = clock.after(untilBeatMs(intervalMs, clock), () => {
 			if (closed) return;
 			writing = flush().catch(warn);
-			void writing.then(later);
+			void writing.then(scheduleFlush);
 		});
 	}
 
-	later();
+	scheduleFlush();
 
 	return {
-		members: [...before.alive].map(([name, address]) => ({ name, address })),
-		clocks: { clock: before.clock, eventClock: before.eventClock, queryClock: before.queryClock },
+		members: [...previous.alive].map(([name, address]) => ({ name, address })),
+		clocks: { clock: previous.clock, eventClock: previous.eventClock, queryClock: previous.queryClock },
 		onEvent(event) {
 			if (closed || !("member" in event)) return;
 
@@ -145,7 +145,7 @@ export async function openSnapshot(parts: {
 		},
 
 		async leave() {
-			if (!parts.rejoinAfterLeave) alive.clear();
+			if (!deps.rejoinAfterLeave) alive.clear();
 			hasLeft = true;
 			pending.push("leave");
 
@@ -169,7 +169,7 @@ export async function openSnapshot(parts: {
 }
 
 /** Reads a snapshot. Skips malformed lines, for example a last line that was cut off. */
-function parseSnapshot(content: Uint8Array | undefined, rejoinAfterLeave: boolean): Remembered {
+function parseSnapshot(content: Uint8Array | undefined, rejoinAfterLeave: boolean): SnapshotState {
 	const alive = new Map<string, Address>();
 	const clocks = { clock: 0, eventClock: 0, queryClock: 0 };
 	const text = content === undefined || content.length > readSizeBytesMax ? "" : new TextDecoder().decode(content);
@@ -180,9 +180,9 @@ function parseSnapshot(content: Uint8Array | undefined, rejoinAfterLeave: boolea
 			const [, name = "", host = "", port = ""] = /^(.*) \[?([0-9a-fA-F.:]+?)\]?:(\d+)$/.exec(value) ?? [];
 			if (name !== "") alive.set(name, { host, port: Number(port) });
 		} else if (key === "not-alive") alive.delete(value);
-		else if (key === "clock") clocks.clock = timeOf(value, clocks.clock);
-		else if (key === "event-clock") clocks.eventClock = timeOf(value, clocks.eventClock);
-		else if (key === "query-clock") clocks.queryClock = timeOf(value, clocks.queryClock);
+		else if (key === "clock") clocks.clock = parseLamportTime(value, clocks.clock);
+		else if (key === "event-clock") clocks.eventClock = parseLamportTime(value, clocks.eventClock);
+		else if (key === "query-clock") clocks.queryClock = parseLamportTime(value, clocks.queryClock);
 		else if (key === "leave" && !rejoinAfterLeave) {
 			alive.clear();
 			Object.assign(clocks, { clock: 0, eventClock: 0, queryClock: 0 });
@@ -192,15 +192,15 @@ function parseSnapshot(content: Uint8Array | undefined, rejoinAfterLeave: boolea
 	return { alive, ...clocks };
 }
 
-function timeOf(text: string, otherwise: number): number {
+function parseLamportTime(text: string, fallback: number): number {
 	const time = Number(text);
-	return /^\d+$/.test(text) && Number.isSafeInteger(time) ? time : otherwise;
+	return /^\d+$/.test(text) && Number.isSafeInteger(time) ? time : fallback;
 }
 
 function aliveLine(name: string, { host, port }: Address): string {
 	return `alive: ${name} ${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-function encode(lines: readonly string[]): Uint8Array {
+function encodeLines(lines: readonly string[]): Uint8Array {
 	return new TextEncoder().encode(`${lines.join("\n")}\n`);
 }

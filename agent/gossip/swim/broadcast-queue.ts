@@ -18,7 +18,7 @@ export class BroadcastQueue {
 	readonly #tiers: Broadcast[][] = [];
 	readonly #byName = new Map<string, Broadcast>();
 	#count = 0;
-	#made = 0;
+	#nextOrder = 0;
 
 	/** When the queue exceeds `countMax` messages, it drops one of those that have been sent most often. */
 	constructor(options: {
@@ -49,7 +49,7 @@ export class BroadcastQueue {
 			if (replaced !== undefined) this.#drop(replaced);
 		}
 
-		const broadcast = { name, message, onFinished, order: this.#made++, transmits: 0 };
+		const broadcast = { name, message, onFinished, order: this.#nextOrder++, transmits: 0 };
 		if (name !== undefined) this.#byName.set(name, broadcast);
 		this.#insert(broadcast);
 
@@ -62,15 +62,15 @@ export class BroadcastQueue {
 		if (this.#count === 0) return [];
 
 		const taken: Broadcast[] = [];
-		let leftBytes = limitBytes;
+		let remainingBytes = limitBytes;
 		for (const tier of this.#tiers) {
 			for (;;) {
 				// Take the longest message that fits. The list is sorted by length.
-				const at = firstIndex(tier, ({ message }) => message.length + overheadBytes <= leftBytes);
+				const at = firstIndex(tier, ({ message }) => message.length + overheadBytes <= remainingBytes);
 				const broadcast = tier[at];
 				if (broadcast === undefined) break;
 
-				leftBytes -= broadcast.message.length + overheadBytes;
+				remainingBytes -= broadcast.message.length + overheadBytes;
 				tier.splice(at, 1);
 				this.#count--;
 				taken.push(broadcast);
@@ -131,12 +131,12 @@ function isBefore(a: Broadcast, b: Broadcast): boolean {
  * Returns the first index at which `predicate` is true, or the list's length if there is none. This is a binary search,
  * so `predicate` must also be true for all later items.
  */
-function firstIndex<T>(list: readonly T[], fits: (item: T) => boolean): number {
+function firstIndex<T>(list: readonly T[], predicate: (item: T) => boolean): number {
 	let low = 0;
 	let high = list.length;
 	while (low < high) {
 		const middle = (low + high) >> 1;
-		if (fits(list[middle] as T)) high = middle;
+		if (predicate(list[middle] as T)) high = middle;
 		else low = middle + 1;
 	}
 	return low;

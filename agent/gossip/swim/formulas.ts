@@ -12,16 +12,16 @@ export function suspicionMinMs(mult: number, nodeCount: number, probeIntervalMs:
  * `wanted` members have confirmed the suspicion; each confirmation shortens it less than the one before. Zero or less
  * means that it has expired.
  */
-export function suspicionRemainingMs(parts: {
+export function suspicionRemainingMs(options: {
 	readonly confirmations: number;
 	readonly wanted: number;
 	readonly elapsedMs: number;
 	readonly minMs: number;
 	readonly maxMs: number;
 }): number {
-	const { confirmations, wanted, elapsedMs, minMs, maxMs } = parts;
-	const share = Math.log(confirmations + 1) / Math.log(wanted + 1);
-	const totalMs = Math.floor(maxMs - share * (maxMs - minMs));
+	const { confirmations, wanted, elapsedMs, minMs, maxMs } = options;
+	const fraction = Math.log(confirmations + 1) / Math.log(wanted + 1);
+	const totalMs = Math.floor(maxMs - fraction * (maxMs - minMs));
 	return Math.max(totalMs, minMs) - elapsedMs;
 }
 
@@ -32,7 +32,7 @@ export function retransmitLimit(mult: number, nodeCount: number): number {
 
 /** Returns the interval between push/pulls. It is longer in larger pools, because each push/pull carries more data. */
 export function pushPullIntervalMs(intervalMs: number, nodeCount: number): number {
-	const calmUpTo = 32;
-	if (nodeCount <= calmUpTo) return intervalMs;
-	return intervalMs * (Math.ceil(Math.log2(nodeCount) - Math.log2(calmUpTo)) + 1);
+	const scaleThreshold = 32;
+	if (nodeCount <= scaleThreshold) return intervalMs;
+	return intervalMs * (Math.ceil(Math.log2(nodeCount) - Math.log2(scaleThreshold)) + 1);
 }

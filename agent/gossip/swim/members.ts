@@ -18,7 +18,7 @@ import type { RemoteNode, SwimDelegate } from "./delegate.ts";
 import { retransmitLimit, suspicionMinMs } from "./formulas.ts";
 import type { NodeDirectory } from "./node-directory.ts";
 import { type MutableNode, NodeList } from "./node-list.ts";
-import { addressBytes, aliveMessage, hostOf, isGone, type PoolNode, statusOf } from "./pool-node.ts";
+import { addressBytes, aliveMessage, hostFromBytes, isGone, type PoolNode, statusFromWire } from "./pool-node.ts";
 import type { SwimSettings } from "./settings.ts";
 import { Suspicion } from "./suspicion.ts";
 
@@ -47,7 +47,7 @@ export class Members {
 	#leaving = false;
 	#refutations = 0;
 
-	constructor(parts: {
+	constructor(deps: {
 		readonly name: string;
 		readonly directory: NodeDirectory;
 		readonly settings: SwimSettings;
@@ -58,18 +58,18 @@ export class Members {
 		readonly logger: Logger;
 		readonly onBroadcast: () => void;
 	}) {
-		this.#name = parts.name;
-		this.#settings = parts.settings;
-		this.#clock = parts.clock;
-		this.#awareness = parts.awareness;
-		this.#delegate = parts.delegate;
-		this.#logger = parts.logger;
+		this.#name = deps.name;
+		this.#settings = deps.settings;
+		this.#clock = deps.clock;
+		this.#awareness = deps.awareness;
+		this.#delegate = deps.delegate;
+		this.#logger = deps.logger;
 
-		this.list = new NodeList(parts.random, parts.directory);
+		this.list = new NodeList(deps.random, deps.directory);
 		this.broadcasts = new BroadcastQueue({
 			transmitLimit: () => retransmitLimit(this.#settings.retransmitMult, this.list.size),
 			countMax: broadcastsMax,
-			onPush: parts.onBroadcast,
+			onPush: deps.onBroadcast,
 		});
 	}
 
@@ -108,7 +108,7 @@ export class Members {
 		const self = this.self;
 		if (self === undefined) return Promise.resolve();
 		return new Promise((resolve) => {
-			this.#dead({ Incarnation: self.incarnation, Node: self.name, From: self.name }, resolve);
+			this.#applyDead({ Incarnation: self.incarnation, Node: self.name, From: self.name }, resolve);
 		});
 	}
 
@@ -124,27 +124,27 @@ export class Members {
 	 */
 	alive(message: Alive, { own } = { own: false }): void {
 		if (this.#leaving && message.Node === this.#name) return;
-		if (this.#isOld(message.Node, message)) return;
+		if (this.#isStale(message.Node, message)) return;
 
-		const told = remoteNode(message, "alive");
-		if (told === undefined || !areVersions(told.versions)) return;
+		const announced = toRemoteNode(message, "alive");
+		if (announced === undefined || !areValidVersions(announced.versions)) return;
 
-		const refusal = own ? undefined : this.#delegate.refuseAlive?.(told);
-		if (refusal !== undefined) {
-			this.#logger.warn(`ignoring an alive message for '${told.name}': ${refusal}`);
+		const rejection = own ? undefined : this.#delegate.refuseAlive?.(announced);
+		if (rejection !== undefined) {
+			this.#logger.warn(`ignoring an alive message for '${announced.name}': ${rejection}`);
 			return;
 		}
 
-		const node = this.list.get(message.Node) ?? this.#add(told);
+		const node = this.list.get(message.Node) ?? this.#add(announced);
 		if (node === undefined) return;
 
 		const { announcement: before } = node;
-		const moved = !sameAddress(before.address, told.address);
-		if (moved && !this.#mayMove(node)) {
+		const moved = !sameAddress(before.address, announced.address);
+		if (moved && !this.#mayChangeAddress(node)) {
 			this.#logger.error(
-				`conflicting address for ${node.name}: mine ${text(before.address)}, theirs ${text(told.address)}`,
+				`conflicting address for ${node.name}: mine ${formatAddress(before.address)}, theirs ${formatAddress(announced.address)}`,
 			);
-			this.#delegate.onConflict(node, told);
+			this.#delegate.onConflict(node, announced);
 			return;
 		}
 
@@ -156,8 +156,8 @@ export class Members {
 		if (isSelf && !own) {
 			const isEcho =
 				message.Incarnation === node.incarnation &&
-				sameBytes(told.meta, before.meta) &&
-				sameBytes(told.versions, before.versions);
+				sameBytes(announced.meta, before.meta) &&
+				sameBytes(announced.versions, before.versions);
 			if (!isEcho) this.#refute(node, message.Incarnation);
 			return;
 		}
@@ -165,11 +165,11 @@ export class Members {
 		this.#broadcast(node.name, encode(alive, message, messageType.alive));
 		const wasGone = isGone(node);
 		node.setIncarnation(message.Incarnation);
-		node.setAnnouncement(this.list.announcement(told));
+		node.setAnnouncement(this.list.announcement(announced));
 		this.#setStatus(node, "alive");
 
 		if (wasGone) this.#delegate.onJoin(node);
-		else if (!sameBytes(before.meta, told.meta)) this.#delegate.onUpdate(node);
+		else if (!sameBytes(before.meta, announced.meta)) this.#delegate.onUpdate(node);
 	}
 
 	suspect(message: Suspect): void {
@@ -196,7 +196,7 @@ export class Members {
 	}
 
 	dead(message: Dead): void {
-		this.#dead(message, undefined);
+		this.#applyDead(message, undefined);
 	}
 
 	/**
@@ -206,9 +206,9 @@ export class Members {
 	merge(states: readonly NodeState[]): void {
 		for (const state of states) {
 			const { Name: Node, Incarnation } = state;
-			const status = statusOf(state.State);
+			const status = statusFromWire(state.State);
 			if (status === "alive") {
-				if (!this.#isOld(Node, state)) this.alive({ ...state, Node });
+				if (!this.#isStale(Node, state)) this.alive({ ...state, Node });
 			} else if (status === "left") this.dead({ Incarnation, Node, From: Node });
 			else if (status !== undefined) this.suspect({ Incarnation, Node, From: this.#name });
 		}
@@ -218,7 +218,7 @@ export class Members {
 	 * Returns why the protocol versions of a push/pull's members are incompatible with those of our members, or undefined
 	 * if they are compatible.
 	 */
-	protocolRefusal(states: readonly NodeState[]): string | undefined {
+	findProtocolConflict(states: readonly NodeState[]): string | undefined {
 		const versions: Uint8Array[] = [];
 		// Nearly all members have the same versions, so comparing with the last one removes most duplicates.
 		const add = (next: Uint8Array) => {
@@ -228,33 +228,33 @@ export class Members {
 
 		for (const { State, Vsn } of states) if (State === 0) add(Vsn ?? new Uint8Array());
 		for (const node of this.list.all()) if (node.status === "alive") add(node.announcement.versions);
-		return versionRefusal(versions);
+		return findVersionConflict(versions);
 	}
 
 	/**
 	 * Returns whether the entry contains nothing new about another node: its incarnation is not newer and its address is
 	 * the same. This is true of most entries in a push/pull, so they are skipped early.
 	 */
-	#isOld(name: string, { Incarnation, Addr, Port }: Pick<Alive, "Incarnation" | "Addr" | "Port">): boolean {
+	#isStale(name: string, { Incarnation, Addr, Port }: Pick<Alive, "Incarnation" | "Addr" | "Port">): boolean {
 		const node = this.list.get(name);
 		if (node === undefined || name === this.#name || Incarnation > node.incarnation) return false;
 		const { hostBytes, address } = node.announcement;
 		return Port === address.port && Addr !== null && sameBytes(Addr, hostBytes);
 	}
 
-	#add(told: RemoteNode): MutableNode | undefined {
+	#add(announced: RemoteNode): MutableNode | undefined {
 		if (this.list.size >= nodesMax) return undefined;
-		return this.list.add(told, this.#clock.monotonicMs());
+		return this.list.add(announced, this.#clock.monotonicMs());
 	}
 
-	#mayMove(node: PoolNode): boolean {
+	#mayChangeAddress(node: PoolNode): boolean {
 		if (node.status === "left") return true;
 		const reclaimMs = this.#settings.deadNodeReclaimMs;
 		const goneMs = this.#clock.monotonicMs() - (node.goneSinceMs ?? 0);
 		return node.status === "dead" && reclaimMs > 0 && goneMs > reclaimMs;
 	}
 
-	#dead(message: Dead, onSent: (() => void) | undefined): void {
+	#applyDead(message: Dead, onSent: (() => void) | undefined): void {
 		const node = this.list.get(message.Node);
 		if (node === undefined || message.Incarnation < node.incarnation || isGone(node)) {
 			onSent?.();
@@ -322,23 +322,23 @@ export class Members {
 }
 
 /** Returns the node that a message describes, or undefined if a field is invalid. */
-function remoteNode(message: Alive, status: PoolNode["status"]): RemoteNode | undefined {
+function toRemoteNode(message: Alive, status: PoolNode["status"]): RemoteNode | undefined {
 	const { Addr: hostBytes } = message;
-	const host = hostOf(hostBytes);
+	const host = hostFromBytes(hostBytes);
 	const meta = message.Meta ?? new Uint8Array();
-	const isNamed = message.Node !== "" && message.Node.length <= nameSizeMax;
-	if (hostBytes === null || host === undefined || !isNamed || meta.length > metaSizeBytesMax) return undefined;
+	const hasValidName = message.Node !== "" && message.Node.length <= nameSizeMax;
+	if (hostBytes === null || host === undefined || !hasValidName || meta.length > metaSizeBytesMax) return undefined;
 
 	const address = { host, port: message.Port };
 	return { name: message.Node, address, hostBytes, meta, versions: message.Vsn ?? new Uint8Array(), status };
 }
 
 /** Returns the nodes of a push/pull, skipping those with invalid fields. */
-export function remoteNodes(states: readonly NodeState[]): readonly RemoteNode[] {
-	return states.flatMap((state) => remoteNode({ ...state, Node: state.Name }, statusOf(state.State) ?? "dead") ?? []);
+export function toRemoteNodes(states: readonly NodeState[]): readonly RemoteNode[] {
+	return states.flatMap((state) => toRemoteNode({ ...state, Node: state.Name }, statusFromWire(state.State) ?? "dead") ?? []);
 }
 
-function areVersions(versions: Uint8Array): boolean {
+function areValidVersions(versions: Uint8Array): boolean {
 	const [min = 0, max = 0] = versions;
 	return versions.length === 6 && min !== 0 && max !== 0 && min <= max;
 }
@@ -347,7 +347,7 @@ function areVersions(versions: Uint8Array): boolean {
  * Returns why the members' versions are incompatible, or undefined. For memberlist's protocol (from byte 0) and the
  * delegate's (from byte 3), every member's current version must be in the range that all members support.
  */
-function versionRefusal(versions: readonly Uint8Array[]): string | undefined {
+function findVersionConflict(versions: readonly Uint8Array[]): string | undefined {
 	for (const layer of [0, 3]) {
 		let lowest = 0;
 		let highest = 255;
@@ -369,6 +369,6 @@ function sameAddress(a: Address, b: Address): boolean {
 	return a.host === b.host && a.port === b.port;
 }
 
-function text({ host, port }: Address): string {
+function formatAddress({ host, port }: Address): string {
 	return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

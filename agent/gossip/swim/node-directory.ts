@@ -53,12 +53,12 @@ export class NodeDirectory {
 	}
 
 	/** Increments the reference count of a number that is in use. */
-	takeAgain(number: number): void {
+	retain(number: number): void {
 		const entry = this.#entries[number];
 		if (entry !== undefined) entry.refCount++;
 	}
 
-	giveBack(number: number): void {
+	release(number: number): void {
 		const entry = this.#entries[number];
 		if (entry === undefined || --entry.refCount > 0) return;
 		this.#entries[number] = undefined;
@@ -70,16 +70,16 @@ export class NodeDirectory {
 	 * Returns the stored announcement with this content, so that all members share one object. Copies the bytes if the
 	 * content is new.
 	 */
-	announcement(number: number, told: Announcement): Announcement {
+	announcement(number: number, announced: Announcement): Announcement {
 		const entry = this.#entries[number];
 		const known = entry?.announcement;
-		if (known !== undefined && isSame(known, told)) return known;
+		if (known !== undefined && isSame(known, announced)) return known;
 
-		if (!sameBytes(this.#versions, told.versions)) this.#versions = told.versions.slice();
-		const { name, address, hostBytes, meta } = told;
-		const kept = { name, address, hostBytes: hostBytes.slice(), meta: meta.slice(), versions: this.#versions };
-		if (entry !== undefined) entry.announcement = kept;
-		return kept;
+		if (!sameBytes(this.#versions, announced.versions)) this.#versions = announced.versions.slice();
+		const { name, address, hostBytes, meta } = announced;
+		const stored = { name, address, hostBytes: hostBytes.slice(), meta: meta.slice(), versions: this.#versions };
+		if (entry !== undefined) entry.announcement = stored;
+		return stored;
 	}
 }
 
@@ -97,7 +97,7 @@ type Column = Uint8Array | Uint32Array | Float64Array;
 /** Returns the column if it is long enough for the index `number`, otherwise a longer copy. */
 export function withRoom<T extends Column>(column: T, number: number): T {
 	if (number < column.length) return column;
-	const longer = new (column.constructor as new (length: number) => T)(lengthFor(number));
+	const longer = new (column.constructor as new (length: number) => T)(grownLength(number));
 	longer.set(column);
 	return longer;
 }
@@ -105,11 +105,11 @@ export function withRoom<T extends Column>(column: T, number: number): T {
 /** Makes room for `number` in an array of objects, in place. */
 export function makeRoom<T>(column: (T | undefined)[], number: number): void {
 	if (number < column.length) return;
-	const length = lengthFor(number);
+	const length = grownLength(number);
 	while (column.length < length) column.push(undefined);
 }
 
 /** Returns a quarter more than is needed, so that adding nodes one by one takes linear time overall. */
-function lengthFor(number: number): number {
+function grownLength(number: number): number {
 	return Math.ceil((number + 1) * 1.25) + 7;
 }

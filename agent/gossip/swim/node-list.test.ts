@@ -11,7 +11,7 @@ const told = (name: string, meta = 0): Announcement => ({
 	meta: Uint8Array.of(meta),
 	versions: Uint8Array.of(1, 5, 2, 2, 5, 4),
 });
-const listOf = (directory: NodeDirectory, ...names: readonly string[]) => {
+const createNodeList = (directory: NodeDirectory, ...names: readonly string[]) => {
 	const list = new NodeList(fakeRandom(1), directory);
 	for (const name of names) list.add(told(name), 0).setStatus("alive", 0);
 	return list;
@@ -20,7 +20,7 @@ const namesOf = (list: NodeList) => [...list.all()].map(({ name }) => name).sort
 
 it("every node's turn to be probed comes once in a round, and who is gone is forgotten after it", () => {
 	const names = Array.from({ length: 30 }, (_, at) => `n${at}`);
-	const list = listOf(new NodeDirectory(), ...names);
+	const list = createNodeList(new NodeDirectory(), ...names);
 	const round = () => names.map(() => list.nextToProbe((node) => !isGone(node), isGone)?.name);
 	expect(round().sort()).toEqual([...names].sort());
 	list.get("n7")?.setStatus("dead", 5);
@@ -32,7 +32,7 @@ it("every node's turn to be probed comes once in a round, and who is gone is for
 
 it("a forgotten node's number is another's, and nothing of the old one is left in it", () => {
 	const directory = new NodeDirectory();
-	const list = listOf(directory, "a", "b");
+	const list = createNodeList(directory, "a", "b");
 	const number = directory.numberOf("a");
 	list.get("a")?.setIncarnation(9);
 	list.get("a")?.setStatus("dead", 5);
@@ -46,7 +46,7 @@ it("a forgotten node's number is another's, and nothing of the old one is left i
 
 it("lists with one directory share names and announcements and nothing else", () => {
 	const directory = new NodeDirectory();
-	const [first, second] = [listOf(directory, "a", "b"), listOf(directory, "b", "a")];
+	const [first, second] = [createNodeList(directory, "a", "b"), createNodeList(directory, "b", "a")];
 	expect(first.get("a")?.announcement).toBe(second.get("a")?.announcement);
 	first.get("a")?.setStatus("dead", 5);
 	first.get("a")?.setAnnouncement(first.announcement(told("a", 1)));
@@ -61,7 +61,7 @@ it("lists with one directory share names and announcements and nothing else", ()
 });
 
 it("a sample has no node twice and only those that fit", () => {
-	const list = listOf(new NodeDirectory(), ...Array.from({ length: 9 }, (_, at) => `n${at}`));
+	const list = createNodeList(new NodeDirectory(), ...Array.from({ length: 9 }, (_, at) => `n${at}`));
 	for (let count = 0; count < 50; count++) {
 		const names = list.sample(4, ({ name }) => name !== "n3").map(({ name }) => name);
 		expect(new Set(names).size).toBe(names.length);

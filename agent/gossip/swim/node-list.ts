@@ -1,6 +1,6 @@
 import type { Random } from "../../../lib/env/index.ts";
 import { type Announcement, makeRoom, type NodeDirectory, withRoom } from "./node-directory.ts";
-import { isGone, type NodeStatus, type PoolNode, stateOf, statusOf } from "./pool-node.ts";
+import { isGone, type NodeStatus, type PoolNode, statusToWire, statusFromWire } from "./pool-node.ts";
 
 /**
  * One member's view of the nodes, in columns indexed by node number. It takes about 18 bytes per node, plus a
@@ -40,7 +40,7 @@ class ListedNode implements PoolNode {
 	}
 
 	get status(): NodeStatus {
-		return statusOf((this.#columns.states[this.#number] as number) - 1) as NodeStatus;
+		return statusFromWire((this.#columns.states[this.#number] as number) - 1) as NodeStatus;
 	}
 
 	get goneSinceMs(): number | undefined {
@@ -58,7 +58,7 @@ class ListedNode implements PoolNode {
 	/** Changes the status. `nowMs` is monotonic time. */
 	setStatus(status: NodeStatus, nowMs: number): void {
 		if (status === this.status) return;
-		this.#columns.states[this.#number] = 1 + stateOf(status);
+		this.#columns.states[this.#number] = 1 + statusToWire(status);
 		if (isGone({ status })) this.#columns.goneSinceMs.set(this.#number, nowMs);
 		else this.#columns.goneSinceMs.delete(this.#number);
 	}
@@ -75,7 +75,7 @@ export class NodeList {
 	/** Node numbers in probe order. The first `#size` entries are in use. */
 	#order = new Uint32Array();
 	#size = 0;
-	#probeAt = 0;
+	#probeIndex = 0;
 
 	constructor(random: Random, directory: NodeDirectory) {
 		this.#random = random;
@@ -89,28 +89,28 @@ export class NodeList {
 
 	get(name: string): MutableNode | undefined {
 		const number = this.directory.numberOf(name);
-		return number === undefined || (this.#columns.states[number] ?? 0) === 0 ? undefined : this.#at(number);
+		return number === undefined || (this.#columns.states[number] ?? 0) === 0 ? undefined : this.#view(number);
 	}
 
 	/** Iterates over the nodes in probe order. */
 	*all(): Generator<PoolNode> {
-		for (let at = 0; at < this.#size; at++) yield this.#at(this.#order[at] as number);
+		for (let at = 0; at < this.#size; at++) yield this.#view(this.#order[at] as number);
 	}
 
 	/**
 	 * Adds a node that is not in the list, with the status `dead`. It is inserted at a random position in the probe
 	 * order, so that the time until its first probe is bounded (SWIM §4.3).
 	 */
-	add(told: Announcement, nowMs: number): MutableNode {
-		const number = this.directory.take(told.name);
+	add(announced: Announcement, nowMs: number): MutableNode {
+		const number = this.directory.take(announced.name);
 		const columns = this.#columns;
 		makeRoom(columns.announcements, number);
 		columns.incarnations = withRoom(columns.incarnations, number);
 		columns.states = withRoom(columns.states, number);
 
-		columns.announcements[number] = this.directory.announcement(number, told);
+		columns.announcements[number] = this.directory.announcement(number, announced);
 		columns.incarnations[number] = 0;
-		columns.states[number] = 1 + stateOf("dead");
+		columns.states[number] = 1 + statusToWire("dead");
 		columns.goneSinceMs.set(number, nowMs);
 
 		this.#order = withRoom(this.#order, this.#size);
@@ -118,29 +118,29 @@ export class NodeList {
 		this.#order[this.#size] = this.#order[at] as number;
 		this.#order[at] = number;
 		this.#size++;
-		return this.#at(number);
+		return this.#view(number);
 	}
 
 	/** Returns the shared announcement with this content, for a node that is in the list. */
-	announcement(told: Announcement): Announcement {
-		return this.directory.announcement(this.directory.numberOf(told.name) ?? -1, told);
+	announcement(announced: Announcement): Announcement {
+		return this.directory.announcement(this.directory.numberOf(announced.name) ?? -1, announced);
 	}
 
 	/**
 	 * Returns the next node to probe. After each round, the nodes for which `shouldForget` is true are removed and the
 	 * order is shuffled.
 	 */
-	nextToProbe(isProbed: (node: PoolNode) => boolean, isForgotten: (node: PoolNode) => boolean): PoolNode | undefined {
+	nextToProbe(shouldProbe: (node: PoolNode) => boolean, shouldForget: (node: PoolNode) => boolean): PoolNode | undefined {
 		for (let checked = 0; checked <= this.#size; checked++) {
-			if (this.#probeAt >= this.#size) {
-				this.#forget(isForgotten);
+			if (this.#probeIndex >= this.#size) {
+				this.#forget(shouldForget);
 				this.#shuffle();
-				this.#probeAt = 0;
+				this.#probeIndex = 0;
 			}
 
 			if (this.#size === 0) return undefined;
-			const node = this.#at(this.#order[this.#probeAt++] as number);
-			if (isProbed(node)) return node;
+			const node = this.#view(this.#order[this.#probeIndex++] as number);
+			if (shouldProbe(node)) return node;
 		}
 		return undefined;
 	}
@@ -149,11 +149,11 @@ export class NodeList {
 	 * Returns up to `count` distinct random nodes for which `isEligible` is true. Like memberlist, it gives up after
 	 * three attempts per known node.
 	 */
-	sample(count: number, fits: (node: PoolNode) => boolean): readonly PoolNode[] {
+	sample(count: number, isEligible: (node: PoolNode) => boolean): readonly PoolNode[] {
 		const chosen: PoolNode[] = [];
 		for (let tries = 0; tries < 3 * this.#size && chosen.length < count; tries++) {
-			const node = this.#at(this.#order[Math.floor(this.#random.next() * this.#size)] as number);
-			if (fits(node) && !chosen.some(({ name }) => name === node.name)) chosen.push(node);
+			const node = this.#view(this.#order[Math.floor(this.#random.next() * this.#size)] as number);
+			if (isEligible(node) && !chosen.some(({ name }) => name === node.name)) chosen.push(node);
 		}
 		return chosen;
 	}
@@ -164,8 +164,8 @@ export class NodeList {
 	 */
 	adopt(other: NodeList): void {
 		const columns = other.#columns;
-		for (let at = 0; at < other.#size; at++) this.directory.takeAgain(other.#order[at] as number);
-		for (let at = 0; at < this.#size; at++) this.directory.giveBack(this.#order[at] as number);
+		for (let at = 0; at < other.#size; at++) this.directory.retain(other.#order[at] as number);
+		for (let at = 0; at < this.#size; at++) this.directory.release(this.#order[at] as number);
 
 		this.#columns.announcements = columns.announcements.slice();
 		this.#columns.incarnations = columns.incarnations.slice();
@@ -177,19 +177,19 @@ export class NodeList {
 		this.#shuffle();
 	}
 
-	#at(number: number): ListedNode {
+	#view(number: number): ListedNode {
 		return new ListedNode(this.#columns, number);
 	}
 
-	#forget(isForgotten: (node: PoolNode) => boolean): void {
+	#forget(shouldForget: (node: PoolNode) => boolean): void {
 		let kept = 0;
 		for (let at = 0; at < this.#size; at++) {
 			const number = this.#order[at] as number;
-			if (isForgotten(this.#at(number))) {
+			if (shouldForget(this.#view(number))) {
 				this.#columns.announcements[number] = undefined;
 				this.#columns.states[number] = 0;
 				this.#columns.goneSinceMs.delete(number);
-				this.directory.giveBack(number);
+				this.directory.release(number);
 			} else this.#order[kept++] = number;
 		}
 		this.#size = kept;

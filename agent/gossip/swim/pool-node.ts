@@ -1,4 +1,4 @@
-import { formatIpAddress, ipAddressOf, parseIpAddress } from "../../../lib/net/ip-address.ts";
+import { formatIpAddress, ipAddressFromBytes, parseIpAddress } from "../../../lib/net/ip-address.ts";
 import type { Alive, NodeState } from "../wire/messages.ts";
 import type { Announcement } from "./node-directory.ts";
 
@@ -21,11 +21,11 @@ export interface PoolNode {
 
 const states: readonly NodeStatus[] = ["alive", "suspect", "dead", "left"];
 
-export function statusOf(state: number): NodeStatus | undefined {
+export function statusFromWire(state: number): NodeStatus | undefined {
 	return states[state];
 }
 
-export function stateOf(status: NodeStatus): number {
+export function statusToWire(status: NodeStatus): number {
 	return states.indexOf(status);
 }
 
@@ -40,8 +40,8 @@ export function addressBytes(host: string): Uint8Array {
 }
 
 /** Returns the address as text, or undefined if the bytes are not an IP address. */
-export function hostOf(bytes: Uint8Array | null): string | undefined {
-	const address = bytes === null ? undefined : ipAddressOf(bytes);
+export function hostFromBytes(bytes: Uint8Array | null): string | undefined {
+	const address = bytes === null ? undefined : ipAddressFromBytes(bytes);
 	return address === undefined ? undefined : formatIpAddress(address);
 }
 
@@ -57,9 +57,9 @@ export function aliveMessage({ name, incarnation, announcement }: PoolNode): Ali
 }
 
 /** Returns the node's entry for a push/pull. */
-export function nodeStateOf(node: PoolNode): NodeState {
+export function toNodeState(node: PoolNode): NodeState {
 	const { Incarnation, Addr, Port, Meta, Vsn } = aliveMessage(node);
-	return { Name: node.name, Addr, Port, Meta, Incarnation, State: stateOf(node.status), Vsn };
+	return { Name: node.name, Addr, Port, Meta, Incarnation, State: statusToWire(node.status), Vsn };
 }
 
 /** Returns whether the member's highest protocol version supports the feature. */

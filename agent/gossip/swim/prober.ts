@@ -16,13 +16,13 @@ import type { Awareness } from "./awareness.ts";
 import type { SwimDelegate } from "./delegate.ts";
 import type { Members } from "./members.ts";
 import type { Announcement } from "./node-directory.ts";
-import { addressBytes, hostOf, isGone, type PoolNode, supports } from "./pool-node.ts";
+import { addressBytes, hostFromBytes, isGone, type PoolNode, supports } from "./pool-node.ts";
 import type { SwimSettings } from "./settings.ts";
 
 /** Maximum number of pending pings on behalf of other members. Additional requests are dropped. */
 const relayedMax = 4096;
 
-interface Waiting {
+interface PendingPing {
 	readonly onAck: (payload: Uint8Array) => void;
 	readonly onNack: () => void;
 	readonly timer: Timer;
@@ -49,7 +49,7 @@ export interface ProberDependencies {
  */
 export class Prober {
 	readonly #deps: ProberDependencies;
-	readonly #waiting = new Map<number, Waiting>();
+	readonly #pending = new Map<number, PendingPing>();
 	#sequence = 0;
 	#relayed = 0;
 	#isProbing = false;
@@ -67,38 +67,38 @@ export class Prober {
 		if (this.#isProbing) return;
 		const { members, settings, clock, name } = this.#deps;
 
-		const isForgotten = (node: PoolNode) =>
+		const shouldForget = (node: PoolNode) =>
 			clock.monotonicMs() - (node.goneSinceMs ?? Number.POSITIVE_INFINITY) > settings.gossipToTheDeadMs;
-		const node = members.list.nextToProbe((other) => other.name !== name && !isGone(other), isForgotten);
+		const node = members.list.nextToProbe((other) => other.name !== name && !isGone(other), shouldForget);
 		if (node !== undefined) this.#probe(node);
 	}
 
 	onPing(message: Ping, from: Address): void {
 		if (message.Node !== "" && message.Node !== this.#deps.name) return;
-		this.#deps.send(sourceOf(message, from), [encode(ack, this.ackOf(message), messageType.ack)]);
+		this.#deps.send(replyAddress(message, from), [encode(ack, this.buildAck(message), messageType.ack)]);
 	}
 
-	ackOf(message: Ping): Ack {
+	buildAck(message: Ping): Ack {
 		return { SeqNo: message.SeqNo, Payload: this.#deps.delegate.ackPayload() };
 	}
 
 	/** Pings a node on behalf of another member and reports the result to that member. */
 	onIndirectPing(message: IndirectPing, from: Address): void {
-		const host = hostOf(message.Target);
+		const host = hostFromBytes(message.Target);
 		if (host === undefined || this.#relayed >= relayedMax) return;
 
 		const { send, clock, settings } = this.#deps;
-		const asker = sourceOf(message, from);
+		const requester = replyAddress(message, from);
 		this.#relayed++;
 		const nackTimer = clock.after(settings.probeTimeoutMs, () => {
-			if (message.Nack) send(asker, [encode(nack, { SeqNo: message.SeqNo }, messageType.nack)]);
+			if (message.Nack) send(requester, [encode(nack, { SeqNo: message.SeqNo }, messageType.nack)]);
 		});
 
-		const sequence = this.#wait(settings.probeIntervalMs, {
+		const sequence = this.#expectAck(settings.probeIntervalMs, {
 			onAck: () => {
 				nackTimer.cancel();
 				this.#relayed--;
-				send(asker, [encode(ack, { SeqNo: message.SeqNo, Payload: null }, messageType.ack)]);
+				send(requester, [encode(ack, { SeqNo: message.SeqNo, Payload: null }, messageType.ack)]);
 			},
 			onNack: () => undefined,
 			onTimeout: () => {
@@ -106,24 +106,24 @@ export class Prober {
 			},
 		});
 
-		send({ host, port: message.Port }, [encode(ping, this.#pingOf(message.Node, sequence), messageType.ping)]);
+		send({ host, port: message.Port }, [encode(ping, this.#buildPing(message.Node, sequence), messageType.ping)]);
 	}
 
 	onAck({ SeqNo, Payload }: Ack): void {
-		const waiting = this.#waiting.get(SeqNo);
-		if (waiting === undefined) return;
-		waiting.timer.cancel();
-		this.#waiting.delete(SeqNo);
-		waiting.onAck(Payload ?? new Uint8Array());
+		const pending = this.#pending.get(SeqNo);
+		if (pending === undefined) return;
+		pending.timer.cancel();
+		this.#pending.delete(SeqNo);
+		pending.onAck(Payload ?? new Uint8Array());
 	}
 
 	onNack(sequence: number): void {
-		this.#waiting.get(sequence)?.onNack();
+		this.#pending.get(sequence)?.onNack();
 	}
 
 	close(): void {
-		for (const { timer } of this.#waiting.values()) timer.cancel();
-		this.#waiting.clear();
+		for (const { timer } of this.#pending.values()) timer.cancel();
+		this.#pending.clear();
 	}
 
 	#probe(node: PoolNode): void {
@@ -134,14 +134,14 @@ export class Prober {
 		const sentMs = clock.monotonicMs();
 		let nacks = 0;
 		let expectedNacks = 0;
-		let byStream: Promise<boolean> = Promise.resolve(false);
+		let streamPing: Promise<boolean> = Promise.resolve(false);
 
 		this.#isProbing = true;
 		this.probes++;
 
-		const sequence = this.#wait(intervalMs, {
+		const sequence = this.#expectAck(intervalMs, {
 			onAck: (payload) => {
-				indirect.cancel();
+				indirectTimer.cancel();
 				this.#isProbing = false;
 				awareness.apply(-1);
 				const probed = members.list.get(name);
@@ -151,9 +151,9 @@ export class Prober {
 				nacks++;
 			},
 			onTimeout: () => {
-				void byStream.then((answered) => {
+				void streamPing.then((isAcked) => {
 					this.#isProbing = false;
-					if (answered) {
+					if (isAcked) {
 						awareness.apply(-1);
 						this.#deps.logger.warn(`${name} replied over TCP but not over UDP; the network may be misconfigured`);
 					} else this.#fail(name, expectedNacks === 0 ? 1 : Math.max(0, expectedNacks - nacks));
@@ -161,23 +161,23 @@ export class Prober {
 			},
 		});
 
-		const message = this.#pingOf(name, sequence);
+		const message = this.#buildPing(name, sequence);
 		const messages = [encode(ping, message, messageType.ping)];
 		// Buddy system (Lifeguard §IV-C): when probing a suspect member, include the suspicion so that it can be refuted
 		// sooner.
 		if (node.status === "suspect") messages.push(this.#suspectMessage(node));
 		send(announcement.address, messages, announcement);
 
-		const indirect = clock.after(Math.min(settings.probeTimeoutMs, intervalMs), () => {
-			expectedNacks = this.#askOthers(announcement, message);
+		const indirectTimer = clock.after(Math.min(settings.probeTimeoutMs, intervalMs), () => {
+			expectedNacks = this.#requestIndirectPings(announcement, message);
 			if (!settings.streamPings || !supports(announcement, "streamPing")) return;
-			const leftMs = Math.max(1, intervalMs - settings.probeTimeoutMs);
-			byStream = this.#deps.pingByStream(announcement.address, message, leftMs).catch(() => false);
+			const remainingMs = Math.max(1, intervalMs - settings.probeTimeoutMs);
+			streamPing = this.#deps.pingByStream(announcement.address, message, remainingMs).catch(() => false);
 		});
 	}
 
 	/** Asks other members to ping the node. Returns how many of them will send a nack if they get no reply either. */
-	#askOthers(node: Announcement, message: Ping): number {
+	#requestIndirectPings(node: Announcement, message: Ping): number {
 		const { members, settings, send, name } = this.#deps;
 		const helpers = members.list.sample(
 			settings.indirectChecks,
@@ -186,13 +186,13 @@ export class Prober {
 
 		let expectedNacks = 0;
 		for (const { announcement: helper } of helpers) {
-			const isNacking = supports(helper, "nack");
-			if (isNacking) expectedNacks++;
+			const supportsNack = supports(helper, "nack");
+			if (supportsNack) expectedNacks++;
 			const request: IndirectPing = {
 				...message,
 				Target: node.hostBytes,
 				Port: node.address.port,
-				Nack: isNacking,
+				Nack: supportsNack,
 			};
 			send(helper.address, [encode(indirectPing, request, messageType.indirectPing)], helper);
 		}
@@ -216,7 +216,7 @@ export class Prober {
 		);
 	}
 
-	#pingOf(node: string, sequence: number): Ping {
+	#buildPing(node: string, sequence: number): Ping {
 		const { host, port } = this.#deps.self();
 		return {
 			SeqNo: sequence,
@@ -228,20 +228,20 @@ export class Prober {
 	}
 
 	/** Registers the handlers for a new ping and returns its sequence number. */
-	#wait(timeoutMs: number, handlers: Pick<Waiting, "onAck" | "onNack"> & { readonly onTimeout: () => void }): number {
+	#expectAck(timeoutMs: number, handlers: Pick<PendingPing, "onAck" | "onNack"> & { readonly onTimeout: () => void }): number {
 		this.#sequence = (this.#sequence + 1) >>> 0;
 		const sequence = this.#sequence;
 		const timer = this.#deps.clock.after(timeoutMs, () => {
-			this.#waiting.delete(sequence);
+			this.#pending.delete(sequence);
 			handlers.onTimeout();
 		});
-		this.#waiting.set(sequence, { onAck: handlers.onAck, onNack: handlers.onNack, timer });
+		this.#pending.set(sequence, { onAck: handlers.onAck, onNack: handlers.onNack, timer });
 		return sequence;
 	}
 }
 
 /** Returns the address to reply to: the one in the message if present, otherwise the packet's source. */
-function sourceOf(message: Pick<Ping, "SourceAddr" | "SourcePort">, from: Address): Address {
-	const host = hostOf(message.SourceAddr);
+function replyAddress(message: Pick<Ping, "SourceAddr" | "SourcePort">, from: Address): Address {
+	const host = hostFromBytes(message.SourceAddr);
 	return host === undefined || message.SourcePort === 0 ? from : { host, port: message.SourcePort };
 }

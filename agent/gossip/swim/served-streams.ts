@@ -22,10 +22,10 @@ export class ServedStreams {
 	admit(stream: Stream): boolean {
 		if (this.#sizes.size >= streamsMax) {
 			const counts = new Map<string, number>();
-			const countOf = ({ remote }: Stream) => counts.get(remote.host) ?? 0;
-			for (const each of this.#sizes.keys()) counts.set(each.remote.host, countOf(each) + 1);
-			const busiest = this.#highest(countOf);
-			if (countOf(busiest) <= countOf(stream) + 1) return false;
+			const streamsFromSameHost = ({ remote }: Stream) => counts.get(remote.host) ?? 0;
+			for (const each of this.#sizes.keys()) counts.set(each.remote.host, streamsFromSameHost(each) + 1);
+			const busiest = this.#maxBy(streamsFromSameHost);
+			if (streamsFromSameHost(busiest) <= streamsFromSameHost(stream) + 1) return false;
 			this.#close(busiest);
 		}
 
@@ -39,7 +39,7 @@ export class ServedStreams {
 		if (size === undefined) return;
 		this.#sizes.set(stream, size + bytes);
 		this.#bytes += bytes;
-		if (this.#bytes > bytesMax) this.#close(this.#highest((each) => this.#sizes.get(each) ?? 0));
+		if (this.#bytes > bytesMax) this.#close(this.#maxBy((each) => this.#sizes.get(each) ?? 0));
 	}
 
 	ended(stream: Stream): void {
@@ -47,7 +47,7 @@ export class ServedStreams {
 		this.#sizes.delete(stream);
 	}
 
-	#highest(measure: (stream: Stream) => number): Stream {
+	#maxBy(measure: (stream: Stream) => number): Stream {
 		return [...this.#sizes.keys()].reduce((best, each) => (measure(each) > measure(best) ? each : best));
 	}
 

@@ -5,8 +5,8 @@ import type { Framing } from "../wire/framing.ts";
 import type { Ack, Ping } from "../wire/messages.ts";
 import { encodeStream, type PushPull, type StreamMessage, StreamReader } from "../wire/stream.ts";
 import type { SwimDelegate } from "./delegate.ts";
-import { type Members, remoteNodes } from "./members.ts";
-import { nodeStateOf } from "./pool-node.ts";
+import { type Members, toRemoteNodes } from "./members.ts";
+import { toNodeState } from "./pool-node.ts";
 import { ServedStreams } from "./served-streams.ts";
 import type { SwimSettings } from "./settings.ts";
 
@@ -18,7 +18,7 @@ export interface StreamExchangeDependencies {
 	readonly logger: Logger;
 	readonly members: Members;
 	readonly delegate: SwimDelegate;
-	readonly ackOf: (ping: Ping) => Ack;
+	readonly buildAck: (ping: Ping) => Ack;
 }
 
 /**
@@ -37,7 +37,7 @@ export class StreamExchange {
 	 * or is rejected by us.
 	 */
 	async pushPull(to: Address, join: boolean): Promise<void> {
-		const reply = await this.#ask(to, this.#localState(join), this.#deps.settings.streamTimeoutMs);
+		const reply = await this.#request(to, this.#localState(join), this.#deps.settings.streamTimeoutMs);
 		if (reply.kind === "error") throw new DiscoError("PUSH_PULL_REFUSED", `remote error: ${reply.text}`);
 		if (reply.kind !== "pushPull") throw new DiscoError("PUSH_PULL_REFUSED", "the reply is not a push/pull");
 		this.#merge({ ...reply, join });
@@ -45,7 +45,7 @@ export class StreamExchange {
 
 	/** Returns whether the member replies with the matching sequence number. */
 	async ping(to: Address, ping: Ping, timeoutMs: number): Promise<boolean> {
-		const reply = await this.#ask(to, { kind: "ping", ping }, timeoutMs);
+		const reply = await this.#request(to, { kind: "ping", ping }, timeoutMs);
 		return reply.kind === "ack" && reply.ack.SeqNo === ping.SeqNo;
 	}
 
@@ -61,7 +61,7 @@ export class StreamExchange {
 				await connection.write(encodeStream(this.#localState(false), framing));
 				this.#merge(message);
 			} else if (message.kind === "ping") {
-				await connection.write(encodeStream({ kind: "ack", ack: this.#deps.ackOf(message.ping) }, framing));
+				await connection.write(encodeStream({ kind: "ack", ack: this.#deps.buildAck(message.ping) }, framing));
 			} else if (message.kind === "user") delegate.onMessage(message.message, connection.remote);
 		} catch (error) {
 			logger.debug(`stream from ${connection.remote.host} failed: ${errorMessage(error)}`);
@@ -75,28 +75,28 @@ export class StreamExchange {
 		}
 	}
 
-	async #ask(to: Address, question: StreamMessage, timeoutMs: number): Promise<StreamMessage> {
+	async #request(to: Address, request: StreamMessage, timeoutMs: number): Promise<StreamMessage> {
 		const { network, clock, framing } = this.#deps;
 		const startedMs = clock.monotonicMs();
 		const connection = await network.connect(to, { timeoutMs });
 
-		const leftMs = Math.max(0, timeoutMs - (clock.monotonicMs() - startedMs));
-		let timedOut: () => void = () => undefined;
-		const late = new Promise<never>((_, reject) => {
-			timedOut = () => reject(new DiscoError("STREAM_TIMEOUT", `no reply within ${timeoutMs} ms`, { retryable: true }));
+		const remainingMs = Math.max(0, timeoutMs - (clock.monotonicMs() - startedMs));
+		let onTimeout: () => void = () => undefined;
+		const deadline = new Promise<never>((_, reject) => {
+			onTimeout = () => reject(new DiscoError("STREAM_TIMEOUT", `no reply within ${timeoutMs} ms`, { retryable: true }));
 		});
-		const timeout = clock.after(leftMs, timedOut);
+		const timeout = clock.after(remainingMs, onTimeout);
 
 		try {
-			return await Promise.race([this.#exchange(connection, encodeStream(question, framing)), late]);
+			return await Promise.race([this.#exchange(connection, encodeStream(request, framing)), deadline]);
 		} finally {
 			timeout.cancel();
 			void connection.close();
 		}
 	}
 
-	async #exchange(connection: Connection, question: Uint8Array): Promise<StreamMessage> {
-		await connection.write(question);
+	async #exchange(connection: Connection, request: Uint8Array): Promise<StreamMessage> {
+		await connection.write(request);
 		return this.#read(connection);
 	}
 
@@ -117,14 +117,14 @@ export class StreamExchange {
 	}
 
 	#localState(join: boolean): StreamMessage {
-		const nodes = Array.from(this.#deps.members.list.all(), nodeStateOf);
+		const nodes = Array.from(this.#deps.members.list.all(), toNodeState);
 		return { kind: "pushPull", join, nodes, userState: this.#deps.delegate.localState(join) };
 	}
 
 	#merge({ nodes, userState, join }: PushPull): void {
 		const { members, delegate } = this.#deps;
-		const refusal = members.protocolRefusal(nodes) ?? (join ? delegate.refuseMerge?.(remoteNodes(nodes)) : undefined);
-		if (refusal !== undefined) throw new DiscoError("PUSH_PULL_REFUSED", refusal);
+		const rejection = members.findProtocolConflict(nodes) ?? (join ? delegate.refuseMerge?.(toRemoteNodes(nodes)) : undefined);
+		if (rejection !== undefined) throw new DiscoError("PUSH_PULL_REFUSED", rejection);
 
 		members.merge(nodes);
 		if (userState.length > 0) delegate.mergeRemoteState(userState, join);

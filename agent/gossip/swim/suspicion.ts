@@ -12,7 +12,7 @@ export class Suspicion {
 	readonly #accusers: Set<string>;
 	#timer: Timer;
 
-	constructor(parts: {
+	constructor(options: {
 		readonly clock: Clock;
 		readonly from: string;
 		/** Number of confirmations that shorten the time to `minMs`. */
@@ -21,7 +21,7 @@ export class Suspicion {
 		readonly maxMs: number;
 		readonly onTimeout: () => void;
 	}) {
-		const { clock, from, wanted, minMs, maxMs, onTimeout } = parts;
+		const { clock, from, wanted, minMs, maxMs, onTimeout } = options;
 		this.#clock = clock;
 		this.#wanted = wanted;
 		this.#minMs = minMs;

@@ -73,7 +73,7 @@ export class Swim {
 			...options,
 			members: this.members,
 			delegate,
-			ackOf: (message) => this.prober.ackOf(message),
+			buildAck: (message) => this.prober.buildAck(message),
 		});
 
 		this.prober = new Prober({
@@ -129,7 +129,7 @@ export class Swim {
 		this.#every(
 			"push/pull",
 			() => this.#pushPullIntervalMs(),
-			() => void this.#pushPullWithAnyone(),
+			() => void this.#pushPullWithRandomMember(),
 		);
 	}
 
@@ -145,7 +145,7 @@ export class Swim {
 				await this.#streams.pushPull(address, true);
 				joined++;
 			} catch (error) {
-				failures.push(`failed to join ${text(address)}: ${errorMessage(error)}`);
+				failures.push(`failed to join ${formatAddress(address)}: ${errorMessage(error)}`);
 			}
 		}
 
@@ -199,7 +199,7 @@ export class Swim {
 			for (const message of decodePacket(packet, this.#options.framing)) this.#handle(message, from);
 		} catch (error) {
 			// A malformed message drops the rest of the packet. The messages before it have already been handled.
-			this.#options.logger.debug(`dropped a packet from ${text(from)}: ${errorMessage(error)}`);
+			this.#options.logger.debug(`dropped a packet from ${formatAddress(from)}: ${errorMessage(error)}`);
 		}
 	}
 
@@ -213,7 +213,7 @@ export class Swim {
 		else if (type === messageType.suspect) this.members.suspect(decode(suspect, message, 1));
 		else if (type === messageType.dead) this.members.dead(decode(dead, message, 1));
 		else if (type === messageType.user) this.#delegate.onMessage(message.subarray(1), from);
-		else this.#options.logger.debug(`unknown message type ${type} from ${text(from)}`);
+		else this.#options.logger.debug(`unknown message type ${type} from ${formatAddress(from)}`);
 	}
 
 	/** Gossips until nothing is left to send, so that a quiet pool does not wake the process. */
@@ -231,13 +231,13 @@ export class Swim {
 	#gossip(): boolean {
 		const { settings, name, clock } = this.#options;
 		const { members } = this;
-		const isReached = (node: PoolNode) => {
+		const receivesGossip = (node: PoolNode) => {
 			if (node.name === name || node.status === "left") return false;
 			return clock.monotonicMs() - (node.goneSinceMs ?? Number.POSITIVE_INFINITY) <= settings.gossipToTheDeadMs;
 		};
 
-		for (const { announcement } of members.list.sample(settings.gossipNodes, isReached)) {
-			const messages = this.#broadcasts(0);
+		for (const { announcement } of members.list.sample(settings.gossipNodes, receivesGossip)) {
+			const messages = this.#takeBroadcasts(0);
 			if (messages.length === 0) return false;
 			this.#sendPacket(announcement.address, messages, announcement);
 		}
@@ -247,7 +247,7 @@ export class Swim {
 	}
 
 	/** Takes the broadcasts that fit into a packet in which `usedBytes` are already occupied. */
-	#broadcasts(usedBytes: number): readonly Uint8Array[] {
+	#takeBroadcasts(usedBytes: number): readonly Uint8Array[] {
 		const { settings, framing } = this.#options;
 		const freeBytes = settings.packetSizeBytesMax - usedBytes - compoundHeaderBytes - overheadBytes(framing);
 
@@ -260,7 +260,7 @@ export class Swim {
 	/** Sends the messages and fills the rest of the packet with broadcasts. */
 	#send(to: Address, messages: readonly Uint8Array[], node?: Announcement): void {
 		const usedBytes = messages.reduce((sum, message) => sum + compoundMessageBytes + message.length, 0);
-		this.#sendPacket(to, [...messages, ...this.#broadcasts(usedBytes)], node);
+		this.#sendPacket(to, [...messages, ...this.#takeBroadcasts(usedBytes)], node);
 	}
 
 	#sendPacket(to: Address, messages: readonly Uint8Array[], node?: Announcement): void {
@@ -271,7 +271,7 @@ export class Swim {
 			this.#socket?.send(encodePacket(messages.slice(at, at + 255), this.#options.framing, { crc }), to);
 	}
 
-	async #pushPullWithAnyone(): Promise<void> {
+	async #pushPullWithRandomMember(): Promise<void> {
 		const [node] = this.members.list.sample(1, ({ status, name }) => status === "alive" && name !== this.#options.name);
 		if (node === undefined) return;
 		try {
@@ -289,7 +289,7 @@ export class Swim {
 	 * Runs a task periodically. By default, the first run comes after a random fraction of the interval, so that members
 	 * do not all act at the same time.
 	 */
-	#every(what: string, intervalMs: () => number, act: () => void, firstMs?: number): void {
+	#every(taskName: string, intervalMs: () => number, task: () => void, firstMs?: number): void {
 		const { clock, random } = this.#options;
 		const arm = (afterMs: number) => {
 			const dueMs = clock.monotonicMs() + afterMs;
@@ -297,9 +297,9 @@ export class Swim {
 				if (this.#closed) return;
 				this.#latenessMaxMs = Math.max(this.#latenessMaxMs, clock.monotonicMs() - dueMs);
 				arm(intervalMs());
-				act();
+				task();
 			});
-			this.#timers.set(what, timer);
+			this.#timers.set(taskName, timer);
 		};
 
 		arm(firstMs ?? random.next() * intervalMs());
@@ -313,6 +313,6 @@ function userMessage(message: Uint8Array): Uint8Array {
 	return whole;
 }
 
-function text({ host, port }: Address): string {
+function formatAddress({ host, port }: Address): string {
 	return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -69,7 +69,7 @@ export function compressMessage(message: Uint8Array): Uint8Array {
  */
 export function decompressMessage(body: Uint8Array, sizeBytesMax: number): Uint8Array {
 	const { Algo, Buf } = decode(compressed, body);
-	if (Algo !== 0) throw malformed(`unknown compression algorithm ${Algo}`);
+	if (Algo !== 0) throw malformedGossip(`unknown compression algorithm ${Algo}`);
 	return decompress(Buf ?? new Uint8Array(), sizeBytesMax);
 }
 
@@ -87,10 +87,10 @@ export function withCrc(message: Uint8Array): Uint8Array {
  * `GOSSIP_PACKET`.
  */
 export function checkCrc(body: Uint8Array): Uint8Array {
-	if (body.length < 4) throw malformed("truncated checksum");
-	const wanted = new DataView(body.buffer, body.byteOffset).getUint32(0);
+	if (body.length < 4) throw malformedGossip("truncated checksum");
+	const expected = new DataView(body.buffer, body.byteOffset).getUint32(0);
 	const message = body.subarray(4);
-	if (crc32(message) !== wanted) throw malformed("checksum mismatch");
+	if (crc32(message) !== expected) throw malformedGossip("checksum mismatch");
 	return message;
 }
 
@@ -119,7 +119,7 @@ export function makeCompound(messages: readonly Uint8Array[]): Uint8Array {
  */
 export function splitCompound(body: Uint8Array): readonly Uint8Array[] {
 	const count = body[0];
-	if (count === undefined || body.length < 1 + 2 * count) throw malformed("truncated compound message");
+	if (count === undefined || body.length < 1 + 2 * count) throw malformedGossip("truncated compound message");
 
 	const view = new DataView(body.buffer, body.byteOffset);
 	const messages: Uint8Array[] = [];
@@ -134,6 +134,6 @@ export function splitCompound(body: Uint8Array): readonly Uint8Array[] {
 	return messages;
 }
 
-export function malformed(what: string): DiscoError {
-	return new DiscoError("GOSSIP_PACKET", `malformed gossip: ${what}`);
+export function malformedGossip(reason: string): DiscoError {
+	return new DiscoError("GOSSIP_PACKET", `malformed gossip: ${reason}`);
 }

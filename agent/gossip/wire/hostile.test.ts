@@ -22,7 +22,7 @@ const key = new Uint8Array(16).fill(7);
 const refusals = /^(GOSSIP_PACKET|GOSSIP_LABEL|LZW_INVALID|MSGPACK_INVALID|MSGPACK_TRUNCATED)$/;
 
 /** Returns whether the input is accepted. A rejection must have one of the documented error codes. */
-function isRead(read: () => unknown): boolean {
+function isAccepted(read: () => unknown): boolean {
 	try {
 		read();
 		return true;
@@ -82,13 +82,13 @@ describe("packets", () => {
 	it("without the key nothing is read", () => {
 		const keyed = { ...framing, keyring: new Keyring(key) };
 		const message = Uint8Array.of(messageType.nack, 0x80);
-		expect(isRead(() => decodePacket(encodePacket([message], framing, { crc: true }), keyed))).toBe(false);
+		expect(isAccepted(() => decodePacket(encodePacket([message], framing, { crc: true }), keyed))).toBe(false);
 		const other = { ...framing, keyring: new Keyring(new Uint8Array(32)) };
-		expect(isRead(() => decodePacket(encodePacket([message], other, { crc: true }), keyed))).toBe(false);
+		expect(isAccepted(() => decodePacket(encodePacket([message], other, { crc: true }), keyed))).toBe(false);
 		const lenient = { ...keyed, verifyIncoming: false };
-		expect(isRead(() => decodePacket(encodePacket([message], framing, { crc: true }), lenient))).toBe(true);
+		expect(isAccepted(() => decodePacket(encodePacket([message], framing, { crc: true }), lenient))).toBe(true);
 		const both = { ...framing, keyring: new Keyring(key, [new Uint8Array(32)]) };
-		expect(isRead(() => decodePacket(encodePacket([message], other, { crc: true }), both))).toBe(true);
+		expect(isAccepted(() => decodePacket(encodePacket([message], other, { crc: true }), both))).toBe(true);
 	});
 });
 
@@ -137,8 +137,8 @@ it("mutated vectors are read or refused, and nothing else happens", () => {
 			else if (kind === 1) packet = Uint8Array.from([...packet.subarray(0, at), below(256), ...packet.subarray(at)]);
 			else packet[at] = kind === 2 ? below(256) : (packet[at] as number) ^ (1 << below(8));
 		}
-		if (isRead(() => decodePacket(packet, framing))) read++;
-		isRead(() => new StreamReader(framing).push(packet));
+		if (isAccepted(() => decodePacket(packet, framing))) read++;
+		isAccepted(() => new StreamReader(framing).push(packet));
 	}
 	expect(read).toBeGreaterThan(runs / 20);
 	expect(read).toBeLessThan(runs);

@@ -31,7 +31,7 @@ export function compress(plain: Uint8Array): Uint8Array {
 	let code = plain[0] ?? -1;
 
 	/** Allocates the next code. Returns false if the table was full and was cleared instead. */
-	const grow = (): boolean => {
+	const allocateCode = (): boolean => {
 		highest++;
 		if (highest === overflow) {
 			width++;
@@ -59,12 +59,12 @@ export function compress(plain: Uint8Array): Uint8Array {
 
 		output.write(code, width);
 		code = literal;
-		if (grow()) pairs[slot] = (key << codeBitsMax) | highest;
+		if (allocateCode()) pairs[slot] = (key << codeBitsMax) | highest;
 	}
 
 	if (code >= 0) {
 		output.write(code, width);
-		grow();
+		allocateCode();
 	}
 	output.write(endCode, width);
 	return output.finish();
@@ -92,7 +92,7 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 	let bitCount = 0;
 	let width = 9;
 	let highest = endCode;
-	let last = -1;
+	let previousCode = -1;
 
 	const reserve = (count: number): void => {
 		if (size + count > sizeBytesMax) throw invalid(`decompresses to more than ${sizeBytesMax} bytes`);
@@ -118,47 +118,47 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 		if (code === clearCode) {
 			width = 9;
 			highest = endCode;
-			last = -1;
+			previousCode = -1;
 			continue;
 		}
 
-		let first: number;
+		let firstByte: number;
 		if (code < clearCode) {
 			reserve(1);
 			output[size++] = code;
-			first = code;
+			firstByte = code;
 		} else {
 			// The code that is currently being defined expands to the previous code's bytes, followed by their first byte.
-			const isNew = code === highest && last >= 0;
+			const isNew = code === highest && previousCode >= 0;
 			if (code > highest || (code === highest && !isNew)) throw invalid(`undefined code ${code}`);
 
 			let end = expansion.length;
-			let rest = isNew ? last : code;
+			let rest = isNew ? previousCode : code;
 			if (isNew) end--;
 			while (rest >= clearCode) {
 				expansion[--end] = suffixes[rest] as number;
 				rest = prefixes[rest] as number;
 			}
 			expansion[--end] = rest;
-			first = rest;
-			if (isNew) expansion[expansion.length - 1] = first;
+			firstByte = rest;
+			if (isNew) expansion[expansion.length - 1] = firstByte;
 
 			reserve(expansion.length - end);
 			output.set(expansion.subarray(end), size);
 			size += expansion.length - end;
 		}
 
-		if (last >= 0) {
-			suffixes[highest] = first;
-			prefixes[highest] = last;
+		if (previousCode >= 0) {
+			suffixes[highest] = firstByte;
+			prefixes[highest] = previousCode;
 		}
 
-		last = code;
+		previousCode = code;
 		highest++;
 		if (highest >= 1 << width) {
 			// The table is full: define no more codes until the next clear.
 			if (width === codeBitsMax) {
-				last = -1;
+				previousCode = -1;
 				highest--;
 			} else width++;
 		}
@@ -198,6 +198,6 @@ class BitWriter {
 	}
 }
 
-function invalid(what: string): DiscoError {
-	return new DiscoError("LZW_INVALID", `malformed LZW data: ${what}`);
+function invalid(reason: string): DiscoError {
+	return new DiscoError("LZW_INVALID", `malformed LZW data: ${reason}`);
 }

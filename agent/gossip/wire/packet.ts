@@ -7,7 +7,7 @@ import {
 	type Framing,
 	labelHeader,
 	makeCompound,
-	malformed,
+	malformedGossip,
 	skipLabel,
 	splitCompound,
 	withCrc,
@@ -54,30 +54,30 @@ export function encodePacket(
 export function decodePacket(packet: Uint8Array, framing: Framing): readonly Uint8Array[] {
 	const unlabelled = packet.subarray(skipLabel(packet, framing.label));
 	const messages: Uint8Array[] = [];
-	unwrap(open(unlabelled, framing), messages, nestingMax, { leftBytes: unpackedSizeBytesMax });
+	unwrap(decryptPacket(unlabelled, framing), messages, nestingMax, { leftBytes: unpackedSizeBytesMax });
 	return messages;
 }
 
-function open(packet: Uint8Array, { keyring, label, verifyIncoming }: Framing): Uint8Array {
+function decryptPacket(packet: Uint8Array, { keyring, label, verifyIncoming }: Framing): Uint8Array {
 	if (keyring === undefined) return packet;
 	const plain = decrypt(packet, keyring, additionalData(label));
 	if (plain !== undefined) return plain;
-	if (verifyIncoming) throw malformed("none of our keys can decrypt the packet");
+	if (verifyIncoming) throw malformedGossip("none of our keys can decrypt the packet");
 	return packet;
 }
 
 function unwrap(message: Uint8Array, messages: Uint8Array[], nestingLeft: number, budget: { leftBytes: number }): void {
 	const type = message[0];
-	if (type === undefined) throw malformed("empty message");
+	if (type === undefined) throw malformedGossip("empty message");
 
 	const isWrapper = type === messageType.hasCrc || type === messageType.compress || type === messageType.compound;
 	if (!isWrapper) {
-		if (messages.length >= messagesMax) throw malformed(`more than ${messagesMax} messages in a packet`);
+		if (messages.length >= messagesMax) throw malformedGossip(`more than ${messagesMax} messages in a packet`);
 		messages.push(message);
 		return;
 	}
 
-	if (nestingLeft === 0) throw malformed("wrappers are nested too deeply");
+	if (nestingLeft === 0) throw malformedGossip("wrappers are nested too deeply");
 	const body = message.subarray(1);
 	if (type === messageType.hasCrc) unwrap(checkCrc(body), messages, nestingLeft - 1, budget);
 	else if (type === messageType.compound)

@@ -71,13 +71,13 @@ export const keyRequest = struct({ Key: bytes });
 export const keyResponse = struct({ Result: bool, Message: string, Keys: list(string, eventsMax), PrimaryKey: string });
 export const relayHeader = struct({ DestAddr: struct({ IP: bytes, Port: i64, Zone: string }), DestName: string });
 
-const eventsOfTime = struct({ LTime: u64, Events: list(struct({ Name: string, Payload: bytes }), eventsMax) });
+const eventSlot = struct({ LTime: u64, Events: list(struct({ Name: string, Payload: bytes }), eventsMax) });
 export const serfPushPull = struct({
 	LTime: u64,
 	StatusLTimes: mapOf(u64),
 	LeftMembers: list(string),
 	EventLTime: u64,
-	Events: list(nullable(eventsOfTime), eventsMax),
+	Events: list(nullable(eventSlot), eventsMax),
 	QueryLTime: u64,
 });
 

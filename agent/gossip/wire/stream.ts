@@ -7,7 +7,7 @@ import {
 	decompressMessage,
 	type Framing,
 	labelHeader,
-	malformed,
+	malformedGossip,
 	skipLabel,
 } from "./framing.ts";
 import type { Keyring } from "./keyring.ts";
@@ -50,7 +50,7 @@ export function encodeStream(message: StreamMessage, framing: Framing): Uint8Arr
 	const body = framing.compress ? compressMessage(plain) : plain;
 	const label = labelHeader(framing.label);
 	const { keyring, verifyOutgoing } = framing;
-	return concat([label, keyring !== undefined && verifyOutgoing ? frame(body, keyring, framing) : body]);
+	return concat([label, keyring !== undefined && verifyOutgoing ? encryptFrame(body, keyring, framing) : body]);
 }
 
 function encodeMessage(message: StreamMessage): Uint8Array {
@@ -81,7 +81,7 @@ function encodeMessage(message: StreamMessage): Uint8Array {
  * Encrypts a message into a frame: the type byte (10), the length, and the encrypted message. The five header bytes and
  * the label are authenticated as additional data.
  */
-function frame(body: Uint8Array, keyring: Keyring, { label, random }: Framing): Uint8Array {
+function encryptFrame(body: Uint8Array, keyring: Keyring, { label, random }: Framing): Uint8Array {
 	const header = new Uint8Array(5);
 	header[0] = messageType.encrypt;
 	new DataView(header.buffer).setUint32(1, 1 + 12 + body.length + 16);
@@ -118,37 +118,37 @@ export class StreamReader {
 
 		const { keyring, verifyIncoming } = this.#framing;
 		if (first === messageType.encrypt) {
-			if (keyring === undefined) throw malformed("Remote state is encrypted and encryption is not configured");
+			if (keyring === undefined) throw malformedGossip("Remote state is encrypted and encryption is not configured");
 			const body = this.#decryptFrame(received.subarray(start));
-			return body === undefined ? undefined : complete(body);
+			return body === undefined ? undefined : parseCompleteBody(body);
 		}
 
 		if (keyring !== undefined && verifyIncoming)
-			throw malformed("Encryption is configured but remote state is not encrypted");
-		if (first === messageType.compress) return ifComplete(() => complete(received.subarray(start)));
+			throw malformedGossip("Encryption is configured but remote state is not encrypted");
+		if (first === messageType.compress) return unlessTruncated(() => parseCompleteBody(received.subarray(start)));
 
 		this.#plain ??= new PlainParser(start);
 		return this.#plain.parse(received);
 	}
 
 	#append(chunk: Uint8Array): void {
-		const wanted = this.#size + chunk.length;
-		if (wanted > streamSizeBytesMax + 512) throw malformed(`the stream exceeds ${streamSizeBytesMax} bytes`);
+		const newSize = this.#size + chunk.length;
+		if (newSize > streamSizeBytesMax + 512) throw malformedGossip(`the stream exceeds ${streamSizeBytesMax} bytes`);
 
 		if (this.#size === 0) {
 			// Most messages arrive in one chunk, which is used without copying.
 			this.#buffer = chunk;
-			this.#size = wanted;
+			this.#size = newSize;
 			return;
 		}
 
-		if (wanted > this.#buffer.length) {
-			const grown = new Uint8Array(Math.max(wanted, this.#buffer.length * 2));
+		if (newSize > this.#buffer.length) {
+			const grown = new Uint8Array(Math.max(newSize, this.#buffer.length * 2));
 			grown.set(this.#buffer.subarray(0, this.#size));
 			this.#buffer = grown;
 		}
 		this.#buffer.set(chunk, this.#size);
-		this.#size = wanted;
+		this.#size = newSize;
 	}
 
 	/** Returns the frame's decrypted content, or undefined while the frame is incomplete. */
@@ -157,21 +157,21 @@ export class StreamReader {
 		if (keyring === undefined || framed.length < 5) return undefined;
 
 		const size = new DataView(framed.buffer, framed.byteOffset).getUint32(1);
-		if (size > streamSizeBytesMax) throw malformed(`encrypted frame is too large (${size} bytes)`);
+		if (size > streamSizeBytesMax) throw malformedGossip(`encrypted frame is too large (${size} bytes)`);
 		if (framed.length < 5 + size) return undefined;
 
 		const additional = concat([framed.subarray(0, 5), additionalData(label)]);
 		const plain = decrypt(framed.subarray(5, 5 + size), keyring, additional);
-		if (plain === undefined) throw malformed("none of our keys opens the stream");
+		if (plain === undefined) throw malformedGossip("none of our keys opens the stream");
 		return plain;
 	}
 }
 
 /** Parses a body that has arrived in full, decompressing it if necessary. */
-function complete(body: Uint8Array): StreamMessage {
+function parseCompleteBody(body: Uint8Array): StreamMessage {
 	const plain = body[0] === messageType.compress ? decompressMessage(body.subarray(1), streamSizeBytesMax) : body;
 	const message = new PlainParser(0).parse(plain);
-	if (message === undefined) throw malformed("truncated message on a stream");
+	if (message === undefined) throw malformedGossip("truncated message on a stream");
 	return message;
 }
 
@@ -182,7 +182,7 @@ function complete(body: Uint8Array): StreamMessage {
 class PlainParser {
 	readonly #start: number;
 	readonly #nodes: NodeState[] = [];
-	#at = 0;
+	#offset = 0;
 	#header: { readonly Nodes: number; readonly UserStateLen: number; readonly Join: boolean } | undefined;
 
 	constructor(start: number) {
@@ -194,10 +194,10 @@ class PlainParser {
 		if (type === undefined) return undefined;
 
 		const body = received.subarray(this.#start + 1);
-		return ifComplete(() => {
+		return unlessTruncated(() => {
 			switch (type) {
 				case messageType.pushPull:
-					return this.#pushPull(body);
+					return this.#parsePushPull(body);
 				case messageType.ping:
 					return { kind: "ping", ping: decode(ping, body) };
 				case messageType.ack:
@@ -205,46 +205,46 @@ class PlainParser {
 				case messageType.error:
 					return { kind: "error", text: decode(streamError, body).Error };
 				case messageType.user:
-					return userMessage(body);
+					return parseUserMessage(body);
 				default:
-					throw malformed(`unknown message type ${type} on a stream`);
+					throw malformedGossip(`unknown message type ${type} on a stream`);
 			}
 		});
 	}
 
-	#pushPull(body: Uint8Array): PushPull | undefined {
-		const reader = new Reader(body, this.#at);
+	#parsePushPull(body: Uint8Array): PushPull | undefined {
+		const reader = new Reader(body, this.#offset);
 		if (this.#header === undefined) {
 			this.#header = pushPullHeader.read(reader);
-			this.#at = reader.offset;
+			this.#offset = reader.offset;
 			const { Nodes, UserStateLen } = this.#header;
-			if (Nodes < 0 || Nodes > nodesMax) throw malformed(`invalid node count in push/pull: ${Nodes}`);
+			if (Nodes < 0 || Nodes > nodesMax) throw malformedGossip(`invalid node count in push/pull: ${Nodes}`);
 			if (UserStateLen < 0 || UserStateLen > streamSizeBytesMax)
-				throw malformed(`invalid user state length: ${UserStateLen}`);
+				throw malformedGossip(`invalid user state length: ${UserStateLen}`);
 		}
 
 		while (this.#nodes.length < this.#header.Nodes) {
 			this.#nodes.push(nodeState.read(reader));
-			this.#at = reader.offset;
+			this.#offset = reader.offset;
 		}
 
-		const end = this.#at + this.#header.UserStateLen;
+		const end = this.#offset + this.#header.UserStateLen;
 		if (body.length < end) return undefined;
-		return { kind: "pushPull", join: this.#header.Join, nodes: this.#nodes, userState: body.subarray(this.#at, end) };
+		return { kind: "pushPull", join: this.#header.Join, nodes: this.#nodes, userState: body.subarray(this.#offset, end) };
 	}
 }
 
-function userMessage(body: Uint8Array): StreamMessage | undefined {
+function parseUserMessage(body: Uint8Array): StreamMessage | undefined {
 	const reader = new Reader(body);
 	const { UserMsgLen } = userMessageHeader.read(reader);
-	if (UserMsgLen < 0 || UserMsgLen > streamSizeBytesMax) throw malformed(`invalid user message length: ${UserMsgLen}`);
+	if (UserMsgLen < 0 || UserMsgLen > streamSizeBytesMax) throw malformedGossip(`invalid user message length: ${UserMsgLen}`);
 
 	const end = reader.offset + UserMsgLen;
 	return body.length < end ? undefined : { kind: "user", message: body.subarray(reader.offset, end) };
 }
 
 /** Returns the result of `read`, or undefined if it ran out of bytes. */
-function ifComplete<T>(read: () => T | undefined): T | undefined {
+function unlessTruncated<T>(read: () => T | undefined): T | undefined {
 	try {
 		return read();
 	} catch (error) {

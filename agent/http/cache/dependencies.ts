@@ -19,7 +19,7 @@ export interface CacheDependencies {
 	 * Returns the function that records request durations for the request's route, or undefined if quick connections do
 	 * not handle the request.
 	 */
-	readonly timerOf: (request: QuickRequest) => ((elapsedMs: number) => void) | undefined;
+	readonly findDurationRecorder: (request: QuickRequest) => ((elapsedMs: number) => void) | undefined;
 	readonly waits: Pick<ReadLimits, "waitDefaultMs" | "waitMaxMs">;
 	readonly clock: Clock;
 	readonly random: () => number;

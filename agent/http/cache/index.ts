@@ -1,9 +1,9 @@
 import type { QuickDependencies } from "../quick/quick-connection.ts";
 import { isQuickStream } from "../quick/quick-routes.ts";
 import type { CacheDependencies } from "./dependencies.ts";
-import { Polls } from "./polls.ts";
-import { Responses } from "./responses.ts";
-import { Streams } from "./streams.ts";
+import { SharedPolls } from "./polls.ts";
+import { ResponseCache } from "./responses.ts";
+import { SharedStreams } from "./streams.ts";
 
 export type { Take } from "./dependencies.ts";
 export { Versions } from "./versions.ts";
@@ -17,14 +17,14 @@ export interface ReadCache extends Pick<QuickDependencies, "take" | "repeat"> {
  * stream shared with other clients, or through `deps.take`.
  */
 export function createReadCache(deps: CacheDependencies): ReadCache {
-	const responses = new Responses(deps);
-	const polls = new Polls(deps);
-	const streams = new Streams(deps);
+	const responses = new ResponseCache(deps);
+	const polls = new SharedPolls(deps);
+	const streams = new SharedStreams(deps);
 
 	return {
 		repeat: responses.repeat,
 		take(request, exchange, destroy) {
-			if (isQuickStream(request) && deps.timerOf(request) !== undefined) {
+			if (isQuickStream(request) && deps.findDurationRecorder(request) !== undefined) {
 				streams.add(request, exchange);
 				return true;
 			}

@@ -9,7 +9,7 @@ const turn = () => new Promise((resolve) => setImmediate(resolve));
 
 describe("blocking queries with the same question", () => {
 	/** Starts an agent and clients that wait for the key `a` to change. */
-	async function waiting(count: number, wait = "60s", parts: Parameters<typeof countedAgent>[0] = {}) {
+	async function startWaitingClients(count: number, wait = "60s", parts: Parameters<typeof countedAgent>[0] = {}) {
 		const started = await countedAgent(parts);
 		const { port, put, store } = started;
 		await put("/v1/kv/a", "1");
@@ -29,7 +29,7 @@ describe("blocking queries with the same question", () => {
 			?.count;
 
 	it("share one query and its response, and each client is counted", async () => {
-		const { clients, put, made, metrics } = await waiting(300);
+		const { clients, put, made, metrics } = await startWaitingClients(300);
 		await put("/v1/kv/a", "2");
 		const responses = new Set(await Promise.all(clients.map((client) => client.answer())));
 		expect([...responses]).toEqual([expect.stringMatching(/\r\n\r\n2$/)]);
@@ -39,7 +39,7 @@ describe("blocking queries with the same question", () => {
 	});
 
 	it("end at their own time, and are forgotten when their clients have gone", async () => {
-		const { clients, poll, store } = await waiting(20, "20ms");
+		const { clients, poll, store } = await startWaitingClients(20, "20ms");
 		for (const client of clients) expect(await client.answer()).toMatch(/\r\n\r\n1$/);
 		for (const client of clients) client.send(poll().replace("20ms", "60s"));
 		while (store.counts().watchedTopics === 0) await turn();
@@ -48,7 +48,7 @@ describe("blocking queries with the same question", () => {
 	});
 
 	it("are counted once if their clients disconnect", async () => {
-		const { clients, metrics, server } = await waiting(5);
+		const { clients, metrics, server } = await startWaitingClients(5);
 		for (const client of clients) client.destroy();
 		while ((answered(metrics) ?? 0) < 10) await turn();
 		await server.close();
@@ -56,14 +56,14 @@ describe("blocking queries with the same question", () => {
 	});
 
 	it("end when the server closes", async () => {
-		const { clients, server } = await waiting(5);
+		const { clients, server } = await startWaitingClients(5);
 		const closed = server.close();
 		for (const client of clients) expect(await client.answer()).toMatch(/^HTTP\/1.1 503 /);
 		await closed;
 	});
 
 	it("do not share a query while this server may not serve reads", async () => {
-		const { clients, put, made, store } = await waiting(5, "60s", { mayAnswer: () => false });
+		const { clients, put, made, store } = await startWaitingClients(5, "60s", { mayServeReads: () => false });
 		await turn();
 		await put("/v1/kv/a", "2");
 		for (const client of clients) expect(await client.answer()).toMatch(/\r\n\r\n2$/);

@@ -2,21 +2,21 @@ import type { Timer } from "../../../lib/env/index.ts";
 import { assert } from "../../../lib/errors.ts";
 import type { WatchSet } from "../../endpoints/index.ts";
 import { createDeadlines, type Deadlines, type Waiting } from "../../util/deadlines.ts";
-import { headOf, ParsedExchange } from "../quick/parsed-exchange.ts";
+import { formatHead, ParsedExchange } from "../quick/parsed-exchange.ts";
 import type { QuickExchange } from "../quick/quick-connection.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
 import type { CacheDependencies } from "./dependencies.ts";
-import { isRepeatable, minIndexOf, notesFor, waitMsOf, withWait } from "./questions.ts";
+import { isCacheable, parseMinIndex, createWatchSet, parseWaitMs, withWait } from "./questions.ts";
 
 /** Up to a sixteenth of the wait time is added as random jitter, as in all blocking queries. */
-const jitterPart = 16;
+const jitterDivisor = 16;
 /** A shared query waits for as long as is allowed, because `SharedPolls` tracks each client's deadline itself. */
-const longest = "24h";
+const longestWait = "24h";
 /** A wait time that expires immediately. */
-const shortest = "1ns";
+const shortestWait = "1ns";
 /** Number of responses to send before yielding to the event loop. Each takes about 10 µs. */
-const answersPerTurn = 256;
+const responsesPerTurn = 256;
 
 interface PollResponse {
 	readonly head: string;
@@ -29,7 +29,7 @@ interface PollResponse {
 type OnResponse = (response: PollResponse | undefined) => void;
 
 /** A blocking query that runs on behalf of a client, but keeps running if that client disconnects. */
-class Query extends ParsedExchange {
+class DetachedQuery extends ParsedExchange {
 	readonly remoteAddress: string;
 	readonly remotePort: number;
 	readonly notes: WatchSet | undefined;
@@ -40,14 +40,14 @@ class Query extends ParsedExchange {
 		super(request);
 		this.remoteAddress = client.remoteAddress;
 		this.remotePort = client.remotePort;
-		this.notes = notesFor(request);
+		this.notes = createWatchSet(request);
 		this.#changesBefore = changesBefore;
 		this.#onResponse = onResponse;
 	}
 
 	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
 		this.end({
-			head: headOf(status, headers),
+			head: formatHead(status, headers),
 			body: body && { ...body, sent: { head: "", end: "", bytes: undefined } },
 			changes: this.notes?.changes ?? this.#changesBefore,
 		});
@@ -73,7 +73,7 @@ interface Poll {
 	readonly rules: number;
 	readonly startMs: number;
 	readonly members: Set<Member>;
-	readonly query: Query;
+	readonly query: DetachedQuery;
 }
 
 /** One client's blocking query. */
@@ -88,12 +88,12 @@ class Member implements Waiting {
 	readonly onDue: () => void;
 	timer: Timer | undefined;
 
-	constructor(given: Omit<Member, "timer" | "onDue">, onDue: (member: Member) => void) {
-		this.poll = given.poll;
-		this.request = given.request;
-		this.exchange = given.exchange;
-		this.changes = given.changes;
-		this.endMs = given.endMs;
+	constructor(fields: Omit<Member, "timer" | "onDue">, onDue: (member: Member) => void) {
+		this.poll = fields.poll;
+		this.request = fields.request;
+		this.exchange = fields.exchange;
+		this.changes = fields.changes;
+		this.endMs = fields.endMs;
 		this.onDue = () => onDue(this);
 	}
 }
@@ -102,11 +102,11 @@ class Member implements Waiting {
  * Lets clients that are waiting on the same request share one blocking query, so that a change costs one read even for
  * thousands of them. The first client waits alone, because most requests have only one waiting client.
  */
-export class Polls {
+export class SharedPolls {
 	readonly #deps: CacheDependencies;
 	readonly #deadlines: Deadlines;
 	/** The raw requests for which a client is waiting alone. */
-	readonly #alone = new Set<string>();
+	readonly #waitingAlone = new Set<string>();
 	readonly #polls = new Map<string, Poll>();
 	#due: { readonly exchange: QuickExchange; readonly response: PollResponse | undefined }[] = [];
 
@@ -120,65 +120,65 @@ export class Polls {
 	 * to wait alone.
 	 */
 	join(request: QuickRequest, exchange: QuickExchange): boolean {
-		const { rawRequest: question } = exchange;
+		const { rawRequest } = exchange;
 		const { search } = request;
-		if (question === undefined || minIndexOf(search) === 0) return false;
+		if (rawRequest === undefined || parseMinIndex(search) === 0) return false;
 
-		const { versions, mayShare, timerOf, waits, random, clock } = this.#deps;
-		const record = timerOf(request);
+		const { versions, mayShare, findDurationRecorder, waits, random, clock } = this.#deps;
+		const record = findDurationRecorder(request);
 		if (record === undefined) return false;
 
-		if (!this.#alone.has(question)) {
-			this.#alone.add(question);
-			exchange.onEnd = () => this.#alone.delete(question);
+		if (!this.#waitingAlone.has(rawRequest)) {
+			this.#waitingAlone.add(rawRequest);
+			exchange.onEnd = () => this.#waitingAlone.delete(rawRequest);
 			return false;
 		}
 
-		const waitMs = isRepeatable(search) ? waitMsOf(search, waits) : undefined;
+		const waitMs = isCacheable(search) ? parseWaitMs(search, waits) : undefined;
 		if (waitMs === undefined || !mayShare()) return false;
 
 		const startMs = clock.monotonicMs();
 		exchange.onEnd = () => record(clock.monotonicMs() - startMs);
 
 		const changes = versions.changesNow();
-		const poll = this.#pollOf(request, exchange);
+		const poll = this.#findOrStartPoll(request, exchange);
 		const member = new Member({ poll, request, exchange, changes, endMs: startMs + waitMs }, (due) => {
 			this.#remove(due);
-			this.#askAlone(due);
+			this.#queryAlone(due);
 		});
-		member.timer = this.#deadlines.add(member, waitMs + (random() * waitMs) / jitterPart);
+		member.timer = this.#deadlines.add(member, waitMs + (random() * waitMs) / jitterDivisor);
 		poll.members.add(member);
 		exchange.onGone(() => this.#remove(member));
 		return true;
 	}
 
-	#pollOf(request: QuickRequest, exchange: QuickExchange): Poll {
+	#findOrStartPoll(request: QuickRequest, exchange: QuickExchange): Poll {
 		const { versions, clock } = this.#deps;
 		const rules = versions.rulesNow();
 		// The address and headers are part of the key, because the agent uses them to list the programs that are waiting.
 		const name = `${exchange.remoteAddress}\n${rules}\n${request.url}\n${request.head.lines}`;
-		const open = this.#polls.get(name);
-		if (open !== undefined) return open;
+		const existing = this.#polls.get(name);
+		if (existing !== undefined) return existing;
 
 		const poll: Poll = {
 			name,
 			rules,
 			startMs: clock.monotonicMs(),
 			members: new Set(),
-			query: this.#ask(request, exchange, longest, (response) => this.#answer(poll, response)),
+			query: this.#startQuery(request, exchange, longestWait, (response) => this.#respondToAll(poll, response)),
 		};
 		this.#polls.set(name, poll);
 		return poll;
 	}
 
 	/** Starts a query with a different wait time. `onResponse` is never called before this returns. */
-	#ask(original: QuickRequest, client: QuickExchange, wait: string, onResponse: OnResponse): Query {
+	#startQuery(original: QuickRequest, client: QuickExchange, wait: string, onResponse: OnResponse): DetachedQuery {
 		const { versions, take } = this.#deps;
 		// `dispatch` records the duration of this client's request.
 		client.onEnd = undefined;
 
 		const request = { ...original, search: withWait(original.search, wait) };
-		const query = new Query(request, client, versions.changesNow(), onResponse);
+		const query = new DetachedQuery(request, client, versions.changesNow(), onResponse);
 		const isTaken = take(request, query, () => query.end(undefined));
 		assert(isTaken, "`join` must only be called for quick routes");
 		return query;
@@ -188,24 +188,24 @@ export class Polls {
 	 * Sends the response to the poll's clients. Those that may have seen a newer state, or that can wait longer than the
 	 * query did, get a query of their own instead.
 	 */
-	#answer(poll: Poll, response: PollResponse | undefined): void {
+	#respondToAll(poll: Poll, response: PollResponse | undefined): void {
 		const { versions, clock, waits } = this.#deps;
 		this.#polls.delete(poll.name);
 
-		const isForAll = versions.rulesNow() === poll.rules && clock.monotonicMs() - poll.startMs < waits.waitMaxMs;
+		const isShareable = versions.rulesNow() === poll.rules && clock.monotonicMs() - poll.startMs < waits.waitMaxMs;
 		for (const member of poll.members) {
 			this.#remove(member);
-			if (response === undefined || (isForAll && response.changes >= member.changes))
+			if (response === undefined || (isShareable && response.changes >= member.changes))
 				this.#deliver(member.exchange, response);
-			else this.#askAlone(member);
+			else this.#queryAlone(member);
 		}
 	}
 
 	/** Starts a separate query for the client, for the rest of its wait time. */
-	#askAlone({ request, exchange, endMs }: Member): void {
-		const leftMs = Math.ceil(endMs - this.#deps.clock.monotonicMs());
-		const wait = leftMs > 0 ? `${leftMs}ms` : shortest;
-		const query = this.#ask(request, exchange, wait, (response) => this.#deliver(exchange, response));
+	#queryAlone({ request, exchange, endMs }: Member): void {
+		const remainingMs = Math.ceil(endMs - this.#deps.clock.monotonicMs());
+		const wait = remainingMs > 0 ? `${remainingMs}ms` : shortestWait;
+		const query = this.#startQuery(request, exchange, wait, (response) => this.#deliver(exchange, response));
 		exchange.onGone(() => query.cancel());
 	}
 
@@ -225,11 +225,11 @@ export class Polls {
 	}
 
 	readonly #write = (): void => {
-		const now = this.#due.slice(0, answersPerTurn);
-		this.#due = this.#due.slice(answersPerTurn);
+		const batch = this.#due.slice(0, responsesPerTurn);
+		this.#due = this.#due.slice(responsesPerTurn);
 		if (this.#due.length > 0) this.#deps.clock.after(0, this.#write);
 
-		for (const { exchange, response } of now) {
+		for (const { exchange, response } of batch) {
 			if (exchange.isGone) continue;
 			if (response === undefined) exchange.connection.destroy();
 			else exchange.send(response.head, response.body);

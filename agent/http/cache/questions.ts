@@ -7,33 +7,33 @@ import type { QuickRequest } from "../quick/quick-request.ts";
  * Matches queries whose response depends only on the state. With any other parameter, it may also depend on time, other
  * servers or earlier requests.
  */
-const repeatable =
+const cacheableQuery =
 	/^(?:(?:raw|recurse|keys|separator|passing|tag|node-meta|filter|pretty|stale|index|wait)(?:=[^&]*)?(?:&|$))*$/;
 
 /** Returns whether the query string of a read allows its response to be cached or shared. */
-export function isRepeatable(search: string): boolean {
-	return repeatable.test(search);
+export function isCacheable(search: string): boolean {
+	return cacheableQuery.test(search);
 }
 
 /** Returns a set that collects what a read's response depends on, or undefined if the response cannot be cached. */
-export function notesFor({ search }: QuickRequest): WatchSet | undefined {
-	if (!isRepeatable(search)) return undefined;
+export function createWatchSet({ search }: QuickRequest): WatchSet | undefined {
+	if (!isCacheable(search)) return undefined;
 	const notes = new WatchSet();
 	// Access control may evaluate the filter against entries that are not in the response.
-	notes.movesWithAll = search.includes("filter");
+	notes.hasSharedIndex = search.includes("filter");
 	return notes;
 }
 
 /** Returns the index that a blocking query waits to exceed, or 0 for other queries. */
-export function minIndexOf(search: string): number {
+export function parseMinIndex(search: string): number {
 	if (!search.includes("index")) return 0;
-	const text = parameterOf(search, "index") ?? "";
+	const text = findParameter(search, "index") ?? "";
 	return /^\d+$/.test(text) ? Number(text) : 0;
 }
 
 /** Returns how long a blocking query waits, or undefined if `wait` is invalid. */
-export function waitMsOf(search: string, limits: Pick<ReadLimits, "waitDefaultMs" | "waitMaxMs">): number | undefined {
-	const text = parameterOf(search, "wait") ?? "";
+export function parseWaitMs(search: string, limits: Pick<ReadLimits, "waitDefaultMs" | "waitMaxMs">): number | undefined {
+	const text = findParameter(search, "wait") ?? "";
 	const waitMs = text === "" ? 0 : tryParseDurationMs(text);
 	return waitMs === undefined ? undefined : Math.min(waitMs <= 0 ? limits.waitDefaultMs : waitMs, limits.waitMaxMs);
 }
@@ -50,7 +50,7 @@ export function withWait(search: string, wait: string): string {
  * Returns the first value of a parameter. No decoding is needed, because quick connections do not accept escapes in
  * names, `index` or `wait`.
  */
-function parameterOf(search: string, name: string): string | undefined {
+function findParameter(search: string, name: string): string | undefined {
 	for (const pair of search.split("&")) {
 		if (pair === name) return "";
 		if (pair.startsWith(`${name}=`)) return pair.slice(name.length + 1);

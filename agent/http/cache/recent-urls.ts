@@ -1,24 +1,24 @@
-import { hashOf } from "./versions.ts";
+import { fnv1aHash } from "./versions.ts";
 
 /** Number of hash buckets; must be a power of 2. */
-const groupCount = 4_096;
+const bucketCount = 4_096;
 /**
  * Number of hashes per bucket. With only one, two URLs that are requested alternately would keep evicting each other.
  */
-const groupSize = 4;
+const bucketSize = 4;
 
 /** Remembers the hashes of about 16,000 URLs. */
 export class RecentUrls {
-	readonly #hashes = new Int32Array(groupCount * groupSize);
+	readonly #hashes = new Int32Array(bucketCount * bucketSize);
 
 	/** Records the URL, and returns whether it was recorded before. */
 	add(url: string): boolean {
 		const hashes = this.#hashes;
-		const hash = hashOf(url);
-		const first = ((hash ^ (hash >>> 16)) & (groupCount - 1)) * groupSize;
-		for (let at = first; at < first + groupSize; at++) if (hashes[at] === hash) return true;
+		const hash = fnv1aHash(url);
+		const first = ((hash ^ (hash >>> 16)) & (bucketCount - 1)) * bucketSize;
+		for (let at = first; at < first + bucketSize; at++) if (hashes[at] === hash) return true;
 
-		for (let at = first + groupSize - 1; at > first; at--) hashes[at] = hashes[at - 1] as number;
+		for (let at = first + bucketSize - 1; at > first; at--) hashes[at] = hashes[at - 1] as number;
 		hashes[first] = hash;
 		return false;
 	}

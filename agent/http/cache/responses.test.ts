@@ -108,7 +108,7 @@ describe("cached responses", () => {
 
 	it("are recomputed when the leader changes, and for every request while this server may not serve reads", async () => {
 		let leads = true;
-		const { read, put, leadershipChanged, store } = await countedAgent({ mayAnswer: () => leads });
+		const { read, put, leadershipChanged, store } = await countedAgent({ mayServeReads: () => leads });
 		await put("/v1/kv/a", "1");
 		expect(await read("/v1/kv/a")).toBe(1);
 		leads = false;

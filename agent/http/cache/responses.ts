@@ -4,11 +4,11 @@ import type { QuickConnection, QuickExchange } from "../quick/quick-connection.t
 import type { QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
 import type { CacheDependencies } from "./dependencies.ts";
-import { minIndexOf, notesFor } from "./questions.ts";
+import { parseMinIndex, createWatchSet } from "./questions.ts";
 import { RecentUrls } from "./recent-urls.ts";
 import type { Stamp } from "./versions.ts";
 
-const answersMax = 10_000;
+const responsesMax = 10_000;
 const bytesMax = 32 * 1024 * 1024;
 /** The approximate size of a cache entry apart from its request and body, that is, its headers and objects. */
 const overheadBytes = 1024;
@@ -29,10 +29,10 @@ interface CachedResponse {
  * changed. A response is only cached when its URL is requested for the second time, because most URLs are requested
  * just once.
  */
-export class Responses {
+export class ResponseCache {
 	readonly #deps: CacheDependencies;
-	readonly #cached = new BoundedMap<string, CachedResponse>({ entriesMax: answersMax, weightMax: bytesMax });
-	readonly #asked = new RecentUrls();
+	readonly #cached = new BoundedMap<string, CachedResponse>({ entriesMax: responsesMax, weightMax: bytesMax });
+	readonly #recentUrls = new RecentUrls();
 	#timer: Timer | undefined;
 
 	constructor(deps: CacheDependencies) {
@@ -40,8 +40,8 @@ export class Responses {
 	}
 
 	/** Replays the cached response to a raw request. Returns false if no up-to-date response is cached. */
-	readonly repeat = (question: string, connection: QuickConnection): boolean => {
-		const response = this.#cached.peek(question);
+	readonly repeat = (rawRequest: string, connection: QuickConnection): boolean => {
+		const response = this.#cached.peek(rawRequest);
 		const { versions, mayShare, clock } = this.#deps;
 		if (response === undefined || !versions.isCurrent(response.stamp) || !mayShare()) return false;
 
@@ -54,14 +54,14 @@ export class Responses {
 
 	/** Arranges for the response to this request to be cached once it is ready, if it is cacheable. */
 	watch(request: QuickRequest, exchange: QuickExchange): void {
-		const { rawRequest: question } = exchange;
+		const { rawRequest } = exchange;
 		// Blocking queries must wait, even if the response would be the same.
-		if (question === undefined || minIndexOf(request.search) > 0 || !this.#asked.add(request.url)) return;
+		if (rawRequest === undefined || parseMinIndex(request.search) > 0 || !this.#recentUrls.add(request.url)) return;
 
-		const { mayShare, versions, timerOf, clock } = this.#deps;
+		const { mayShare, versions, findDurationRecorder, clock } = this.#deps;
 		if (!mayShare()) return;
-		const notes = notesFor(request);
-		const record = timerOf(request);
+		const notes = createWatchSet(request);
+		const record = findDurationRecorder(request);
 		if (notes === undefined || record === undefined) return;
 
 		const rulesBefore = versions.rulesNow();
@@ -73,8 +73,8 @@ export class Responses {
 
 				const sent = { head: "", end: "", bytes: undefined };
 				// The body counts twice, because a second copy is stored joined with its head.
-				const sizeBytes = overheadBytes + question.length + 2 * (body?.byteLength ?? 0);
-				this.#cached.set(question, { stamp, head, body: body && { sent, ...body }, record, isUsed: true }, sizeBytes);
+				const sizeBytes = overheadBytes + rawRequest.length + 2 * (body?.byteLength ?? 0);
+				this.#cached.set(rawRequest, { stamp, head, body: body && { sent, ...body }, record, isUsed: true }, sizeBytes);
 				this.#timer ??= clock.after(unusedMs, this.#evictUnused);
 			},
 		};
@@ -85,8 +85,8 @@ export class Responses {
 	}
 
 	readonly #evictUnused = (): void => {
-		for (const [question, response] of this.#cached) {
-			if (!response.isUsed) this.#cached.delete(question);
+		for (const [rawRequest, response] of this.#cached) {
+			if (!response.isUsed) this.#cached.delete(rawRequest);
 			response.isUsed = false;
 		}
 		this.#timer = this.#cached.size === 0 ? undefined : this.#deps.clock.after(unusedMs, this.#evictUnused);

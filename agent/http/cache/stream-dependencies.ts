@@ -1,4 +1,4 @@
-import { endsEvent, idOfEvent, isErrorEvent } from "../wire/event-frames.ts";
+import { endsEvent, parseEventId, isErrorEvent } from "../wire/event-frames.ts";
 
 /** An event of a stream, or a piece of a long event. */
 export interface StreamPart {
@@ -12,13 +12,13 @@ export interface StreamPart {
 }
 
 /** A longer event is split at a piece boundary, so that only the part that clients will read next is copied. */
-const partBytesUsual = 64 * 1024;
+const partBytesTarget = 64 * 1024;
 
 /**
  * Groups the pieces of an event stream into parts. No part contains more than one event. The first part carries the
  * `head` of the response.
  */
-export async function* partsOf(head: string, pieces: AsyncIterable<Uint8Array | string>): AsyncGenerator<StreamPart> {
+export async function* toStreamParts(head: string, pieces: AsyncIterable<Uint8Array | string>): AsyncGenerator<StreamPart> {
 	let collected: (Uint8Array | string)[] = [];
 	let length = 0;
 	let id: string | undefined;
@@ -26,15 +26,15 @@ export async function* partsOf(head: string, pieces: AsyncIterable<Uint8Array | 
 	let isInEvent = false;
 
 	for await (const piece of pieces) {
-		if (!isInEvent) id = idOfEvent(piece);
+		if (!isInEvent) id = parseEventId(piece);
 		isInEvent = !endsEvent(piece);
 		collected.push(piece);
 		length += piece.length;
-		if (isInEvent && length < partBytesUsual) continue;
+		if (isInEvent && length < partBytesTarget) continue;
 
 		yield {
 			head: isFirst ? head : undefined,
-			chunk: chunkOf(collected),
+			chunk: encodeChunk(collected),
 			id,
 			endsEvent: !isInEvent,
 			isError: isErrorEvent(piece),
@@ -44,7 +44,7 @@ export async function* partsOf(head: string, pieces: AsyncIterable<Uint8Array | 
 }
 
 /** Encodes the pieces as one HTTP chunk (RFC 9112 section 7.1). */
-export function chunkOf(pieces: readonly (Uint8Array | string)[]): Buffer {
+export function encodeChunk(pieces: readonly (Uint8Array | string)[]): Buffer {
 	const length = pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 0);
 	const size = `${length.toString(16)}\r\n`;
 	const chunk = Buffer.alloc(size.length + length + 2);

@@ -1,11 +1,11 @@
 import { assert } from "../../../lib/errors.ts";
-import { headOf, ParsedExchange } from "../quick/parsed-exchange.ts";
+import { formatHead, ParsedExchange } from "../quick/parsed-exchange.ts";
 import type { QuickConnection, QuickExchange } from "../quick/quick-connection.ts";
 import { parseHead, type QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
 import { errorEvent } from "../wire/event-frames.ts";
 import type { CacheDependencies } from "./dependencies.ts";
-import { chunkOf, partsOf, type StreamPart } from "./stream-dependencies.ts";
+import { encodeChunk, toStreamParts, type StreamPart } from "./stream-dependencies.ts";
 
 /** Number of bytes to write before yielding to the event loop. */
 const bytesPerTurn = 1024 * 1024;
@@ -26,7 +26,7 @@ class Source extends ParsedExchange {
 	#listener: SourceListener | undefined;
 	/** Whether other clients with the same address and request may receive the events. */
 	#isShareable = true;
-	#onMore: (() => void) | undefined;
+	#onResume: (() => void) | undefined;
 
 	constructor(request: QuickRequest, client: QuickConnection, listener: SourceListener) {
 		super(request);
@@ -35,14 +35,14 @@ class Source extends ParsedExchange {
 		this.#listener = listener;
 	}
 
-	repeatNot(): void {
+	preventCaching(): void {
 		this.#isShareable = false;
 	}
 
 	/** Called if the stream request is rejected. */
 	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
-		const head = headOf(status, headers);
-		this.#end((member) => refuse(member, head, body));
+		const head = formatHead(status, headers);
+		this.#end((member) => rejectStream(member, head, body));
 	}
 
 	override async stream(
@@ -50,11 +50,11 @@ class Source extends ParsedExchange {
 		headers: readonly string[],
 		pieces: AsyncIterable<Uint8Array | string>,
 	): Promise<void> {
-		for await (const part of partsOf(headOf(status, headers), pieces)) {
+		for await (const part of toStreamParts(formatHead(status, headers), pieces)) {
 			if (this.#listener === undefined) return;
 			this.#listener.part(part, this.#isShareable && !part.isError);
 			await new Promise<void>((resolve) => {
-				this.#onMore = resolve;
+				this.#onResume = resolve;
 			});
 		}
 		this.#end(({ connection }) => connection.endStream());
@@ -62,7 +62,7 @@ class Source extends ParsedExchange {
 
 	/** Lets the stream produce its next part. */
 	resume(): void {
-		this.#onMore?.();
+		this.#onResume?.();
 	}
 
 	fail(): void {
@@ -92,7 +92,7 @@ interface Feed {
 	/** The result of `Versions.rulesNow` before the next event is produced. */
 	rules: number;
 	/** The value of `rules` for the last event that had an ID. */
-	rulesOfId: number;
+	rulesAtLastId: number;
 	/** The feed's key in `SharedStreams.#joinable`, while it is listed there. */
 	position: string | undefined;
 	/** Whether the feed is waiting for one of its clients to read the last part before it requests the next. */
@@ -118,7 +118,7 @@ interface Member {
  * produces its first event. Clients with the same request that have reached the same index then share one feed, so that
  * a change costs one read even for thousands of them.
  */
-export class Streams {
+export class SharedStreams {
 	readonly #deps: CacheDependencies;
 	/** The feeds that are between two events, which other clients can join. */
 	readonly #joinable = new Map<string, Feed>();
@@ -165,7 +165,7 @@ export class Streams {
 			name: `${connection.remoteAddress}\n${request.url}\n${member.lines}`,
 			members: new Set([member]),
 			rules,
-			rulesOfId: rules,
+			rulesAtLastId: rules,
 			position: undefined,
 			isPaused: false,
 		};
@@ -175,14 +175,14 @@ export class Streams {
 	}
 
 	#schedule(feed: Feed, delivery: Iterator<number, void>): void {
-		this.#closeToOthers(feed);
+		this.#makeUnjoinable(feed);
 		this.#deliveries.add(delivery);
 		if (this.#deliveries.size === 1) setImmediate(this.#write);
 	}
 
 	#onDrain(member: Member): void {
-		if (member.feed === undefined) this.#open(member, requestForRest(member));
-		else if (member.feed.isPaused) this.#askForMore(member.feed);
+		if (member.feed === undefined) this.#open(member, buildResumeRequest(member));
+		else if (member.feed.isPaused) this.#requestNextPart(member.feed);
 	}
 
 	readonly #write = (): void => {
@@ -211,12 +211,12 @@ export class Streams {
 		if (first === undefined) return;
 		// Skip the first part, which does not show whether the client has the current state.
 		if (isShareable && part.endsEvent && part.head === undefined) {
-			if (part.id !== undefined) feed.rulesOfId = feed.rules;
+			if (part.id !== undefined) feed.rulesAtLastId = feed.rules;
 			feed.rules = this.#deps.versions.rulesNow();
-			if (this.#joinOther(feed, first.lastId)) return;
+			if (this.#mergeIntoOtherFeed(feed, first.lastId)) return;
 		}
 
-		this.#askForMore(feed);
+		this.#requestNextPart(feed);
 	}
 
 	#send(member: Member, { head, chunk, id, endsEvent }: StreamPart): void {
@@ -241,9 +241,9 @@ export class Streams {
 	 * Moves the clients to another feed with the same request and index. If there is none, makes this feed joinable and
 	 * returns false.
 	 */
-	#joinOther(feed: Feed, id: string): boolean {
+	#mergeIntoOtherFeed(feed: Feed, id: string): boolean {
 		// After a change of permissions, the same index can correspond to a different response.
-		if (feed.rulesOfId !== feed.rules || !this.#deps.mayShare()) return false;
+		if (feed.rulesAtLastId !== feed.rules || !this.#deps.mayShare()) return false;
 
 		const position = `${feed.rules}\n${id}\n${feed.name}`;
 		const other = this.#joinable.get(position);
@@ -259,11 +259,11 @@ export class Streams {
 			other.members.add(member);
 		}
 
-		if (other.isPaused) this.#askForMore(other);
+		if (other.isPaused) this.#requestNextPart(other);
 		return true;
 	}
 
-	#askForMore(feed: Feed): void {
+	#requestNextPart(feed: Feed): void {
 		feed.isPaused = true;
 		for (const { connection } of feed.members) {
 			if (connection.needsDrain) continue;
@@ -273,7 +273,7 @@ export class Streams {
 		}
 	}
 
-	#closeToOthers(feed: Feed): void {
+	#makeUnjoinable(feed: Feed): void {
 		if (feed.position !== undefined) this.#joinable.delete(feed.position);
 		feed.position = undefined;
 	}
@@ -285,13 +285,13 @@ export class Streams {
 		member.feed = undefined;
 		feed.members.delete(member);
 		if (feed.members.size > 0) return;
-		this.#closeToOthers(feed);
+		this.#makeUnjoinable(feed);
 		feed.source.cancel();
 	}
 }
 
 /** Returns the request for the events that the client does not have yet. */
-function requestForRest({ request, lines, lastId }: Member): QuickRequest {
+function buildResumeRequest({ request, lines, lastId }: Member): QuickRequest {
 	const head = parseHead(lastId === "" ? lines : `${lines}\r\nLast-Event-ID: ${lastId}`);
 	assert(head !== undefined, "an event ID must be a valid header value");
 	return { ...request, head };
@@ -305,13 +305,13 @@ function* finishAll({ members }: Feed, finish: (member: Member) => void): Iterat
 }
 
 /** Sends the response that rejects a stream. A client whose stream has already begun receives it as an error event. */
-function refuse({ connection, hasHead }: Member, head: string, body: EncodedBody | undefined): void {
+function rejectStream({ connection, hasHead }: Member, head: string, body: EncodedBody | undefined): void {
 	if (!hasHead) {
 		connection.write(head, body);
 		return;
 	}
 
 	const text = body?.content;
-	connection.writeChunk(chunkOf([errorEvent(typeof text === "string" ? text : "the stream request was rejected")]));
+	connection.writeChunk(encodeChunk([errorEvent(typeof text === "string" ? text : "the stream request was rejected")]));
 	connection.endStream();
 }

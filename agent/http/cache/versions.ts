@@ -2,7 +2,7 @@ import type { ChangeListener, WatchSet } from "../../endpoints/index.ts";
 import type { CacheOptions } from "../handler/options.ts";
 
 /** The position of the counter for all state changes. The topic counters follow it. */
-const everything = 0;
+const allChangesPosition = 0;
 /** Several topics can share a counter, which only causes extra cache misses. */
 const topicCount = 16_384;
 
@@ -29,8 +29,8 @@ export class Versions {
 	}
 
 	readonly changed: ChangeListener = (kind, name) => {
-		this.#increment(everything);
-		this.#increment(positionOf(`${kind}:${name}`));
+		this.#increment(allChangesPosition);
+		this.#increment(counterPosition(`${kind}:${name}`));
 		if (kind === "all" || (kind === "table" && name.startsWith("acl"))) this.rulesChanged();
 	};
 
@@ -60,7 +60,7 @@ export class Versions {
 	 */
 	createStamp(notes: WatchSet, rulesBefore: number): Stamp | undefined {
 		if (!notes.isCurrent || rulesBefore !== this.#rules) return undefined;
-		const positions = notes.movesWithAll ? [everything] : notes.topics.map(positionOf);
+		const positions = notes.hasSharedIndex ? [allChangesPosition] : notes.topics.map(counterPosition);
 		return { rules: rulesBefore, topics: positions.flatMap((at) => [at, this.#counters[at] as number]) };
 	}
 
@@ -83,12 +83,12 @@ export class Versions {
 	}
 }
 
-function positionOf(topic: string): number {
-	return 1 + ((hashOf(topic) >>> 0) % topicCount);
+function counterPosition(topic: string): number {
+	return 1 + ((fnv1aHash(topic) >>> 0) % topicCount);
 }
 
 /** Returns the 32-bit FNV-1a hash of a string. */
-export function hashOf(text: string): number {
+export function fnv1aHash(text: string): number {
 	let hash = 0x811c9dc5;
 	for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
 	return hash;

@@ -39,18 +39,18 @@ function compile(expression: Expression, fields: Selectors, limits: Limits): Pre
 		}
 		case "match": {
 			const type = typeAt({ fields }, expression.selector);
-			if (type === undefined) throw invalid(`Selector "${expression.selector.join(".")}" is not valid`);
+			if (type === undefined) throw invalidFilter(`Selector "${expression.selector.join(".")}" is not valid`);
 			const test = compileMatch(expression, type, limits);
-			return follow({ fields }, 0, { match: expression, test, work: limits.work });
+			return followSelector({ fields }, 0, { match: expression, test, work: limits.work });
 		}
 	}
 }
 
 /** The cost of looking up a field, in the units of `FilterWork`. */
-const testWork = 16;
+const lookupWork = 16;
 
 /** The fixed cost of starting a regular expression match. */
-const startWork = 32;
+const regexStartWork = 32;
 
 interface Selection {
 	readonly match: Match;
@@ -64,39 +64,39 @@ interface Selection {
  * `!=`. A missing map key counts as empty and as different from every value, and matches every regular expression (as
  * observed in Consul).
  */
-function follow(type: SelectorType, at: number, selection: Selection): FieldTest {
+function followSelector(type: SelectorType, at: number, selection: Selection): FieldTest {
 	const { match, test, work } = selection;
 	const name = match.selector[at];
 
 	if (name === undefined || typeof type !== "object") {
 		return (value) => {
-			work.spend(testWork * (at + 1));
+			work.spend(lookupWork * (at + 1));
 			return test(value);
 		};
 	}
 
 	if ("list" in type) {
-		const passes = follow(type.list, at, selection);
+		const passes = followSelector(type.list, at, selection);
 		return (value) => {
-			work.spend(testWork);
+			work.spend(lookupWork);
 			return Array.isArray(value) && value.some(passes);
 		};
 	}
 
 	if ("fields" in type) {
-		const passes = follow(type.fields[name] ?? "string", at + 1, selection);
-		return (value) => passes(memberOf(value, name));
+		const passes = followSelector(type.fields[name] ?? "string", at + 1, selection);
+		return (value) => passes(getField(value, name));
 	}
 
-	const passes = follow(type.map, at + 1, selection);
+	const passes = followSelector(type.map, at + 1, selection);
 	const whenAbsent = match.operator === "matches" || (match.operator === "empty") !== match.negated;
 	return (value) => {
-		work.spend(testWork);
+		work.spend(lookupWork);
 		return value instanceof Map && value.has(name) ? passes(value.get(name)) : whenAbsent;
 	};
 }
 
-function memberOf(value: Encodable | undefined, name: string): Encodable | undefined {
+function getField(value: Encodable | undefined, name: string): Encodable | undefined {
 	if (typeof value !== "object" || value === null) return undefined;
 	return (value as Readonly<Record<string, Encodable | undefined>>)[name];
 }
@@ -107,7 +107,7 @@ type FieldTest = (field: Encodable | undefined) => boolean;
 function compileMatch(match: Match, type: SelectorType, { budget, work }: Limits): FieldTest {
 	const { operator, negated, value = "" } = match;
 	if (operator !== "matches") {
-		const test = comparison(match, operator, type);
+		const test = compileComparison(match, operator, type);
 		return (field) => {
 			if (operator === "in") work.spend(searchWork(field));
 			return test(field) !== negated;
@@ -115,10 +115,10 @@ function compileMatch(match: Match, type: SelectorType, { budget, work }: Limits
 	}
 
 	if (type !== "string") throw wrongOperator(match);
-	const pattern = regularExpression(value, budget);
+	const pattern = compileRegex(value, budget);
 	return (field) => {
-		work.spend(startWork + matchingWork(pattern, textOf(field)));
-		return pattern.matcher(textOf(field)).find() !== negated;
+		work.spend(regexStartWork + matchingWork(pattern, fieldText(field)));
+		return pattern.matcher(fieldText(field)).find() !== negated;
 	};
 }
 
@@ -127,13 +127,13 @@ function searchWork(field: Encodable | undefined): number {
 	return typeof field === "string" || Array.isArray(field) ? field.length / 4 : 0;
 }
 
-function comparison(match: Match, operator: Exclude<Match["operator"], "matches">, type: SelectorType): FieldTest {
+function compileComparison(match: Match, operator: Exclude<Match["operator"], "matches">, type: SelectorType): FieldTest {
 	const { value = "" } = match;
 	switch (operator) {
 		case "equal":
-			return equalTest(match, type, value);
+			return compileEquality(match, type, value);
 		case "in":
-			if (type === "string") return (field) => textOf(field).includes(value);
+			if (type === "string") return (field) => fieldText(field).includes(value);
 			if (typeof type === "object" && "list" in type && type.list === "string") {
 				return (field) => Array.isArray(field) && field.includes(value);
 			}
@@ -141,27 +141,27 @@ function comparison(match: Match, operator: Exclude<Match["operator"], "matches"
 			throw wrongOperator(match);
 		case "empty":
 			if (typeof type !== "object" || "fields" in type) throw wrongOperator(match);
-			return (field) => sizeOf(field) === 0;
+			return (field) => collectionSize(field) === 0;
 	}
 }
 
-function equalTest(match: Match, type: SelectorType, value: string): FieldTest {
-	const notCoerced = (what: string) =>
-		invalid(
+function compileEquality(match: Match, type: SelectorType, value: string): FieldTest {
+	const coercionError = (what: string) =>
+		invalidFilter(
 			`Failed to coerce value ${JSON.stringify(value)} for selector "${match.selector.join(".")}": expected ${what}`,
 		);
 
 	switch (type) {
 		case "string":
-			return (field) => textOf(field) === value;
+			return (field) => fieldText(field) === value;
 		case "int": {
-			const wanted = wholeNumber(value);
-			if (wanted === undefined) throw notCoerced("a whole number");
+			const wanted = parseInteger(value);
+			if (wanted === undefined) throw coercionError("a whole number");
 			// Some responses omit a port of 0.
 			return (field) => Number(field ?? 0) === wanted;
 		}
 		case "bool": {
-			if (!/^(?:1|t|T|TRUE|true|True|0|f|F|FALSE|false|False)$/.test(value)) throw notCoerced("true or false");
+			if (!/^(?:1|t|T|TRUE|true|True|0|f|F|FALSE|false|False)$/.test(value)) throw coercionError("true or false");
 			const wanted = /^[1tT]/.test(value);
 			return (field) => (field ?? false) === wanted;
 		}
@@ -170,11 +170,11 @@ function equalTest(match: Match, type: SelectorType, value: string): FieldTest {
 	}
 }
 
-function regularExpression(pattern: string, budget: Re2Budget): RE2JS {
+function compileRegex(pattern: string, budget: Re2Budget): RE2JS {
 	try {
 		return compileRe2(pattern, budget);
 	} catch (error) {
-		throw invalid(`Failed to compile regular expression ${JSON.stringify(pattern)}: ${errorMessage(error)}`);
+		throw invalidFilter(`Failed to compile regular expression ${JSON.stringify(pattern)}: ${errorMessage(error)}`);
 	}
 }
 
@@ -191,7 +191,7 @@ function typeAt(type: SelectorType, selector: readonly string[], at = 0): Select
 }
 
 /** Returns a field's string value. Responses may omit empty strings. */
-function textOf(field: Encodable | undefined): string {
+function fieldText(field: Encodable | undefined): string {
 	return typeof field === "string" ? field : "";
 }
 
@@ -199,7 +199,7 @@ function textOf(field: Encodable | undefined): string {
  * Parses an integer like Go, which accepts several bases. Returns undefined for invalid input and for numbers that need
  * more than 64 bits. Returns NaN, which equals no field, for those that a `number` cannot represent exactly.
  */
-function wholeNumber(text: string): number | undefined {
+function parseInteger(text: string): number | undefined {
 	if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
 
 	const [, sign = "", digits = ""] = /^([+-]?)(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|0|[1-9]\d*)$/.exec(text) ?? [];
@@ -211,7 +211,7 @@ function wholeNumber(text: string): number | undefined {
 	return BigInt(Number(signed)) === signed ? Number(signed) : Number.NaN;
 }
 
-function sizeOf(field: Encodable | undefined): number {
+function collectionSize(field: Encodable | undefined): number {
 	if (Array.isArray(field)) return field.length;
 	return field instanceof Map ? field.size : 0;
 }
@@ -220,9 +220,9 @@ const operatorNames = { equal: "Equal", in: "In", empty: "Is Empty", matches: "M
 
 function wrongOperator(match: Match): DiscoError {
 	const name = operatorNames[match.operator];
-	return invalid(`Invalid match operator "${name}" for selector "${match.selector.join(".")}"`);
+	return invalidFilter(`Invalid match operator "${name}" for selector "${match.selector.join(".")}"`);
 }
 
-function invalid(message: string): DiscoError {
+function invalidFilter(message: string): DiscoError {
 	return new DiscoError("FILTER_INVALID", message);
 }

@@ -32,7 +32,7 @@ export function parseFilter(text: string): Expression {
 	const parser: Parser = { text, at: 0, depth: 0 };
 	const expression = readOr(parser);
 	skipSpace(parser);
-	if (parser.at < text.length) throw expected(parser, '"and", "or" or the end of the expression');
+	if (parser.at < text.length) throw expectedError(parser, '"and", "or" or the end of the expression');
 	return expression;
 }
 
@@ -61,7 +61,7 @@ function readNot(parser: Parser): Expression {
 		if (takeWord(parser, "not")) return { kind: "not", operand: readNot(parser) };
 		if (!takeText(parser, "(")) return readMatch(parser);
 		const inner = readOr(parser);
-		if (!takeText(parser, ")")) throw expected(parser, '")"');
+		if (!takeText(parser, ")")) throw expectedError(parser, '")"');
 		return inner;
 	} finally {
 		parser.depth--;
@@ -88,30 +88,30 @@ function readOperation(parser: Parser, selector: readonly string[]): Match {
 	if (takeText(parser, "!=")) return match("equal", true);
 	if (takeWord(parser, "is")) {
 		const negated = takeWord(parser, "not");
-		if (!takeText(parser, "empty", /(?![a-zA-Z0-9_/.])/y)) throw expected(parser, '"empty" or "not empty"');
+		if (!takeText(parser, "empty", /(?![a-zA-Z0-9_/.])/y)) throw expectedError(parser, '"empty" or "not empty"');
 		return { kind: "match", operator: "empty", negated, selector };
 	}
 
 	const negated = takeWord(parser, "not");
 	if (takeWord(parser, "contains")) return match("in", negated);
 	if (takeWord(parser, "matches")) return match("matches", negated);
-	throw expected(parser, '"!=", "==", "contains", "in", "is", "matches" or "not"');
+	throw expectedError(parser, '"!=", "==", "contains", "in", "is", "matches" or "not"');
 }
 
 function readSelector(parser: Parser): readonly string[] {
 	skipSpace(parser);
-	const first = takeHere(parser, /[a-zA-Z][a-zA-Z0-9_/]*/y);
-	if (first === undefined) throw expected(parser, "a field name");
+	const first = takePattern(parser, /[a-zA-Z][a-zA-Z0-9_/]*/y);
+	if (first === undefined) throw expectedError(parser, "a field name");
 
 	const selector = [first];
 	for (;;) {
 		const next =
 			parser.text[parser.at] === "["
-				? takeHere(parser, /\[\s*(?:"[^"]*"|`[^`]*`)\s*\]/y)
+				? takePattern(parser, /\[\s*(?:"[^"]*"|`[^`]*`)\s*\]/y)
 						?.slice(1, -1)
 						.trim()
 						.slice(1, -1)
-				: takeHere(parser, /\.[a-zA-Z0-9][a-zA-Z0-9_/]*/y)?.slice(1);
+				: takePattern(parser, /\.[a-zA-Z0-9][a-zA-Z0-9_/]*/y)?.slice(1);
 		if (next === undefined) return selector;
 		selector.push(next);
 	}
@@ -123,8 +123,8 @@ function readValue(parser: Parser): string {
 	const quote = parser.text[parser.at];
 	if (quote === '"' || quote === "`") return readQuoted(parser, quote);
 
-	const bare = takeHere(parser, /[a-zA-Z][a-zA-Z0-9_/]*(?:\.[a-zA-Z0-9][a-zA-Z0-9_/]*)*|-?\d+(?:\.\d+)?(?=[\s)]|$)/y);
-	if (bare === undefined) throw expected(parser, "a value (a word, a number or a quoted string)");
+	const bare = takePattern(parser, /[a-zA-Z][a-zA-Z0-9_/]*(?:\.[a-zA-Z0-9][a-zA-Z0-9_/]*)*|-?\d+(?:\.\d+)?(?=[\s)]|$)/y);
+	if (bare === undefined) throw expectedError(parser, "a value (a word, a number or a quoted string)");
 	return bare;
 }
 
@@ -133,16 +133,16 @@ function readQuoted(parser: Parser, quote: string): string {
 	// string that contains double quotes must be written in backticks.
 	const start = parser.at;
 	const end = parser.text.indexOf(quote, start + 1);
-	if (end < 0) throw new DiscoError("FILTER_INVALID", `${position(parser)}: unterminated string, expected ${quote}`);
+	if (end < 0) throw new DiscoError("FILTER_INVALID", `${formatPosition(parser)}: unterminated string, expected ${quote}`);
 
 	const inner = parser.text.slice(start + 1, end);
 	parser.at = end + 1;
 	if (quote === "`") return inner;
 
-	const text = unescaped(inner);
+	const text = decodeEscapes(inner);
 	if (text !== undefined) return text;
 	parser.at = start;
-	throw new DiscoError("FILTER_INVALID", `${position(parser)}: rule "string": invalid syntax`);
+	throw new DiscoError("FILTER_INVALID", `${formatPosition(parser)}: rule "string": invalid syntax`);
 }
 
 const escapeForm = /\\(?:([abfnrtv\\])|x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|([0-7]{3}))|\\/g;
@@ -152,11 +152,11 @@ const controls: Readonly<Record<string, string>> = {
 };
 
 /** Decodes Go's escape sequences. Returns undefined if one of them is invalid. */
-function unescaped(text: string): string | undefined {
+function decodeEscapes(text: string): string | undefined {
 	if (/[\n\r]/.test(text)) return undefined;
 	if (!text.includes("\\")) return text;
 
-	let good = true;
+	let isValid = true;
 	const plain = text.replaceAll(
 		escapeForm,
 		(_whole, control?: string, hex?: string, unicode?: string, octal?: string) => {
@@ -164,12 +164,12 @@ function unescaped(text: string): string | undefined {
 			const digits = hex ?? unicode;
 			if (digits !== undefined) return String.fromCharCode(Number.parseInt(digits, 16));
 			if (octal !== undefined) return String.fromCharCode(Number.parseInt(octal, 8));
-			good = false;
+			isValid = false;
 			return "";
 		},
 	);
 
-	return good ? plain : undefined;
+	return isValid ? plain : undefined;
 }
 
 /** Consumes a keyword. Whitespace must follow it, even before a parenthesis (as observed in Consul). */
@@ -188,7 +188,7 @@ function takeText(parser: Parser, wanted: string, follows?: RegExp): boolean {
 }
 
 /** Consumes and returns the text that a sticky pattern matches at the current position. */
-function takeHere(parser: Parser, pattern: RegExp): string | undefined {
+function takePattern(parser: Parser, pattern: RegExp): string | undefined {
 	const { text, at } = parser;
 	if (!matchesAt(text, at, pattern)) return undefined;
 	parser.at = pattern.lastIndex;
@@ -214,13 +214,13 @@ function isSpace(code: number): boolean {
 	return code === 0x20 || code === 0x09 || code === 0x0d || code === 0x0a;
 }
 
-function expected(parser: Parser, what: string): DiscoError {
+function expectedError(parser: Parser, what: string): DiscoError {
 	skipSpace(parser);
-	return new DiscoError("FILTER_INVALID", `${position(parser)}: no match found, expected: ${what}`);
+	return new DiscoError("FILTER_INVALID", `${formatPosition(parser)}: no match found, expected: ${what}`);
 }
 
 /** Returns `line:column (offset)`. Lines and columns count from 1. */
-function position(parser: Parser): string {
+function formatPosition(parser: Parser): string {
 	const before = parser.text.slice(0, parser.at).split("\n");
 	return `${before.length}:${(before.at(-1) ?? "").length + 1} (${parser.at})`;
 }

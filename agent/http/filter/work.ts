@@ -3,31 +3,31 @@ import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { quickWorkMax } from "../../../lib/text/re2.ts";
 
 /** Thrown to abort the first, untimed attempt for an entry. */
-const notQuick = new Error("the entry needs a time limit");
+const budgetExceeded = new Error("the entry needs a time limit");
 
 /**
  * Limits the time that a filter spends on one entry. It counts the worst-case number of comparisons that the tests
  * need. Real data needs far fewer, so an entry with a high count is not rejected, but tested again under a time limit.
  */
 export class FilterWork {
-	#left = 0;
+	#remaining = 0;
 
 	/** Counts the comparisons of the next test. */
 	spend(comparisons: number): void {
-		this.#left -= comparisons;
-		if (this.#left < 0) throw notQuick;
+		this.#remaining -= comparisons;
+		if (this.#remaining < 0) throw budgetExceeded;
 	}
 
 	/** Tests one entry. Fails with `FILTER_INVALID` if the time limit is exceeded. */
 	run<Entry>(test: (entry: Entry) => boolean, entry: Entry): boolean {
-		this.#left = quickWorkMax;
+		this.#remaining = quickWorkMax;
 		try {
 			return test(entry);
 		} catch (error) {
-			if (error !== notQuick) throw error;
+			if (error !== budgetExceeded) throw error;
 		}
 
-		this.#left = Number.POSITIVE_INFINITY;
+		this.#remaining = Number.POSITIVE_INFINITY;
 		try {
 			return withTimeLimit(() => test(entry));
 		} catch (error) {

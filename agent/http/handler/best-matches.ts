@@ -6,14 +6,14 @@ export function bestMatches<Item>(
 	items: readonly Item[],
 	text: string,
 	countMax: number,
-	textsOf: (item: Item) => readonly string[],
+	getTexts: (item: Item) => readonly string[],
 ): readonly Item[] {
 	const wanted = text.toLowerCase();
 	const words = wanted.split(/\s+/);
 
 	const groups: Item[][] = [[], [], []];
 	for (const item of items) {
-		const texts = textsOf(item).map((each) => each.toLowerCase());
+		const texts = getTexts(item).map((each) => each.toLowerCase());
 		if (texts.includes(wanted)) groups[0]?.push(item);
 		else if (texts.some((each) => each.startsWith(wanted))) groups[1]?.push(item);
 		else if (words.every((word) => texts.some((each) => each.includes(word)))) groups[2]?.push(item);

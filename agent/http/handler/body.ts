@@ -1,6 +1,6 @@
 import { type Steps, withoutPause } from "../../../lib/async/steps.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { type Decoder, decodeBody, type JsonBody, textOfBody } from "../../../lib/json/index.ts";
+import { type Decoder, decodeBody, type JsonBody, bodyText } from "../../../lib/json/index.ts";
 import { decodeText, utf16Order } from "../../../lib/text/index.ts";
 import type { ApiRequest } from "./route.ts";
 
@@ -35,7 +35,7 @@ export function jsonBody({ body, parsedBody }: ApiRequest): JsonBody {
 
 /** Returns whether a body contains only whitespace. */
 export function isBlank(body: JsonBody): boolean {
-	return !/\S/.test(textOfBody(body));
+	return !/\S/.test(bodyText(body));
 }
 
 /** Like `decodeBody`, for the few endpoints whose 400 errors begin with a different prefix. */

@@ -8,7 +8,7 @@ export interface Description {
 	/** Content type of a request body that is not JSON. */
 	readonly bodyType?: string;
 	/** Content type of a response that is not JSON. */
-	readonly answerType?: string;
+	readonly responseType?: string;
 }
 
 /**

@@ -1,5 +1,5 @@
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { referenceText } from "../../endpoints/index.ts";
+import { consulErrorText } from "../../endpoints/index.ts";
 import { plainText, type Reply } from "./reply.ts";
 
 /**
@@ -85,6 +85,6 @@ function wireText(error: DiscoError): string {
 		case "ACL_BOOTSTRAP_DONE":
 			return `Permission denied: ${error.message}`;
 		default:
-			return referenceText(error);
+			return consulErrorText(error);
 	}
 }

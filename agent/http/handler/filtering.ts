@@ -9,7 +9,7 @@ import type { ApiRequest } from "./route.ts";
  * Compiles the request's `filter` parameter, or returns undefined if it is absent. Fails with `FILTER_INVALID` (500, as
  * in Consul).
  */
-export function filterOf(request: ApiRequest, schema: SchemaName): Predicate | undefined {
+export function compileFilterParam(request: ApiRequest, schema: SchemaName): Predicate | undefined {
 	const text = request.query.first("filter");
 	if (text === undefined || text === "") return undefined;
 	return compileFilter(parseFilter(text), schemas[schema]);
@@ -19,7 +19,7 @@ export function filterOf(request: ApiRequest, schema: SchemaName): Predicate | u
  * Like `compileFilterParam`, for the agent's own checks. As recorded from Consul, a syntax error always fails, but an
  * unknown selector only fails if there is an entry to test.
  */
-export function lazyFilterOf(request: ApiRequest, schema: SchemaName): Predicate | undefined {
+export function compileFilterParamLazily(request: ApiRequest, schema: SchemaName): Predicate | undefined {
 	const text = request.query.first("filter");
 	if (text === undefined || text === "") return undefined;
 

@@ -29,8 +29,8 @@ export function keyWriteOptions(request: ApiRequest, { config }: Pick<Context, "
 	const options = writeOptions(request);
 	if (config.compat || (!request.query.has("note") && !request.query.has("author"))) return options;
 
-	const note = textOf(request, "note", noteCharactersMax);
-	const name = textOf(request, "author", authorCharactersMax);
+	const note = readTextParam(request, "note", noteCharactersMax);
+	const name = readTextParam(request, "author", authorCharactersMax);
 	return {
 		...options,
 		...(note === "" ? {} : { note }),
@@ -38,7 +38,7 @@ export function keyWriteOptions(request: ApiRequest, { config }: Pick<Context, "
 	};
 }
 
-function textOf({ query }: ApiRequest, parameter: string, charactersMax: number): string {
+function readTextParam({ query }: ApiRequest, parameter: string, charactersMax: number): string {
 	const text = (query.first(parameter) ?? "").replace(/\s+/g, " ").trim();
 	// These values are also printed in terminals.
 	if (/\p{Cc}/u.test(text)) throw badRequest(`${parameter} contains control characters`);

@@ -1,7 +1,7 @@
 import type { ApiRequest, Context } from "./route.ts";
 
 /** Returns whether the request is for another datacenter, in which case the distances to its nodes are unknown. */
-export function isElsewhere({ query }: ApiRequest, { datacenter }: Context["config"]): boolean {
+export function isForOtherDatacenter({ query }: ApiRequest, { datacenter }: Context["config"]): boolean {
 	const wanted = query.first("dc") ?? "";
 	return wanted !== "" && wanted !== datacenter;
 }
@@ -17,6 +17,6 @@ export function nearestFirst<Item>(
 	nodeOf: (item: Item) => string,
 ): readonly Item[] | Promise<readonly Item[]> {
 	const near = request.query.first("near") ?? "";
-	if (near === "" || endpoints.coordinate === undefined || isElsewhere(request, config)) return items;
+	if (near === "" || endpoints.coordinate === undefined || isForOtherDatacenter(request, config)) return items;
 	return endpoints.coordinate.sortNear(near === "_agent" ? config.nodeName : near, items, nodeOf, request.token);
 }

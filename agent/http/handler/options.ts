@@ -91,7 +91,7 @@ export type DnsLookup = (name: string, type: DnsQuestionType, token: string) => 
 /**
  * Computes the cluster's status from the data that a token may see. Fails only if another datacenter does not respond.
  */
-export type Judge = (request: {
+export type ComputeVerdict = (request: {
 	readonly endpoints: Endpoints;
 	readonly token: string;
 	readonly permissions: Authorizer;
@@ -112,7 +112,7 @@ export interface CacheOptions {
 		listen(listener: ChangeListener | undefined): void;
 	};
 	/** Returns whether this server may serve reads in the default consistency mode. */
-	readonly mayAnswer: () => boolean;
+	readonly mayServeReads: () => boolean;
 	/** Calls `changed` as soon as the result of `mayServeReads` changes. */
 	readonly onLeadership: (changed: () => void) => void;
 	/**
@@ -170,7 +170,7 @@ export interface HttpServerOptions {
 	/** Without it, `/v1/disco/dns` rejects all lookups. */
 	readonly dnsLookup?: DnsLookup;
 	/** Without it, `/v1/disco/verdict` returns 404. */
-	readonly judge?: Judge | undefined;
+	readonly judge?: ComputeVerdict | undefined;
 	/** Sends a sample notification to the receivers in `DISCO_NOTIFY`. Undefined if there are none. */
 	readonly sendSample?: (() => Promise<readonly NotifyResult[]>) | undefined;
 	/** Returns the body of `GET /v1/disco/dev`, which the web UI shows. Absent outside of `disco dev`. */

@@ -14,7 +14,7 @@ const needsToken = plainText(403, "Permission denied: requests through the web U
 const needsAcls = plainText(403, "Permission denied: the web UI's route requires an agent with access control enabled");
 
 /** Returns the visitor's address, which is never a loopback address, or undefined if the request is not marked. */
-export function visitorOf(headers: IncomingHttpHeaders): string | undefined {
+export function visitorAddress(headers: IncomingHttpHeaders): string | undefined {
 	if (headers[outsideHeader] === undefined) return undefined;
 	const address = String(headers["x-real-ip"]).replace(/^::ffff:/, "");
 	return isIP(address) === 0 || isLoopback(address) ? "0.0.0.0" : address;
@@ -24,7 +24,7 @@ export function visitorOf(headers: IncomingHttpHeaders): string | undefined {
  * Returns the rejection for a visitor without a token, because the default and anonymous tokens are meant for this
  * machine only. Fails with `ACL_NOT_FOUND`.
  */
-export async function visitorRefusal(ownToken: string, { permissions }: HttpServerOptions): Promise<Reply | undefined> {
+export async function checkVisitor(ownToken: string, { permissions }: HttpServerOptions): Promise<Reply | undefined> {
 	if (permissions === undefined) return needsAcls;
 	if (ownToken === "") return needsToken;
 	return (await permissions.permissionsOf(ownToken)).accessorId === anonymousToken.accessorId ? needsToken : undefined;

@@ -3,7 +3,7 @@ import { badRequest } from "./failures.ts";
 import type { ApiRequest } from "./route.ts";
 
 /** Reads `node-meta=key:value`. A node must have all given pairs. Without a colon, the value is empty. */
-export function nodeMetaOf(request: ApiRequest): { readonly nodeMeta?: StringMap } {
+export function parseNodeMetaParams(request: ApiRequest): { readonly nodeMeta?: StringMap } {
 	const pairs = request.query.all("node-meta");
 	if (pairs.length === 0) return {};
 
@@ -24,7 +24,7 @@ export function parseBoolean(text: string): boolean | undefined {
 }
 
 /** Reads `enable`, which the maintenance endpoints require. */
-export function enableOf(request: ApiRequest): boolean {
+export function parseEnableParam(request: ApiRequest): boolean {
 	const text = request.query.first("enable");
 	if (text === undefined || text === "")
 		throw badRequest("Missing value for enable; use ?enable=true or ?enable=false");
@@ -36,7 +36,7 @@ export function enableOf(request: ApiRequest): boolean {
 }
 
 /** Reads `passing`, which is a boolean that defaults to true if it is present without a value. */
-export function passingOf({ query }: ApiRequest): boolean {
+export function parsePassingParam({ query }: ApiRequest): boolean {
 	const text = query.first("passing");
 	if (text === undefined) return false;
 	if (text === "") return true;

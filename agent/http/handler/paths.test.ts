@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { cleanPath, judgePath } from "./paths.ts";
+import { cleanPath, checkRequestPath } from "./paths.ts";
 import { parseQueryString } from "./query-string.ts";
 
-describe("judgePath", () => {
+describe("checkRequestPath", () => {
 	it.each([
 		["/v1/kv/a", { kind: "good", path: "/v1/kv/a" }],
 		["/v1/kv/a%20b%2Fc", { kind: "good", path: "/v1/kv/a b/c" }],
@@ -20,7 +20,7 @@ describe("judgePath", () => {
 		["/v1/kv/%zz", { kind: "refused", why: "400 Bad Request" }],
 		["/v1/kv/%ff", { kind: "refused", why: "The path is not valid UTF-8.\n" }],
 	])("%s", (path, verdict) => {
-		expect(judgePath(path)).toEqual(verdict);
+		expect(checkRequestPath(path)).toEqual(verdict);
 	});
 
 	it("never sends in a circle: a clean path stays", () => {
@@ -56,8 +56,8 @@ describe("parseQueryString", () => {
 	});
 
 	it("takes unprintable characters when their filter is off, and refuses bad escapes all the same", () => {
-		expect(judgePath("/v1/kv/a%01")).toMatchObject({ kind: "refused" });
-		expect(judgePath("/v1/kv/a%01", true)).toEqual({ kind: "good", path: "/v1/kv/a\u0001" });
-		expect(judgePath("/v1/kv/a%zz", true)).toMatchObject({ kind: "refused" });
+		expect(checkRequestPath("/v1/kv/a%01")).toMatchObject({ kind: "refused" });
+		expect(checkRequestPath("/v1/kv/a%01", true)).toEqual({ kind: "good", path: "/v1/kv/a\u0001" });
+		expect(checkRequestPath("/v1/kv/a%zz", true)).toMatchObject({ kind: "refused" });
 	});
 });

@@ -12,7 +12,7 @@ import { decodePercent } from "./query-string.ts";
  *
  * `good`: `path` is the decoded path.
  */
-type PathVerdict =
+type PathCheckResult =
 	| { readonly kind: "refused"; readonly why: string }
 	| { readonly kind: "moved"; readonly location: string }
 	| { readonly kind: "good"; readonly path: string };
@@ -29,7 +29,7 @@ export function isPlainPath(rawPath: string): boolean {
  * Checks and decodes a path. `allowUnprintable` is the `disable_http_unprintable_char_filter` setting. Invalid escapes
  * are always rejected.
  */
-export function judgePath(rawPath: string, allowUnprintable = false): PathVerdict {
+export function checkRequestPath(rawPath: string, allowUnprintable = false): PathCheckResult {
 	if (isPlainPath(rawPath)) return { kind: "good", path: rawPath };
 
 	const path = decodePercent(rawPath);

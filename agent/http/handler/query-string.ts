@@ -28,20 +28,20 @@ export function parseQueryString(text: string): Query | undefined {
 		if (pair.includes(";")) return undefined;
 
 		const equals = pair.indexOf("=");
-		const given = resolved(equals < 0 ? pair : pair.slice(0, equals));
-		const value = equals < 0 ? "" : resolved(pair.slice(equals + 1));
-		if (given === undefined || value === undefined) return undefined;
+		const decodedName = decodeComponent(equals < 0 ? pair : pair.slice(0, equals));
+		const value = equals < 0 ? "" : decodeComponent(pair.slice(equals + 1));
+		if (decodedName === undefined || value === undefined) return undefined;
 
-		const name = given === longDatacenter ? "dc" : given;
+		const name = decodedName === longDatacenter ? "dc" : decodedName;
 		const known = values.get(name);
 		if (known === undefined) values.set(name, [value]);
 		else known.push(value);
 	}
 
-	return queryOf(values);
+	return createQuery(values);
 }
 
-function queryOf(values: ReadonlyMap<string, readonly string[]>): Query {
+function createQuery(values: ReadonlyMap<string, readonly string[]>): Query {
 	return {
 		first: (name) => values.get(name)?.[0],
 		all: (name) => values.get(name) ?? [],
@@ -51,7 +51,7 @@ function queryOf(values: ReadonlyMap<string, readonly string[]>): Query {
 }
 
 /** The query of a request without parameters. */
-export const noParameters = queryOf(new Map());
+export const noParameters = createQuery(new Map());
 
 const percent = 0x25;
 
@@ -60,7 +60,7 @@ const percent = 0x25;
  * terminal, becomes U+FFFD, as in Go's JSON. `decodeURIComponent` would throw in that case, which is too slow if there
  * are thousands of parameters.
  */
-function resolved(text: string): string | undefined {
+function decodeComponent(text: string): string | undefined {
 	const spaced = text.includes("+") ? text.replaceAll("+", " ") : text;
 	if (!spaced.includes("%")) return spaced;
 

@@ -9,7 +9,7 @@ const waitDefaultMs = 300_000;
 const waitMaxMs = 600_000;
 
 /** Returns the configured limits, or Consul's defaults. */
-export function readLimitsOf(config: HttpConfig): ReadLimits {
+export function resolveReadLimits(config: HttpConfig): ReadLimits {
 	return {
 		waitDefaultMs: config.waitDefaultMs ?? waitDefaultMs,
 		waitMaxMs: config.waitMaxMs ?? waitMaxMs,
@@ -33,7 +33,7 @@ export function readOptions(request: ApiRequest): ReadRequest {
 	const isPlain = query.isEmpty && request.headers["cache-control"] === undefined;
 	const minIndex = isPlain ? 0 : parseIndex(query.first("index"));
 	const maxWaitMs = isPlain ? waitDefaultMs : parseWait(query.first("wait"), request.readLimits);
-	const { consistency, effective, maxStaleMs, cached } = isPlain ? defaultConsistency : consistencyOf(request);
+	const { consistency, effective, maxStaleMs, cached } = isPlain ? defaultConsistency : parseConsistency(request);
 
 	// Build the result as a single literal with the same fields for every request, because spreading objects into it
 	// takes ten times as long.
@@ -62,7 +62,7 @@ const defaultConsistency: Consistency = {
 };
 
 /** Reads the part of `readOptions` that determines how fresh the response must be. Fails like `readOptions`. */
-export function consistencyOf(request: ApiRequest): Consistency {
+export function parseConsistency(request: ApiRequest): Consistency {
 	const { query } = request;
 	checkCacheControl(request.headers["cache-control"]);
 
@@ -86,7 +86,7 @@ export function consistencyOf(request: ApiRequest): Consistency {
  * Reads only `wait`, for a response from the agent's own state. Like Consul, it also fails with 400 for an invalid
  * `index`.
  */
-export function waitMsOf({ query, readLimits }: ApiRequest): number {
+export function parseWaitParam({ query, readLimits }: ApiRequest): number {
 	const waitMs = parseWait(query.first("wait"), readLimits);
 	parseIndex(query.first("index"));
 	return waitMs;

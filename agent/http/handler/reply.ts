@@ -100,7 +100,7 @@ function piecesReply<Item>(
 	encode: (item: Item, pretty: boolean) => string,
 	{ headers, shared, isSelection, keyOf }: PiecesOptions<Item>,
 ): Reply {
-	const made: JsonPieces = {
+	const jsonPieces: JsonPieces = {
 		open,
 		items,
 		encode: encode as JsonPieces["encode"],
@@ -108,5 +108,5 @@ function piecesReply<Item>(
 		isSelection,
 		keyOf: keyOf as JsonPieces["keyOf"],
 	};
-	return { status: 200, headers, body: { kind: "json-pieces", pieces: made } };
+	return { status: 200, headers, body: { kind: "json-pieces", pieces: jsonPieces } };
 }

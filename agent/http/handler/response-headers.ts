@@ -5,14 +5,14 @@ import type { ApiRequest, Context } from "./route.ts";
 type Headers = Readonly<Record<string, string>>;
 
 /** Returns the index and leader headers that accompany every read from the servers. */
-export function indexHeaders(response: Result<unknown>): Record<string, string> {
+export function indexHeaders(result: Result<unknown>): Record<string, string> {
 	const headers = {
-		"X-Consul-Index": String(Math.max(1, response.index)),
-		"X-Consul-Knownleader": String(response.knownLeader),
-		"X-Consul-Lastcontact": String(Math.round(response.lastContactMs)),
+		"X-Consul-Index": String(Math.max(1, result.index)),
+		"X-Consul-Knownleader": String(result.knownLeader),
+		"X-Consul-Lastcontact": String(Math.round(result.lastContactMs)),
 		"X-Consul-Query-Backend": "blocking-query",
 	};
-	return response.filteredByAcls === true ? { ...filteredHeader(response), ...headers } : headers;
+	return result.filteredByAcls === true ? { ...filteredHeader(result), ...headers } : headers;
 }
 
 /** Returns the header that indicates that ACLs removed part of the response. */
@@ -25,17 +25,17 @@ export function filteredHeader({ filteredByAcls }: Pick<Result<unknown>, "filter
  * `LastContact` is in nanoseconds.
  */
 export function readBodyFields(
-	response: Pick<Result<unknown>, "knownLeader" | "lastContactMs" | "filteredByAcls">,
+	result: Pick<Result<unknown>, "knownLeader" | "lastContactMs" | "filteredByAcls">,
 	consistency: string,
 ) {
 	return {
 		Index: 1,
-		LastContact: Math.round(response.lastContactMs * 1e6),
-		KnownLeader: response.knownLeader,
+		LastContact: Math.round(result.lastContactMs * 1e6),
+		KnownLeader: result.knownLeader,
 		ConsistencyLevel: consistency,
 		NotModified: false,
 		Backend: 0,
-		ResultsFilteredByACLs: response.filteredByAcls === true,
+		ResultsFilteredByACLs: result.filteredByAcls === true,
 	} as const;
 }
 
@@ -44,13 +44,13 @@ export function readBodyFields(
  * endpoint supports caching, the cache headers.
  */
 export function catalogHeaders(
-	response: Result<unknown>,
+	result: Result<unknown>,
 	read: ReadRequest,
 	request: ApiRequest,
 	context: Context,
 	options: { readonly hasCache: boolean },
 ): Record<string, string> {
-	const headers = indexHeaders(response);
+	const headers = indexHeaders(result);
 	headers["X-Consul-Effective-Consistency"] = read.effective;
 	return options.hasCache && read.cached ? Object.assign(headers, cacheHeaders(request, context)) : headers;
 }
@@ -60,14 +60,14 @@ export function catalogHeaders(
  * response is.
  */
 export function cacheHeaders(request: ApiRequest, context: Context): Headers {
-	const key = `${request.token} ${question(request.url)}`;
+	const key = `${request.token} ${withoutWaitParameters(request.url)}`;
 	// The age is always 0, because servers respond from their own state.
-	if (context.cachedQuestions.get(key) === true) return { "X-Cache": "HIT", Age: "0" };
-	context.cachedQuestions.set(key, true);
+	if (context.cachedRequests.get(key) === true) return { "X-Cache": "HIT", Age: "0" };
+	context.cachedRequests.set(key, true);
 	return { "X-Cache": "MISS" };
 }
 
 /** Removes the parameters that only control waiting, so that the rest of the URL identifies the request. */
-function question(url: string): string {
+function withoutWaitParameters(url: string): string {
 	return url.replace(/(?<=[?&])(?:index|wait)=[^&]*&?/g, "");
 }

@@ -5,7 +5,7 @@ import { plainText, type Reply } from "./reply.ts";
 /** The restrictions from `http_config`, which are checked before each request to a known path. */
 export interface Restrictions {
 	/** Returns the rejection for a blocked path, or undefined. Applies to all methods. */
-	ofPath(path: string): Reply | undefined;
+	checkPath(path: string): Reply | undefined;
 	/**
 	 * Whether `checkWrite` rejects any addresses. If not, callers can skip the slow lookup of the connection's address.
 	 */
@@ -14,7 +14,7 @@ export interface Restrictions {
 	 * Returns the rejection for a write, or undefined if it is allowed. `address` is the connection's address, which is
 	 * empty for a Unix socket. If there is a `visitor`, its address must be allowed too.
 	 */
-	ofWrite(address: string, visitor?: string): Reply | undefined;
+	checkWrite(address: string, visitor?: string): Reply | undefined;
 }
 
 const blocked = plainText(403, "Endpoint is blocked by agent configuration");
@@ -23,9 +23,9 @@ const restricted = plainText(403, "Access is restricted");
 export function createRestrictions({ blockEndpoints = [], allowWriteFrom = [] }: HttpConfig): Restrictions {
 	const writers = ipNetworks(allowWriteFrom);
 	return {
-		ofPath: (path) => (blockEndpoints.some((prefix) => path.startsWith(prefix)) ? blocked : undefined),
+		checkPath: (path) => (blockEndpoints.some((prefix) => path.startsWith(prefix)) ? blocked : undefined),
 		limitWrites: !writers.isEmpty,
-		ofWrite(address, visitor = "") {
+		checkWrite(address, visitor = "") {
 			return writers.isEmpty || [address, visitor].every((each) => each === "" || writers.has(each))
 				? undefined
 				: restricted;

@@ -37,13 +37,13 @@ export interface Route {
 
 export type Method = "GET" | "PUT" | "POST" | "DELETE";
 
-export type Operation = OperationParts &
+export type Operation = OperationBase &
 	(
 		| { readonly permission: "guarded"; readonly asks: readonly MethodName[] }
-		| { readonly permission: Exclude<OperationParts["permission"], "guarded"> }
+		| { readonly permission: Exclude<OperationBase["permission"], "guarded"> }
 	);
 
-interface OperationParts {
+interface OperationBase {
 	/**
 	 * `open`: no permission is needed.
 	 *
@@ -140,7 +140,7 @@ export interface Context {
 	readonly cluster: HttpServerOptions["cluster"];
 	readonly ownCertificates: () => OwnCertificates;
 	/** The requests that were made with `?cached`, for the `X-Cache` header. */
-	readonly cachedQuestions: BoundedMap<string, true>;
+	readonly cachedRequests: BoundedMap<string, true>;
 	/** Rate-limits each client's failed logins. */
 	readonly logins: ClientRates;
 	/** The programs that use this agent. Absent with `-compat`. */

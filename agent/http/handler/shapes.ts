@@ -37,11 +37,11 @@ export function checkKey({ node, checkId }: CheckRecord): string {
 }
 
 /** Returns an encoder for list elements that are records. */
-export function elementOfRecord<Item>({ shape, text }: RecordJson<Item>): (item: Item, pretty: boolean) => string {
+export function recordEncoder<Item>({ shape, text }: RecordJson<Item>): (item: Item, pretty: boolean) => string {
 	return (item, pretty) => (pretty ? encodeJson(shape(item), true, 1) : text(item));
 }
 
 /** Returns an encoder for list elements of this shape. */
-export function elementOf<Item>(shape: (item: Item) => Encodable): (item: Item, pretty: boolean) => string {
+export function elementEncoder<Item>(shape: (item: Item) => Encodable): (item: Item, pretty: boolean) => string {
 	return (item, pretty) => encodeJson(shape(item), pretty, 1);
 }

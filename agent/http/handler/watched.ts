@@ -3,7 +3,7 @@ import type { ConsumerLog } from "../../datacenter/index.ts";
 import type { ApiRequest, Context } from "./route.ts";
 
 /** The routes whose blocking queries reveal what a client depends on, and the kind of dependency. */
-const watched: ReadonlyMap<string, Use["Kind"]> = new Map([
+const watchedRoutes: ReadonlyMap<string, Use["Kind"]> = new Map([
 	["/v1/catalog/services", "service"],
 	["/v1/disco/service-changes", "service"],
 	["/v1/catalog/service/", "service"],
@@ -35,7 +35,7 @@ export function recordWatch(
 	request: Pick<ApiRequest, "item" | "query" | "headers" | "clientAddress">,
 	{ consumers, config }: { readonly consumers: ConsumerLog | undefined; readonly config: Context["config"] },
 ): (() => void) | undefined {
-	const kind = watched.get(route);
+	const kind = watchedRoutes.get(route);
 	if (kind === undefined || consumers === undefined) return undefined;
 
 	const { item, query, headers } = request;
@@ -43,8 +43,8 @@ export function recordWatch(
 	const tool = headers["x-disco-client"];
 	if (tool === webUi || (datacenter !== "" && datacenter !== config.datacenter)) return undefined;
 
-	return consumers.watching({
-		use: useOf(kind, route, request),
+	return consumers.recordWatch({
+		use: describeUse(kind, route, request),
 		request: route + item,
 		address: request.clientAddress(),
 		userAgent: headers["user-agent"] ?? "",
@@ -52,7 +52,7 @@ export function recordWatch(
 	});
 }
 
-function useOf(kind: Use["Kind"], route: string, { item, query }: Pick<ApiRequest, "item" | "query">): Use {
+function describeUse(kind: Use["Kind"], route: string, { item, query }: Pick<ApiRequest, "item" | "query">): Use {
 	if (kind === "key") {
 		const isPrefix = query.has("recurse") || query.has("keys");
 		return { Kind: isPrefix ? "prefix" : "key", Name: item || (query.first("key") ?? "") };

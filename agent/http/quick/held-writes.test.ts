@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { holdWrites } from "./held-writes.ts";
 
-function answerer() {
+function createResponder() {
 	const sent: string[] = [];
 	const write = (chunk: Buffer, _: string, done: () => void) => {
 		sent.push(String(chunk));
@@ -19,7 +19,7 @@ function answerer() {
 
 it("sends the responses of one turn at its end, in order, and at most 32 together", async () => {
 	await nextTurn();
-	const { sent, answer } = answerer();
+	const { sent, answer } = createResponder();
 	const texts = Array.from({ length: 40 }, (_, at) => String(at));
 	for (const text of texts) answer(text);
 	expect(sent).toEqual(texts.slice(0, 32));
@@ -28,7 +28,7 @@ it("sends the responses of one turn at its end, in order, and at most 32 togethe
 });
 
 it("responds immediately if there is only one client", async () => {
-	const { sent, answer } = answerer();
+	const { sent, answer } = createResponder();
 	const socket = answer("first");
 	await nextTurn();
 	answer("second", socket);

@@ -8,7 +8,7 @@ const heldMax = 32;
 
 const held: Writable[] = [];
 let isScheduled = false;
-let last: Writable | undefined;
+let lastSocket: Writable | undefined;
 
 /**
  * Holds back writes to a socket until all requests that arrived together have been handled. This keeps the CPU caches
@@ -16,8 +16,8 @@ let last: Writable | undefined;
  */
 export function holdWrites(socket: Writable): void {
 	// If there is only one client, holding its writes would just add latency.
-	if (socket === last) return;
-	last = socket;
+	if (socket === lastSocket) return;
+	lastSocket = socket;
 
 	if (held.length === heldMax) release();
 	socket.cork();

@@ -57,15 +57,15 @@ export abstract class ParsedExchange implements Exchange {
 }
 
 /** Returns the status line and headers of a response. `QuickDependencies.headEnd` supplies the remaining lines. */
-export function headOf(status: number, headers: readonly string[]): string {
+export function formatHead(status: number, headers: readonly string[]): string {
 	let head = `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n`;
 	for (let at = 0; at < headers.length; at += 2) {
 		const value = headers[at + 1] as string;
-		assert(!notInHeader.test(value), () => `header ${headers[at]} must contain only valid characters`);
+		assert(!invalidHeaderCharacter.test(value), () => `header ${headers[at]} must contain only valid characters`);
 		head += `${headers[at]}: ${value}\r\n`;
 	}
 	return head;
 }
 
 /** Characters that node:http does not allow in headers. */
-const notInHeader = /[^\t\x20-\x7e\x80-\xff]/;
+const invalidHeaderCharacter = /[^\t\x20-\x7e\x80-\xff]/;

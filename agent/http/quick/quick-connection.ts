@@ -1,12 +1,12 @@
 import type { Socket } from "node:net";
 import type { WatchSet } from "../../endpoints/index.ts";
 import type { FairQueue, QueuedRequest } from "../../util/fair-queue/index.ts";
-import { type EncodedBody, piecesOf } from "../wire/encode-body.ts";
+import { type EncodedBody, contentPieces } from "../wire/encode-body.ts";
 import { keepAliveMs } from "../wire/exchange.ts";
 import { hasRoomFor, isLarge, writePaced } from "../wire/paced-write.ts";
 import { cachedBytes } from "./cached-bytes.ts";
 import { holdWrites } from "./held-writes.ts";
-import { headOf, ParsedExchange } from "./parsed-exchange.ts";
+import { formatHead, ParsedExchange } from "./parsed-exchange.ts";
 import {
 	asLastRequest,
 	parseQuickRequest,
@@ -14,24 +14,24 @@ import {
 	type QuickRequest,
 	withEscapedUrl,
 } from "./quick-request.ts";
-import { isVital, refusalOf, refusalText } from "./refusals.ts";
+import { isVital, overloadHead, overloadText } from "./refusals.ts";
 
 /** Maximum amount of data to buffer while a request is being handled. Beyond this, reading is paused. */
 const pendingBytesMax = 64 * 1024;
 
 /** Responses to longer requests are never cached. */
-const questionBytesMax = 4 * 1024;
+const cacheableRequestBytesMax = 4 * 1024;
 /** The first byte of a GET request. */
 const letterG = 0x47;
 /** Number of leading bytes that are examined to decide whether a request is vital. */
-const beginningLength = 1_024;
+const vitalPrefixLength = 1_024;
 
 /** The functions that the server provides to a connection. */
 export interface QuickDependencies {
 	/** Handles the request, or returns false if quick connections do not support it. */
 	readonly take: (request: QuickRequest, exchange: QuickExchange, destroy: () => void) => boolean;
 	/** Replays the cached response to a raw request, and returns whether there was one. Absent if there is no cache. */
-	readonly repeat?: ((question: string, connection: QuickConnection) => boolean) | undefined;
+	readonly repeat?: ((rawRequest: string, connection: QuickConnection) => boolean) | undefined;
 	/** Schedules requests. Without it, they run immediately. */
 	readonly queue?: FairQueue | undefined;
 	/** Calls back after a cooldown, when a connection whose request was rejected may send its next one. */
@@ -73,7 +73,7 @@ export class QuickConnection implements QueuedRequest {
 	/** Whether the client closed its side while a large response was being written. */
 	#isEnding = false;
 	/** Number of timeout checks since data was last received or sent. The server increments it. */
-	stillTurns = 0;
+	idleChecks = 0;
 	/** Whether this connection has received at least one request. */
 	isUsed = false;
 
@@ -125,7 +125,7 @@ export class QuickConnection implements QueuedRequest {
 	}
 
 	/** Sends `text` and closes the connection. */
-	refuseAll(text: string): void {
+	closeWith(text: string): void {
 		this.#socket.end(text, "latin1");
 		this.#socket.destroySoon();
 	}
@@ -134,7 +134,7 @@ export class QuickConnection implements QueuedRequest {
 	write(head: string, body: EncodedBody | undefined): void {
 		const socket = this.#socket;
 		this.#exchange = undefined;
-		this.stillTurns = 0;
+		this.idleChecks = 0;
 		if (!socket.writable) return;
 
 		const end = this.#deps.headEnd();
@@ -144,34 +144,34 @@ export class QuickConnection implements QueuedRequest {
 		}
 
 		const cached = body?.sent === undefined ? undefined : cachedBytes(body, body.sent, { head, end });
-		const whole = cached === undefined ? head + end : "";
+		const fullHead = cached === undefined ? head + end : "";
 		holdWrites(socket);
 		if (cached !== undefined) socket.write(cached);
-		else if (body === undefined) socket.write(whole, "latin1");
+		else if (body === undefined) socket.write(fullHead, "latin1");
 		else if (typeof body.content !== "string") {
 			socket.cork();
-			socket.write(whole, "latin1");
-			for (const piece of piecesOf(body.content)) socket.write(piece);
+			socket.write(fullHead, "latin1");
+			for (const piece of contentPieces(body.content)) socket.write(piece);
 			socket.uncork();
-		} else socket.write(whole + body.content, body.isAscii ? "latin1" : "utf8");
+		} else socket.write(fullHead + body.content, body.isAscii ? "latin1" : "utf8");
 
-		this.#answered();
+		this.#afterResponse();
 	}
 
 	#writeLarge(head: string, end: string, body: EncodedBody): void {
 		const socket = this.#socket;
 		// Cached and shared responses have not been through this check yet.
 		if (!hasRoomFor(body)) {
-			const { status, headers } = refusalOf("PUT");
-			socket.write(headOf(status, headers) + end + refusalText, "latin1");
-			this.#answered();
+			const { status, headers } = overloadHead("PUT");
+			socket.write(formatHead(status, headers) + end + overloadText, "latin1");
+			this.#afterResponse();
 			return;
 		}
 
 		this.#isSending = true;
 		const onEnd = () => {
 			this.#isSending = false;
-			this.#answered();
+			this.#afterResponse();
 		};
 		writePaced(socket, body, onEnd, { head: head + end });
 	}
@@ -185,7 +185,7 @@ export class QuickConnection implements QueuedRequest {
 	}
 
 	writeChunk(chunk: Buffer | string): void {
-		this.stillTurns = 0;
+		this.idleChecks = 0;
 		if (this.#socket.writable) this.#socket.write(chunk);
 	}
 
@@ -193,17 +193,17 @@ export class QuickConnection implements QueuedRequest {
 		this.writeChunk("0\r\n\r\n");
 		this.#onStreamDrain = undefined;
 		this.#exchange = undefined;
-		this.#answered();
+		this.#afterResponse();
 	}
 
-	#answered(): void {
+	#afterResponse(): void {
 		if (this.#isEnding) this.#socket.end();
-		if (this.#pending !== undefined) this.#next();
+		if (this.#pending !== undefined) this.#readPending();
 	}
 
 	readonly #onData = (chunk: Buffer): void => {
-		this.stillTurns = 0;
-		if (this.isBusy || this.#pending !== undefined) this.#keep(chunk);
+		this.idleChecks = 0;
+		if (this.isBusy || this.#pending !== undefined) this.#buffer(chunk);
 		else this.#read(chunk);
 	};
 
@@ -215,9 +215,9 @@ export class QuickConnection implements QueuedRequest {
 	};
 
 	readonly #onDrain = (): void => {
-		this.stillTurns = 0;
+		this.idleChecks = 0;
 		this.#onStreamDrain?.();
-		this.#next();
+		this.#readPending();
 	};
 
 	readonly #onError = (): void => {
@@ -234,12 +234,12 @@ export class QuickConnection implements QueuedRequest {
 		this.#exchange?.gone();
 	}
 
-	#keep(chunk: Buffer): void {
+	#buffer(chunk: Buffer): void {
 		this.#pending = this.#pending === undefined ? chunk : Buffer.concat([this.#pending, chunk]);
 		if (this.#pending.length > pendingBytesMax) this.#socket.pause();
 	}
 
-	#next(): void {
+	#readPending(): void {
 		const pending = this.#takePending();
 		if (pending !== undefined) this.#read(pending);
 	}
@@ -260,7 +260,7 @@ export class QuickConnection implements QueuedRequest {
 	run(): void {
 		this.#isWaiting = false;
 		const pending = this.#takePending();
-		if (pending !== undefined) this.#answer(pending);
+		if (pending !== undefined) this.#handle(pending);
 	}
 
 	/** Rejects the request that was queued, because the agent is overloaded. */
@@ -271,66 +271,66 @@ export class QuickConnection implements QueuedRequest {
 
 		const request = parseQuickRequest(pending, this.#head);
 		const isGet = pending[0] === letterG;
-		const { status, headers } = refusalOf(request?.method ?? (isGet ? "GET" : "PUT"));
+		const { status, headers } = overloadHead(request?.method ?? (isGet ? "GET" : "PUT"));
 		if (request === undefined) {
-			this.refuseAll(`${headOf(status, headers)}Connection: close\r\n\r\n${refusalText}`);
+			this.closeWith(`${formatHead(status, headers)}Connection: close\r\n\r\n${overloadText}`);
 			return;
 		}
 
 		if (request.sizeBytes < pending.length) this.#pending = pending.subarray(request.sizeBytes);
 		this.#head = request.head;
 		this.isUsed = true;
-		this.#socket.write(headOf(status, headers) + this.#deps.headEnd() + refusalText, "latin1");
+		this.#socket.write(formatHead(status, headers) + this.#deps.headEnd() + overloadText, "latin1");
 
 		// Without a cooldown, clients that ignore `Retry-After` could keep the agent busy sending rejections.
 		this.#isWaiting = true;
 		this.#deps.rest(() => {
 			this.#isWaiting = false;
-			this.#next();
+			this.#readPending();
 		});
 	}
 
 	/** Handles received data immediately, or queues it if the agent is busy. */
-	#read(given: Buffer): void {
+	#read(received: Buffer): void {
 		const { queue } = this.#deps;
 		if (queue === undefined || queue.isFree()) {
-			this.#answer(given);
+			this.#handle(received);
 			return;
 		}
 
-		this.#pending = given;
+		this.#pending = received;
 		this.#isWaiting = true;
-		this.sizeBytes = given.length;
-		this.isVital = isVital(given.toString("latin1", 0, Math.min(given.length, beginningLength)));
+		this.sizeBytes = received.length;
+		this.isVital = isVital(received.toString("latin1", 0, Math.min(received.length, vitalPrefixLength)));
 		queue.enter(this);
 	}
 
-	#answer(given: Buffer): void {
-		const mayBeCached = given[0] === letterG && given.length <= questionBytesMax;
-		const question = mayBeCached ? given.toString("latin1") : undefined;
-		if (question !== undefined && this.#deps.repeat?.(question, this) === true) {
+	#handle(received: Buffer): void {
+		const mayBeCached = received[0] === letterG && received.length <= cacheableRequestBytesMax;
+		const rawRequest = mayBeCached ? received.toString("latin1") : undefined;
+		if (rawRequest !== undefined && this.#deps.repeat?.(rawRequest, this) === true) {
 			this.isUsed = true;
 			return;
 		}
 
-		let chunk = given;
-		let request = parseQuickRequest(chunk, this.#head, question);
+		let chunk = received;
+		let request = parseQuickRequest(chunk, this.#head, rawRequest);
 		if (request === undefined) {
-			const escaped = withEscapedUrl(given);
+			const escaped = withEscapedUrl(received);
 			if (escaped !== undefined) {
 				chunk = escaped;
 				request = parseQuickRequest(chunk, this.#head);
 			}
 		}
 
-		const wasEscaped = chunk !== given;
+		const wasEscaped = chunk !== received;
 		if (request === undefined) {
 			this.#handOver(wasEscaped ? asLastRequest(chunk) : chunk);
 			return;
 		}
 
-		const isAlone = request.sizeBytes === given.length && !wasEscaped;
-		const exchange = new QuickExchange(request, this, isAlone ? question : undefined);
+		const isOnlyRequest = request.sizeBytes === received.length && !wasEscaped;
+		const exchange = new QuickExchange(request, this, isOnlyRequest ? rawRequest : undefined);
 		this.#exchange = exchange;
 		if (request.sizeBytes < chunk.length) this.#pending = chunk.subarray(request.sizeBytes);
 
@@ -362,7 +362,7 @@ export class QuickConnection implements QueuedRequest {
 }
 
 /** A response that will be cached once it is ready. */
-interface Repeating {
+interface PendingCacheEntry {
 	/** Collects what the response depends on. */
 	readonly notes: WatchSet;
 	/** Caches the response. */
@@ -375,21 +375,21 @@ export class QuickExchange extends ParsedExchange {
 	/** The request exactly as received. Undefined if it was too long, or arrived together with other requests. */
 	readonly rawRequest: string | undefined;
 	/** Present as long as the response may be cached. */
-	pendingCacheEntry: Repeating | undefined;
+	pendingCacheEntry: PendingCacheEntry | undefined;
 	/** Called when the response is sent or the client disconnects. */
 	onEnd: (() => void) | undefined;
 
-	constructor(request: QuickRequest, connection: QuickConnection, question: string | undefined) {
+	constructor(request: QuickRequest, connection: QuickConnection, rawRequest: string | undefined) {
 		super(request);
 		this.connection = connection;
-		this.rawRequest = question;
+		this.rawRequest = rawRequest;
 	}
 
 	get notes(): WatchSet | undefined {
 		return this.pendingCacheEntry?.notes;
 	}
 
-	repeatNot(): void {
+	preventCaching(): void {
 		this.pendingCacheEntry = undefined;
 	}
 
@@ -408,7 +408,7 @@ export class QuickExchange extends ParsedExchange {
 
 	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
 		if (this.isGone) return;
-		const head = headOf(status, headers);
+		const head = formatHead(status, headers);
 		this.pendingCacheEntry?.store(head, body);
 		this.send(head, body);
 	}

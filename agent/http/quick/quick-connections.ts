@@ -25,22 +25,22 @@ export interface QuickConnections {
 }
 
 /** A connection whose request was rejected is paused for between one and two times this duration. */
-const restMs = 500;
+const cooldownMs = 500;
 
 /** Returns a function that calls back after the cooldown, using one timer for all callers. */
-function createRests(clock: Clock): QuickDependencies["rest"] {
+function createCooldown(clock: Clock): QuickDependencies["rest"] {
 	let older: (() => void)[] = [];
 	let newer: (() => void)[] = [];
 
 	const wake = () => {
 		const due = older;
 		[older, newer] = [newer, []];
-		if (older.length > 0) clock.after(restMs, wake);
+		if (older.length > 0) clock.after(cooldownMs, wake);
 		for (const callback of due) callback();
 	};
 
 	return (callback) => {
-		if (older.length === 0 && newer.length === 0) clock.after(restMs, wake);
+		if (older.length === 0 && newer.length === 0) clock.after(cooldownMs, wake);
 		newer.push(callback);
 	};
 }
@@ -59,7 +59,7 @@ export function createQuickConnections(
 		take,
 		repeat,
 		queue,
-		rest: createRests(clock),
+		rest: createCooldown(clock),
 		handOver(connection, socket) {
 			connections.delete(connection);
 			handOver(connection, socket);
@@ -79,24 +79,24 @@ export function createQuickConnections(
 	};
 
 	const { checkEveryMs } = limits;
-	const turns = (ms: number) => Math.ceil(ms / checkEveryMs);
-	let timer: Timer = clock.after(checkEveryMs, lookThrough);
+	const toCheckCount = (ms: number) => Math.ceil(ms / checkEveryMs);
+	let timer: Timer = clock.after(checkEveryMs, closeTimedOut);
 
-	function lookThrough(): void {
+	function closeTimedOut(): void {
 		for (const connection of connections) {
 			if (connection.awaitsEvent) continue;
 
-			const idleChecks = connection.stillTurns++;
+			const idleChecks = connection.idleChecks++;
 			if (connection.isBusy) {
-				if (idleChecks > turns(limits.idleTimeoutMs)) connection.destroy();
+				if (idleChecks > toCheckCount(limits.idleTimeoutMs)) connection.destroy();
 			} else if (connection.isUsed) {
-				if (idleChecks > turns(limits.keepAliveTimeoutMs)) connection.destroy();
-			} else if (idleChecks > turns(limits.headersTimeoutMs)) {
-				connection.refuseAll("HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n");
+				if (idleChecks > toCheckCount(limits.keepAliveTimeoutMs)) connection.destroy();
+			} else if (idleChecks > toCheckCount(limits.headersTimeoutMs)) {
+				connection.closeWith("HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n");
 			}
 		}
 
-		timer = clock.after(checkEveryMs, lookThrough);
+		timer = clock.after(checkEveryMs, closeTimedOut);
 	}
 
 	return {

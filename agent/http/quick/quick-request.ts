@@ -37,7 +37,7 @@ const requestLine = /^(GET|PUT|DELETE) (\/v1\/[^\s?#]*)(?:\?([!-"$-~]*))? HTTP\/
 const headerLine = /^([A-Za-z][A-Za-z0-9-]*):([\t -~]*)$/;
 
 /** Headers that change the meaning of the connection or of the body. node:http handles them. */
-const unusual = new Set([
+const unusualHeaders = new Set([
 	"expect",
 	"http2-settings",
 	"keep-alive",
@@ -75,8 +75,8 @@ export function parseQuickRequest(
 	const { contentLength } = head;
 	if (method === "GET" && contentLength !== undefined) return undefined;
 
-	const bodyFrom = headEnd + 4;
-	const sizeBytes = bodyFrom + (contentLength ?? 0);
+	const bodyStart = headEnd + 4;
+	const sizeBytes = bodyStart + (contentLength ?? 0);
 	if (sizeBytes > chunk.length) return undefined;
 
 	return {
@@ -85,7 +85,7 @@ export function parseQuickRequest(
 		path,
 		search: search ?? "",
 		head,
-		body: sizeBytes === bodyFrom ? noBody : chunk.subarray(bodyFrom, sizeBytes),
+		body: sizeBytes === bodyStart ? noBody : chunk.subarray(bodyStart, sizeBytes),
 		hasBody: contentLength !== undefined && contentLength > 0,
 		sizeBytes,
 	};
@@ -117,13 +117,13 @@ export function asLastRequest(chunk: Buffer): Buffer {
 export function parseHead(lines: string): QuickHead | undefined {
 	const headers = Object.create(null) as Record<string, string>;
 	for (const line of lines.split("\r\n")) {
-		const [, given, padded = ""] = headerLine.exec(line) ?? [];
+		const [, rawName, padded = ""] = headerLine.exec(line) ?? [];
 		const value = padded.trim();
-		if (given === undefined || value.includes("\t")) return undefined;
+		if (rawName === undefined || value.includes("\t")) return undefined;
 
-		const name = given.toLowerCase();
+		const name = rawName.toLowerCase();
 		// Leave repeated headers to node:http, which keeps the first, the last or all values, depending on the header.
-		if (unusual.has(name) || name in headers) return undefined;
+		if (unusualHeaders.has(name) || name in headers) return undefined;
 		if (name === "connection" && value.toLowerCase() !== "keep-alive") return undefined;
 		headers[name] = value;
 	}

@@ -28,13 +28,13 @@ export function createQuickRoutes<Route extends QuickRoute>(
 }
 
 /** Parameters of event streams whose events depend only on the state, so that clients can share them. */
-const ofQuickStreams = new Set("stream delta recurse keys separator passing tag node-meta filter stale".split(" "));
+const quickStreamParameters = new Set("stream delta recurse keys separator passing tag node-meta filter stale".split(" "));
 
 /** Returns whether a request is for an event stream that quick connections can serve. */
 export function isQuickStream({ method, search }: Pick<QuickRequest, "method" | "search">): boolean {
 	if (method !== "GET" || !search.includes("stream") || search.includes("%")) return false;
 	const names = search.split("&").map((pair) => pair.split("=", 1)[0] ?? "");
-	return names.includes("stream") && names.every((name) => ofQuickStreams.has(name));
+	return names.includes("stream") && names.every((name) => quickStreamParameters.has(name));
 }
 
 /**

@@ -14,20 +14,20 @@ export function isVital(beginning: string): boolean {
 /** How long a rejected client should wait before retrying. */
 const retryAfterSeconds = 1;
 
-export const refusalText =
+export const overloadText =
 	"This agent is receiving more requests than it can handle; try again later, or use another agent\n";
 
 /**
  * Returns the status and headers for a rejected request. Like Consul, it uses 429 if another server could handle the
  * request, and 503 if only the leader can.
  */
-export function refusalOf(method: string): { readonly status: number; readonly headers: readonly string[] } {
+export function overloadHead(method: string): { readonly status: number; readonly headers: readonly string[] } {
 	return {
 		status: method === "GET" || method === "HEAD" ? 429 : 503,
 		headers: [
 			...["Retry-After", String(retryAfterSeconds)],
 			...["Content-Type", "text/plain; charset=utf-8"],
-			...["Content-Length", String(refusalText.length)],
+			...["Content-Length", String(overloadText.length)],
 		],
 	};
 }

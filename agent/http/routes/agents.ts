@@ -1,12 +1,12 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import type { AgentAction } from "../../endpoints/index.ts";
 import { badRequest } from "../handler/failures.ts";
-import { enableOf } from "../handler/parameters.ts";
+import { parseEnableParam } from "../handler/parameters.ts";
 import { writeOptions } from "../handler/read-options.ts";
 import { empty, type Reply } from "../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { drainReason } from "./drain-reason.ts";
-import { family } from "./families.ts";
+import { requireFamily } from "./families.ts";
 
 /**
  * `/v1/disco/agents/NODE/...` (disco only): makes the agent on that node perform the same action as its own
@@ -29,17 +29,17 @@ export const agentsRoutes: readonly Route[] = [
 ];
 
 async function act(request: ApiRequest, context: Context): Promise<Reply> {
-	const { node, action } = actionOf(request, context);
-	await family(context.endpoints, "agents").act(node, action, writeOptions(request));
+	const { node, action } = parseAction(request, context);
+	await requireFamily(context.endpoints, "agents").act(node, action, writeOptions(request));
 	return empty();
 }
 
-function actionOf(request: ApiRequest, context: Context): { readonly node: string; readonly action: AgentAction } {
+function parseAction(request: ApiRequest, context: Context): { readonly node: string; readonly action: AgentAction } {
 	const [, node = "", path = ""] = /^([^/]*)\/(.*)$/s.exec(request.item) ?? [];
 	if (node === "") throw badRequest("Missing node name");
 
 	const maintenance = (serviceId: string): AgentAction => {
-		const enable = enableOf(request);
+		const enable = parseEnableParam(request);
 		return { kind: "maintenance", serviceId, enable, reason: request.query.first("reason") ?? "" };
 	};
 	if (path === "maintenance") return { node, action: maintenance("") };

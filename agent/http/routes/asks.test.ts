@@ -62,7 +62,7 @@ const samples: Readonly<Record<string, readonly (readonly [path: string, body?: 
 const skipped = new Set(["GET /v1/agent/monitor", "PUT /v1/agent/leave", "GET /v1/agent/metrics/stream"]);
 
 /** Returns endpoints that record each call as `family.method`. */
-function recording(own: Endpoints, calls: Set<string>): Endpoints {
+function recordCalls(own: Endpoints, calls: Set<string>): Endpoints {
 	const recorded = (family: string) =>
 		new Proxy({} as Record<string, unknown>, {
 			get: (_, name: string) => {
@@ -84,7 +84,7 @@ it("every route calls exactly the methods that it declares", async () => {
 	const { endpoints: own } = await startServer();
 	await own.catalog.register(registration("n1", { service: serviceContent("web") }), write);
 	const calls = new Set<string>();
-	const parts = { endpoints: openToAll(recording(own, calls)), pool: { isEncrypted: true } as never };
+	const parts = { endpoints: openToAll(recordCalls(own, calls)), pool: { isEncrypted: true } as never };
 	const { base } = await agent({}, parts);
 	const found: Record<string, readonly string[]> = {};
 	const declared: Record<string, readonly string[]> = {};

@@ -15,14 +15,14 @@ import { catalogServiceJson, listedServiceShape, nodeJson, serviceJson } from ".
 import type { Predicate } from "../filter/index.ts";
 import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
-import { applyFilter, filterOf } from "../handler/filtering.ts";
+import { applyFilter, compileFilterParam } from "../handler/filtering.ts";
 import { nearestFirst } from "../handler/near.ts";
-import { nodeMetaOf } from "../handler/parameters.ts";
-import { consistencyOf, type ReadRequest, readOptions } from "../handler/read-options.ts";
+import { parseNodeMetaParams } from "../handler/parameters.ts";
+import { parseConsistency, type ReadRequest, readOptions } from "../handler/read-options.ts";
 import { json, jsonList, jsonMembers, type Reply } from "../handler/reply.ts";
 import { cacheHeaders, catalogHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
-import { elementOfRecord, instanceKey } from "../handler/shapes.ts";
+import { recordEncoder, instanceKey } from "../handler/shapes.ts";
 
 /** `/v1/catalog/...` */
 export const catalogRoutes: readonly Route[] = [
@@ -48,7 +48,7 @@ export const catalogRoutes: readonly Route[] = [
 				permission: "guarded",
 				asks: ["catalog.datacenters"],
 				handle: async (request, context) => {
-					const { cached } = consistencyOf(request);
+					const { cached } = parseConsistency(request);
 					return json(await context.endpoints.catalog.datacenters(), cached ? cacheHeaders(request, context) : {});
 				},
 			},
@@ -58,35 +58,35 @@ export const catalogRoutes: readonly Route[] = [
 		path: "/v1/catalog/nodes",
 		about: { GET: { summary: "List nodes", query: ["catalog"] } },
 		isQuick: true,
-		methods: { GET: reads(["catalog.nodes", "coordinate.sortNear"], nodes) },
+		methods: { GET: guardedRead(["catalog.nodes", "coordinate.sortNear"], nodes) },
 	},
 	{
 		path: "/v1/catalog/services",
 		about: { GET: { summary: "List service names with their tags", query: ["catalog"] } },
 		isQuick: true,
-		methods: { GET: reads(["catalog.services", "catalog.service"], services) },
+		methods: { GET: guardedRead(["catalog.services", "catalog.service"], services) },
 	},
 	{
 		path: "/v1/catalog/service/",
 		about: { GET: { summary: "List the instances of a service", item: "service", query: ["catalog", "tag"] } },
 		isQuick: true,
-		methods: { GET: reads(["catalog.service", "coordinate.sortNear"], service) },
+		methods: { GET: guardedRead(["catalog.service", "coordinate.sortNear"], service) },
 	},
 	{
 		path: "/v1/catalog/node/",
 		about: { GET: { summary: "Read a node with its services by ID", item: "node", query: ["blocking", "filter"] } },
 		isQuick: true,
-		methods: { GET: reads(["catalog.node"], node) },
+		methods: { GET: guardedRead(["catalog.node"], node) },
 	},
 	{
 		path: "/v1/catalog/node-services/",
 		about: { GET: { summary: "Read a node with a list of its services", item: "node", query: ["blocking", "filter"] } },
 		isQuick: true,
-		methods: { GET: reads(["catalog.node"], nodeServices) },
+		methods: { GET: guardedRead(["catalog.node"], nodeServices) },
 	},
 ];
 
-function reads(asks: readonly MethodName[], handle: Operation["handle"]): Operation {
+function guardedRead(asks: readonly MethodName[], handle: Operation["handle"]): Operation {
 	return { permission: "guarded", asks, handle };
 }
 
@@ -109,31 +109,31 @@ async function deregister(request: ApiRequest, context: Context): Promise<Reply>
 	return json(true);
 }
 
-const encodeNode = elementOfRecord(nodeJson);
-const encodeCatalogService = elementOfRecord(catalogServiceJson);
+const encodeNode = recordEncoder(nodeJson);
+const encodeCatalogService = recordEncoder(catalogServiceJson);
 
 async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
-	const filter = filterOf(request, "node");
+	const filter = compileFilterParam(request, "node");
 
-	const response = await context.endpoints.catalog.nodes({ ...read, ...nodeMetaOf(request) });
-	const headers = catalogHeaders(response, read, request, context, { hasCache: false });
+	const result = await context.endpoints.catalog.nodes({ ...read, ...parseNodeMetaParams(request) });
+	const headers = catalogHeaders(result, read, request, context, { hasCache: false });
 
-	const near = await nearestFirst(request, context, response.value, ({ node }) => node);
-	const shown = await applyFilter(filter, near, nodeJson.view);
-	return jsonList(shown, encodeNode, { headers, keyOf: ({ node }) => node, ...sharedIf(shown, response, "nodes") });
+	const sorted = await nearestFirst(request, context, result.value, ({ node }) => node);
+	const visible = await applyFilter(filter, sorted, nodeJson.view);
+	return jsonList(visible, encodeNode, { headers, keyOf: ({ node }) => node, ...sharedIfUnfiltered(visible, result, "nodes") });
 }
 
 async function services(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
-	const filter = filterOf(request, "catalog-service");
+	const filter = compileFilterParam(request, "catalog-service");
 
-	const response = await context.endpoints.catalog.services({ ...read, ...nodeMetaOf(request) });
-	const headers = catalogHeaders(response, read, request, context, { hasCache: true });
+	const result = await context.endpoints.catalog.services({ ...read, ...parseNodeMetaParams(request) });
+	const headers = catalogHeaders(result, read, request, context, { hasCache: true });
 
-	const shown =
-		filter === undefined ? response.value : await filteredServices(response.value, filter, { request, read, context });
-	return jsonMembers(shown, encodeServiceTags, { headers, ...sharedIf(shown, response, "services") });
+	const visible =
+		filter === undefined ? result.value : await filteredServices(result.value, filter, { request, read, context });
+	return jsonMembers(visible, encodeServiceTags, { headers, ...sharedIfUnfiltered(visible, result, "services") });
 }
 
 /**
@@ -148,20 +148,20 @@ async function filteredServices(
 	// Newer clients filter on the node's metadata, so only `-compat` hides it.
 	const shape = context.config.compat ? listedServiceShape : catalogServiceJson.view;
 
-	const shown: TaggedService[] = [];
+	const visible: TaggedService[] = [];
 	for (const [name] of services) {
-		const question = { ...read, minIndex: 0, ...nodeMetaOf(request) };
-		const { value } = await context.endpoints.catalog.service(name, question);
+		const options = { ...read, minIndex: 0, ...parseNodeMetaParams(request) };
+		const { value } = await context.endpoints.catalog.service(name, options);
 
 		const named = value.filter((instance) => instance.service.service === name);
-		const kept = await inSlices(
+		const matching = await inSlices(
 			filterInSteps(named, (instance) => filter(shape(instance))),
 			nodeClock,
 		);
-		if (kept.length > 0) shown.push([name, [...new Set(kept.flatMap(({ service }) => service.tags ?? []))]]);
+		if (matching.length > 0) visible.push([name, [...new Set(matching.flatMap(({ service }) => service.tags ?? []))]]);
 	}
 
-	return shown;
+	return visible;
 }
 
 function encodeServiceTags([name, tags]: TaggedService, pretty: boolean): string {
@@ -171,46 +171,46 @@ function encodeServiceTags([name, tags]: TaggedService, pretty: boolean): string
 async function service(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	if (request.item === "") throw badRequest("Missing service name");
-	const filter = filterOf(request, "catalog-service");
+	const filter = compileFilterParam(request, "catalog-service");
 	const tags = request.query.all("tag");
 
-	const response = await context.endpoints.catalog.service(request.item, {
+	const result = await context.endpoints.catalog.service(request.item, {
 		...read,
-		...nodeMetaOf(request),
+		...parseNodeMetaParams(request),
 		...(tags.length === 0 ? {} : { tags }),
 	});
-	const headers = catalogHeaders(response, read, request, context, { hasCache: true });
+	const headers = catalogHeaders(result, read, request, context, { hasCache: true });
 
-	const near = await nearestFirst(request, context, response.value, ({ node }) => node.node);
-	const shown = await applyFilter(filter, near, catalogServiceJson.view);
-	return jsonList(shown, encodeCatalogService, {
+	const sorted = await nearestFirst(request, context, result.value, ({ node }) => node.node);
+	const visible = await applyFilter(filter, sorted, catalogServiceJson.view);
+	return jsonList(visible, encodeCatalogService, {
 		headers,
 		keyOf: instanceKey,
-		...sharedIf(shown, response, "catalog-service"),
+		...sharedIfUnfiltered(visible, result, "catalog-service"),
 	});
 }
 
-type NodeResponse = Result<{ readonly node: NodeRecord; readonly services: readonly ServiceRecord[] } | undefined>;
+type NodeResult = Result<{ readonly node: NodeRecord; readonly services: readonly ServiceRecord[] } | undefined>;
 
 async function node(request: ApiRequest, context: Context): Promise<Reply> {
-	const { result, read, visible: shown } = await readNode(request, context);
+	const { result, read, visible } = await readNode(request, context);
 	const headers = catalogHeaders(result, read, request, context, { hasCache: false });
-	if (shown === undefined) return json(null, headers);
+	if (visible === undefined) return json(null, headers);
 
-	const byId = new Map(shown.services.map((each) => [each.id, serviceJson.shape(each)]));
-	return json({ Node: nodeJson.shape(shown.node), Services: byId }, headers);
+	const byId = new Map(visible.services.map((each) => [each.id, serviceJson.shape(each)]));
+	return json({ Node: nodeJson.shape(visible.node), Services: byId }, headers);
 }
 
 async function nodeServices(request: ApiRequest, context: Context): Promise<Reply> {
-	const { result, read, visible: shown } = await readNode(request, context);
+	const { result, read, visible } = await readNode(request, context);
 	const headers = catalogHeaders(result, read, request, context, { hasCache: false });
-	if (shown === undefined) return json({ Node: null, Services: null }, headers);
+	if (visible === undefined) return json({ Node: null, Services: null }, headers);
 
 	// `Services` is null if the node has none, but an empty list if a filter or ACLs removed all of them.
 	const isFiltered = (request.query.first("filter") ?? "") !== "" || result.filteredByAcls === true;
-	const isNull = shown.services.length === 0 && !isFiltered;
+	const isNull = visible.services.length === 0 && !isFiltered;
 	return json(
-		{ Node: nodeJson.shape(shown.node), Services: isNull ? null : shown.services.map(serviceJson.shape) },
+		{ Node: nodeJson.shape(visible.node), Services: isNull ? null : visible.services.map(serviceJson.shape) },
 		headers,
 	);
 }
@@ -218,12 +218,12 @@ async function nodeServices(request: ApiRequest, context: Context): Promise<Repl
 async function readNode(
 	request: ApiRequest,
 	context: Context,
-): Promise<{ readonly result: NodeResponse; readonly read: ReadRequest; readonly visible: NodeResponse["value"] }> {
+): Promise<{ readonly result: NodeResult; readonly read: ReadRequest; readonly visible: NodeResult["value"] }> {
 	const read = readOptions(request);
 	if (request.item === "") throw badRequest("Missing node name");
-	const filter = filterOf(request, "service");
+	const filter = compileFilterParam(request, "service");
 
-	const result: NodeResponse = await context.endpoints.catalog.node(request.item, read);
+	const result: NodeResult = await context.endpoints.catalog.node(request.item, read);
 	const found = result.value;
 	if (found === undefined) return { result, read, visible: undefined };
 	return {
@@ -234,10 +234,10 @@ async function readNode(
 }
 
 /** Marks an unfiltered response as shared, so that it is encoded only once for all its readers. */
-export function sharedIf(
-	shown: unknown,
-	response: Result<object>,
+export function sharedIfUnfiltered(
+	visible: unknown,
+	result: Result<object>,
 	view: string,
 ): { readonly shared?: { readonly source: object; readonly view: string } } {
-	return shown === response.value ? { shared: { source: response.value, view } } : {};
+	return visible === result.value ? { shared: { source: result.value, view } } : {};
 }

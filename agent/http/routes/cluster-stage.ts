@@ -6,7 +6,7 @@ import type { ClusterActions } from "../handler/options.ts";
 import { writeOptions } from "../handler/read-options.ts";
 import { empty, json, type Reply } from "../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { family } from "./families.ts";
+import { requireFamily } from "./families.ts";
 
 const stageBody = objectOf({ Direction: text, Force: boolean });
 const secureBody = objectOf({ ManagementToken: text, Authority: text, AuthorityKey: text });
@@ -60,13 +60,13 @@ function stageJson({ stage, agents }: StageReport): Reply {
 }
 
 async function readStage(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	return stageJson(await family(endpoints, "enrollment").stage(writeOptions(request)));
+	return stageJson(await requireFamily(endpoints, "enrollment").stage(writeOptions(request)));
 }
 
 async function changeStage(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const { Direction: direction, Force: isForced = false } = decodeBody(jsonBody(request), stageBody);
 	if (direction !== "next" && direction !== "back") throw badRequest("Direction must be next or back");
-	return stageJson(await family(endpoints, "enrollment").changeStage({ direction, isForced }, writeOptions(request)));
+	return stageJson(await requireFamily(endpoints, "enrollment").changeStage({ direction, isForced }, writeOptions(request)));
 }
 
 async function secure(request: ApiRequest, context: Context): Promise<Reply> {
@@ -82,22 +82,22 @@ async function secure(request: ApiRequest, context: Context): Promise<Reply> {
 		throw badRequest("Authority and AuthorityKey must be specified together");
 
 	const authority = certificate === "" ? undefined : { certificate, privateKey };
-	await actions(context).secure({ managementToken, authority });
+	await requireClusterActions(context).secure({ managementToken, authority });
 	return empty();
 }
 
 async function join(request: ApiRequest, context: Context): Promise<Reply> {
 	const { Token: token = "" } = decodeBody(jsonBody(request), joinBody);
-	await actions(context).join(token);
+	await requireClusterActions(context).join(token);
 	return empty();
 }
 
 async function login(request: ApiRequest, context: Context): Promise<Reply> {
 	const { Proof: proof = "" } = decodeBody(jsonBody(request), loginBody);
-	return json({ SecretID: await actions(context).login(proof) });
+	return json({ SecretID: await requireClusterActions(context).login(proof) });
 }
 
-function actions({ cluster }: Context): ClusterActions {
+function requireClusterActions({ cluster }: Context): ClusterActions {
 	if (cluster === undefined) throw badRequest("this agent has no persistent state, so it cannot have an identity");
 	return cluster;
 }

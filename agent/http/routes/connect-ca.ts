@@ -8,7 +8,7 @@ import { type ReadRequest, readOptions, writeOptions } from "../handler/read-opt
 import { json, type Reply } from "../handler/reply.ts";
 import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
-import { family } from "./families.ts";
+import { requireFamily } from "./families.ts";
 
 /** The endpoints of the datacenter's CA: its root certificate, and the certificates that it signs for services. */
 export function connectCaRoutes(): readonly Route[] {
@@ -49,15 +49,15 @@ async function roots(request: ApiRequest, { endpoints }: Context): Promise<Reply
 		throw badRequest("The 'pem' query parameter must be a boolean value");
 	}
 
-	const response = await family(endpoints, "authority").roots(readOptions(request));
-	const headers = indexHeaders(response);
-	const certificates = (response.value?.roots ?? []).map(({ certificate }) => certificate);
+	const result = await requireFamily(endpoints, "authority").roots(readOptions(request));
+	const headers = indexHeaders(result);
+	const certificates = (result.value?.roots ?? []).map(({ certificate }) => certificate);
 
 	if (pem === "true" || pem === "1") {
 		const body = { kind: "bytes", bytes: Buffer.from(certificates.join("")), contentType: pemChain } as const;
 		return { status: 200, headers, body };
 	}
-	return json(rootsJson(response), headers);
+	return json(rootsJson(result), headers);
 }
 
 const pemChain = "application/pem-certificate-chain";
@@ -66,7 +66,7 @@ function rootsJson({ value }: Result<CaRoots | undefined>): Encodable {
 	if (value === undefined) return { ActiveRootID: "", TrustDomain: "", Roots: null };
 
 	const { trustDomain, roots: caRoots } = value;
-	const shown = caRoots.map((root, place) => {
+	const entries = caRoots.map((root, index) => {
 		const { id, serialNumber, notBeforeMs, notAfterMs } = rootDetails(root.certificate);
 		return {
 			ID: id,
@@ -78,7 +78,7 @@ function rootsJson({ value }: Result<CaRoots | undefined>): Encodable {
 			NotAfter: new Date(notAfterMs).toISOString(),
 			RootCert: root.certificate,
 			IntermediateCerts: null,
-			Active: place === 0,
+			Active: index === 0,
 			PrivateKeyType: "ec",
 			PrivateKeyBits: 256,
 			CreateIndex: root.createIndex,
@@ -86,7 +86,7 @@ function rootsJson({ value }: Result<CaRoots | undefined>): Encodable {
 		};
 	});
 
-	return { ActiveRootID: shown[0]?.ID ?? "", TrustDomain: trustDomain, Roots: shown };
+	return { ActiveRootID: entries[0]?.ID ?? "", TrustDomain: trustDomain, Roots: entries };
 }
 
 /** A certificate that was issued for a service. */
@@ -112,15 +112,15 @@ async function leaf(request: ApiRequest, context: Context, leaves: Leaves): Prom
 	if (service === "" || service.includes("/")) throw badRequest("Missing service name");
 
 	const read = readOptions(request);
-	let present = leaves.peek(service);
-	if (present !== undefined && present.index <= read.minIndex) await untilRenewal(present, read, context);
+	let current = leaves.peek(service);
+	if (current !== undefined && current.index <= read.minIndex) await untilRenewal(current, read, context);
 
-	if (present === undefined || present.renewAtMs <= context.clock.nowMs()) {
-		present = await issue(service, present, request, context);
-		leaves.set(service, present);
+	if (current === undefined || current.renewAtMs <= context.clock.nowMs()) {
+		current = await issue(service, current, request, context);
+		leaves.set(service, current);
 	}
 
-	return json(present.body, { "X-Consul-Index": String(present.index) });
+	return json(current.body, { "X-Consul-Index": String(current.index) });
 }
 
 async function issue(
@@ -130,7 +130,7 @@ async function issue(
 	{ endpoints }: Context,
 ): Promise<Leaf> {
 	const { publicKey, privateKey } = createKeyPair();
-	const signed = await family(endpoints, "authority").signService({ service, publicKey }, writeOptions(request));
+	const signed = await requireFamily(endpoints, "authority").signService({ service, publicKey }, writeOptions(request));
 
 	const certificate = new X509Certificate(signed.certificate);
 	const [fromMs, toMs] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)];

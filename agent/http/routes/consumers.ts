@@ -1,6 +1,6 @@
 import type { Use } from "../../../lib/api/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
-import { announcementBody, announcementOf } from "../../datacenter/index.ts";
+import { announcementBody, toAnnouncement } from "../../datacenter/index.ts";
 import { anonymousToken } from "../../security/policy/index.ts";
 import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
@@ -8,7 +8,7 @@ import { writeOptions } from "../handler/read-options.ts";
 import { empty, json, plainText, type Reply } from "../handler/reply.ts";
 import { filteredHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { family } from "./families.ts";
+import { requireFamily } from "./families.ts";
 
 /** Maximum size of an announcement in bytes. */
 const announcementBytesMax = 256 * 1024;
@@ -62,18 +62,18 @@ export const consumerRoutes: readonly Route[] = [
  * Returns options for a non-blocking read from the leader. Only the leader has these lists, and they do not support
  * blocking queries.
  */
-export function currentOptions(request: ApiRequest) {
+export function leaderReadOptions(request: ApiRequest) {
 	return { ...writeOptions(request), consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 }
 
 async function consumers(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const response = await family(endpoints, "consumers").list(subjectOf(request), currentOptions(request));
-	return json(response.value as unknown as Encodable, filteredHeader(response));
+	const result = await requireFamily(endpoints, "consumers").list(parseSubject(request), leaderReadOptions(request));
+	return json(result.value as unknown as Encodable, filteredHeader(result));
 }
 
 async function tools(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const response = await family(endpoints, "consumers").tools(currentOptions(request));
-	return json(response.value as unknown as Encodable, filteredHeader(response));
+	const result = await requireFamily(endpoints, "consumers").tools(leaderReadOptions(request));
+	return json(result.value as unknown as Encodable, filteredHeader(result));
 }
 
 async function traces(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
@@ -84,11 +84,11 @@ async function traces(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	const limit = /^\d{1,9}$/.test(given) ? Math.min(Number(given), tracesMax) : 0;
 	if (limit < 1) throw badRequest(`Invalid value for limit; expected a number from 1 to ${tracesMax}`);
 
-	const response = await family(endpoints, "consumers").traces({ service, limit }, currentOptions(request));
-	return json(response.value as unknown as Encodable, filteredHeader(response));
+	const result = await requireFamily(endpoints, "consumers").traces({ service, limit }, leaderReadOptions(request));
+	return json(result.value as unknown as Encodable, filteredHeader(result));
 }
 
-function subjectOf({ query }: ApiRequest): Use {
+function parseSubject({ query }: ApiRequest): Use {
 	const given = subjects.flatMap((kind) => {
 		const name = query.first(kind);
 		return name === undefined ? [] : [{ Kind: kind, Name: name }];
@@ -110,7 +110,7 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 	if (renewed !== undefined)
 		return log?.renew(renewed, owner) ? empty() : plainText(409, "This agent has no such announcement; send it again");
 
-	const announcement = announcementOf(
+	const announcement = toAnnouncement(
 		decodeBodyOr("Failed to decode request body", jsonBody(request), announcementBody),
 	);
 	if (announcement.Name === "" || announcement.ID === "") throw badRequest("Missing Name or ID");
@@ -119,7 +119,7 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 	if (isAnonymous && config.defaultAclPolicy === "deny")
 		return plainText(403, "Permission denied: a tool needs a token to announce itself");
 
-	if (log?.announced(announcement, request.clientAddress(), owner) === false) {
+	if (log?.recordAnnouncement(announcement, request.clientAddress(), owner) === false) {
 		return plainText(429, "This agent has reached its limit of announced tools");
 	}
 	return empty(200, { "X-Disco-Renewable": "true" });

@@ -8,8 +8,8 @@ import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../handler/reply.ts";
 import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
-import { elementOfRecord } from "../handler/shapes.ts";
-import { family } from "./families.ts";
+import { recordEncoder } from "../handler/shapes.ts";
+import { requireFamily } from "./families.ts";
 
 const updateObject = objectOf({
 	Datacenter: text,
@@ -24,26 +24,26 @@ export const coordinateRoutes: readonly Route[] = [
 	{
 		path: "/v1/coordinate/datacenters",
 		about: { GET: { summary: "List the network coordinates of servers by datacenter" } },
-		methods: { GET: asking("coordinate.datacenters", datacenters) },
+		methods: { GET: guarded("coordinate.datacenters", datacenters) },
 	},
 	{
 		path: "/v1/coordinate/nodes",
 		about: { GET: { summary: "List the network coordinates of nodes", query: ["blocking", "segment"] } },
-		methods: { GET: asking("coordinate.nodes", nodes) },
+		methods: { GET: guarded("coordinate.nodes", nodes) },
 	},
 	{
 		path: "/v1/coordinate/node/",
 		about: { GET: { summary: "Read the network coordinates of a node", item: "node", query: ["blocking", "segment"] } },
-		methods: { GET: asking("coordinate.node", node) },
+		methods: { GET: guarded("coordinate.node", node) },
 	},
 	{
 		path: "/v1/coordinate/update",
 		about: { PUT: { summary: "Set a node's network coordinates", query: ["dc"] } },
-		methods: { PUT: { ...asking("coordinate.update", update), body: updateObject } },
+		methods: { PUT: { ...guarded("coordinate.update", update), body: updateObject } },
 	},
 ];
 
-function asking(method: MethodName, handle: Operation["handle"]): Operation {
+function guarded(method: MethodName, handle: Operation["handle"]): Operation {
 	return { permission: "guarded", asks: [method], handle };
 }
 
@@ -52,7 +52,7 @@ function asking(method: MethodName, handle: Operation["handle"]): Operation {
  * coordinates are omitted, as in Consul.
  */
 async function datacenters(_request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const all = await family(endpoints, "coordinate").datacenters();
+	const all = await requireFamily(endpoints, "coordinate").datacenters();
 	return json(
 		all.flatMap(({ datacenter, area, servers }) =>
 			servers.length === 0
@@ -63,27 +63,27 @@ async function datacenters(_request: ApiRequest, { endpoints }: Context): Promis
 }
 
 async function nodes(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const response = await family(endpoints, "coordinate").nodes(readOptions(request));
-	return listReply(request, response);
+	const result = await requireFamily(endpoints, "coordinate").nodes(readOptions(request));
+	return listReply(request, result);
 }
 
 async function node(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const options = readOptions(request);
-	const response = await family(endpoints, "coordinate").node(request.item, options);
-	const reply = listReply(request, response);
-	if (response.value.length > 0) return reply;
+	const result = await requireFamily(endpoints, "coordinate").node(request.item, options);
+	const reply = listReply(request, result);
+	if (result.value.length > 0) return reply;
 
 	// Consul's 404 has no index, but a stream needs one to wait for changes.
 	return empty(404, request.query.has("stream") ? reply.headers : {});
 }
 
-const encodeCoordinate = elementOfRecord(coordinateJson);
+const encodeCoordinate = recordEncoder(coordinateJson);
 
-function listReply(request: ApiRequest, response: Result<readonly CoordinateRecord[]>): Reply {
+function listReply(request: ApiRequest, result: Result<readonly CoordinateRecord[]>): Reply {
 	const segment = request.query.first("segment");
-	const shown = segment === undefined ? response.value : response.value.filter((each) => each.segment === segment);
-	return jsonList(shown, encodeCoordinate, {
-		headers: indexHeaders(response),
+	const visible = segment === undefined ? result.value : result.value.filter((each) => each.segment === segment);
+	return jsonList(visible, encodeCoordinate, {
+		headers: indexHeaders(result),
 		keyOf: ({ node, segment }) => `${node}\t${segment}`,
 	});
 }
@@ -93,7 +93,7 @@ async function update(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	const { Node: name = "", Coord: coordinate } = fields;
 	if (coordinate === undefined) throw new DiscoError("COORDINATE_INVALID", "incompatible coordinate");
 
-	await family(endpoints, "coordinate").update(
+	await requireFamily(endpoints, "coordinate").update(
 		{ node: name, segment: fields.Segment ?? "", coordinate },
 		{ ...writeOptions(request), ...(fields.Datacenter ? { datacenter: fields.Datacenter } : {}) },
 	);

@@ -3,17 +3,17 @@ import { encodeJson } from "../../../lib/json/index.ts";
 import type { InstanceRecord, Result } from "../../endpoints/index.ts";
 import { healthEntryJson } from "../../structs/index.ts";
 import { badRequest } from "../handler/failures.ts";
-import { passingOf } from "../handler/parameters.ts";
+import { parsePassingParam } from "../handler/parameters.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, jsonList, plainText, type Reply } from "../handler/reply.ts";
 import { filteredHeader, indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { family } from "./families.ts";
+import { requireFamily } from "./families.ts";
 
 /** Maximum number of services in one request. */
 const servicesMax = 64;
 /** Number of services that are read concurrently, because on client agents each read is a request to a server. */
-const readsAtOnce = 16;
+const concurrentReads = 16;
 /** Maximum number of instances to encode without checking the clock. */
 const instancesPerPiece = 32;
 
@@ -44,15 +44,15 @@ export const discoInstancesRoutes: readonly Route[] = [
 
 async function serviceChanges(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const read = readOptions(request);
-	const response = await family(endpoints, "internal").serviceChanges(
+	const result = await requireFamily(endpoints, "internal").serviceChanges(
 		request.query.has("all") ? 0 : read.minIndex,
 		read,
 	);
-	if (response.value === undefined) return plainText(404, "The servers cannot list changed services; upgrade them");
+	if (result.value === undefined) return plainText(404, "The servers cannot list changed services; upgrade them");
 
 	return json(
-		{ ...response.value, Services: response.value.Services.map((each) => ({ ...each })) },
-		indexHeaders(response),
+		{ ...result.value, Services: result.value.Services.map((each) => ({ ...each })) },
+		indexHeaders(result),
 	);
 }
 
@@ -64,26 +64,26 @@ async function instances(request: ApiRequest, { endpoints, clock }: Context): Pr
 
 	// The parameters of blocking queries and filters have no effect here.
 	const { filter: _, ...read } = readOptions(request);
-	const options = { ...read, minIndex: 0, passing: passingOf(request) };
+	const options = { ...read, minIndex: 0, passing: parsePassingParam(request) };
 
 	const pieces: Piece[] = [];
-	const responses: Result<readonly InstanceRecord[]>[] = [];
+	const results: Result<readonly InstanceRecord[]>[] = [];
 	const pauseIfDue = slicePauses(clock);
-	for (let at = 0; at < names.length; at += readsAtOnce) {
-		const some = names.slice(at, at + readsAtOnce);
-		const found = await Promise.all(some.map((name) => endpoints.health.service(name, options)));
-		for (const [position, response] of found.entries()) {
-			responses.push(response);
-			pieces.push(...piecesOf(some[position] as string, response));
+	for (let at = 0; at < names.length; at += concurrentReads) {
+		const batch = names.slice(at, at + concurrentReads);
+		const found = await Promise.all(batch.map((name) => endpoints.health.service(name, options)));
+		for (const [position, result] of found.entries()) {
+			results.push(result);
+			pieces.push(...splitIntoPieces(batch[position] as string, result));
 		}
 		await pauseIfDue();
 	}
 
 	return jsonList(pieces, encodePiece, {
 		headers: {
-			...filteredHeader(responses.find(({ filteredByAcls }) => filteredByAcls === true) ?? {}),
-			"X-Consul-Knownleader": String(responses.every(({ knownLeader }) => knownLeader)),
-			"X-Consul-Lastcontact": String(Math.round(Math.max(...responses.map(({ lastContactMs }) => lastContactMs)))),
+			...filteredHeader(results.find(({ filteredByAcls }) => filteredByAcls === true) ?? {}),
+			"X-Consul-Knownleader": String(results.every(({ knownLeader }) => knownLeader)),
+			"X-Consul-Lastcontact": String(Math.round(Math.max(...results.map(({ lastContactMs }) => lastContactMs)))),
 			"X-Consul-Effective-Consistency": read.effective,
 		},
 	});
@@ -99,7 +99,7 @@ interface Piece {
 	readonly after: string;
 }
 
-function piecesOf(name: string, { value, index, filteredByAcls }: Result<readonly InstanceRecord[]>): readonly Piece[] {
+function splitIntoPieces(name: string, { value, index, filteredByAcls }: Result<readonly InstanceRecord[]>): readonly Piece[] {
 	const filtered = filteredByAcls === true ? `"Filtered":true,` : "";
 	const before = `{"Service":${encodeJson(name)},"Index":${Math.max(1, index)},${filtered}"Instances":[`;
 	if (value.length <= instancesPerPiece) return [{ before, instances: value, after: "]}" }];
@@ -118,20 +118,20 @@ function piecesOf(name: string, { value, index, filteredByAcls }: Result<readonl
 
 /** Ignores `pretty`: each piece then starts on its own line, but its content is not indented. */
 function encodePiece({ before, instances, after }: Piece): string {
-	return before + textOf(instances) + after;
+	return before + encodeInstances(instances) + after;
 }
 
-const texts = new WeakMap<readonly InstanceRecord[], string>();
+const encodedInstances = new WeakMap<readonly InstanceRecord[], string>();
 
 /**
  * Returns the JSON of these instances. It is cached, because the state returns the same list as long as nothing has
  * changed.
  */
-function textOf(instances: readonly InstanceRecord[]): string {
-	let text = texts.get(instances);
+function encodeInstances(instances: readonly InstanceRecord[]): string {
+	let text = encodedInstances.get(instances);
 	if (text === undefined) {
 		text = instances.map(healthEntryJson.text).join();
-		texts.set(instances, text);
+		encodedInstances.set(instances, text);
 	}
 	return text;
 }

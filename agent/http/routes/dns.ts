@@ -32,7 +32,7 @@ export function dnsRoutes(lookUp: DnsLookup | undefined): readonly Route[] {
 	];
 }
 
-function responseJson({ Answers: responses, Additional: additional, ...question }: DnsAnswer) {
+function responseJson({ Answers: answers, Additional: additional, ...question }: DnsAnswer) {
 	const copy = (records: DnsAnswer["Answers"]) => records.map((record) => ({ ...record }));
-	return { ...question, Answers: copy(responses), Additional: copy(additional) };
+	return { ...question, Answers: copy(answers), Additional: copy(additional) };
 }

@@ -7,7 +7,7 @@ import { badRequest } from "../handler/failures.ts";
 import { writeOptions } from "../handler/read-options.ts";
 import { empty, json, type Reply } from "../handler/reply.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
-import { family } from "./families.ts";
+import { requireFamily } from "./families.ts";
 
 const tokenBody = objectOf({
 	Kind: text,
@@ -30,22 +30,22 @@ export const enrollmentRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/cluster/join-token",
 		about: { PUT: { summary: "Create a token that agents use to join the cluster", query: ["dc"] } },
-		methods: { PUT: { ...asking("enrollment.createToken", createToken), body: tokenBody } },
+		methods: { PUT: { ...guarded("enrollment.createToken", createToken), body: tokenBody } },
 	},
 	{
 		path: "/v1/disco/cluster/join-tokens",
 		about: { GET: { summary: "List the join tokens, without their secrets", query: ["dc"] } },
-		methods: { GET: asking("enrollment.tokens", tokens) },
+		methods: { GET: guarded("enrollment.tokens", tokens) },
 	},
 	{
 		path: "/v1/disco/cluster/join-token/",
 		about: { DELETE: { summary: "Revoke a join token", item: "join_token_id", query: ["dc"] } },
-		methods: { DELETE: asking("enrollment.deleteToken", deleteToken) },
+		methods: { DELETE: guarded("enrollment.deleteToken", deleteToken) },
 	},
 	{
 		path: "/v1/disco/cluster/agents",
 		about: { GET: { summary: "List the agents that were admitted to the cluster", query: ["dc"] } },
-		methods: { GET: asking("enrollment.agents", agents) },
+		methods: { GET: guarded("enrollment.agents", agents) },
 	},
 	{
 		path: "/v1/disco/cluster/authority",
@@ -54,14 +54,14 @@ export const enrollmentRoutes: readonly Route[] = [
 			PUT: { summary: "Rotate the CA that signs certificates", query: ["dc"] },
 		},
 		methods: {
-			GET: asking("enrollment.authority", ca),
-			PUT: { ...asking("enrollment.rotateAuthority", rotateCa), body: rotationBody },
+			GET: guarded("enrollment.authority", readCa),
+			PUT: { ...guarded("enrollment.rotateAuthority", rotateCa), body: rotationBody },
 		},
 	},
 	{
 		path: "/v1/disco/cluster/agent/",
 		about: { DELETE: { summary: "Revoke the certificate and tokens of a node's agent", item: "node", query: ["dc"] } },
-		methods: { DELETE: asking("enrollment.remove", remove) },
+		methods: { DELETE: guarded("enrollment.remove", remove) },
 	},
 	{
 		path: "/v1/disco/cluster/consul-agent",
@@ -71,7 +71,7 @@ export const enrollmentRoutes: readonly Route[] = [
 				query: ["dc"],
 			},
 		},
-		methods: { PUT: { ...asking("enrollment.admitConsul", admitConsul), body: consulBody } },
+		methods: { PUT: { ...guarded("enrollment.admitConsul", admitConsul), body: consulBody } },
 	},
 	{
 		path: "/v1/disco/cluster/gossip-key",
@@ -82,7 +82,7 @@ export const enrollmentRoutes: readonly Route[] = [
 				query: ["dc"],
 			},
 		},
-		methods: { PUT: asking("enrollment.createGossipKey", createGossipKey) },
+		methods: { PUT: guarded("enrollment.createGossipKey", createGossipKey) },
 	},
 	{
 		path: "/v1/disco/cluster/routes-key",
@@ -92,17 +92,17 @@ export const enrollmentRoutes: readonly Route[] = [
 				query: ["dc"],
 			},
 		},
-		methods: { PUT: { ...asking("enrollment.replaceRoutesKey", replaceRoutesKey), body: routesKeyBody } },
+		methods: { PUT: { ...guarded("enrollment.replaceRoutesKey", replaceRoutesKey), body: routesKeyBody } },
 	},
 ];
 
 type Handle = (enrollment: EnrollmentEndpoints, request: ApiRequest) => Promise<Reply>;
 
-function asking(method: MethodName, handle: Handle): Operation {
+function guarded(method: MethodName, handle: Handle): Operation {
 	return {
 		permission: "guarded",
 		asks: [method],
-		handle: (request, context: Context) => handle(family(context.endpoints, "enrollment"), request),
+		handle: (request, context: Context) => handle(requireFamily(context.endpoints, "enrollment"), request),
 	};
 }
 
@@ -195,7 +195,7 @@ async function replaceRoutesKey(enrollment: EnrollmentEndpoints, request: ApiReq
 	return empty();
 }
 
-async function ca(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+async function readCa(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
 	return caReply(await enrollment.authority(writeOptions(request)));
 }
 

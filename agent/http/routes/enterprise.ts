@@ -43,10 +43,10 @@ const families = [
 /** These endpoints support only partitions, because they deal with nodes. */
 const partitionedOnly = ["agent/members", "agent/force-leave", "catalog/nodes", "coordinate/nodes", "coordinate/node"];
 /** Exceptions: they are below one of the paths in `families`, but ignore namespaces and partitions. */
-const spared = ["catalog/datacenters", "acl/token/self", "acl/replication", "acl/bootstrap", "acl/logout"];
+const exempt = ["catalog/datacenters", "acl/token/self", "acl/replication", "acl/bootstrap", "acl/logout"];
 
 /** Fails with 400 in the same cases as Consul, instead of responding as if no namespace had been given. */
-export function refuseNamespaces(request: Pick<ApiRequest, "query" | "headers">, { path }: Route): void {
+export function rejectNamespaces(request: Pick<ApiRequest, "query" | "headers">, { path }: Route): void {
 	const { query, headers } = request;
 	if (query.isEmpty && headers["x-consul-namespace"] === undefined && headers["x-consul-partition"] === undefined)
 		return;
@@ -55,15 +55,15 @@ export function refuseNamespaces(request: Pick<ApiRequest, "query" | "headers">,
 		const byHeader = (request.headers[header] ?? "") !== "";
 		const given = [parameter, alias].find((each) => (request.query.first(each) ?? "") !== "");
 		if (!byHeader && given === undefined) continue;
-		if (!isConcerned(path, parameter)) continue;
+		if (!appliesTo(path, parameter)) continue;
 
 		const what = byHeader ? `Invalid header: "${headerName}"` : `Invalid query parameter: "${given}"`;
 		throw badRequest(`${what} - ${name} are a Consul Enterprise feature`);
 	}
 }
 
-function isConcerned(path: string, parameter: "ns" | "partition"): boolean {
+function appliesTo(path: string, parameter: "ns" | "partition"): boolean {
 	const within = (family: string) => `${path}/`.startsWith(`/v1/${family}/`);
 	if (partitionedOnly.some(within)) return parameter === "partition";
-	return families.some(within) && !spared.some(within);
+	return families.some(within) && !exempt.some(within);
 }

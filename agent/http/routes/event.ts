@@ -7,7 +7,7 @@ import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
 import { filteredHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { family } from "./families.ts";
+import { requireFamily } from "./families.ts";
 
 /** `/v1/event/...`: short messages to all agents, sent by gossip. */
 export const eventRoutes: readonly Route[] = [
@@ -41,7 +41,7 @@ async function fire(request: ApiRequest, { endpoints }: Context): Promise<Reply>
 	if (request.item === "") throw badRequest("Missing name");
 
 	const { query } = request;
-	const fired = family(endpoints, "event").fire(
+	const fired = requireFamily(endpoints, "event").fire(
 		{
 			name: request.item,
 			payload: request.body,
@@ -73,7 +73,7 @@ async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply>
 		return value === "" ? [] : [[name, value] as const];
 	});
 
-	const response = await family(endpoints, "event").list(Object.fromEntries(filters), {
+	const result = await requireFamily(endpoints, "event").list(Object.fromEntries(filters), {
 		token: request.token,
 		// The index may be above 2^53, where `minIndex` is not exact.
 		index: minIndex === 0 ? 0n : parseUint64(query.first("index") ?? "", "index"),
@@ -81,8 +81,8 @@ async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply>
 		...(minIndex === 0 ? {} : { signal: request.signal() }),
 	});
 
-	const { value, index } = response;
-	const headers = { "X-Consul-Index": String(index === 0n ? 1n : index), ...filteredHeader(response) };
+	const { value, index } = result;
+	const headers = { "X-Consul-Index": String(index === 0n ? 1n : index), ...filteredHeader(result) };
 	return json(value.map(eventJson), headers);
 }
 

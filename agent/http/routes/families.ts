@@ -20,18 +20,18 @@ type OptionalFamily =
  * Returns a family of endpoints that is only available if the agent knows a server. Fails with `NO_LEADER`, which
  * callers may retry.
  */
-export function family<Name extends OptionalFamily>(endpoints: Endpoints, name: Name): NonNullable<Endpoints[Name]> {
-	return endpoints[name] ?? noServers();
+export function requireFamily<Name extends OptionalFamily>(endpoints: Endpoints, name: Name): NonNullable<Endpoints[Name]> {
+	return endpoints[name] ?? throwNoServers();
 }
 
 /** Returns a KV method that is only available if the agent knows a server. Fails like `requireFamily`. */
-export function keysOnServers<Name extends "history" | "page" | "change">(
+export function requireKvMethod<Name extends "history" | "page" | "change">(
 	{ kv }: Endpoints,
 	name: Name,
 ): NonNullable<KvEndpoints[Name]> {
-	return kv[name] ?? noServers();
+	return kv[name] ?? throwNoServers();
 }
 
-function noServers(): never {
+function throwNoServers(): never {
 	throw new DiscoError("NO_LEADER", "no servers known; join the cluster with -retry-join", { retryable: true });
 }

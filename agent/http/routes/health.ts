@@ -1,18 +1,18 @@
-import { type CheckRecord, hasProtected, type InstanceRecord, type Result } from "../../endpoints/index.ts";
+import { type CheckRecord, hasProtectedInstances, type InstanceRecord, type Result } from "../../endpoints/index.ts";
 import type { MethodName } from "../../security/authorization/index.ts";
 import { checkJson, healthEntryJson } from "../../structs/index.ts";
 import { badRequest } from "../handler/failures.ts";
-import { applyFilter, filterOf } from "../handler/filtering.ts";
+import { applyFilter, compileFilterParam } from "../handler/filtering.ts";
 import { nearestFirst } from "../handler/near.ts";
-import { nodeMetaOf, passingOf } from "../handler/parameters.ts";
+import { parseNodeMetaParams, parsePassingParam } from "../handler/parameters.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { jsonList, type Reply } from "../handler/reply.ts";
 import { catalogHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
-import { briefCheckJson, checkKey, elementOf, elementOfRecord, instanceKey } from "../handler/shapes.ts";
-import { sharedIf } from "./catalog.ts";
+import { briefCheckJson, checkKey, elementEncoder, recordEncoder, instanceKey } from "../handler/shapes.ts";
+import { sharedIfUnfiltered } from "./catalog.ts";
 
-type Read = ReturnType<typeof readOptions> & ReturnType<typeof nodeMetaOf>;
+type Read = ReturnType<typeof readOptions> & ReturnType<typeof parseNodeMetaParams>;
 
 /** `/v1/health/...`: the responses are always lists, never null. */
 export const healthRoutes: readonly Route[] = [
@@ -21,7 +21,7 @@ export const healthRoutes: readonly Route[] = [
 		about: { GET: { summary: "List the checks of a node", item: "node", query: ["blocking", "filter"] } },
 		isQuick: true,
 		methods: {
-			GET: checks("health.node", "Missing node name", (name, read, { endpoints }) => endpoints.health.node(name, read)),
+			GET: checksOperation("health.node", "Missing node name", (name, read, { endpoints }) => endpoints.health.node(name, read)),
 		},
 	},
 	{
@@ -29,7 +29,7 @@ export const healthRoutes: readonly Route[] = [
 		about: { GET: { summary: "List the checks of a service", item: "service", query: ["catalog"] } },
 		isQuick: true,
 		methods: {
-			GET: checks("health.checks", "Missing service name", (name, read, { endpoints }) =>
+			GET: checksOperation("health.checks", "Missing service name", (name, read, { endpoints }) =>
 				endpoints.health.checks(name, read),
 			),
 		},
@@ -45,7 +45,7 @@ export const healthRoutes: readonly Route[] = [
 		},
 		isQuick: true,
 		methods: {
-			GET: checks("health.state", "Missing check state", (state, read, { endpoints }) =>
+			GET: checksOperation("health.state", "Missing check state", (state, read, { endpoints }) =>
 				endpoints.health.state(state, read),
 			),
 		},
@@ -64,33 +64,33 @@ export const healthRoutes: readonly Route[] = [
 	},
 ];
 
-const encodeCheck = elementOfRecord(checkJson);
-const encodeEntry = elementOfRecord(healthEntryJson);
-const encodeBriefEntry = elementOf((entry: InstanceRecord) => ({
+const encodeCheck = recordEncoder(checkJson);
+const encodeEntry = recordEncoder(healthEntryJson);
+const encodeBriefEntry = elementEncoder((entry: InstanceRecord) => ({
 	...healthEntryJson.shape(entry),
 	Checks: entry.checks.map(briefCheckJson),
 }));
 
 /** Creates one of the three endpoints that return checks. They differ only in which checks they read. */
-function checks(
+function checksOperation(
 	method: MethodName,
-	missing: string,
-	ask: (item: string, read: Read, context: Context) => Promise<Result<readonly CheckRecord[]>>,
+	missingItemMessage: string,
+	readChecks: (item: string, read: Read, context: Context) => Promise<Result<readonly CheckRecord[]>>,
 ): Operation {
 	return {
 		permission: "guarded",
 		asks: [method, "coordinate.sortNear"],
 		handle: async (request, context) => {
 			const read = readOptions(request);
-			if (request.item === "") throw badRequest(missing);
-			const filter = filterOf(request, "check");
+			if (request.item === "") throw badRequest(missingItemMessage);
+			const filter = compileFilterParam(request, "check");
 
-			const response = await ask(request.item, { ...read, ...nodeMetaOf(request) }, context);
-			const headers = catalogHeaders(response, read, request, context, { hasCache: false });
+			const result = await readChecks(request.item, { ...read, ...parseNodeMetaParams(request) }, context);
+			const headers = catalogHeaders(result, read, request, context, { hasCache: false });
 
-			const near = await nearestFirst(request, context, response.value, ({ node }) => node);
-			const shown = await applyFilter(filter, near, checkJson.view);
-			return jsonList(shown, encodeCheck, { headers, keyOf: checkKey, ...sharedIf(shown, response, "checks") });
+			const sorted = await nearestFirst(request, context, result.value, ({ node }) => node);
+			const visible = await applyFilter(filter, sorted, checkJson.view);
+			return jsonList(visible, encodeCheck, { headers, keyOf: checkKey, ...sharedIfUnfiltered(visible, result, "checks") });
 		},
 	};
 }
@@ -98,26 +98,26 @@ function checks(
 async function service(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	if (request.item === "") throw badRequest("Missing service name");
-	const filter = filterOf(request, "health-service");
-	const criteria = { tags: request.query.all("tag"), passing: passingOf(request) };
+	const filter = compileFilterParam(request, "health-service");
+	const criteria = { tags: request.query.all("tag"), passing: parsePassingParam(request) };
 
-	const response = await context.endpoints.health.service(
+	const result = await context.endpoints.health.service(
 		request.item,
-		Object.assign(read, criteria, nodeMetaOf(request)),
+		Object.assign(read, criteria, parseNodeMetaParams(request)),
 	);
 
-	const headers = catalogHeaders(response, read, request, context, { hasCache: true });
+	const headers = catalogHeaders(result, read, request, context, { hasCache: true });
 	if (context.config.compat) Object.assign(headers, streamingHeaders(read, request));
-	if (hasProtected(response.value)) headers["X-Disco-Protected"] = "true";
+	if (hasProtectedInstances(result.value)) headers["X-Disco-Protected"] = "true";
 
-	const near = await nearestFirst(request, context, response.value, ({ node }) => node.node);
-	const shown = await applyFilter(filter, near, healthEntryJson.view);
+	const sorted = await nearestFirst(request, context, result.value, ({ node }) => node.node);
+	const visible = await applyFilter(filter, sorted, healthEntryJson.view);
 	const isBrief = request.query.has("brief");
-	return jsonList(shown, isBrief ? encodeBriefEntry : encodeEntry, {
+	return jsonList(visible, isBrief ? encodeBriefEntry : encodeEntry, {
 		headers,
 		keyOf: instanceKey,
-		isSelection: shown !== response.value,
-		...sharedIf(shown, response, isBrief ? "brief-health-service" : "health-service"),
+		isSelection: visible !== result.value,
+		...sharedIfUnfiltered(visible, result, isBrief ? "brief-health-service" : "health-service"),
 	});
 }
 

@@ -15,14 +15,14 @@ import {
 import { healthEntryJson, nodeInfoShape } from "../../structs/index.ts";
 import type { Predicate } from "../filter/index.ts";
 import { badRequest } from "../handler/failures.ts";
-import { applyFilter, filterOf } from "../handler/filtering.ts";
+import { applyFilter, compileFilterParam } from "../handler/filtering.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { empty, json, jsonList, jsonMembers, type Reply } from "../handler/reply.ts";
 import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { briefCheckJson, elementOf } from "../handler/shapes.ts";
-import { sharedIf } from "./catalog.ts";
-import { family } from "./families.ts";
+import { briefCheckJson, elementEncoder } from "../handler/shapes.ts";
+import { sharedIfUnfiltered } from "./catalog.ts";
+import { requireFamily } from "./families.ts";
 
 /**
  * `/v1/internal/ui/...`: summaries of the catalog, in the format that Consul's UI reads. `?brief` returns what disco's
@@ -84,10 +84,10 @@ const serviceFields = [
 	...(["ConnectNative", "ConnectedWithProxy", "ConnectedWithGateway"] as const),
 ] satisfies readonly (keyof ServiceSummary)[];
 
-const encodeService = withCache(elementOf((service: ServiceDigest) => withFields(service, serviceFields)));
-const encodeBriefService = withCache(elementOf((service: ServiceDigest) => withFields(service, briefServiceFields)));
-const encodeNode = withCache(elementOf(nodeInfoShape));
-const encodeBriefNode = withCache(elementOf((summary: BriefNodeSummary) => ({ ...summary })));
+const encodeService = withCache(elementEncoder((service: ServiceDigest) => withFields(service, serviceFields)));
+const encodeBriefService = withCache(elementEncoder((service: ServiceDigest) => withFields(service, briefServiceFields)));
+const encodeNode = withCache(elementEncoder(nodeInfoShape));
+const encodeBriefNode = withCache(elementEncoder((summary: BriefNodeSummary) => ({ ...summary })));
 
 /** Returns an object with those of the given fields that are set in the summary, in the given order. */
 function withFields(summary: ServiceDigest, fields: readonly (keyof ServiceDigest)[]): Record<string, Encodable> {
@@ -101,23 +101,23 @@ function withFields(summary: ServiceDigest, fields: readonly (keyof ServiceDiges
 
 async function services(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
-	const filter = filterOf(request, "health-service");
+	const filter = compileFilterParam(request, "health-service");
 
-	const internal = family(context.endpoints, "internal");
-	const response = await (filter === undefined
+	const internal = requireFamily(context.endpoints, "internal");
+	const result = await (filter === undefined
 		? internal.serviceSummaries(read)
-		: internal.serviceDump(read).then((dump) => summariesOfPassing(dump, filter)));
+		: internal.serviceDump(read).then((dump) => summarizeMatching(dump, filter)));
 
 	const isBrief = request.query.has("brief");
-	return jsonList(response.value, isBrief ? encodeBriefService : encodeService, {
-		headers: indexHeaders(response),
+	return jsonList(result.value, isBrief ? encodeBriefService : encodeService, {
+		headers: indexHeaders(result),
 		keyOf: ({ Name }) => Name,
-		shared: { source: response.value, view: isBrief ? "brief-summaries" : "summaries" },
+		shared: { source: result.value, view: isBrief ? "brief-summaries" : "summaries" },
 	});
 }
 
 /** Summarizes the instances that pass the filter. */
-async function summariesOfPassing(
+async function summarizeMatching(
 	dump: Result<readonly (readonly InstanceRecord[])[]>,
 	filter: Predicate,
 ): Promise<Result<readonly ServiceDigest[]>> {
@@ -131,31 +131,31 @@ async function summariesOfPassing(
 
 async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
-	const filter = filterOf(request, "node-info");
+	const filter = compileFilterParam(request, "node-info");
 	if (request.query.has("brief") && filter === undefined) return briefNodes(read, context);
 
-	const internal = family(context.endpoints, "internal");
-	const response = await internal.nodeDump(read);
-	const shown = await applyFilter(filter, response.value, nodeInfoShape);
-	const headers = indexHeaders(response);
+	const internal = requireFamily(context.endpoints, "internal");
+	const result = await internal.nodeDump(read);
+	const visible = await applyFilter(filter, result.value, nodeInfoShape);
+	const headers = indexHeaders(result);
 
 	if (request.query.has("brief")) {
-		const names = new Set(shown.map(({ node: { node: name } }) => name));
+		const names = new Set(visible.map(({ node: { node: name } }) => name));
 		const summaries = await internal.nodeSummaries({ ...read, minIndex: 0 });
 		const matching = summaries.value.filter(({ Node }) => names.has(Node));
 		return jsonList(matching, encodeBriefNode, { headers, keyOf: ({ Node }) => Node });
 	}
 
 	const keyOf = (info: NodeInfoRecord) => info.node.node;
-	return jsonList(shown, encodeNode, { headers, keyOf, ...sharedIf(shown, response, "nodes") });
+	return jsonList(visible, encodeNode, { headers, keyOf, ...sharedIfUnfiltered(visible, result, "nodes") });
 }
 
 async function briefNodes(read: ReadOptions, context: Context): Promise<Reply> {
-	const response = await family(context.endpoints, "internal").nodeSummaries(read);
-	return jsonList(response.value, encodeBriefNode, {
-		headers: indexHeaders(response),
+	const result = await requireFamily(context.endpoints, "internal").nodeSummaries(read);
+	return jsonList(result.value, encodeBriefNode, {
+		headers: indexHeaders(result),
 		keyOf: ({ Node }) => Node,
-		shared: { source: response.value, view: "brief-nodes" },
+		shared: { source: result.value, view: "brief-nodes" },
 	});
 }
 
@@ -163,29 +163,29 @@ async function node(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	if (request.item === "") throw badRequest("Missing node name");
 
-	const response = await family(context.endpoints, "internal").nodeInfo(request.item, read);
-	const headers = indexHeaders(response);
-	if (response.value === undefined) return empty(404, headers);
+	const result = await requireFamily(context.endpoints, "internal").nodeInfo(request.item, read);
+	const headers = indexHeaders(result);
+	if (result.value === undefined) return empty(404, headers);
 
-	const shape = nodeInfoShape(response.value);
+	const shape = nodeInfoShape(result.value);
 	if (!request.query.has("brief")) return json(shape, headers);
-	return json({ ...shape, Checks: response.value.checks.map(briefCheckJson) }, headers);
+	return json({ ...shape, Checks: result.value.checks.map(briefCheckJson) }, headers);
 }
 
 async function overview(request: ApiRequest, context: Context): Promise<Reply> {
-	const response = await family(context.endpoints, "internal").catalogOverview(readOptions(request));
-	const { nodes: ofNodes, services: ofServices, checks } = response.value;
+	const result = await requireFamily(context.endpoints, "internal").catalogOverview(readOptions(request));
+	const { nodes: nodeCounts, services: serviceCounts, checks } = result.value;
 	const lists = [
-		["Nodes", ofNodes],
-		["Services", ofServices],
+		["Nodes", nodeCounts],
+		["Services", serviceCounts],
 		["Checks", checks],
 	] as const;
 
 	const encode = ([name, counts]: (typeof lists)[number], pretty: boolean) =>
 		`${encodeJson(name)}:${pretty ? " " : ""}${encodeJson(counts.map(countShape), pretty, 1)}`;
 	return jsonMembers(lists, encode, {
-		headers: indexHeaders(response),
-		shared: { source: response.value, view: "overview" },
+		headers: indexHeaders(result),
+		shared: { source: result.value, view: "overview" },
 	});
 }
 

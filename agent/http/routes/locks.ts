@@ -3,7 +3,7 @@ import { readOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
 import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { family } from "./families.ts";
+import { requireFamily } from "./families.ts";
 
 const nanosecondsPerMs = 1e6;
 
@@ -17,10 +17,10 @@ export const locksRoutes: readonly Route[] = [
 ];
 
 async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const response = await family(endpoints, "session").locks(readOptions(request));
+	const result = await requireFamily(endpoints, "session").locks(readOptions(request));
 	// Omit the index, so that clients can see that blocking queries are not supported.
-	const { "X-Consul-Index": _, ...headers } = indexHeaders(response);
-	return json(response.value.map(sessionJson), headers);
+	const { "X-Consul-Index": _, ...headers } = indexHeaders(result);
+	return json(result.value.map(sessionJson), headers);
 }
 
 function sessionJson({ id, name, node, behavior, ttl, lockDelayMs, createdMs, expiresMs, keys }: SessionLocks) {
@@ -31,12 +31,12 @@ function sessionJson({ id, name, node, behavior, ttl, lockDelayMs, createdMs, ex
 		Behavior: behavior,
 		TTL: ttl,
 		LockDelay: lockDelayMs * nanosecondsPerMs,
-		CreatedAt: timeOf(createdMs),
-		ExpiresAt: timeOf(expiresMs),
+		CreatedAt: formatTime(createdMs),
+		ExpiresAt: formatTime(expiresMs),
 		Keys: keys,
 	};
 }
 
-function timeOf(ms: number): string {
+function formatTime(ms: number): string {
 	return ms === 0 ? "" : new Date(ms).toISOString();
 }

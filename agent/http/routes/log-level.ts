@@ -19,7 +19,7 @@ export const logLevelRoutes: readonly Route[] = [
 			PUT: { summary: "Change the agent's log levels until the next reload or restart" },
 		},
 		methods: {
-			GET: { permission: permission("read"), handle: (_request, { logger }) => present(logger) },
+			GET: { permission: permission("read"), handle: (_request, { logger }) => levelsReply(logger) },
 			PUT: { permission: permission("write"), handle: change, body: levelsBody },
 		},
 	},
@@ -29,29 +29,29 @@ function permission(access: "read" | "write") {
 	return { resource: "agent", access, of: (_request: ApiRequest, { config }: Context) => config.nodeName } as const;
 }
 
-function present({ levels }: Context["logger"]): Reply {
+function levelsReply({ levels }: Context["logger"]): Reply {
 	const found = levels?.();
 	if (found === undefined) return plainText(404, "this agent does not write a log");
 	return json({ Level: found.level, Modules: Object.fromEntries(found.ofModules) });
 }
 
 function change(request: ApiRequest, { logger }: Context): Reply {
-	const { Level: general = "", Modules: given = {} } = decodeBody(jsonBody(request), levelsBody);
+	const { Level: general = "", Modules: requested = {} } = decodeBody(jsonBody(request), levelsBody);
 	const before = logger.levels?.();
-	if (before === undefined) return present(logger);
+	if (before === undefined) return levelsReply(logger);
 
-	const ofModules = new Map(before.ofModules);
-	for (const [name, level] of Object.entries(given)) {
-		if (level === "") ofModules.delete(moduleName(name));
-		else ofModules.set(moduleName(name), known(level));
+	const moduleLevels = new Map(before.ofModules);
+	for (const [name, level] of Object.entries(requested)) {
+		if (level === "") moduleLevels.delete(moduleName(name));
+		else moduleLevels.set(moduleName(name), requireLogLevel(level));
 	}
-	if (ofModules.size > modulesMax) throw badRequest(`at most ${modulesMax} modules can have their own log level`);
+	if (moduleLevels.size > modulesMax) throw badRequest(`at most ${modulesMax} modules can have their own log level`);
 
-	logger.setLevel(general === "" ? before.level : known(general), ofModules);
-	return present(logger);
+	logger.setLevel(general === "" ? before.level : requireLogLevel(general), moduleLevels);
+	return levelsReply(logger);
 }
 
-function known(text: string): LogLevel {
+function requireLogLevel(text: string): LogLevel {
 	const level = parseLogLevel(text);
 	if (level === undefined) throw badRequest(`the level ${JSON.stringify(text)} is not one of ${logLevels.join(", ")}`);
 	return level;

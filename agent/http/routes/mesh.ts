@@ -2,8 +2,8 @@ import type { Encodable } from "../../../lib/json/index.ts";
 import type { SchemaName } from "../filter/index.ts";
 import type { Description } from "../handler/description.ts";
 import { badRequest } from "../handler/failures.ts";
-import { filterOf } from "../handler/filtering.ts";
-import { passingOf } from "../handler/parameters.ts";
+import { compileFilterParam } from "../handler/filtering.ts";
+import { parsePassingParam } from "../handler/parameters.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, plainText, type Reply } from "../handler/reply.ts";
 import { catalogHeaders, indexHeaders } from "../handler/response-headers.ts";
@@ -47,7 +47,7 @@ const readPaths: readonly {
 ];
 
 /** Endpoints that need a service mesh, config entries or peering. */
-const refused: Readonly<Record<string, readonly Method[]>> = {
+const unsupported: Readonly<Record<string, readonly Method[]>> = {
 	"/v1/agent/connect/authorize": ["POST"],
 	"/v1/config": ["PUT"],
 	"/v1/config/": ["GET", "DELETE"],
@@ -65,7 +65,7 @@ const refused: Readonly<Record<string, readonly Method[]>> = {
 };
 
 /** Requests that Consul's UI makes to detect whether there is a service mesh. */
-const answered: Readonly<Record<string, Route["methods"]>> = {
+const meshDetection: Readonly<Record<string, Route["methods"]>> = {
 	"/v1/connect/intentions": { GET: { permission: "guarded", asks: ["catalog.service"], handle: intentions } },
 	"/v1/discovery-chain/": {
 		GET: { permission: "open", handle: discoveryChain },
@@ -92,7 +92,7 @@ const uiPaths: Readonly<Record<string, Operation>> = {
 	"/v1/internal/ui/gateway-intentions/": uiOperation("gateway", () => []),
 };
 
-export const refusedPaths = Object.keys(refused);
+export const unsupportedMeshPaths = Object.keys(unsupported);
 
 /**
  * The service mesh endpoints. Those that query a service return an empty result, and all others report that disco has
@@ -100,10 +100,10 @@ export const refusedPaths = Object.keys(refused);
  */
 export const meshRoutes: readonly Route[] = [
 	...readPaths.map(
-		({ path, schema, about }): Route => ({ path, about: { GET: about }, methods: { GET: nothing(path, schema) } }),
+		({ path, schema, about }): Route => ({ path, about: { GET: about }, methods: { GET: emptyListOperation(path, schema) } }),
 	),
-	...Object.entries(refused).map(
-		([path, methods]): Route => ({ path, methods: { ...refusing(path, methods), ...answered[path] } }),
+	...Object.entries(unsupported).map(
+		([path, methods]): Route => ({ path, methods: { ...unsupportedMethods(path, methods), ...meshDetection[path] } }),
 	),
 	...Object.entries(uiPaths).map(
 		([path, operation]): Route => ({
@@ -115,25 +115,25 @@ export const meshRoutes: readonly Route[] = [
 ];
 
 function intentions(request: ApiRequest, context: Context): Promise<Reply> {
-	return unchanging([], request, context);
+	return constantReply([], request, context);
 }
 
 /**
  * Responds with a constant value. A blocking query waits as it would for a nonexistent service, so that the UI does not
  * poll constantly.
  */
-async function unchanging(value: Encodable, request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const { filteredByAcls: _, ...response } = await endpoints.catalog.service("", readOptions(request));
-	return json(value, indexHeaders(response));
+async function constantReply(value: Encodable, request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+	const { filteredByAcls: _, ...result } = await endpoints.catalog.service("", readOptions(request));
+	return json(value, indexHeaders(result));
 }
 
-function uiOperation(what: string, answerOf: (request: ApiRequest) => Encodable): Operation {
+function uiOperation(what: string, buildBody: (request: ApiRequest) => Encodable): Operation {
 	return {
 		permission: { resource: "service", access: "read", of: ({ item }) => (item === "" ? undefined : item) },
 		asks: ["catalog.service"],
 		handle: async (request, context) => {
 			if (request.item === "") throw badRequest(`Missing ${what} name`);
-			return unchanging(answerOf(request), request, context);
+			return constantReply(buildBody(request), request, context);
 		},
 	};
 }
@@ -146,19 +146,19 @@ function discoveryChain({ item }: ApiRequest): Reply {
 	return plainText(500, "Connect must be enabled in order to use this endpoint");
 }
 
-function nothing(path: string, schema: SchemaName | "none"): Operation {
+function emptyListOperation(path: string, schema: SchemaName | "none"): Operation {
 	const operation = {
 		asks: ["catalog.service"],
 		handle: async (request: ApiRequest, context: Context): Promise<Reply> => {
 			const read = readOptions(request);
 			if (request.item === "") throw badRequest("Missing service name");
-			if (schema !== "none") filterOf(request, schema);
-			if (schema === "health-service") passingOf(request);
+			if (schema !== "none") compileFilterParam(request, schema);
+			if (schema === "health-service") parsePassingParam(request);
 
 			// The list is always empty, so never report that ACLs hid something from it.
-			const { filteredByAcls: _, ...response } = await context.endpoints.catalog.service(request.item, read);
+			const { filteredByAcls: _, ...result } = await context.endpoints.catalog.service(request.item, read);
 			return json([], {
-				...catalogHeaders(response, read, request, context, { hasCache: schema !== "none" }),
+				...catalogHeaders(result, read, request, context, { hasCache: schema !== "none" }),
 				...(path === "/v1/health/connect/" && context.config.compat ? streamingHeaders(read, request) : {}),
 			});
 		},
@@ -170,7 +170,7 @@ function nothing(path: string, schema: SchemaName | "none"): Operation {
 	return { ...operation, permission: { resource: "service", access: "read", of } };
 }
 
-function refusing(path: string, methods: readonly Method[]): Route["methods"] {
+function unsupportedMethods(path: string, methods: readonly Method[]): Route["methods"] {
 	const operation: Operation = {
 		permission: "open",
 		handle: () =>

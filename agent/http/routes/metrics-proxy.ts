@@ -1,6 +1,6 @@
 import { type IncomingMessage, request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
-import { createLimit } from "../../../lib/async/timeout-signal.ts";
+import { createTimeoutSignal } from "../../../lib/async/timeout-signal.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { clientTls } from "../../../lib/tls/index.ts";
 import type { MetricsProxyConfig } from "../../config/index.ts";
@@ -32,7 +32,7 @@ export function metricsProxyRoutes(ui: UiOptions | undefined): readonly Route[] 
 		if (path === undefined) {
 			return plainText(403, `The path /${request.item} is not in ui_config.metrics_proxy.path_allowlist\n`);
 		}
-		return forward(new URL(path + queryOf(request), proxy.baseUrl), proxy, request, context);
+		return forward(new URL(path + queryWithoutToken(request), proxy.baseUrl), proxy, request, context);
 	};
 
 	return [
@@ -50,12 +50,12 @@ export function metricsProxyRoutes(ui: UiOptions | undefined): readonly Route[] 
  */
 function allowedPath(item: string, { baseUrl, allowedPaths }: MetricsProxyConfig): string | undefined {
 	const { pathname } = new URL(baseUrl);
-	const whole = `${pathname.replace(/\/$/, "")}${item}`;
-	return allowedPaths.includes(whole) || allowedPaths.includes(item) ? encodeURI(whole) : undefined;
+	const fullPath = `${pathname.replace(/\/$/, "")}${item}`;
+	return allowedPaths.includes(fullPath) || allowedPaths.includes(item) ? encodeURI(fullPath) : undefined;
 }
 
 /** Returns the query without the parameter that can contain the token. */
-function queryOf({ url }: ApiRequest): string {
+function queryWithoutToken({ url }: ApiRequest): string {
 	const [, query = ""] = url.split(/\?(.*)/s, 2);
 	const parts = query.split("&").filter((part) => part !== "" && !/^token(?:=|$)/i.test(decodePercent(part) ?? part));
 	return parts.length === 0 ? "" : `?${parts.join("&")}`;
@@ -67,9 +67,9 @@ async function forward(
 	request: ApiRequest,
 	{ logger }: Context,
 ): Promise<Reply> {
-	const gone = new AbortController();
-	const limit = createLimit(gone.signal, timeoutMs);
-	request.signal().addEventListener("abort", () => gone.abort());
+	const disconnected = new AbortController();
+	const limit = createTimeoutSignal(disconnected.signal, timeoutMs);
+	request.signal().addEventListener("abort", () => disconnected.abort());
 
 	try {
 		const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -90,7 +90,7 @@ async function forward(
 	} catch (error) {
 		const reason = limit.signal.aborted ? `no response within ${timeoutMs / 1_000} seconds` : errorMessage(error);
 		// It is not the server's problem if the client has disconnected.
-		if (!gone.signal.aborted) {
+		if (!disconnected.signal.aborted) {
 			logger.warn("failed to query the web UI's metrics server", {
 				url: url.origin + url.pathname,
 				error: reason,

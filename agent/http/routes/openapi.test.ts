@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { HttpServerOptions } from "../handler/options.ts";
-import { refusedPaths } from "./mesh.ts";
+import { unsupportedMeshPaths } from "./mesh.ts";
 import { openApiDocument } from "./openapi.ts";
 import { removedRoutes } from "./removed.ts";
 import { routes } from "./routes.ts";
@@ -12,7 +12,7 @@ const table = routes({ config: {}, clock: nodeClock } as unknown as HttpServerOp
 describe("OpenAPI document", () => {
 	it("describes every operation but those that are refused, and nothing else", () => {
 		const operations = table.flatMap(({ path, methods }) => Object.keys(methods).map((method) => `${method} ${path}`));
-		const refused = refusedPaths.flatMap((path) =>
+		const refused = unsupportedMeshPaths.flatMap((path) =>
 			["GET", "PUT", "POST", "DELETE"].map((method) => `${method} ${path}`),
 		);
 		const removed = removedRoutes.flatMap(({ path, methods }) =>

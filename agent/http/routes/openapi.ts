@@ -72,7 +72,7 @@ export function openApiDocument(routes: readonly Route[]): Struct {
 }
 
 function operationJson(operation: Operation, description: Description, id: string): Struct {
-	const { summary, item, bodyType, answerType = "application/json" } = description;
+	const { summary, item, bodyType, responseType = "application/json" } = description;
 	const names = (description.query ?? []).flatMap((name) => (isGroup(name) ? groups[name] : [name]));
 
 	return {
@@ -91,7 +91,7 @@ function operationJson(operation: Operation, description: Description, id: strin
 			? {}
 			: { requestBody: { content: bodyContent(operation, bodyType) } }),
 		responses: {
-			"200": { description: "success", content: { [answerType]: { schema: {} } } },
+			"200": { description: "success", content: { [responseType]: { schema: {} } } },
 			...(typeof operation.permission === "string" ? {} : { "403": { description: permissionText(operation) } }),
 			default: { description: "an error, as text", content: { "text/plain": { schema: { type: "string" } } } },
 		},

@@ -3,13 +3,13 @@ import { decodeBody } from "../../../lib/json/index.ts";
 import type { PreparedQueryRecord, Result } from "../../endpoints/index.ts";
 import { nodeJson, queryInput, queryJson } from "../../structs/index.ts";
 import { jsonBody } from "../handler/body.ts";
-import { isElsewhere } from "../handler/near.ts";
+import { isForOtherDatacenter } from "../handler/near.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { empty, json, jsonList, plainText, type Reply } from "../handler/reply.ts";
 import { catalogHeaders, indexHeaders, readBodyFields } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { bareCheckJson, bareServiceJson, elementOfRecord } from "../handler/shapes.ts";
-import { family } from "./families.ts";
+import { bareCheckJson, bareServiceJson, recordEncoder } from "../handler/shapes.ts";
+import { requireFamily } from "./families.ts";
 
 /** `/v1/query` and everything below it: the definitions of prepared queries, and their results. */
 export const queryRoutes: readonly Route[] = [
@@ -44,14 +44,14 @@ export const queryRoutes: readonly Route[] = [
 	},
 ];
 
-const part = /\/(execute|explain)$/;
+const actionSuffix = /\/(execute|explain)$/;
 
 /**
  * Handles unsupported methods. For this path, Consul responds to `OPTIONS` with an empty object, and its 405 response
  * does not list `OPTIONS` in `Allow`.
  */
 function otherMethod(method: string, item: string): Reply {
-	const allowed = part.test(item) ? "GET" : "GET,PUT,DELETE";
+	const allowed = actionSuffix.test(item) ? "GET" : "GET,PUT,DELETE";
 	return method === "OPTIONS" ? json({}, { Allow: `OPTIONS,${allowed}` }) : notAllowed(method, allowed);
 }
 
@@ -59,11 +59,11 @@ function notAllowed(method: string, allowed: string): Reply {
 	return plainText(405, `method ${method} not allowed`, { Allow: allowed });
 }
 
-const encodeQuery = elementOfRecord(queryJson);
+const encodeQuery = recordEncoder(queryJson);
 
 async function list(request: ApiRequest, context: Context): Promise<Reply> {
 	const options = readOptions(request);
-	const response = await family(context.endpoints, "query").list(options);
+	const response = await requireFamily(context.endpoints, "query").list(options);
 	const headers = catalogHeaders(response, options, request, context, { hasCache: false });
 	return jsonList(response.value, encodeQuery, { headers, keyOf: ({ id }) => id });
 }
@@ -71,36 +71,36 @@ async function list(request: ApiRequest, context: Context): Promise<Reply> {
 async function create(request: ApiRequest, context: Context): Promise<Reply> {
 	const { id, ...query } = decodeBody(jsonBody(request), queryInput);
 	if (id !== "") throw new DiscoError("QUERY_INVALID", "ID must be empty when creating a new prepared query");
-	return json({ ID: await family(context.endpoints, "query").create(query, writeOptions(request)) });
+	return json({ ID: await requireFamily(context.endpoints, "query").create(query, writeOptions(request)) });
 }
 
 async function update(request: ApiRequest, context: Context): Promise<Reply> {
-	const [, what] = part.exec(request.item) ?? [];
-	if (what !== undefined) return notAllowed("PUT", "GET");
+	const [, action] = actionSuffix.exec(request.item) ?? [];
+	if (action !== undefined) return notAllowed("PUT", "GET");
 
 	// As in Consul, a request without a body replaces the query with an empty one.
 	const query = { ...decodeBody(jsonBody(request) || "{}", queryInput), id: request.item };
-	await family(context.endpoints, "query").update(query, writeOptions(request));
+	await requireFamily(context.endpoints, "query").update(query, writeOptions(request));
 	return empty();
 }
 
 async function remove(request: ApiRequest, context: Context): Promise<Reply> {
-	if (part.test(request.item)) return notAllowed("DELETE", "GET");
-	await family(context.endpoints, "query").delete(request.item, writeOptions(request));
+	if (actionSuffix.test(request.item)) return notAllowed("DELETE", "GET");
+	await requireFamily(context.endpoints, "query").delete(request.item, writeOptions(request));
 	return empty();
 }
 
 function read(request: ApiRequest, context: Context): Promise<Reply> {
-	const [, what] = part.exec(request.item) ?? [];
-	const name = request.item.replace(part, "");
-	if (what === "execute") return execute(request, context, name);
-	if (what === "explain") return explain(request, context, name);
+	const [, action] = actionSuffix.exec(request.item) ?? [];
+	const name = request.item.replace(actionSuffix, "");
+	if (action === "execute") return execute(request, context, name);
+	if (action === "explain") return explain(request, context, name);
 	return show(request, context, name);
 }
 
 async function show(request: ApiRequest, context: Context, id: string): Promise<Reply> {
 	const options = readOptions(request);
-	const response = await family(context.endpoints, "query").get(id, options);
+	const response = await requireFamily(context.endpoints, "query").get(id, options);
 	const { value } = response;
 	if (value === undefined) return unknownQuery(context, response);
 
@@ -111,7 +111,7 @@ async function show(request: ApiRequest, context: Context, id: string): Promise<
 
 async function explain(request: ApiRequest, context: Context, name: string): Promise<Reply> {
 	const options = readOptions(request);
-	const response: Result<PreparedQueryRecord | undefined> = await family(context.endpoints, "query").explain(
+	const response: Result<PreparedQueryRecord | undefined> = await requireFamily(context.endpoints, "query").explain(
 		name,
 		options,
 	);
@@ -124,16 +124,16 @@ async function explain(request: ApiRequest, context: Context, name: string): Pro
 
 async function execute(request: ApiRequest, context: Context, name: string): Promise<Reply> {
 	const options = readOptions(request);
-	const elsewhere = isElsewhere(request, context.config);
+	const elsewhere = isForOtherDatacenter(request, context.config);
 	const near = elsewhere ? "" : (request.query.first("near") ?? "");
 
-	const response = await family(context.endpoints, "query").execute(
+	const response = await requireFamily(context.endpoints, "query").execute(
 		name,
 		{
 			agentNode: elsewhere ? "" : context.config.nodeName,
 			...(near === "" ? {} : { near }),
 			sourceIp: request.clientAddress(),
-			limit: limitOf(request),
+			limit: parseLimit(request),
 		},
 		options,
 	);
@@ -165,7 +165,7 @@ async function execute(request: ApiRequest, context: Context, name: string): Pro
 }
 
 /** Returns the maximum number of instances; 0 means all. */
-function limitOf({ query }: ApiRequest): number {
+function parseLimit({ query }: ApiRequest): number {
 	const text = query.first("limit") ?? "";
 	if (text === "") return 0;
 	if (/^[+-]?\d{1,15}$/.test(text)) return Math.max(0, Number(text));

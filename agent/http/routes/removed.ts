@@ -18,10 +18,10 @@ const legacyAclPaths: Readonly<Record<string, Method>> = {
  */
 export const removedRoutes: readonly Route[] = Object.entries(legacyAclPaths).map(([path, method]) => ({
 	path,
-	methods: { [method]: gone(path) },
+	methods: { [method]: goneOperation(path) },
 }));
 
-function gone(path: string): Operation {
+function goneOperation(path: string): Operation {
 	return {
 		permission: "open",
 		handle: () =>

@@ -2,15 +2,15 @@ import { loggedRequestsMax, type TrafficQuestion } from "../../../lib/api/index.
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { parseRouteAddress } from "../../../lib/routes/index.ts";
-import { trafficQuestionOf, turnBody, turnBytesMax, turnOf, turnWaitMs } from "../../datacenter/index.ts";
+import { parseTrafficQuestion, turnBody, turnBytesMax, toBalancerTurn, turnWaitMs } from "../../datacenter/index.ts";
 import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, plainText, type Reply } from "../handler/reply.ts";
 import { filteredHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { currentOptions } from "./consumers.ts";
-import { family } from "./families.ts";
+import { leaderReadOptions } from "./consumers.ts";
+import { requireFamily } from "./families.ts";
 
 /** Endpoints for the balancers' request logs and traffic statistics. They exist only in disco. */
 export const requestRoutes: readonly Route[] = [
@@ -46,14 +46,14 @@ export const requestRoutes: readonly Route[] = [
 ];
 
 async function traffic(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const response = await family(endpoints, "consumers").traffic(trafficQuestion(request), currentOptions(request));
+	const response = await requireFamily(endpoints, "consumers").traffic(trafficQuestion(request), leaderReadOptions(request));
 	return json(response.value as unknown as Encodable, filteredHeader(response));
 }
 
 function trafficQuestion({ query }: ApiRequest): TrafficQuestion {
 	try {
 		const view = query.first("view") ?? "counts";
-		return trafficQuestionOf(query.all("route"), query.all("service"), view, query.first("probe"));
+		return parseTrafficQuestion(query.all("route"), query.all("service"), view, query.first("probe"));
 	} catch (error) {
 		throw badRequest(errorMessage(error));
 	}
@@ -78,13 +78,13 @@ async function requests(request: ApiRequest, { endpoints }: Context): Promise<Re
 		throw badRequest(errorMessage(error));
 	}
 
-	const response = await family(endpoints, "consumers").requests(question, currentOptions(request));
+	const response = await requireFamily(endpoints, "consumers").requests(question, leaderReadOptions(request));
 	return json(response.value as unknown as Encodable, filteredHeader(response));
 }
 
 async function balancerTurn(request: ApiRequest, { endpoints, config, local }: Context): Promise<Reply> {
 	const turn = decodeBodyOr("Failed to decode request body", jsonBody(request), (value, field) =>
-		turnOf(turnBody(value, field)),
+		toBalancerTurn(turnBody(value, field)),
 	);
 
 	// Consul servers do not support this call and would log an error for every turn.
@@ -94,7 +94,7 @@ async function balancerTurn(request: ApiRequest, { endpoints, config, local }: C
 	if (hasConsulServer) return plainText(501, "The request log requires all servers to run disco");
 
 	const maxWaitMs = request.query.first("wait") ? Math.min(readOptions(request).maxWaitMs, turnWaitMs) : 0;
-	const options = { ...currentOptions(request), minIndex: 1, maxWaitMs, signal: request.signal() };
-	const response = await family(endpoints, "consumers").balancerTurn(config.nodeName, turn, options);
+	const options = { ...leaderReadOptions(request), minIndex: 1, maxWaitMs, signal: request.signal() };
+	const response = await requireFamily(endpoints, "consumers").balancerTurn(config.nodeName, turn, options);
 	return json(response.value as unknown as Encodable);
 }

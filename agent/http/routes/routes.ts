@@ -88,7 +88,7 @@ export function routes(options: HttpServerOptions): readonly Route[] {
 		...agentsRoutes,
 		...enrollmentRoutes,
 		...clusterStageRoutes,
-		...agentMetricsRoutes(options.metrics ?? noMetrics(options)),
+		...agentMetricsRoutes(options.metrics ?? defaultMetricsOptions(options)),
 		...catalogRoutes,
 		...healthRoutes,
 		...internalUiRoutes,
@@ -144,6 +144,6 @@ export function routes(options: HttpServerOptions): readonly Route[] {
 	];
 }
 
-function noMetrics({ clock }: HttpServerOptions): MetricsOptions {
+function defaultMetricsOptions({ clock }: HttpServerOptions): MetricsOptions {
 	return { metrics: createMetrics(clock), prefix: "consul", gaugeHost: "", prometheus: false };
 }

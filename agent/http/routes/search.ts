@@ -8,7 +8,7 @@ import { readOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
 import { filteredHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { family, keysOnServers } from "./families.ts";
+import { requireFamily, requireKvMethod } from "./families.ts";
 
 /** Maximum number of matches per kind of result. */
 const matchesMax = 10;
@@ -52,7 +52,7 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 
 	let isPartial = false;
 	/** Awaits a read. If the token may not read it at all, returns an empty list instead of failing. */
-	const readable = async <Item>(reading: Promise<Result<readonly Item[]>>): Promise<readonly Item[]> => {
+	const allowedItems = async <Item>(reading: Promise<Result<readonly Item[]>>): Promise<readonly Item[]> => {
 		try {
 			const { value, filteredByAcls } = await reading;
 			isPartial ||= filteredByAcls === true;
@@ -63,20 +63,20 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 			return [];
 		}
 	};
-	const best = <Item>(items: readonly Item[], textsOf: (item: Item) => readonly string[]) =>
-		bestMatches(items, text, matchesMax, textsOf);
+	const best = <Item>(items: readonly Item[], searchableTexts: (item: Item) => readonly string[]) =>
+		bestMatches(items, text, matchesMax, searchableTexts);
 
-	const internal = family(endpoints, "internal");
+	const internal = requireFamily(endpoints, "internal");
 	const [services, nodes, keys, sessions, queries] = await Promise.all([
-		readable(internal.serviceSummaries(options)),
-		readable(internal.nodeSummaries(options)),
-		readable(keysWith(text, endpoints, options)),
-		readable(family(endpoints, "session").list(options)),
-		readable(family(endpoints, "query").list(options)),
+		allowedItems(internal.serviceSummaries(options)),
+		allowedItems(internal.nodeSummaries(options)),
+		allowedItems(searchKeys(text, endpoints, options)),
+		allowedItems(requireFamily(endpoints, "session").list(options)),
+		allowedItems(requireFamily(endpoints, "query").list(options)),
 	]);
 
 	const names = services.map(({ Name: name }) => name);
-	const instances = (await Promise.all(instanceReads(text, names, endpoints, options).map(readable))).flat();
+	const instances = (await Promise.all(searchInstances(text, names, endpoints, options).map(allowedItems))).flat();
 
 	const results: SearchResults = {
 		Services: best(services, ({ Name: name }) => [name]).map(({ Name, Status }) => ({ Name, Status })),
@@ -99,16 +99,16 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	return json({ ...results }, filteredHeader(isPartial && request.token !== "" ? { filteredByAcls: true } : {}));
 }
 
-async function keysWith(text: string, endpoints: Endpoints, options: ReadOptions): Promise<Result<readonly string[]>> {
+async function searchKeys(text: string, endpoints: Endpoints, options: ReadOptions): Promise<Result<readonly string[]>> {
 	const question = { prefix: "", search: text, inValues: false, after: "", limit: matchesMax };
-	const response = await keysOnServers(endpoints, "page")(question, options);
+	const response = await requireKvMethod(endpoints, "page")(question, options);
 	return { ...response, value: response.value.entries.map(({ name }) => name) };
 }
 
 /**
  * Starts the reads that find instances, either by address or by ID. An ID usually starts with the name of the service.
  */
-function instanceReads(
+function searchInstances(
 	text: string,
 	services: readonly string[],
 	{ catalog, health }: Endpoints,
@@ -132,7 +132,7 @@ function instanceReads(
 
 function instanceJson({ node, service }: InstanceRecord): SearchResults["Instances"][number] {
 	const host = service.address || node.address;
-	const shown = host.includes(":") && service.port !== 0 ? `[${host}]` : host;
-	const address = service.port === 0 ? shown : `${shown}:${service.port}`;
+	const bracketedHost = host.includes(":") && service.port !== 0 ? `[${host}]` : host;
+	const address = service.port === 0 ? bracketedHost : `${bracketedHost}:${service.port}`;
 	return { ID: service.id, Service: service.service, Node: node.node, Address: address };
 }

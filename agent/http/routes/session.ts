@@ -20,15 +20,15 @@ import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, jsonList, plainText, type Reply } from "../handler/reply.ts";
 import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
-import { elementOfRecord } from "../handler/shapes.ts";
-import { family } from "./families.ts";
+import { recordEncoder } from "../handler/shapes.ts";
+import { requireFamily } from "./families.ts";
 
 const lockDelayMsDefault = 15_000;
 /** Numbers below this threshold are seconds, and all others are nanoseconds, as in recordings of Consul. */
-const lockDelaySecondsBelow = 1_000;
+const lockDelaySecondsThreshold = 1_000;
 
 const lockDelay: Decoder<number> = withSchema(schemaOf(durationMs), (value, field) =>
-	typeof value === "number" && value < lockDelaySecondsBelow ? value * 1000 : durationMs(value, field),
+	typeof value === "number" && value < lockDelaySecondsThreshold ? value * 1000 : durationMs(value, field),
 );
 
 const sessionShape = {
@@ -48,50 +48,50 @@ export const sessionRoutes: readonly Route[] = [
 	{
 		path: "/v1/session/create",
 		about: { PUT: { summary: "Create a session", query: ["dc"] } },
-		methods: { PUT: { ...asking("session.create", create), body: sessionBody } },
+		methods: { PUT: { ...guardedOperation("session.create", create), body: sessionBody } },
 	},
 	{
 		path: "/v1/session/destroy/",
 		about: { PUT: { summary: "Destroy a session", item: "session_id", query: ["dc"] } },
-		methods: { PUT: asking("session.destroy", destroy) },
+		methods: { PUT: guardedOperation("session.destroy", destroy) },
 	},
 	{
 		path: "/v1/session/renew/",
 		about: { PUT: { summary: "Renew a session", item: "session_id", query: ["dc"] } },
-		methods: { PUT: asking("session.renew", renew) },
+		methods: { PUT: guardedOperation("session.renew", renew) },
 	},
 	{
 		path: "/v1/session/info/",
 		about: { GET: { summary: "Read a session", item: "session_id", query: ["blocking"] } },
-		methods: { GET: asking("session.get", info) },
+		methods: { GET: guardedOperation("session.get", info) },
 	},
 	{
 		path: "/v1/session/node/",
 		about: { GET: { summary: "List the sessions of a node", item: "node", query: ["blocking"] } },
-		methods: { GET: asking("session.node", ofNode) },
+		methods: { GET: guardedOperation("session.node", listByNode) },
 	},
 	{
 		path: "/v1/session/list",
 		about: { GET: { summary: "List sessions", query: ["blocking"] } },
-		methods: { GET: asking("session.list", list) },
+		methods: { GET: guardedOperation("session.list", list) },
 	},
 ];
 
-function asking(method: MethodName, handle: Operation["handle"]): Operation {
+function guardedOperation(method: MethodName, handle: Operation["handle"]): Operation {
 	return { permission: "guarded", asks: [method], handle };
 }
 
-function sessionsOf({ endpoints }: Context): SessionEndpoints {
-	return family(endpoints, "session");
+function sessionEndpoints({ endpoints }: Context): SessionEndpoints {
+	return requireFamily(endpoints, "session");
 }
 
 async function create(request: ApiRequest, context: Context): Promise<Reply> {
-	const asked = sessionRequest(jsonBody(request), context.config.nodeName);
-	return json({ ID: await sessionsOf(context).create(asked, writeOptions(request)) });
+	const requested = parseSessionRequest(jsonBody(request), context.config.nodeName);
+	return json({ ID: await sessionEndpoints(context).create(requested, writeOptions(request)) });
 }
 
 /** Parses a request to create a session. An empty body selects all defaults. */
-function sessionRequest(body: JsonBody, ownNode: string): SessionRequest {
+function parseSessionRequest(body: JsonBody, ownNode: string): SessionRequest {
 	const fields = isBlank(body) ? {} : decodeBody(body, sessionBody);
 	return {
 		...boundChecks(fields),
@@ -109,10 +109,10 @@ function sessionRequest(body: JsonBody, ownNode: string): SessionRequest {
  * fields take effect, and each defaults to `serfHealth`. If either is an empty list, the other is emptied too (as
  * observed in Consul).
  */
-function boundChecks({ Checks: old, NodeChecks: now }: Decoded<typeof sessionShape>): Partial<SessionRequest> {
-	if (old === undefined) return now === undefined ? {} : { nodeChecks: now };
-	if (old.length === 0 || now?.length === 0) return { nodeChecks: [] };
-	return { ...(now === undefined ? {} : { nodeChecks: now }), ...(isDefault(old) ? {} : { oldChecks: old }) };
+function boundChecks({ Checks: legacy, NodeChecks: current }: Decoded<typeof sessionShape>): Partial<SessionRequest> {
+	if (legacy === undefined) return current === undefined ? {} : { nodeChecks: current };
+	if (legacy.length === 0 || current?.length === 0) return { nodeChecks: [] };
+	return { ...(current === undefined ? {} : { nodeChecks: current }), ...(isDefault(legacy) ? {} : { oldChecks: legacy }) };
 }
 
 function isDefault([first, second]: readonly string[]): boolean {
@@ -121,13 +121,13 @@ function isDefault([first, second]: readonly string[]): boolean {
 
 async function destroy(request: ApiRequest, context: Context): Promise<Reply> {
 	const id = requiredItem(request, "Missing session");
-	await sessionsOf(context).destroy(id, writeOptions(request));
+	await sessionEndpoints(context).destroy(id, writeOptions(request));
 	return json(true);
 }
 
 async function renew(request: ApiRequest, context: Context): Promise<Reply> {
 	const id = requiredItem(request, "Missing session");
-	const session = await sessionsOf(context).renew(id, writeOptions(request));
+	const session = await sessionEndpoints(context).renew(id, writeOptions(request));
 	if (session === undefined) return plainText(404, `Session id '${id}' not found`);
 	return json([sessionJson.shape(session)]);
 }
@@ -135,29 +135,29 @@ async function renew(request: ApiRequest, context: Context): Promise<Reply> {
 async function info(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const id = requiredItem(request, "Missing session");
-	const response = await sessionsOf(context).get(id, read);
+	const response = await sessionEndpoints(context).get(id, read);
 	return listReply(response, response.value === undefined ? [] : [response.value]);
 }
 
-async function ofNode(request: ApiRequest, context: Context): Promise<Reply> {
+async function listByNode(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const node = requiredItem(request, "Missing node name");
-	const response = await sessionsOf(context).node(node, read);
+	const response = await sessionEndpoints(context).node(node, read);
 	return listReply(response, response.value);
 }
 
 async function list(request: ApiRequest, context: Context): Promise<Reply> {
-	const response = await sessionsOf(context).list(readOptions(request));
+	const response = await sessionEndpoints(context).list(readOptions(request));
 	return listReply(response, response.value);
 }
 
-const encodeSession = elementOfRecord(sessionJson);
+const encodeSession = recordEncoder(sessionJson);
 
 function listReply(response: Result<unknown>, sessions: readonly SessionRecord[]): Reply {
 	return jsonList(sessions, encodeSession, { headers: indexHeaders(response), keyOf: ({ id }) => id });
 }
 
-function requiredItem({ item }: ApiRequest, missing: string): string {
-	if (item === "") throw badRequest(missing);
+function requiredItem({ item }: ApiRequest, missingMessage: string): string {
+	if (item === "") throw badRequest(missingMessage);
 	return item;
 }

@@ -1,9 +1,9 @@
-import { consulArchiveOf } from "../../snapshot/index.ts";
+import { convertToConsulArchive } from "../../snapshot/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { empty, type Reply, stream } from "../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { family } from "./families.ts";
+import { requireFamily } from "./families.ts";
 
 /**
  * `/v1/snapshot` saves the whole state as an archive, and restores it. Both operations stream the archive, so its size
@@ -13,7 +13,7 @@ export const snapshotRoutes: readonly Route[] = [
 	{
 		path: "/v1/snapshot",
 		about: {
-			GET: { summary: "Save a snapshot of the state", query: ["modes", "format"], answerType: "application/x-gzip" },
+			GET: { summary: "Save a snapshot of the state", query: ["modes", "format"], responseType: "application/x-gzip" },
 			PUT: { summary: "Restore a snapshot", query: ["dc"], bodyType: "application/x-gzip" },
 		},
 		streamsBody: true,
@@ -29,9 +29,9 @@ async function save(request: ApiRequest, { endpoints, clock }: Context): Promise
 	if (!["", "consul", "consul-before-join"].includes(format))
 		throw badRequest(`Invalid format "${format}": expected consul or consul-before-join`);
 
-	const { archive, index } = await family(endpoints, "snapshot").save(readOptions(request));
+	const { archive, index } = await requireFamily(endpoints, "snapshot").save(readOptions(request));
 	const conversion = { nowMs: clock.nowMs(), beforeJoin: format === "consul-before-join" };
-	const converted = format === "" ? undefined : await consulArchiveOf(archive, conversion);
+	const converted = format === "" ? undefined : await convertToConsulArchive(archive, conversion);
 
 	const leftOut = [...(converted?.leftOut ?? [])].map(([kind, count]) => `${kind}=${count}`).join(",");
 	return stream(converted?.archive ?? archive, "application/x-gzip", {
@@ -45,6 +45,6 @@ async function save(request: ApiRequest, { endpoints, clock }: Context): Promise
 
 /** Restores the archive atomically. A corrupt archive is rejected and changes nothing. */
 async function restore(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	await family(endpoints, "snapshot").restore(request.bodyStream, writeOptions(request));
+	await requireFamily(endpoints, "snapshot").restore(request.bodyStream, writeOptions(request));
 	return empty();
 }

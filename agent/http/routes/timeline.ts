@@ -1,12 +1,12 @@
 import type { TimelineKind } from "../../../lib/api/index.ts";
 import { tryParseDurationMs } from "../../../lib/duration.ts";
-import type { ChangeRecord, TimelineQuestion } from "../../endpoints/index.ts";
+import type { ChangeRecord, TimelineQuery } from "../../endpoints/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
 import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
-import { family } from "./families.ts";
+import { requireFamily } from "./families.ts";
 
 /** Default and maximum number of changes in a response. */
 const changesDefault = 200;
@@ -28,13 +28,13 @@ export const timelineRoutes: readonly Route[] = [
 ];
 
 async function timeline(request: ApiRequest, { endpoints, clock }: Context): Promise<Reply> {
-	const question = questionOf(request, clock.nowMs());
-	const response = await family(endpoints, "timeline").changes(question, readOptions(request));
+	const question = parseQuestion(request, clock.nowMs());
+	const response = await requireFamily(endpoints, "timeline").changes(question, readOptions(request));
 	const { sinceMs, changes, next } = response.value;
 
 	return json(
 		{
-			HistorySince: sinceMs === undefined ? undefined : timeText(sinceMs),
+			HistorySince: sinceMs === undefined ? undefined : formatTime(sinceMs),
 			Entries: changes.map(entryJson),
 			Next: next,
 		},
@@ -42,7 +42,7 @@ async function timeline(request: ApiRequest, { endpoints, clock }: Context): Pro
 	);
 }
 
-function questionOf({ query }: ApiRequest, nowMs: number): TimelineQuestion {
+function parseQuestion({ query }: ApiRequest, nowMs: number): TimelineQuery {
 	const text = (name: string) => query.first(name) || undefined;
 	const [since, after, kind, limit] = [text("since"), text("after"), text("kind"), text("limit")];
 	const [service, node, key, session] = [text("service"), text("node"), text("key"), text("session")];
@@ -92,7 +92,7 @@ function parseLimit(text: string): number {
 	return Math.min(limit, changesMax);
 }
 
-function timeText(timeMs: number): string {
+function formatTime(timeMs: number): string {
 	return new Date(timeMs).toISOString();
 }
 
@@ -102,7 +102,7 @@ function entryJson(change: ChangeRecord) {
 
 	return {
 		ID: `${change.index}.${change.order}`,
-		Time: timeText(change.timeMs),
+		Time: formatTime(change.timeMs),
 		Kind: change.kind,
 		Node: node,
 		ServiceName: serviceName,
@@ -117,6 +117,6 @@ function entryJson(change: ChangeRecord) {
 		Author: author,
 		Note: note,
 		Changes: changes,
-		FirstTime: firstMs === undefined ? undefined : timeText(firstMs),
+		FirstTime: firstMs === undefined ? undefined : formatTime(firstMs),
 	};
 }

@@ -3,19 +3,19 @@ import { firstOfEachCode } from "../../../lib/api/verdict/verdict.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { allowAll, anonymousToken } from "../../security/policy/index.ts";
 import { badRequest } from "../handler/failures.ts";
-import type { Judge } from "../handler/options.ts";
+import type { ComputeVerdict } from "../handler/options.ts";
 import { empty, json } from "../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { readsOwnAgent } from "./agent/agent.ts";
 
 /** `/v1/disco/verdict` lists the problems that the token is allowed to see. */
-export function verdictRoutes(judge: Judge | undefined): readonly Route[] {
+export function verdictRoutes(judge: ComputeVerdict | undefined): readonly Route[] {
 	async function handle(request: ApiRequest, context: Context) {
 		if (judge === undefined) return empty(404);
 
 		const { query, authorizer: permissions } = request;
-		const limit = numberOf(request, "limit") ?? problemsPerCodeMax;
-		const clockMs = numberOf(request, "clock");
+		const limit = parseNumberParameter(request, "limit") ?? problemsPerCodeMax;
+		const clockMs = parseNumberParameter(request, "clock");
 		const agent = readsOwnAgent.of(request, context);
 
 		const verdict = await judge({
@@ -46,7 +46,7 @@ export function verdictRoutes(judge: Judge | undefined): readonly Route[] {
 	];
 }
 
-function numberOf({ query }: ApiRequest, name: string): number | undefined {
+function parseNumberParameter({ query }: ApiRequest, name: string): number | undefined {
 	const given = query.first(name);
 	if (given === undefined) return undefined;
 	if (!/^\d{1,15}$/.test(given)) throw badRequest(`Invalid value for ${name}; expected a whole number`);

@@ -8,7 +8,7 @@ import { awaitPipe, type Handle, isSupported, openPipe, type SocketPipe } from "
  * turn of the event loop. A busy agent manages only a few hundred turns per second, but thousands of clients reconnect
  * at the same time after a restart.
  */
-const furtherMax = 15;
+const extraHandlesMax = 15;
 
 type WithHandle = { _handle: Handle | null };
 
@@ -22,16 +22,16 @@ type WithHandle = { _handle: Handle | null };
 export function acceptFaster(server: Server, backlog: number): () => void {
 	if (!isMainThread || !isSupported()) return () => {};
 
-	const further: Handle[] = [];
+	const extraHandles: Handle[] = [];
 	const pipes: SocketPipe[] = [];
 	let isClosed = false;
 
 	const onHandle = (handle: Handle) => {
-		const own = (server as unknown as WithHandle)._handle;
-		if (isClosed || own === null) handle.close();
+		const original = (server as unknown as WithHandle)._handle;
+		if (isClosed || original === null) handle.close();
 		else {
-			further.push(listenLike(own, handle, backlog));
-			if (further.length === furtherMax) closePipes();
+			extraHandles.push(listenOnDuplicate(original, handle, backlog));
+			if (extraHandles.length === extraHandlesMax) closePipes();
 		}
 	};
 
@@ -39,7 +39,7 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 		for (const pipe of pipes.splice(0)) pipe.close();
 	};
 
-	const keep = (pipe: SocketPipe) => {
+	const keepPipe = (pipe: SocketPipe) => {
 		if (isClosed) pipe.close();
 		else pipes.push(pipe);
 	};
@@ -48,12 +48,12 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 	let stopWaiting = () => {};
 	try {
 		stopWaiting = awaitPipe(name, (pipe) => {
-			keep(pipe);
-			const own = (server as unknown as WithHandle)._handle;
-			if (!isClosed && own !== null) for (let count = 0; count < furtherMax; count++) pipe.send(own);
+			keepPipe(pipe);
+			const original = (server as unknown as WithHandle)._handle;
+			if (!isClosed && original !== null) for (let count = 0; count < extraHandlesMax; count++) pipe.send(original);
 		});
 		// The connection fails if the server closes immediately.
-		openPipe(name, keep, onHandle);
+		openPipe(name, keepPipe, onHandle);
 	} catch {
 		// The system does not allow such sockets, so the server accepts connections as usual.
 	}
@@ -62,15 +62,15 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 		isClosed = true;
 		stopWaiting();
 		closePipes();
-		for (const handle of further) handle.close();
+		for (const handle of extraHandles) handle.close();
 	};
 }
 
 /** Makes `handle`, a duplicate of a listening socket, accept connections for the server that owns the original. */
-function listenLike(own: Handle, handle: Handle, backlog: number): Handle {
-	const owner = Object.getOwnPropertySymbols(own).find(({ description }) => description === "owner_symbol");
-	if (owner !== undefined) handle[owner] = own[owner];
-	handle.onconnection = own.onconnection;
+function listenOnDuplicate(original: Handle, handle: Handle, backlog: number): Handle {
+	const owner = Object.getOwnPropertySymbols(original).find(({ description }) => description === "owner_symbol");
+	if (owner !== undefined) handle[owner] = original[owner];
+	handle.onconnection = original.onconnection;
 	handle.listen(backlog);
 	return handle;
 }

@@ -2,9 +2,9 @@ import type { Clock } from "../../../lib/env/index.ts";
 import type { PermissionsSource } from "../../security/policy/index.ts";
 import type { RecordWrite } from "../handler/write-event.ts";
 import type { Exchange } from "../wire/exchange.ts";
-import { remoteOf, requestId, withoutSecrets } from "./request-log.ts";
+import { formatRemoteAddress, requestId, withoutSecrets } from "./request-log.ts";
 
-const reads: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
+const readMethods: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 /** Tools report their state to these paths every few seconds, which changes nothing. */
 const announcements = /^\/v1\/disco\/(?:announce|requests)(?:\?|$)/;
 
@@ -12,30 +12,30 @@ const announcements = /^\/v1\/disco\/(?:announce|requests)(?:\?|$)/;
  * Starts the audit record of a write. Call the returned function with the response status to complete it. Returns
  * undefined for reads and for the status reports of tools.
  */
-export function auditOf(
+export function startAudit(
 	exchange: Exchange,
 	token: string,
-	parts: { readonly audit: RecordWrite; readonly permissions: PermissionsSource | undefined; readonly clock: Clock },
+	deps: { readonly audit: RecordWrite; readonly permissions: PermissionsSource | undefined; readonly clock: Clock },
 ): ((status: number) => void) | undefined {
 	const { method, url, headers } = exchange;
-	if (reads.has(method) || announcements.test(url)) return undefined;
+	if (readMethods.has(method) || announcements.test(url)) return undefined;
 
 	// Look up the accessor ID now, because the write may delete its own token.
-	const author = accessorOf(token, parts.permissions);
+	const author = lookUpAccessorId(token, deps.permissions);
 	const id = requestId(headers);
 	const request = {
 		...(id === undefined ? {} : { id }),
 		operation: method,
 		endpoint: withoutSecrets(url),
-		remote_addr: remoteOf(exchange),
+		remote_addr: formatRemoteAddress(exchange),
 		user_agent: headers["user-agent"] ?? "",
 		host: headers.host ?? "",
 	};
 
 	return (status) => {
-		const timestamp = new Date(parts.clock.nowMs()).toISOString();
+		const timestamp = new Date(deps.clock.nowMs()).toISOString();
 		void author.then((accessor_id) =>
-			parts.audit({
+			deps.audit({
 				type: "HTTPEvent",
 				timestamp,
 				auth: { accessor_id },
@@ -51,7 +51,7 @@ export function auditOf(
  * Returns the accessor ID of a token, or an empty string if the token is unknown or no server is reachable. The
  * response status shows which of the two happened.
  */
-async function accessorOf(token: string, permissions: PermissionsSource | undefined): Promise<string> {
+async function lookUpAccessorId(token: string, permissions: PermissionsSource | undefined): Promise<string> {
 	try {
 		return permissions === undefined ? "" : (await permissions.permissionsOf(token)).accessorId;
 	} catch {

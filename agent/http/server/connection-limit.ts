@@ -1,7 +1,7 @@
 import type { Server, Socket } from "node:net";
 
 /** Consul's response, byte for byte. */
-const refusal = [
+const tooManyConnectionsResponse = [
 	"HTTP/1.1 429 Too Many Requests",
 	"Content-Type: text/plain",
 	"Content-Length: 81",
@@ -16,37 +16,37 @@ const refusal = [
  * counted.
  */
 export function limitConnections(server: Server, max: number, options: { readonly isTls: boolean }): void {
-	const accept = server.listeners("connection") as ((this: Server, socket: Socket) => void)[];
-	const open = new Map<string, number>();
+	const listeners = server.listeners("connection") as ((this: Server, socket: Socket) => void)[];
+	const openCounts = new Map<string, number>();
 
 	server.removeAllListeners("connection");
 	server.on("connection", (socket: Socket) => {
 		const { remoteAddress: client } = socket;
 		if (client !== undefined) {
-			const count = (open.get(client) ?? 0) + 1;
+			const count = (openCounts.get(client) ?? 0) + 1;
 			if (count > max) {
-				refuse(socket, options.isTls);
+				reject(socket, options.isTls);
 				return;
 			}
 
-			open.set(client, count);
+			openCounts.set(client, count);
 			socket.once("close", () => {
-				const left = (open.get(client) ?? 1) - 1;
-				if (left === 0) open.delete(client);
-				else open.set(client, left);
+				const remaining = (openCounts.get(client) ?? 1) - 1;
+				if (remaining === 0) openCounts.delete(client);
+				else openCounts.set(client, remaining);
 			});
 		}
 
-		for (const listener of accept) listener.call(server, socket);
+		for (const listener of listeners) listener.call(server, socket);
 	});
 }
 
 /** Closes a connection without reading from it, so that a client that never reads the response cannot keep it open. */
-function refuse(socket: Socket, isTls: boolean): void {
+function reject(socket: Socket, isTls: boolean): void {
 	socket.on("error", () => socket.destroy());
 	if (isTls) socket.destroy();
 	else {
-		socket.end(refusal, "latin1");
+		socket.end(tooManyConnectionsResponse, "latin1");
 		socket.destroySoon();
 	}
 }

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 
 /** The recommended limit. It leaves enough descriptors for the log, snapshots, checks, gossip and DNS. */
-const advised = 65_536;
+const recommendedLimit = 65_536;
 
 /**
  * Returns a warning if the descriptor limit is lower than the number of connections that the HTTP API accepts, or
@@ -12,7 +12,7 @@ export function descriptorWarning(limits: string, connectionsMax: number): strin
 	const [, soft] = /^Max open files\s+(\d+|unlimited)/m.exec(limits) ?? [];
 	if (soft === undefined || soft === "unlimited") return undefined;
 	if (Number(soft) >= connectionsMax) return undefined;
-	return `only ${soft} file descriptors may be open, fewer than the ${connectionsMax} connections that the HTTP API accepts; raise the limit to ${advised} with ulimit -n, LimitNOFILE= (systemd) or --ulimit nofile= (docker)`;
+	return `only ${soft} file descriptors may be open, fewer than the ${connectionsMax} connections that the HTTP API accepts; raise the limit to ${recommendedLimit} with ulimit -n, LimitNOFILE= (systemd) or --ulimit nofile= (docker)`;
 }
 
 /** Returns the warning for this process, if any. The file with the limits exists only on Linux. */

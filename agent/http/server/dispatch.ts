@@ -7,21 +7,21 @@ import { type Authorizer, allowAll, type TokenPermissions } from "../../security
 import { authorize } from "../handler/authorize.ts";
 import { failureReply } from "../handler/failures.ts";
 import type { HttpConfig, HttpServerOptions } from "../handler/options.ts";
-import { visitorOf, visitorRefusal } from "../handler/outside.ts";
+import { visitorAddress, checkVisitor } from "../handler/outside.ts";
 import { parseQueryString, type Query } from "../handler/query-string.ts";
 import { empty, plainText, type Reply } from "../handler/reply.ts";
 import type { Restrictions } from "../handler/restrictions.ts";
 import type { ApiRequest, Context, Method, Operation, ReadLimits, Route } from "../handler/route.ts";
 import { recordWatch } from "../handler/watched.ts";
-import { refuseNamespaces } from "../routes/enterprise.ts";
+import { rejectNamespaces } from "../routes/enterprise.ts";
 import type { EncodedResponses } from "../wire/encode-body.ts";
 import { eventStream } from "../wire/event-stream.ts";
 import type { Exchange } from "../wire/exchange.ts";
 import { parseInTurn, smallBodyBytesMax } from "../wire/large-body.ts";
 import type { RecentResponses } from "../wire/recent-responses.ts";
-import { accepts, send } from "../wire/send.ts";
+import { acceptsEncoding, send } from "../wire/send.ts";
 import type { Turns } from "../wire/turns.ts";
-import { auditOf } from "./audit.ts";
+import { startAudit } from "./audit.ts";
 import type { PageGuard } from "./foreign-pages.ts";
 import type { OpenRequests } from "./open-requests.ts";
 import { logFinished, requestId } from "./request-log.ts";
@@ -78,8 +78,8 @@ export async function dispatch(
 
 	let status = 500;
 	const { audit, permissions, tokens } = dispatcher.options;
-	const record =
-		audit && auditOf(exchange, tokenFor(exchange.headers, query, tokens), { audit, permissions, clock: context.clock });
+	const finishAudit =
+		audit && startAudit(exchange, effectiveToken(exchange.headers, query, tokens), { audit, permissions, clock: context.clock });
 
 	try {
 		const reply =
@@ -87,13 +87,13 @@ export async function dispatch(
 				? empty(500)
 				: await withSource(
 						() => exchange.remoteAddress,
-						() => answerTo(route, { exchange, path, search, item, query }, dispatcher),
+						() => produceReply(route, { exchange, path, search, item, query }, dispatcher),
 					);
 		status = reply.status;
 
 		const sent = send(exchange, reply, {
 			pretty: context.config.pretty || query?.has("pretty") === true,
-			gzip: accepts("gzip", exchange.headers["accept-encoding"]),
+			gzip: acceptsEncoding("gzip", exchange.headers["accept-encoding"]),
 			encoded: dispatcher.encoded,
 			clock: context.clock,
 			headers: dispatcher.headers(exchange.headers["x-disco-client"] !== undefined),
@@ -104,12 +104,12 @@ export async function dispatch(
 		const elapsedMs = context.clock.monotonicMs() - startMs;
 		dispatcher.timers(route, exchange.method)(elapsedMs);
 		logFinished(exchange, elapsedMs, context.logger);
-		record?.(status);
+		finishAudit?.(status);
 	}
 }
 
 /** Applies the restrictions, identifies the caller and runs the route's handler. Errors are converted to replies. */
-async function answerTo(
+async function produceReply(
 	route: Route,
 	incoming: Incoming & { readonly item: string; readonly query: Query },
 	dispatcher: Dispatcher,
@@ -119,45 +119,45 @@ async function answerTo(
 	const { method } = exchange;
 
 	const blocked =
-		restrictions.ofPath(incoming.path) ?? pages.check(method, exchange.headers, () => exchange.remoteAddress);
+		restrictions.checkPath(incoming.path) ?? pages.check(method, exchange.headers, () => exchange.remoteAddress);
 	if (blocked !== undefined) return blocked;
 
 	const operation = Object.hasOwn(route.methods, method) ? route.methods[method as Method] : undefined;
-	if (operation === undefined) return (route.otherMethod ?? otherMethodOf(route, context.config.compat))(method, item);
+	if (operation === undefined) return (route.otherMethod ?? otherMethodHandler(route, context.config.compat))(method, item);
 
 	const mayBeRestricted = method !== "GET" && restrictions.limitWrites;
-	const visitor = visitorOf(exchange.headers);
-	const restricted = mayBeRestricted ? restrictions.ofWrite(exchange.remoteAddress, visitor) : undefined;
+	const visitor = visitorAddress(exchange.headers);
+	const restricted = mayBeRestricted ? restrictions.checkWrite(exchange.remoteAddress, visitor) : undefined;
 	if (restricted !== undefined) return restricted;
 
 	try {
-		const ownToken = tokenOf(exchange.headers, query);
+		const ownToken = extractToken(exchange.headers, query);
 		if (visitor !== undefined && route.path !== options.ui?.contentPath) {
-			const refusal = await visitorRefusal(ownToken, options);
+			const refusal = await checkVisitor(ownToken, options);
 			if (refusal !== undefined) return refusal;
 		}
-		refuseNamespaces({ query, headers: exchange.headers }, route);
+		rejectNamespaces({ query, headers: exchange.headers }, route);
 
 		const body =
-			method === "GET" || route.streamsBody === true ? noBody : await bodyOf(exchange, route, context.config);
+			method === "GET" || route.streamsBody === true ? noBody : await readRequestBody(exchange, route, context.config);
 		const isLargeJson = body.length > smallBodyBytesMax && operation.body !== undefined;
 		const parsedBody = isLargeJson ? await parseInTurn(body, parseBody) : undefined;
 
 		const token = ownToken || (options.tokens?.forRequests() ?? "");
-		const found = callerOf(token, operation, options);
-		const caller = found instanceof Promise ? await found : found;
-		const asked = new Asked(incoming, { route, body, parsedBody, token, ownToken, caller, operation, dispatcher });
-		authorizeOperation(asked, operation, context);
+		const callerOrPromise = resolveCaller(token, operation, options);
+		const caller = callerOrPromise instanceof Promise ? await callerOrPromise : callerOrPromise;
+		const apiRequest = new HandlerRequest(incoming, { route, body, parsedBody, token, ownToken, caller, operation, dispatcher });
+		authorizeOperation(apiRequest, operation, context);
 
 		const isStreamed = method === "GET" && query.has("stream");
-		if (isStreamed && options.cache?.hasLastingPermissions(token) !== true) exchange.repeatNot?.();
-		const response = isStreamed
-			? await eventStream(asked, context, operation, dispatcher)
-			: await operation.handle(asked, context);
+		if (isStreamed && options.cache?.hasLastingPermissions(token) !== true) exchange.preventCaching?.();
+		const reply = isStreamed
+			? await eventStream(apiRequest, context, operation, dispatcher)
+			: await operation.handle(apiRequest, context);
 
-		if (!isStreamed) dispatcher.recent.note(asked, response);
+		if (!isStreamed) dispatcher.recent.note(apiRequest, reply);
 		if (open.isOpen(exchange)) await turns.next();
-		return response;
+		return reply;
 	} catch (error) {
 		const { reply: refusal, unexpected } = failureReply(error);
 		if (unexpected) {
@@ -175,7 +175,7 @@ const anyCaller: TokenPermissions = { accessorId: "", permissions: allowAll };
  * Returns the permissions of the request's token, or undefined if the operation does not use them. In that case,
  * unknown tokens are not rejected here, and a client agent does not contact a server. Fails with `ACL_NOT_FOUND`.
  */
-function callerOf(
+function resolveCaller(
 	token: string,
 	{ permission }: Operation,
 	{ permissions }: HttpServerOptions,
@@ -191,7 +191,7 @@ function authorizeOperation(request: ApiRequest, { permission }: Operation, cont
 }
 
 /** The request that a handler sees. Values that few handlers need are computed only when they are used. */
-class Asked implements ApiRequest {
+class HandlerRequest implements ApiRequest {
 	readonly item: string;
 	readonly query: Query;
 	readonly body: Uint8Array;
@@ -206,7 +206,7 @@ class Asked implements ApiRequest {
 
 	constructor(
 		incoming: Incoming & { readonly item: string; readonly query: Query },
-		made: {
+		fields: {
 			readonly route: Route;
 			readonly body: Uint8Array;
 			readonly parsedBody: ParsedBody | undefined;
@@ -219,14 +219,14 @@ class Asked implements ApiRequest {
 	) {
 		this.item = incoming.item;
 		this.query = incoming.query;
-		this.body = made.body;
-		this.parsedBody = made.parsedBody;
-		this.token = made.token;
-		this.ownToken = made.ownToken;
-		this.#caller = made.caller;
-		this.#route = made.route;
-		this.#operation = made.operation;
-		this.#dispatcher = made.dispatcher;
+		this.body = fields.body;
+		this.parsedBody = fields.parsedBody;
+		this.token = fields.token;
+		this.ownToken = fields.ownToken;
+		this.#caller = fields.caller;
+		this.#route = fields.route;
+		this.#operation = fields.operation;
+		this.#dispatcher = fields.dispatcher;
 		this.#exchange = incoming.exchange;
 	}
 
@@ -238,7 +238,7 @@ class Asked implements ApiRequest {
 
 	async checkAgain(): Promise<void> {
 		const { options, context } = this.#dispatcher;
-		this.#caller = await callerOf(this.token, this.#operation, options);
+		this.#caller = await resolveCaller(this.token, this.#operation, options);
 		authorizeOperation(this, this.#operation, context);
 	}
 
@@ -249,7 +249,7 @@ class Asked implements ApiRequest {
 	get notes(): WatchSet | undefined {
 		const { notes } = this.#exchange;
 		if (notes === undefined) return undefined;
-		if (this.#dispatcher.options.cache?.hasLastingPermissions(this.token) !== true) this.#exchange.repeatNot?.();
+		if (this.#dispatcher.options.cache?.hasLastingPermissions(this.token) !== true) this.#exchange.preventCaching?.();
 		return notes;
 	}
 
@@ -281,12 +281,12 @@ class Asked implements ApiRequest {
 	clientAddress(): string {
 		const forwarded = this.#exchange.headers["x-forwarded-for"];
 		const [first = ""] = (typeof forwarded === "string" ? forwarded : "").split(",");
-		return visitorOf(this.headers) ?? (first.trim() || this.connectionAddress());
+		return visitorAddress(this.headers) ?? (first.trim() || this.connectionAddress());
 	}
 }
 
 /** Reads the body. Fails with `HTTP_TOO_LARGE`. */
-async function bodyOf(exchange: Exchange, route: Route, config: HttpConfig): Promise<Uint8Array> {
+async function readRequestBody(exchange: Exchange, route: Route, config: HttpConfig): Promise<Uint8Array> {
 	const limit = bodyLimit(route, config);
 	const sizeMax = limit.bytes;
 	const body = exchange.body(sizeMax);
@@ -303,12 +303,12 @@ async function bodyOf(exchange: Exchange, route: Route, config: HttpConfig): Pro
  * memory. The endpoint that registers several services uses the general limit.
  */
 function bodyLimit(
-	{ path, bodyBytesMax: own }: Route,
+	{ path, bodyBytesMax: routeLimit }: Route,
 	config: HttpConfig,
 ): { readonly bytes: number; readonly key?: string } {
-	if (own !== undefined) {
+	if (routeLimit !== undefined) {
 		const key = path === "/v1/txn" ? "limits.txn_max_req_len" : "limits.kv_max_value_size";
-		return path.startsWith("/v1/disco/") ? { bytes: own } : { bytes: own, key };
+		return path.startsWith("/v1/disco/") ? { bytes: routeLimit } : { bytes: routeLimit, key };
 	}
 
 	if (config.compat || !path.startsWith("/v1/agent/") || path === "/v1/agent/services/register")
@@ -321,7 +321,7 @@ function bodyLimit(
  * and to all others with 405. The 405 text lists the allowed methods too, because users read it, for example after
  * typing `curl -H PUT` instead of `curl -X PUT`.
  */
-function otherMethodOf(route: Route, compat: boolean): (method: string) => Reply {
+function otherMethodHandler(route: Route, compat: boolean): (method: string) => Reply {
 	const methods = Object.keys(route.methods);
 	const headers = { Allow: ["OPTIONS", ...methods].join(",") };
 	const advice = compat ? "" : `; use ${methods.join(" or ")}`;
@@ -330,13 +330,13 @@ function otherMethodOf(route: Route, compat: boolean): (method: string) => Reply
 }
 
 /** Returns the token that applies to a request: the request's own token, or else the agent's default. */
-function tokenFor(headers: IncomingHttpHeaders, query: Query | undefined, tokens: HttpServerOptions["tokens"]): string {
-	const fallback = visitorOf(headers) === undefined ? tokens?.forRequests() : undefined;
-	return (query && tokenOf(headers, query)) || (fallback ?? "");
+function effectiveToken(headers: IncomingHttpHeaders, query: Query | undefined, tokens: HttpServerOptions["tokens"]): string {
+	const fallback = visitorAddress(headers) === undefined ? tokens?.forRequests() : undefined;
+	return (query && extractToken(headers, query)) || (fallback ?? "");
 }
 
 /** Returns the token from `?token`, the `X-Consul-Token` header or the bearer token, in that order, as in Consul. */
-function tokenOf(headers: IncomingHttpHeaders, query: Query): string {
+function extractToken(headers: IncomingHttpHeaders, query: Query): string {
 	const given = query.first("token") || headers["x-consul-token"];
 	if (typeof given === "string" && given !== "") return given;
 

@@ -20,16 +20,16 @@ export function explainForAgents(options: HttpServerOptions, { context, readLimi
 			throw new DiscoError("ACL_EXPLAIN_ELSEWHERE", "the server cannot explain requests, because it runs with -compat");
 		}
 
-		const request = requestOf(question, readLimits, signal);
+		const request = toApiRequest(question, readLimits, signal);
 		// Some requests default to the agent's own node, so use the node name of the client agent.
-		const asked = { ...context, config: { ...context.config, nodeName: question.node } };
-		const { body } = await operation.handle(request, asked);
+		const agentContext = { ...context, config: { ...context.config, nodeName: question.node } };
+		const { body } = await operation.handle(request, agentContext);
 		return encodeJson(body.kind === "json" ? body.value : null);
 	};
 }
 
 /** Builds the HTTP request for a client agent's question. Fails with `HTTP_TOO_LARGE`. */
-function requestOf(
+function toApiRequest(
 	{ token, body: text }: ExplainQuestion,
 	readLimits: ApiRequest["readLimits"],
 	signal: ReturnType<ApiRequest["signal"]>,
@@ -46,7 +46,7 @@ function requestOf(
 		query: noParameters,
 		headers: {},
 		body,
-		bodyStream: nothing(),
+		bodyStream: emptyStream(),
 		clientAddress: () => "",
 		connectionAddress: () => "",
 		token,
@@ -59,4 +59,4 @@ function requestOf(
 	};
 }
 
-async function* nothing(): AsyncGenerator<Uint8Array> {}
+async function* emptyStream(): AsyncGenerator<Uint8Array> {}

@@ -32,9 +32,9 @@ type Settings = Pick<HttpConfig, "allowedHosts" | "compat" | "dnsDomains" | "nod
 export function createPageGuard({ allowedHosts = [], compat, dnsDomains = [], nodeName }: Settings): PageGuard {
 	if (compat || allowedHosts.includes("*")) return { check: () => undefined };
 
-	const isOwn = matcher([...ownNames, nodeName.toLowerCase()]);
-	const isInOwnDns = matcher(dnsDomains.map((domain) => `*.${domain}`));
-	const isAllowed = matcher(allowedHosts);
+	const isOwn = createMatcher([...ownNames, nodeName.toLowerCase()]);
+	const isInOwnDns = createMatcher(dnsDomains.map((domain) => `*.${domain}`));
+	const isAllowed = createMatcher(allowedHosts);
 
 	/**
 	 * Detects DNS rebinding, in which another site's name is made to resolve to this machine, so that the browser treats
@@ -71,8 +71,8 @@ export function createPageGuard({ allowedHosts = [], compat, dnsDomains = [], no
 			const isWrite = method !== "GET" && method !== "HEAD" && method !== "OPTIONS";
 
 			if (!isFromBrowser(headers)) return undefined;
-			if (isWrite && isForeign(host, headers, origin)) return refusal(origin ?? "another site");
-			return isLoopback(address()) && isRebound(host, headers, origin) ? refusal(host) : undefined;
+			if (isWrite && isForeign(host, headers, origin)) return forbiddenReply(origin ?? "another site");
+			return isLoopback(address()) && isRebound(host, headers, origin) ? forbiddenReply(host) : undefined;
 		},
 	};
 }
@@ -95,20 +95,20 @@ function splitHost(text: string): { readonly name: string; readonly hasPort: boo
 }
 
 /** Returns a function that tests whether a name matches one of `patterns`. `*.example.com` matches all subdomains. */
-function matcher(patterns: readonly string[]): (name: string) => boolean {
+function createMatcher(patterns: readonly string[]): (name: string) => boolean {
 	const exact = new Set(patterns.filter((pattern) => !pattern.startsWith("*.")));
-	const endings = patterns.filter((pattern) => pattern.startsWith("*.")).map((pattern) => pattern.slice(1));
-	return (name) => exact.has(name) || endings.some((ending) => name.endsWith(ending));
+	const suffixes = patterns.filter((pattern) => pattern.startsWith("*.")).map((pattern) => pattern.slice(1));
+	return (name) => exact.has(name) || suffixes.some((suffix) => name.endsWith(suffix));
 }
 
 function isLoopback(address: string): boolean {
 	return /^(?:::ffff:)?127\.\d+\.\d+\.\d+$/.test(address) || address === "::1";
 }
 
-function refusal(from: string): Reply {
-	const shown = JSON.stringify(from.slice(0, 200));
+function forbiddenReply(from: string): Reply {
+	const quoted = JSON.stringify(from.slice(0, 200));
 	return plainText(
 		403,
-		`This agent rejects requests from pages on other sites (${shown}). If the site is yours, add its name to http_config.allowed_hosts.\n`,
+		`This agent rejects requests from pages on other sites (${quoted}). If the site is yours, add its name to http_config.allowed_hosts.\n`,
 	);
 }

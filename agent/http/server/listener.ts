@@ -5,8 +5,8 @@ import { errorMessage } from "../../../lib/errors.ts";
 import { ClientRates } from "../../util/client-rates.ts";
 import type { Take } from "../cache/index.ts";
 import type { HttpServerOptions } from "../handler/options.ts";
-import { judgePath, routedPath } from "../handler/paths.ts";
-import { readLimitsOf } from "../handler/read-options.ts";
+import { checkRequestPath, routedPath } from "../handler/paths.ts";
+import { resolveReadLimits } from "../handler/read-options.ts";
 import { empty, plainText, type Reply } from "../handler/reply.ts";
 import { createRestrictions } from "../handler/restrictions.ts";
 import type { Context, Route } from "../handler/route.ts";
@@ -27,7 +27,7 @@ const methods = ["GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", "TR
 const cachedQuestionsMax = 10_000;
 
 /** Handles a request whose path has already been validated. `search` is the text after the `?`. */
-type Response = (path: string, search: string, exchange: Exchange) => Promise<void> | void;
+type PathHandler = (path: string, search: string, exchange: Exchange) => Promise<void> | void;
 
 /**
  * Creates the Fastify application. All requests go to a single handler, which applies the path rules and finds the
@@ -45,7 +45,7 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 		frameworkErrors: (_error, request, reply) => {
 			reply.hijack();
 			// Fastify rejects paths with invalid escapes. The path rules reject them too, but with Consul's response.
-			take(request.raw, reply.raw);
+			handleRequest(request.raw, reply.raw);
 		},
 		routerOptions: {
 			// `dispatch.ts` parses the query as Consul does.
@@ -66,10 +66,10 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 	});
 
 	const { allowUnprintable = false } = options.config;
-	const responses = answersOf(options, dispatcher);
-	const take = (request: IncomingMessage, response: ServerResponse): void => {
-		const handle: Response = (path, search, exchange) =>
-			(responses.find(routedPath(exchange.url, path)) ?? answerUnknown)(path, search, exchange);
+	const handlers = buildPathTable(options, dispatcher);
+	const handleRequest = (request: IncomingMessage, response: ServerResponse): void => {
+		const handle: PathHandler = (path, search, exchange) =>
+			(handlers.find(routedPath(exchange.url, path)) ?? sendUnknownPath)(path, search, exchange);
 		followPathRules(new NodeExchange(request, response), handle, allowUnprintable)?.catch((error: unknown) => {
 			logFailure(options, request.method ?? "", error);
 			response.destroy();
@@ -81,26 +81,26 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 		url: "*",
 		handler: (request, reply) => {
 			reply.hijack();
-			take(request.raw, reply.raw);
+			handleRequest(request.raw, reply.raw);
 		},
 	});
 	// Called for all other methods.
 	app.setNotFoundHandler((request, reply) => {
 		reply.hijack();
-		take(request.raw, reply.raw);
+		handleRequest(request.raw, reply.raw);
 	});
 
 	return app;
 }
 
 /** Builds the table of handlers by path, from the routes and their redirects. */
-function answersOf(options: HttpServerOptions, dispatcher: Dispatcher): PathTable<Response> {
-	const responses = createPathTable<Response>();
+function buildPathTable(options: HttpServerOptions, dispatcher: Dispatcher): PathTable<PathHandler> {
+	const handlers = createPathTable<PathHandler>();
 	const table = routes(options);
 	const exact = new Set(table.map(({ path }) => path));
 
 	for (const route of table) {
-		responses.add(route.path, (path, search, exchange) =>
+		handlers.add(route.path, (path, search, exchange) =>
 			dispatch({ route, item: path.slice(route.path.length) }, { exchange, path, search }, dispatcher),
 		);
 
@@ -109,18 +109,18 @@ function answersOf(options: HttpServerOptions, dispatcher: Dispatcher): PathTabl
 		const bare = route.path.slice(0, -1);
 		if (!route.path.endsWith("/") || bare === "" || exact.has(bare)) continue;
 		const isRelative = route.path === options.ui?.contentPath && !options.config.compat;
-		responses.add(bare, redirect(isRelative ? `.${route.path.slice(bare.lastIndexOf("/"))}` : route.path, 307));
+		handlers.add(bare, redirectHandler(isRelative ? `.${route.path.slice(bare.lastIndexOf("/"))}` : route.path, 307));
 	}
 
 	const uiPath = options.ui?.contentPath ?? "/";
 	// A relative redirect also works behind a reverse proxy that adds a prefix. It applies only to `/` itself, not to the
 	// paths under it.
 	if (uiPath !== "/") {
-		const toUi = redirect(options.config.compat ? uiPath : uiPath.slice(1), 301);
-		responses.add("/", (path, search, exchange) => (path === "/" ? toUi : answerUnknown)(path, search, exchange));
+		const toUi = redirectHandler(options.config.compat ? uiPath : uiPath.slice(1), 301);
+		handlers.add("/", (path, search, exchange) => (path === "/" ? toUi : sendUnknownPath)(path, search, exchange));
 	}
 
-	return responses;
+	return handlers;
 }
 
 /** Replaces Fastify's schema compilers, which are slow to load. The routes have no schemas, so this is never called. */
@@ -128,7 +128,7 @@ const noSchemas = (): never => {
 	throw new Error("the routes of the HTTP API have no schemas");
 };
 
-const answerUnknown: Response = (path, _search, exchange) => sendBare(exchange, unknownPath(path));
+const sendUnknownPath: PathHandler = (path, _search, exchange) => sendBare(exchange, unknownPath(path));
 
 /** Creates the state that routes need. Requests through node:http and on quick connections share it. */
 export function createDispatcher(
@@ -138,7 +138,7 @@ export function createDispatcher(
 ): Dispatcher {
 	// The default ACL policy is the only common header that can change while the agent runs.
 	let headers = commonHeaders(options);
-	const present = () => {
+	const currentHeaders = () => {
 		const { defaultAclPolicy = "allow" } = options.config;
 		if (headers[1] !== defaultAclPolicy) headers = commonHeaders(options);
 		return headers;
@@ -147,16 +147,16 @@ export function createDispatcher(
 
 	return {
 		options,
-		context: contextOf(options, ownCertificates),
+		context: createContext(options, ownCertificates),
 		encoded: new Map(),
 		open,
 		turns: createTurns(),
 		recent: createRecentResponses(),
-		headers: (isForTools) => (isForTools ? [...present(), ...forTools] : present()),
+		headers: (isForTools) => (isForTools ? [...currentHeaders(), ...forTools] : currentHeaders()),
 		timers: requestTimers(options),
 		restrictions: createRestrictions(options.config),
 		pages: createPageGuard(options.config),
-		readLimits: readLimitsOf(options.config),
+		readLimits: resolveReadLimits(options.config),
 	};
 }
 
@@ -165,10 +165,10 @@ export function createDispatcher(
  * short table and calls the same `dispatch`. For all other requests, it returns false.
  */
 export function createQuickTake(options: HttpServerOptions, dispatcher: Dispatcher): Take {
-	const routeOf = createQuickRoutes(quickRoutes(options), options.config.headerBytesMax);
+	const findRoute = createQuickRoutes(quickRoutes(options), options.config.headerBytesMax);
 	return (request, exchange, destroy) => {
 		const { path, search, method } = request;
-		const route = routeOf(request);
+		const route = findRoute(request);
 		if (route === undefined) return false;
 
 		dispatch({ route, item: path.slice(route.path.length) }, { exchange, path, search }, dispatcher).catch(
@@ -194,21 +194,21 @@ function logFailure({ logger }: HttpServerOptions, method: string, error: unknow
  * Rejects paths with unprintable characters and redirects non-canonical paths to their canonical form. Passes all other
  * requests to `handle`.
  */
-function followPathRules(exchange: Exchange, handle: Response, allowUnprintable: boolean): Promise<void> | void {
+function followPathRules(exchange: Exchange, handle: PathHandler, allowUnprintable: boolean): Promise<void> | void {
 	const { url } = exchange;
-	const question = url.indexOf("?");
-	const search = question < 0 ? "" : url.slice(question + 1);
+	const queryStart = url.indexOf("?");
+	const search = queryStart < 0 ? "" : url.slice(queryStart + 1);
 
-	const verdict = judgePath(question < 0 ? url : url.slice(0, question), allowUnprintable);
+	const verdict = checkRequestPath(queryStart < 0 ? url : url.slice(0, queryStart), allowUnprintable);
 	if (verdict.kind === "refused") {
 		return sendBare(exchange, verdict.why === "" ? empty(400) : plainText(400, verdict.why));
 	}
-	if (verdict.kind === "moved") return sendBare(exchange, moved(exchange, verdict.location, search, 307));
+	if (verdict.kind === "moved") return sendBare(exchange, redirectReply(exchange, verdict.location, search, 307));
 	return handle(verdict.path, search, exchange);
 }
 
-function redirect(location: string, status: number): Response {
-	return (_path, search, exchange) => sendBare(exchange, moved(exchange, location, search, status));
+function redirectHandler(location: string, status: number): PathHandler {
+	return (_path, search, exchange) => sendBare(exchange, redirectReply(exchange, location, search, status));
 }
 
 function commonHeaders({ config }: HttpServerOptions): readonly string[] {
@@ -229,24 +229,24 @@ function requestTimers({ metrics }: HttpServerOptions): RequestTimers {
 
 	const timers = new WeakMap<Route, Map<string, (elapsedMs: number) => void>>();
 	return (route, method) => {
-		let ofRoute = timers.get(route);
-		if (ofRoute === undefined) {
-			ofRoute = new Map();
-			timers.set(route, ofRoute);
+		let routeTimers = timers.get(route);
+		if (routeTimers === undefined) {
+			routeTimers = new Map();
+			timers.set(route, routeTimers);
 		}
 
-		const known = Object.hasOwn(route.methods, method) ? method : "other";
-		let timer = ofRoute.get(known);
+		const methodLabel = Object.hasOwn(route.methods, method) ? method : "other";
+		let timer = routeTimers.get(methodLabel);
 		if (timer === undefined) {
-			timer = metrics.metrics.sampler("api.http", { method: known, path: route.path.slice(1).replaceAll("/", "_") });
-			ofRoute.set(known, timer);
+			timer = metrics.metrics.sampler("api.http", { method: methodLabel, path: route.path.slice(1).replaceAll("/", "_") });
+			routeTimers.set(methodLabel, timer);
 		}
 
 		return timer;
 	};
 }
 
-function contextOf(options: HttpServerOptions, ownCertificates: Context["ownCertificates"]): Context {
+function createContext(options: HttpServerOptions, ownCertificates: Context["ownCertificates"]): Context {
 	return {
 		config: options.config,
 		endpoints: options.endpoints,
@@ -256,7 +256,7 @@ function contextOf(options: HttpServerOptions, ownCertificates: Context["ownCert
 		reload: options.reload,
 		cluster: options.cluster,
 		ownCertificates,
-		cachedQuestions: new BoundedMap({ entriesMax: cachedQuestionsMax }),
+		cachedRequests: new BoundedMap({ entriesMax: cachedQuestionsMax }),
 		consumers: options.consumers,
 		logins: new ClientRates(options.clock),
 		logger: options.logger,
@@ -265,7 +265,7 @@ function contextOf(options: HttpServerOptions, ownCertificates: Context["ownCert
 }
 
 /** Redirects like Go's `http.Redirect`: the response to a GET or HEAD request contains a page with a link. */
-function moved({ method }: Exchange, path: string, search: string, status: number): Reply {
+function redirectReply({ method }: Exchange, path: string, search: string, status: number): Reply {
 	const location = search === "" ? path : `${path}?${search}`;
 	if (method !== "GET" && method !== "HEAD") return empty(status, { Location: location });
 

@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import { agent, closeAgents, list, put } from "../testing/test-agent.ts";
-import { timeLimitsOf } from "./time-limits.ts";
+import { resolveTimeLimits } from "./time-limits.ts";
 
 afterEach(closeAgents);
 
@@ -94,12 +94,12 @@ describe("limits", () => {
 
 	it("never let a blocking query end early", () => {
 		const config = { listen: [], nodeName: "n", datacenter: "d", pretty: false, scriptChecks: false, compat: false };
-		const short = timeLimitsOf({ ...config, timeLimits: { answerMs: 1_000, requestMs: 10, headersMs: 20.5 } });
+		const short = resolveTimeLimits({ ...config, timeLimits: { answerMs: 1_000, requestMs: 10, headersMs: 20.5 } });
 		expect(short.idleTimeoutMs).toBeGreaterThan(637_500);
 		expect(short).toMatchObject({ requestTimeoutMs: 10, headersTimeoutMs: 10, checkEveryMs: 50 });
-		expect(timeLimitsOf({ ...config, timeLimits: { keepAliveMs: 2_000 } }).checkEveryMs).toBe(500);
-		expect(timeLimitsOf(config).checkEveryMs).toBe(5_000);
-		expect(timeLimitsOf({ ...config, waitMaxMs: 3_600_000 }).idleTimeoutMs).toBeGreaterThan(3_825_000);
-		expect(timeLimitsOf({ ...config, timeLimits: { keepAliveMs: 1e12 } }).keepAliveTimeoutMs).toBe(2 ** 31 - 1);
+		expect(resolveTimeLimits({ ...config, timeLimits: { keepAliveMs: 2_000 } }).checkEveryMs).toBe(500);
+		expect(resolveTimeLimits(config).checkEveryMs).toBe(5_000);
+		expect(resolveTimeLimits({ ...config, waitMaxMs: 3_600_000 }).idleTimeoutMs).toBeGreaterThan(3_825_000);
+		expect(resolveTimeLimits({ ...config, timeLimits: { keepAliveMs: 1e12 } }).keepAliveTimeoutMs).toBe(2 ** 31 - 1);
 	});
 });

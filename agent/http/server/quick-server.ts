@@ -10,7 +10,7 @@ import { createQuickConnections, type QuickConnections, type QuickLimits } from 
  * usual, but a connection is handed to it only at the first request that is not quick. `take` handles a request or
  * returns false, and `repeat` replays the response if it is cached.
  */
-export function putQuickBefore(
+export function attachQuickConnections(
 	server: Server,
 	{
 		take,
@@ -25,9 +25,9 @@ export function putQuickBefore(
 ): QuickConnections {
 	// An HTTPS server passes a connection to node:http after the TLS handshake.
 	const isSecure = server instanceof TlsServer;
-	const ready = isSecure ? "secureConnection" : "connection";
-	const general = server.listeners(ready) as ((this: Server, socket: Socket) => void)[];
-	server.removeAllListeners(ready);
+	const readyEvent = isSecure ? "secureConnection" : "connection";
+	const httpListeners = server.listeners(readyEvent) as ((this: Server, socket: Socket) => void)[];
+	server.removeAllListeners(readyEvent);
 
 	const connections = createQuickConnections(
 		{
@@ -36,15 +36,15 @@ export function putQuickBefore(
 			queue,
 			handOver(_connection, socket) {
 				onGeneral?.(socket);
-				for (const accept of general) accept.call(server, socket);
+				for (const accept of httpListeners) accept.call(server, socket);
 				socket.resume();
 			},
 		},
 		{ clock, limits },
 	);
 
-	server.on(ready, (socket: Socket) => {
-		if (hasLeft(socket)) socket.destroy();
+	server.on(readyEvent, (socket: Socket) => {
+		if (wasReset(socket)) socket.destroy();
 		else connections.add(socket);
 	});
 	return connections;
@@ -55,6 +55,6 @@ export function putQuickBefore(
  * remote address it would look like a request from a Unix socket, which `allow_write_http_from` allows. For all other
  * connections, this call makes Node cache the address.
  */
-function hasLeft(socket: Socket): boolean {
+function wasReset(socket: Socket): boolean {
 	return socket.remoteAddress === undefined && socket.localAddress !== undefined;
 }

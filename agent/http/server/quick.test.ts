@@ -127,7 +127,7 @@ describe("a quick connection", () => {
 		});
 
 	/** Returns an agent with the same data each time, so that two agents have the same indexes. */
-	async function filled() {
+	async function startWithData() {
 		const made = await agent({ pretty: false, responseHeaders: { "X-Own": "yes" } });
 		const client = new Client(made.port);
 		const put = async (path: string, body: string) => client.send(request(`PUT ${path}`, unusual, body)).answer();
@@ -140,7 +140,7 @@ describe("a quick connection", () => {
 	}
 
 	it("returns exactly the same bytes as the Fastify path", async () => {
-		const [one, two] = [await filled(), await filled()];
+		const [one, two] = [await startWithData(), await startWithData()];
 		const [quick, general] = [new Client(one.port), new Client(two.port)];
 		const lines = [
 			...["", "?raw", "?pretty", "?index=0", "?stale", "?consistent&stale", "?index=x", "?a=%zz", "?a;b"].map(
@@ -196,7 +196,7 @@ describe("a quick connection", () => {
 	});
 
 	it("responds to pipelined requests in order, and permanently leaves the fast path at the first unusual request", async () => {
-		const { port } = await filled();
+		const { port } = await startWithData();
 		const client = new Client(port);
 		const parts = ["GET /v1/kv/a/one?raw", "GET /v1/kv/a/two?raw", "GET /v1/kv/none"].map((line) => request(line));
 		client.send(parts.join("") + request("HEAD /v1/status/leader", "Accept-Encoding: gzip\r\n") + parts[0]);
@@ -207,7 +207,7 @@ describe("a quick connection", () => {
 	});
 
 	it("reads a request that comes in pieces, between others", async () => {
-		const { port } = await filled();
+		const { port } = await startWithData();
 		const client = new Client(port);
 		const put = request("PUT /v1/kv/pieces", "", "a value in pieces");
 		for (const at of [1, 10, put.length - 20, put.length - 1]) {
@@ -233,7 +233,7 @@ describe("a quick connection", () => {
 	});
 
 	it("wakes long polls, and forgets those whose client has gone", async () => {
-		const { port, store } = await filled();
+		const { port, store } = await startWithData();
 		const waiting = [1, 2, 3].map(() => new Client(port));
 		const poll = request("GET /v1/kv/a/one?index=100&wait=60s");
 		for (const client of waiting) client.send(poll);
@@ -255,7 +255,7 @@ describe("a quick connection", () => {
 	});
 
 	it("ends long polls, and closes idle connections, when the server closes", async () => {
-		const { port, server } = await filled();
+		const { port, server } = await startWithData();
 		const [idle, used, waiting] = [new Client(port), new Client(port), new Client(port)];
 		expect(await used.send(request("GET /v1/kv/a/one")).answer()).toMatch(/^HTTP\/1.1 200 /);
 		waiting.send(request("GET /v1/kv/a/one?index=100&wait=60s"));

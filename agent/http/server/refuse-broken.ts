@@ -1,10 +1,10 @@
 import type { Duplex } from "node:stream";
 import { errorCode } from "../../../lib/errors.ts";
 
-type Response = readonly [status: string, text: (headerBytesMax: number) => string];
+type ErrorResponse = readonly [status: string, text: (headerBytesMax: number) => string];
 
 /** Maps Node's error codes to a status line and an explanation. */
-const responses: Readonly<Record<string, Response>> = {
+const responses: Readonly<Record<string, ErrorResponse>> = {
 	HPE_HEADER_OVERFLOW: [
 		"431 Request Header Fields Too Large",
 		(max) =>
@@ -14,22 +14,22 @@ const responses: Readonly<Record<string, Response>> = {
 	HPE_CHUNK_EXTENSIONS_OVERFLOW: ["413 Payload Too Large", () => "The chunk extensions are too large."],
 	ERR_HTTP_REQUEST_TIMEOUT: ["408 Request Timeout", () => "The request did not arrive in time."],
 };
-const notHttp: Response = ["400 Bad Request", () => "This is not an HTTP request."];
+const notHttp: ErrorResponse = ["400 Bad Request", () => "This is not an HTTP request."];
 
 /** Responds to a request that node:http could not parse, and closes its connection. */
-export function refuseBroken(error: Error, socket: Duplex, headerBytesMax: number): void {
+export function rejectMalformed(error: Error, socket: Duplex, headerBytesMax: number): void {
 	const code = errorCode(error);
 	// If a response has already started, no other response can follow it.
-	const { _httpMessage: answering } = socket as { readonly _httpMessage?: { readonly headersSent: boolean } };
+	const { _httpMessage: pendingResponse } = socket as { readonly _httpMessage?: { readonly headersSent: boolean } };
 	// Data after a client's last request is ignored, but the response to that request still has to be sent.
-	if (code === "HPE_CLOSED_CONNECTION" && answering) return;
-	if (!socket.writable || answering?.headersSent === true || code === "ECONNRESET" || code === "EPIPE") {
+	if (code === "HPE_CLOSED_CONNECTION" && pendingResponse) return;
+	if (!socket.writable || pendingResponse?.headersSent === true || code === "ECONNRESET" || code === "EPIPE") {
 		socket.destroy();
 		return;
 	}
 
-	const [status, textOf] = (code !== undefined && Object.hasOwn(responses, code) && responses[code]) || notHttp;
-	const text = textOf(headerBytesMax);
+	const [status, explain] = (code !== undefined && Object.hasOwn(responses, code) && responses[code]) || notHttp;
+	const text = explain(headerBytesMax);
 	const head = ["Content-Type: text/plain; charset=utf-8", `Content-Length: ${text.length + 1}`, "Connection: close"];
 	socket.end(`HTTP/1.1 ${status}\r\n${head.join("\r\n")}\r\n\r\n${text}\n`, () => socket.destroy());
 }

@@ -12,14 +12,14 @@ export function logFinished(exchange: Exchange, elapsedMs: number, logger: Logge
 	logger.debug("Request finished", {
 		method,
 		url: withoutSecrets(url),
-		from: remoteOf(exchange),
+		from: formatRemoteAddress(exchange),
 		latency: formatDuration(elapsedMs),
 		request: requestId(headers),
 	});
 }
 
 /** Formats the remote address and port of the connection. */
-export function remoteOf({ remoteAddress, remotePort }: Exchange): string {
+export function formatRemoteAddress({ remoteAddress, remotePort }: Exchange): string {
 	return remoteAddress.includes(":") ? `[${remoteAddress}]:${remotePort}` : `${remoteAddress}:${remotePort}`;
 }
 

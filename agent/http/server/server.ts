@@ -17,10 +17,10 @@ import type { Dispatcher } from "./dispatch.ts";
 import { explainForAgents } from "./explain-for-agents.ts";
 import { createDispatcher, createListener, createQuickTake, quickRoutes } from "./listener.ts";
 import { createOpenRequests } from "./open-requests.ts";
-import { putQuickBefore } from "./quick-server.ts";
-import { refuseBroken } from "./refuse-broken.ts";
+import { attachQuickConnections } from "./quick-server.ts";
+import { rejectMalformed } from "./refuse-broken.ts";
 import { createSecureServer, replaceTls } from "./secure-server.ts";
-import { timeLimitsOf } from "./time-limits.ts";
+import { resolveTimeLimits } from "./time-limits.ts";
 import { WaitForTurn } from "./wait-for-turn.ts";
 
 /** Maximum size of the request line and headers together, in bytes. The request line contains the KV key. */
@@ -43,14 +43,14 @@ interface Listening {
 	/** The quick connections in front of the server. */
 	readonly quick: QuickConnections;
 	/** Closes the extra handles that `acceptFaster` opened. */
-	readonly closeFurther: () => void;
+	readonly closeExtraHandles: () => void;
 }
 
 /** Creates the HTTP API server. It does not listen until `start` is called. */
 export function createHttpServer(given: HttpServerOptions): HttpServer {
 	const open = createOpenRequests();
 	const versions = given.cache && new Versions(given.cache.store);
-	const options = noticingTokens(given, () => versions?.rulesChanged());
+	const options = withTokenListener(given, () => versions?.rulesChanged());
 	let { tls } = options;
 
 	const dispatcher = createDispatcher(options, open, () => ({
@@ -58,12 +58,12 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 		https: tls?.files.cert,
 	}));
 	const app = createListener(options, dispatcher);
-	const answering = answerQuick(options, dispatcher, versions);
+	const quickHandler = createQuickHandler(options, dispatcher, versions);
 	const { queue = new FairQueue(options.clock) } = options;
 	const turns = new WaitForTurn(queue);
 
 	const servers: Listening[] = [];
-	const limits = timeLimitsOf(options.config);
+	const limits = resolveTimeLimits(options.config);
 	let closing: Promise<void> | undefined;
 
 	return {
@@ -81,9 +81,9 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 						request.url = withoutOrigin(request.url ?? "/");
 						turns.enter(request, response, () => app.routing(request, response));
 					});
-					const quick = putQuickBefore(
+					const quick = attachQuickConnections(
 						server,
-						{ ...answering, queue, onGeneral: (socket) => turns.admit(socket) },
+						{ ...quickHandler, queue, onGeneral: (socket) => turns.admit(socket) },
 						{ clock: options.clock, limits },
 					);
 
@@ -91,10 +91,10 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 					if (connectionsPerClientMax > 0) limitConnections(server, connectionsPerClientMax, { isTls: isSecure });
 					if ("admits" in address) admitClients(server, address.admits);
 
-					let closeFurther = () => {};
-					servers.push({ server, isSecure, quick, closeFurther: () => closeFurther() });
+					let closeExtraHandles = () => {};
+					servers.push({ server, isSecure, quick, closeExtraHandles: () => closeExtraHandles() });
 					bound.push(await listen(server, address));
-					if (!("path" in address)) closeFurther = acceptFaster(server, backlog);
+					if (!("path" in address)) closeExtraHandles = acceptFaster(server, backlog);
 				}
 			} catch (error) {
 				await this.close();
@@ -115,7 +115,7 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 		close() {
 			closing ??= closeAll(servers, options.clock, () => open.abortAll())
 				.then(() => {
-					answering.close();
+					quickHandler.close();
 					versions?.close();
 				})
 				.then(() => app.close());
@@ -125,7 +125,7 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 }
 
 /** Returns a copy of the options that calls `changed` whenever one of the agent's tokens is replaced. */
-function noticingTokens(options: HttpServerOptions, changed: () => void): HttpServerOptions {
+function withTokenListener(options: HttpServerOptions, changed: () => void): HttpServerOptions {
 	const { tokens } = options;
 	if (tokens === undefined) return options;
 
@@ -149,7 +149,7 @@ function noticingTokens(options: HttpServerOptions, changed: () => void): HttpSe
  * Creates the handler for quick connections. A server uses the read cache, whereas a client agent handles each request
  * separately.
  */
-function answerQuick(options: HttpServerOptions, dispatcher: Dispatcher, versions: Versions | undefined): ReadCache {
+function createQuickHandler(options: HttpServerOptions, dispatcher: Dispatcher, versions: Versions | undefined): ReadCache {
 	const { cache, clock, logger, config } = options;
 	const take = createQuickTake(options, dispatcher);
 	if (cache === undefined || versions === undefined) {
@@ -160,14 +160,14 @@ function answerQuick(options: HttpServerOptions, dispatcher: Dispatcher, version
 	}
 
 	cache.onLeadership(() => versions.rulesChanged());
-	const routeOf = createQuickRoutes(quickRoutes(options), config.headerBytesMax);
+	const findRoute = createQuickRoutes(quickRoutes(options), config.headerBytesMax);
 	return createReadCache({
 		take,
 		versions,
 		// Responses that bypass `dispatch` would be missing from the request log.
-		mayShare: () => cache.mayAnswer() && logger.isRead?.("debug") !== true,
-		timerOf(request) {
-			const route = routeOf(request);
+		mayShare: () => cache.mayServeReads() && logger.isRead?.("debug") !== true,
+		findDurationRecorder(request) {
+			const route = findRoute(request);
 			return route && dispatcher.timers(route, request.method);
 		},
 		waits: dispatcher.readLimits,
@@ -181,7 +181,7 @@ function createNodeServer(
 	tls: HttpTls | undefined,
 	listener: RequestListener,
 ): Server {
-	const limits = timeLimitsOf(config);
+	const limits = resolveTimeLimits(config);
 	const nodeOptions = {
 		maxHeaderSize: config.headerBytesMax ?? headerBytesMaxDefault,
 		headersTimeout: limits.headersTimeoutMs,
@@ -200,7 +200,7 @@ function createNodeServer(
 	server.on("drop", () => logger.warn("rejected a connection because too many are open", { max: connectionsMax }));
 	server.setTimeout(limits.idleTimeoutMs);
 
-	server.on("clientError", (error, socket) => refuseBroken(error, socket, nodeOptions.maxHeaderSize));
+	server.on("clientError", (error, socket) => rejectMalformed(error, socket, nodeOptions.maxHeaderSize));
 	return server;
 }
 
@@ -223,8 +223,8 @@ async function listen(server: Server, address: HttpListenAddress): Promise<HttpL
 		return address;
 	}
 
-	const taken = server.address();
-	return { ...address, port: typeof taken === "object" && taken !== null ? taken.port : address.port };
+	const actual = server.address();
+	return { ...address, port: typeof actual === "object" && actual !== null ? actual.port : address.port };
 }
 
 /** Sets the owner and mode of a Unix socket. Fails with `SOCKET_RIGHTS_REFUSED`. */
@@ -253,12 +253,12 @@ async function removeStaleSocket(path: string): Promise<void> {
 }
 
 function listenError(error: unknown, address: HttpListenAddress): DiscoError {
-	const shown = "path" in address ? address.path : `${address.host}:${address.port}`;
+	const where = "path" in address ? address.path : `${address.host}:${address.port}`;
 	const code = errorCode(error);
 	if (code === "EADDRINUSE") {
 		return new DiscoError(
 			"ADDRESS_IN_USE",
-			`HTTP address ${shown} is in use by another process; stop it, or choose another port with -http-port (ports.http)`,
+			`HTTP address ${where} is in use by another process; stop it, or choose another port with -http-port (ports.http)`,
 			{ cause: error },
 		);
 	}
@@ -269,12 +269,12 @@ function listenError(error: unknown, address: HttpListenAddress): DiscoError {
 			: code === "EACCES"
 				? "requires root because its port is below 1024"
 				: `cannot be used: ${errorMessage(error)}`;
-	return new DiscoError("ADDRESS_NOT_AVAILABLE", `HTTP address ${shown} ${why}`, { cause: error });
+	return new DiscoError("ADDRESS_NOT_AVAILABLE", `HTTP address ${where} ${why}`, { cause: error });
 }
 
 async function closeAll(servers: readonly Listening[], clock: Clock, abortWaits: () => void): Promise<void> {
 	const closed = servers.map(({ server }) => new Promise<void>((resolve) => server.close(() => resolve())));
-	for (const { closeFurther } of servers) closeFurther();
+	for (const { closeExtraHandles } of servers) closeExtraHandles();
 	abortWaits();
 
 	const deadlineMs = clock.monotonicMs() + closeGraceMs;
@@ -282,9 +282,9 @@ async function closeAll(servers: readonly Listening[], clock: Clock, abortWaits:
 	let timer = clock.after(0, closeIdle);
 
 	function closeIdle(): void {
-		const late = clock.monotonicMs() >= deadlineMs;
+		const isPastDeadline = clock.monotonicMs() >= deadlineMs;
 		for (const part of servers.flatMap(({ server, quick }) => [server, quick])) {
-			if (late) part.closeAllConnections();
+			if (isPastDeadline) part.closeAllConnections();
 			else part.closeIdleConnections();
 		}
 		timer = clock.after(closePollMs, closeIdle);

@@ -28,7 +28,7 @@ interface Bindings {
 	readonly constants: { readonly SERVER: number; readonly IPC: number };
 }
 
-function bindings(): Bindings | undefined {
+function loadBindings(): Bindings | undefined {
 	const { binding } = process as unknown as { readonly binding?: (name: string) => Partial<Bindings> };
 	if (process.platform !== "linux" || binding === undefined) return undefined;
 
@@ -46,7 +46,7 @@ function bindings(): Bindings | undefined {
 
 /** Returns whether this version of Node provides the internal handles. */
 export function isSupported(): boolean {
-	return bindings() !== undefined;
+	return loadBindings() !== undefined;
 }
 
 /** One end of a pipe. */
@@ -71,7 +71,7 @@ const retired: Handle[] = [];
  * could connect too. Call the returned function to stop waiting.
  */
 export function awaitPipe({ name, secret }: PipeName, onPipe: (pipe: SocketPipe) => void): () => void {
-	const node = needed();
+	const node = requireBindings();
 	const server = new node.Pipe(node.constants.SERVER);
 	let isOpen = true;
 	const stop = () => {
@@ -89,14 +89,14 @@ export function awaitPipe({ name, secret }: PipeName, onPipe: (pipe: SocketPipe)
 		handle.open(accepted.fd);
 		handle.unref();
 
-		let given = "";
+		let received = "";
 		handle.onread = (data) => {
-			given += data === undefined ? "" : Buffer.from(data).toString("latin1");
-			if (isOpen && given === secret) {
+			received += data === undefined ? "" : Buffer.from(data).toString("latin1");
+			if (isOpen && received === secret) {
 				stop();
 				handle.onread = () => {};
-				onPipe(pipeOf(handle, node));
-			} else if (data === undefined || given.length >= secret.length) handle.close();
+				onPipe(wrapPipe(handle, node));
+			} else if (data === undefined || received.length >= secret.length) handle.close();
 		};
 		handle.readStart();
 	};
@@ -113,7 +113,7 @@ export function openPipe(
 	onPipe: (pipe: SocketPipe) => void,
 	onHandle: (handle: Handle) => void,
 ): void {
-	const node = needed();
+	const node = requireBindings();
 	const handle = new node.Pipe(node.constants.IPC);
 	const request = new node.PipeConnectWrap();
 	request.oncomplete = (status) => {
@@ -129,7 +129,7 @@ export function openPipe(
 			if (pendingHandle) onHandle(pendingHandle);
 		};
 		handle.readStart();
-		onPipe(pipeOf(handle, node));
+		onPipe(wrapPipe(handle, node));
 	};
 
 	handle.connect(request, `\0${name}`);
@@ -140,13 +140,13 @@ interface PipeName {
 	readonly secret: string;
 }
 
-function needed(): Bindings {
-	const node = bindings();
+function requireBindings(): Bindings {
+	const node = loadBindings();
 	if (node === undefined) throw new Error("this version of Node cannot send descriptors");
 	return node;
 }
 
-function pipeOf(pipe: Handle, node: Bindings): SocketPipe {
+function wrapPipe(pipe: Handle, node: Bindings): SocketPipe {
 	let isOpen = true;
 	return {
 		send(handle) {

@@ -35,25 +35,25 @@ const timeoutMsMax = 2 ** 31 - 1;
  * Returns the limits from `http_config`, or the defaults. A blocking query waits up to a sixteenth longer than
  * requested, and its connection has no traffic during that time, so the idle limit is always longer than that.
  */
-export function timeLimitsOf({ timeLimits = {}, waitMaxMs = waitMsMaxDefault }: HttpConfig): TimeLimits {
-	const requestTimeoutMs = whole(timeLimits.requestMs ?? requestTimeoutMsDefault);
+export function resolveTimeLimits({ timeLimits = {}, waitMaxMs = waitMsMaxDefault }: HttpConfig): TimeLimits {
+	const requestTimeoutMs = toTimeoutMs(timeLimits.requestMs ?? requestTimeoutMsDefault);
 	const waitMs = waitMaxMs * (1 + 1 / 16) + 60_000;
 
 	// Node does not allow a headers timeout that is longer than the request timeout.
-	const headersTimeoutMs = Math.min(whole(timeLimits.headersMs ?? headersTimeoutMsDefault), requestTimeoutMs);
-	const keepAliveTimeoutMs = whole(timeLimits.keepAliveMs ?? keepAliveTimeoutMsDefault);
+	const headersTimeoutMs = Math.min(toTimeoutMs(timeLimits.headersMs ?? headersTimeoutMsDefault), requestTimeoutMs);
+	const keepAliveTimeoutMs = toTimeoutMs(timeLimits.keepAliveMs ?? keepAliveTimeoutMsDefault);
 	const checkEveryMs = Math.min(headersTimeoutMs, keepAliveTimeoutMs) / checksPerLimit;
 
 	return {
 		requestTimeoutMs,
 		headersTimeoutMs,
 		keepAliveTimeoutMs,
-		checkEveryMs: whole(Math.min(checkEveryMsMax, Math.max(checkEveryMsMin, checkEveryMs))),
-		idleTimeoutMs: whole(Math.max(timeLimits.answerMs ?? idleTimeoutMsDefault, waitMs)),
+		checkEveryMs: toTimeoutMs(Math.min(checkEveryMsMax, Math.max(checkEveryMsMin, checkEveryMs))),
+		idleTimeoutMs: toTimeoutMs(Math.max(timeLimits.answerMs ?? idleTimeoutMsDefault, waitMs)),
 	};
 }
 
 /** Rounds up, because Node accepts only whole milliseconds. */
-function whole(ms: number): number {
+function toTimeoutMs(ms: number): number {
 	return Math.min(timeoutMsMax, Math.max(1, Math.ceil(ms)));
 }

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { FairQueue, QueuedRequest } from "../../util/fair-queue/index.ts";
-import { isVital, refusalOf, refusalText } from "../quick/refusals.ts";
+import { isVital, overloadHead, overloadText } from "../quick/refusals.ts";
 
 /** Size that a request counts for in the queue, not including its body. */
 const headBytes = 2 * 1024;
@@ -13,7 +13,7 @@ export class WaitForTurn {
 	readonly #queue: FairQueue;
 	/** Connections whose next request has already had its turn, because it started on a quick connection. */
 	readonly #admitted = new WeakSet<Socket>();
-	readonly #ranMs = new WeakMap<Socket, number>();
+	readonly #lastRunMs = new WeakMap<Socket, number>();
 
 	constructor(queue: FairQueue) {
 		this.#queue = queue;
@@ -25,14 +25,14 @@ export class WaitForTurn {
 	}
 
 	/** Calls `handle` when it is the request's turn, or rejects the request. */
-	enter(request: IncomingMessage, response: ServerResponse, reply: () => void): void {
+	enter(request: IncomingMessage, response: ServerResponse, handle: () => void): void {
 		const { socket, method = "GET", url = "/", headers } = request;
 		if (this.#admitted.delete(socket) || this.#queue.isFree()) {
-			reply();
+			handle();
 			return;
 		}
 
-		const ranMs = this.#ranMs;
+		const ranMs = this.#lastRunMs;
 		const queued: QueuedRequest = {
 			client: socket.remoteAddress ?? "",
 			sizeBytes: headBytes + Math.min(bodyBytesMax, Number(headers["content-length"] ?? 0)),
@@ -44,12 +44,12 @@ export class WaitForTurn {
 				ranMs.set(socket, nowMs);
 			},
 			run: () => {
-				if (!response.destroyed) reply();
+				if (!response.destroyed) handle();
 			},
 			refuse: () => {
-				const { status, headers: own } = refusalOf(method);
-				response.writeHead(status, [...own, "Connection", "close"]);
-				response.end(refusalText);
+				const { status, headers: refusalHeaders } = overloadHead(method);
+				response.writeHead(status, [...refusalHeaders, "Connection", "close"]);
+				response.end(overloadText);
 			},
 		};
 

@@ -4,7 +4,7 @@ import type { CacheOptions, HttpServerOptions } from "../handler/options.ts";
 import { RawClient, request } from "./raw-client.ts";
 import { agent } from "./test-agent.ts";
 
-function counting(store: () => CacheOptions["store"], mayAnswer: () => boolean = () => true) {
+function createCountingCache(store: () => CacheOptions["store"], mayServeReads: () => boolean = () => true) {
 	let made = 0;
 	let leadershipChanged = () => {};
 
@@ -15,7 +15,7 @@ function counting(store: () => CacheOptions["store"], mayAnswer: () => boolean =
 			},
 			listen: (listener) => store().listen(listener),
 		},
-		mayAnswer,
+		mayServeReads,
 		onLeadership(changed) {
 			leadershipChanged = changed;
 		},
@@ -33,11 +33,11 @@ function counting(store: () => CacheOptions["store"], mayAnswer: () => boolean =
  * expire.
  */
 export async function countedAgent(
-	parts: { readonly mayAnswer?: () => boolean } & Pick<Partial<HttpServerOptions>, "logger" | "consumers"> = {},
+	settings: { readonly mayServeReads?: () => boolean } & Pick<Partial<HttpServerOptions>, "logger" | "consumers"> = {},
 ) {
-	const { mayAnswer, ...options } = parts;
+	const { mayServeReads, ...options } = settings;
 	const metrics = createMetrics(nodeClock);
-	const counted = counting(() => started.store, mayAnswer);
+	const counted = createCountingCache(() => started.store, mayServeReads);
 
 	const started: Awaited<ReturnType<typeof agent>> = await agent(
 		{},

@@ -2,7 +2,7 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
 import { openToAll } from "../../endpoints/index.ts";
-import { type CommandResult, stateMachine } from "../../fsm/index.ts";
+import { type CommandResult, createStateMachine } from "../../fsm/index.ts";
 import { createLocalAgent, memoryStore } from "../../local/index.ts";
 import { MemoryLog } from "../../raft/index.ts";
 import { createServerEndpoints } from "../../runtime/server-endpoints.ts";
@@ -23,11 +23,11 @@ export interface TestAgent {
 	readonly store: StateStore;
 }
 
-const opened: (() => Promise<void> | void)[] = [];
+const cleanups: (() => Promise<void> | void)[] = [];
 
 /** Closes all agents. Call it after each test. */
 export async function closeAgents(): Promise<void> {
-	for (let close = opened.pop(); close !== undefined; close = opened.pop()) await close();
+	for (let close = cleanups.pop(); close !== undefined; close = cleanups.pop()) await close();
 }
 
 export const put = (url: string, body: unknown = "", headers: Record<string, string> = {}) =>
@@ -44,7 +44,7 @@ export async function agent(
 	 */
 	{
 		presentPermissions,
-		...parts
+		...overrides
 	}: Partial<HttpServerOptions> & {
 		readonly presentPermissions?: () => HttpServerOptions["permissions"];
 	} = {},
@@ -52,7 +52,7 @@ export async function agent(
 	rpcClock: Clock = nodeClock,
 ): Promise<TestAgent> {
 	const store = new StateStore({ wakeSlices: (slice) => void setImmediate(slice), hashSecret: String });
-	const log = new MemoryLog<CommandResult>({ machine: stateMachine(store) });
+	const log = new MemoryLog<CommandResult>({ machine: createStateMachine(store) });
 	await log.start();
 	const unguarded = createServerEndpoints({
 		store,
@@ -64,7 +64,7 @@ export async function agent(
 		peerAddresses: () => ["127.0.0.1:8300"],
 	});
 
-	const { permissions } = parts;
+	const { permissions } = overrides;
 	const guard = { datacenter: "dc1", state: store, filters: responseFilters, keyListPolicy: false };
 	const endpoints =
 		permissions === undefined
@@ -83,7 +83,7 @@ export async function agent(
 		members: () => [],
 		scriptChecks: false,
 	});
-	opened.push(() => local.close());
+	cleanups.push(() => local.close());
 
 	const options: HttpServerOptions = {
 		config: {
@@ -104,17 +104,17 @@ export async function agent(
 		clock: nodeClock,
 		cache: {
 			store,
-			mayAnswer: () => true,
+			mayServeReads: () => true,
 			onLeadership: () => {},
 			hasLastingPermissions: () => permissions === undefined,
 		},
-		...parts,
+		...overrides,
 	};
 	if (presentPermissions !== undefined)
 		Object.defineProperty(options, "permissions", { get: presentPermissions, enumerable: true });
 
 	const server = createHttpServer(options);
-	opened.push(() => server.close());
+	cleanups.push(() => server.close());
 	const [address] = await server.start();
 	if (address === undefined || !("port" in address)) throw new Error("the test agent is not listening on a TCP port");
 	return { base: `http://127.0.0.1:${address.port}`, port: address.port, server, store };

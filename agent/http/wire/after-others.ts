@@ -7,13 +7,13 @@ const othersMsMax = 1;
  * Calls `callback` after other tasks have had a few turns of the event loop. A request that needs several turns is then
  * delayed by only one slice of a large response, instead of one slice per turn. Idle turns take only microseconds.
  */
-export function afterOthers(act: () => void): void {
+export function afterOthers(callback: () => void): void {
 	const endMs = performance.now() + othersMsMax;
 	let turns = 0;
 
-	const look = () => {
-		if (++turns < turnsMax && performance.now() < endMs) setImmediate(look);
-		else act();
+	const onTurn = () => {
+		if (++turns < turnsMax && performance.now() < endMs) setImmediate(onTurn);
+		else callback();
 	};
-	setImmediate(look);
+	setImmediate(onTurn);
 }

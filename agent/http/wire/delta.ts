@@ -1,4 +1,4 @@
-import { encodeJson, joined } from "../../../lib/json/index.ts";
+import { encodeJson, joinJsonElements } from "../../../lib/json/index.ts";
 import type { JsonPieces } from "../handler/reply.ts";
 import { elementText } from "./element-text.ts";
 
@@ -24,7 +24,7 @@ const sharedElements = new WeakMap<object, Map<string, Elements>>();
  * Returns the elements of a response, or undefined if they have no keys. A response without keys is always sent in
  * full. All streams that share a response get the same object.
  */
-export function elementsOf(pieces: JsonPieces): Elements | undefined {
+export function keyedElements(pieces: JsonPieces): Elements | undefined {
 	const { shared } = pieces;
 	if (shared === undefined) return makeElements(pieces);
 
@@ -38,21 +38,21 @@ export function elementsOf(pieces: JsonPieces): Elements | undefined {
 function makeElements({ items, encode, open, keyOf }: JsonPieces): Elements | undefined {
 	if (open === "[" && keyOf === undefined) return items.length === 0 ? noElements : undefined;
 
-	const textOfItem = (item: unknown) => elementText(item, encode);
+	const encodeItem = (item: unknown) => elementText(item, encode);
 	let texts: ReadonlyMap<string, string> | undefined;
 	const byKey = () => {
 		// For an object, the key of each member is its name.
 		texts ??= new Map(
-			items.map((item) => (open === "{" ? member(textOfItem(item)) : [keyOf?.(item) ?? "", textOfItem(item)])),
+			items.map((item) => (open === "{" ? splitMember(encodeItem(item)) : [keyOf?.(item) ?? "", encodeItem(item)])),
 		);
 		return texts;
 	};
 
-	return { items, keyOf: open === "{" ? undefined : keyOf, textOf: textOfItem, byKey };
+	return { items, keyOf: open === "{" ? undefined : keyOf, textOf: encodeItem, byKey };
 }
 
 /** Splits `"name":value` into name and value. */
-function member(text: string): readonly [string, string] {
+function splitMember(text: string): readonly [string, string] {
 	const end = /^"(?:[^"\\]|\\.)*"/.exec(text)?.[0].length ?? 0;
 	return [String(JSON.parse(text.slice(0, end))), text.slice(end + 1)];
 }
@@ -79,19 +79,19 @@ export function deltaJson(before: Elements, after: Elements): string | undefined
 
 function makeDelta(before: Elements, after: Elements): string | undefined {
 	const inPlace = changedInPlace(before, after);
-	if (inPlace !== undefined) return inPlace.length === 0 ? undefined : written([], inPlace, []);
+	if (inPlace !== undefined) return inPlace.length === 0 ? undefined : formatDelta([], inPlace, []);
 
-	const [old, now] = [before.byKey(), after.byKey()];
+	const [oldTexts, newTexts] = [before.byKey(), after.byKey()];
 	const added: Element[] = [];
 	const changed: Element[] = [];
-	for (const element of now) {
-		const known = old.get(element[0]);
-		if (known === undefined) added.push(element);
-		else if (known !== element[1]) changed.push(element);
+	for (const element of newTexts) {
+		const previous = oldTexts.get(element[0]);
+		if (previous === undefined) added.push(element);
+		else if (previous !== element[1]) changed.push(element);
 	}
 
-	const removed = [...old.keys()].filter((key) => !now.has(key));
-	return added.length + changed.length + removed.length === 0 ? undefined : written(added, changed, removed);
+	const removed = [...oldTexts.keys()].filter((key) => !newTexts.has(key));
+	return added.length + changed.length + removed.length === 0 ? undefined : formatDelta(added, changed, removed);
 }
 
 /**
@@ -104,24 +104,24 @@ function changedInPlace(before: Elements, after: Elements): readonly Element[] |
 
 	const changed: Element[] = [];
 	for (const [at, item] of after.items.entries()) {
-		const known = before.items[at];
-		if (known === item) continue;
+		const previous = before.items[at];
+		if (previous === item) continue;
 
 		const key = keyOf(item);
-		if (before.keyOf(known) !== key) return undefined;
+		if (before.keyOf(previous) !== key) return undefined;
 		const text = after.textOf(item);
-		if (before.textOf(known) !== text) changed.push([key, text]);
+		if (before.textOf(previous) !== text) changed.push([key, text]);
 	}
 
 	return changed;
 }
 
-function written(added: readonly Element[], changed: readonly Element[], removed: readonly string[]): string {
+function formatDelta(added: readonly Element[], changed: readonly Element[], removed: readonly string[]): string {
 	return `{"Added":${objectJson(added)},"Changed":${objectJson(changed)},"Removed":${encodeJson(removed)}}`;
 }
 
 function objectJson(members: readonly Element[]): string {
-	return joined(
+	return joinJsonElements(
 		"{",
 		"}",
 		members.map(([key, text]) => `${encodeJson(key)}:${text}`),

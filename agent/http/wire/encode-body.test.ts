@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { encodePieces, piecesOf } from "./encode-body.ts";
+import { encodePieces, contentPieces } from "./encode-body.ts";
 
 const half = "v".repeat(512 * 1024);
 
@@ -23,7 +23,7 @@ it.each([false, true])(
 		};
 		const response = await encodePieces({ open: "[", items, encode }, { pretty, gzip: false }, new Map(), nodeClock);
 		open = false;
-		const text = piecesOf(response.content)
+		const text = contentPieces(response.content)
 			.map((piece) => Buffer.from(piece).toString())
 			.join("");
 		expect(text === `${JSON.stringify(items, null, pretty ? "    " : "")}${pretty ? "\n" : ""}`).toBe(true);
@@ -39,7 +39,7 @@ it("a large response is valid JSON even if the machine stalls the agent", async 
 	const encode = (item: unknown) => JSON.stringify(item);
 	const pieces = { open: "[", items, encode } as const;
 	const { content } = await encodePieces(pieces, { pretty: false, gzip: false }, new Map(), busyClock);
-	expect(JSON.parse(piecesOf(content).map(String).join(""))).toEqual(items);
+	expect(JSON.parse(contentPieces(content).map(String).join(""))).toEqual(items);
 });
 
 it("a small list is encoded synchronously", () => {

@@ -1,7 +1,7 @@
 import { promisify } from "node:util";
 import { constants, gzip } from "node:zlib";
 import type { Clock } from "../../../lib/env/index.ts";
-import { encodeJson, joined } from "../../../lib/json/index.ts";
+import { encodeJson, joinJsonElements } from "../../../lib/json/index.ts";
 import type { JsonPieces } from "../handler/reply.ts";
 import { elementText } from "./element-text.ts";
 import { type Block, BlockCache, nextBlock } from "./encoded-blocks.ts";
@@ -74,40 +74,40 @@ export function encodePieces(
 	clock: Clock,
 ): EncodedBody | Promise<EncodedBody> {
 	const { shared } = pieces;
-	if (shared === undefined) return made(pieces, options, clock);
+	if (shared === undefined) return encodeUncached(pieces, options, clock);
 
 	const { source, view } = shared;
 	const variant = `${view}${options.pretty ? " pretty" : ""}${options.gzip ? " gzip" : ""}`;
-	let kept = encoded.get(variant);
-	if (kept === undefined) {
-		kept = new WeakMap();
-		encoded.set(variant, kept);
+	let bySource = encoded.get(variant);
+	if (bySource === undefined) {
+		bySource = new WeakMap();
+		encoded.set(variant, bySource);
 	}
 
-	const cached = kept.get(source);
+	const cached = bySource.get(source);
 	if (cached !== undefined) return cached;
 
-	const response = made(pieces, options, clock);
-	if (!(response instanceof Promise)) {
-		const body = forMany(response);
-		kept.set(source, body);
+	const encoding = encodeUncached(pieces, options, clock);
+	if (!(encoding instanceof Promise)) {
+		const body = makeShareable(encoding);
+		bySource.set(source, body);
 		return body;
 	}
 
-	const later = response.then(forMany);
-	kept.set(source, later);
-	later.then(
-		(body) => kept.set(source, body),
-		() => kept.delete(source),
+	const pending = encoding.then(makeShareable);
+	bySource.set(source, pending);
+	pending.then(
+		(body) => bySource.set(source, body),
+		() => bySource.delete(source),
 	);
-	return later;
+	return pending;
 }
 
 /**
  * Returns a copy of a body that several clients can share. The fields are listed explicitly, because a spread with an
  * additional field takes several microseconds.
  */
-function forMany({ content, byteLength, contentType, isCompressed, isAscii, blocks }: EncodedBody): EncodedBody {
+function makeShareable({ content, byteLength, contentType, isCompressed, isAscii, blocks }: EncodedBody): EncodedBody {
 	return {
 		content,
 		byteLength,
@@ -119,17 +119,17 @@ function forMany({ content, byteLength, contentType, isCompressed, isAscii, bloc
 	};
 }
 
-function made(
+function encodeUncached(
 	pieces: JsonPieces,
 	options: { readonly pretty: boolean; readonly gzip: boolean },
 	clock: Clock,
 ): EncodedBody | Promise<EncodedBody> {
 	const { open, items } = pieces;
 	const texts = items.length > shortList.items ? undefined : encodeShort(pieces, options.pretty);
-	if (texts === undefined) return encodedInSlices(pieces, options, clock);
+	if (texts === undefined) return encodeInSlices(pieces, options, clock);
 
-	const text = joined(open, closing(open), texts, options.pretty, 0) + finalNewline(options.pretty);
-	return squeezed(encodedText(text, jsonType), options.gzip);
+	const text = joinJsonElements(open, closingBracket(open), texts, options.pretty, 0) + finalNewline(options.pretty);
+	return maybeCompress(encodedText(text, jsonType), options.gzip);
 }
 
 /** Encodes the items of a short list. Returns undefined if they turn out to contain too much text. */
@@ -165,7 +165,7 @@ function blockCacheFor({ shared, items, encode }: JsonPieces, pretty: boolean): 
 }
 
 /** Encodes the items in time slices, and compresses the result if requested. */
-async function encodedInSlices(
+async function encodeInSlices(
 	pieces: JsonPieces,
 	{ pretty, gzip: isCompressed }: { readonly pretty: boolean; readonly gzip: boolean },
 	clock: Clock,
@@ -190,21 +190,21 @@ async function encodedInSlices(
 			} while (next < items.length && clock.monotonicMs() < endMs);
 		}
 
-		const end = `${pretty ? "\n" : ""}${closing(open)}${finalNewline(pretty)}`;
+		const end = `${pretty ? "\n" : ""}${closingBracket(open)}${finalNewline(pretty)}`;
 		const start = pretty ? `${open}\n    ` : open;
-		const body = bodyOf(blocks, { start, separator, end });
-		if (cache === undefined) return await squeezed(body, isCompressed);
+		const body = joinBlocks(blocks, { start, separator, end });
+		if (cache === undefined) return await maybeCompress(body, isCompressed);
 
 		const shared = blocksIn(body, blocks, { start, separator });
 		for (const block of shared) cache.add(block);
-		return await squeezed({ ...body, blocks: shared }, isCompressed);
+		return await maybeCompress({ ...body, blocks: shared }, isCompressed);
 	} finally {
 		encodingTurns.end(blocks);
 	}
 }
 
 /** Builds a body from blocks by adding the text between and around them. */
-function bodyOf(
+function joinBlocks(
 	blocks: readonly Block[],
 	{ start, separator, end }: { readonly start: string; readonly separator: string; readonly end: string },
 ): EncodedBody {
@@ -234,7 +234,7 @@ function blocksIn(
 	});
 }
 
-function closing(open: JsonPieces["open"]): string {
+function closingBracket(open: JsonPieces["open"]): string {
 	return open === "[" ? "]" : "}";
 }
 
@@ -254,7 +254,7 @@ export function encodedText(text: string, contentType: string): EncodedBody {
  * Compresses a body in the thread pool if the client accepts gzip and the body is large enough. Uses the fastest level,
  * because speed matters more than the last few percent of size.
  */
-export function squeezed(body: EncodedBody, gzip: boolean): EncodedBody | Promise<EncodedBody> {
+export function maybeCompress(body: EncodedBody, gzip: boolean): EncodedBody | Promise<EncodedBody> {
 	if (!gzip || body.byteLength < gzipBytesMin) return body;
 
 	const { content, contentType } = body;
@@ -282,7 +282,7 @@ function isPieces(content: EncodedBody["content"]): content is readonly Uint8Arr
 }
 
 /** Returns the content as a list of pieces to be written in order. */
-export function piecesOf(content: EncodedBody["content"]): readonly (string | Uint8Array)[] {
+export function contentPieces(content: EncodedBody["content"]): readonly (string | Uint8Array)[] {
 	return isPieces(content) ? content : [content];
 }
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { encodePieces, piecesOf } from "./encode-body.ts";
+import { encodePieces, contentPieces } from "./encode-body.ts";
 
 interface Item {
 	readonly name: string;
@@ -19,7 +19,7 @@ function encoder() {
 		count = 0;
 		const pieces = { open: "[", items, encode, shared: { source: items, view: "items" } } as const;
 		const { content, byteLength } = await encodePieces(pieces, { pretty, gzip: false }, encoded, nodeClock);
-		const text = Buffer.concat(piecesOf(content).map((piece) => Buffer.from(piece))).toString();
+		const text = Buffer.concat(contentPieces(content).map((piece) => Buffer.from(piece))).toString();
 		return { text, count, isExact: byteLength === Buffer.byteLength(text) };
 	};
 }

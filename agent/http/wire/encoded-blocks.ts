@@ -10,12 +10,12 @@ export interface Block {
  * A block normally ends when it reaches this many items or characters. The item limit applies only if later responses
  * may share the block.
  */
-const usual = { items: 64, characters: 64 * 1024 };
+const targetSize = { items: 64, characters: 64 * 1024 };
 /**
  * A block may be smaller or larger by this factor, so that the next block starts with the same item as in the previous
  * response.
  */
-const spread = 2;
+const sizeTolerance = 2;
 
 /**
  * Looks up the blocks of earlier responses by their first item. Records are immutable, so a block can be reused as long
@@ -59,8 +59,8 @@ export function nextBlock(
 		cache,
 	}: { readonly pretty: boolean; readonly separator: string; readonly cache?: BlockCache | undefined },
 ): Block {
-	const same = cache?.find(items, next);
-	if (same !== undefined) return same;
+	const cached = cache?.find(items, next);
+	if (cached !== undefined) return cached;
 
 	let text = encode(items[next], pretty);
 	let end = next + 1;
@@ -69,11 +69,11 @@ export function nextBlock(
 
 	while (end < items.length) {
 		if (cache === undefined) {
-			if (text.length >= usual.characters) break;
+			if (text.length >= targetSize.characters) break;
 		} else {
-			const size = Math.max((end - next) / usual.items, text.length / usual.characters);
-			if (size >= 1 / spread && cache.hasFirst(items[end])) break;
-			if (size >= 1) endMax ??= nextFirst(items, end, cache);
+			const size = Math.max((end - next) / targetSize.items, text.length / targetSize.characters);
+			if (size >= 1 / sizeTolerance && cache.hasFirst(items[end])) break;
+			if (size >= 1) endMax ??= findNextBlockStart(items, end, cache);
 			if (end === endMax) break;
 		}
 
@@ -84,8 +84,8 @@ export function nextBlock(
 }
 
 /** Returns the position of the next item that starts a cached block, or `from` if there is none nearby. */
-function nextFirst(items: readonly unknown[], from: number, cache: BlockCache): number {
-	const end = Math.min(items.length, from + usual.items * (spread - 1));
+function findNextBlockStart(items: readonly unknown[], from: number, cache: BlockCache): number {
+	const end = Math.min(items.length, from + targetSize.items * (sizeTolerance - 1));
 	for (let at = from; at < end; at++) if (cache.hasFirst(items[at])) return at;
 	return from;
 }

@@ -26,7 +26,7 @@ export function isErrorEvent(piece: Uint8Array | string): boolean {
 }
 
 /** Returns the ID of the event that begins with this piece, if it has one. */
-export function idOfEvent(piece: Uint8Array | string): string | undefined {
+export function parseEventId(piece: Uint8Array | string): string | undefined {
 	return typeof piece === "string" ? /^id: (.*)/.exec(piece)?.[1] : undefined;
 }
 

@@ -5,8 +5,8 @@ import { badRequest } from "../handler/failures.ts";
 import type { Query } from "../handler/query-string.ts";
 import { type Reply, stream } from "../handler/reply.ts";
 import type { ApiRequest, Context, Operation } from "../handler/route.ts";
-import { deltaJson, type Elements, elementsOf, noElements, snapshotJson } from "./delta.ts";
-import { type EncodedResponses, encodePieces, piecesOf } from "./encode-body.ts";
+import { deltaJson, type Elements, keyedElements, noElements, snapshotJson } from "./delta.ts";
+import { type EncodedResponses, encodePieces, contentPieces } from "./encode-body.ts";
 import { errorEvent, eventEnd, eventStart, frame } from "./event-frames.ts";
 import type { RecentResponses } from "./recent-responses.ts";
 import type { Turns } from "./turns.ts";
@@ -20,10 +20,10 @@ const retryMs = 1_000;
  * Streams with at least this many elements, and all streams with `?brief`, send at most four events per second, because
  * pages do not redraw more often. All of them send on the same tick, so that they share the work.
  */
-const longFrom = 1_000;
-const beatMs = 250;
+const pacedElementsMin = 1_000;
+const tickMs = 250;
 
-interface StreamParts {
+interface StreamDependencies {
 	readonly encoded: EncodedResponses;
 	readonly turns: Turns;
 	readonly recent: RecentResponses;
@@ -35,9 +35,9 @@ interface StreamParts {
  * nothing accumulates on the server. The ID of an event is the index. A client that reconnects with that ID in
  * `Last-Event-ID` is not sent what it already has.
  *
- * A `snapshot` event contains the same body as the response without `?stream` (`[]` for a key that does not exist).
+ * A `snapshotEvent` event contains the same body as the response without `?stream` (`[]` for a key that does not exist).
  * With `&delta`, it contains an object with the elements by key, and later events are of type `delta`:
- * `{"Added":{key:element},"Changed":{...},"Removed":[key]}`. A later `snapshot` replaces all elements (see
+ * `{"Added":{key:element},"Changed":{...},"Removed":[key]}`. A later `snapshotEvent` replaces all elements (see
  * `cache/streams.ts` for when that happens).
  *
  * Fails with 400 for `?raw`, or if the endpoint does not support blocking queries.
@@ -46,23 +46,23 @@ export async function eventStream(
 	request: ApiRequest,
 	context: Context,
 	operation: Operation,
-	deps: StreamParts,
+	deps: StreamDependencies,
 ): Promise<Reply> {
 	if (request.query.has("raw")) throw badRequest("Cannot stream a raw value; remove ?raw");
 
-	const first = await ask(request, context, operation, "");
+	const first = await poll(request, context, operation, "");
 	if (first.status !== 200 && first.status !== 404) return first;
-	if (indexOf(first) === undefined)
+	if (replyIndex(first) === undefined)
 		throw badRequest("This endpoint cannot be streamed, because it does not support blocking queries");
 
-	const seen = request.headers["last-event-id"];
-	const events = eventsOf(first, typeof seen === "string" ? seen : "", {
-		next: (index) => ask(request, context, operation, index),
+	const lastEventId = request.headers["last-event-id"];
+	const events = generateEvents(first, typeof lastEventId === "string" ? lastEventId : "", {
+		next: (index) => poll(request, context, operation, index),
 		signal: request.signal(),
 		delta: request.query.has("delta"),
 		before: (id) => {
 			const pieces = deps.recent.find(request, id);
-			return pieces && elementsOf(pieces);
+			return pieces && keyedElements(pieces);
 		},
 		isPaced: request.query.has("brief"),
 		context,
@@ -83,34 +83,34 @@ interface Source {
 	/** Whether the stream sends only on ticks even if it has few elements. */
 	readonly isPaced: boolean;
 	readonly context: Context;
-	readonly deps: StreamParts;
+	readonly deps: StreamDependencies;
 }
 
 /** Yields the events of a stream: first what the client is missing, then one event for each change. */
-async function* eventsOf(first: Reply, seen: string, source: Source): AsyncGenerator<Uint8Array | string> {
+async function* generateEvents(first: Reply, lastEventId: string, source: Source): AsyncGenerator<Uint8Array | string> {
 	const { signal, deps } = source;
 	yield `retry: ${retryMs}\n\n`;
 
 	let reply = first;
-	let index = indexOf(first) ?? "1";
+	let index = replyIndex(first) ?? "1";
 	let known: Elements | undefined;
-	if (index === seen) known = source.delta ? keyed(reply) : undefined;
+	if (index === lastEventId) known = source.delta ? replyElements(reply) : undefined;
 	else {
-		const before = source.delta ? source.before(seen) : undefined;
-		known = before && keyed(reply);
-		if (before !== undefined && known !== undefined) yield difference(index, before, known);
+		const before = source.delta ? source.before(lastEventId) : undefined;
+		known = before && replyElements(reply);
+		if (before !== undefined && known !== undefined) yield deltaEvent(index, before, known);
 		else {
-			const opening = await snapshot(reply, index, source);
+			const opening = await snapshotEvent(reply, index, source);
 			known = opening.elements;
 			yield* opening.pieces;
 		}
 	}
 
 	while (!signal.aborted) {
-		if (source.isPaced || (known !== undefined && known.items.length >= longFrom)) await nextBeat(source.context);
+		if (source.isPaced || (known !== undefined && known.items.length >= pacedElementsMin)) await waitForTick(source.context);
 
 		const { clock } = source.context;
-		const askedMs = clock.monotonicMs();
+		const startMs = clock.monotonicMs();
 		try {
 			reply = await source.next(index);
 		} catch (error) {
@@ -119,43 +119,43 @@ async function* eventsOf(first: Reply, seen: string, source: Source): AsyncGener
 		}
 		await deps.turns.next();
 
-		const now = indexOf(reply) ?? index;
-		if (now === index) {
+		const newIndex = replyIndex(reply) ?? index;
+		if (newIndex === index) {
 			// An endpoint that responds without blocking must not keep the agent busy.
-			if (clock.monotonicMs() - askedMs < beatMs) await nextBeat(source.context);
+			if (clock.monotonicMs() - startMs < tickMs) await waitForTick(source.context);
 			yield ":\n\n";
 			continue;
 		}
 
-		index = now;
-		const elements = source.delta ? keyed(reply) : undefined;
+		index = newIndex;
+		const elements = source.delta ? replyElements(reply) : undefined;
 		if (known === undefined || elements === undefined) {
-			const whole = await snapshot(reply, index, source);
+			const whole = await snapshotEvent(reply, index, source);
 			known = whole.elements;
 			yield* whole.pieces;
 			continue;
 		}
 
-		yield difference(index, known, elements);
+		yield deltaEvent(index, known, elements);
 		known = elements;
 	}
 }
 
 /** Returns the event for a change. Even if the change does not affect this response, the client needs the new ID. */
-function difference(index: string, before: Elements, after: Elements): string {
+function deltaEvent(index: string, before: Elements, after: Elements): string {
 	return frame("delta", index, deltaJson(before, after) ?? '{"Added":{},"Changed":{},"Removed":[]}');
 }
 
-function nextBeat({ clock }: Context): Promise<void> {
-	return new Promise((resolve) => void clock.after(beatMs - (clock.monotonicMs() % beatMs), resolve));
+function waitForTick({ clock }: Context): Promise<void> {
+	return new Promise((resolve) => void clock.after(tickMs - (clock.monotonicMs() % tickMs), resolve));
 }
 
-async function snapshot(
+async function snapshotEvent(
 	reply: Reply,
 	index: string,
 	{ delta, context, deps }: Source,
 ): Promise<{ readonly elements: Elements | undefined; readonly pieces: readonly (Uint8Array | string)[] }> {
-	const elements = delta ? keyed(reply) : undefined;
+	const elements = delta ? replyElements(reply) : undefined;
 	if (elements !== undefined) return { elements, pieces: [frame("snapshot", index, snapshotJson(elements))] };
 	const data = await wholeBody(reply, context, deps);
 	return { elements: undefined, pieces: [eventStart("snapshot", index), ...data, eventEnd] };
@@ -168,13 +168,13 @@ async function snapshot(
 async function wholeBody(
 	{ body }: Reply,
 	{ clock }: Context,
-	{ encoded }: StreamParts,
+	{ encoded }: StreamDependencies,
 ): Promise<readonly (Uint8Array | string)[]> {
 	switch (body.kind) {
 		case "json":
 			return [encodeJson(body.value)];
 		case "json-pieces":
-			return piecesOf((await encodePieces(body.pieces, { pretty: false, gzip: false }, encoded, clock)).content);
+			return contentPieces((await encodePieces(body.pieces, { pretty: false, gzip: false }, encoded, clock)).content);
 		// `empty` means that a key does not exist. Responses with an index never have the other kinds of body.
 		case "empty":
 		case "text":
@@ -188,12 +188,12 @@ async function wholeBody(
  * Returns the elements of a reply by key. The result is empty for a key or prefix that does not exist, and undefined if
  * the elements have no keys.
  */
-function keyed({ body }: Reply): Elements | undefined {
+function replyElements({ body }: Reply): Elements | undefined {
 	if (body.kind === "empty") return noElements;
-	return body.kind === "json-pieces" ? elementsOf(body.pieces) : undefined;
+	return body.kind === "json-pieces" ? keyedElements(body.pieces) : undefined;
 }
 
-function indexOf({ headers }: Reply): string | undefined {
+function replyIndex({ headers }: Reply): string | undefined {
 	return headers["X-Consul-Index"];
 }
 
@@ -201,7 +201,7 @@ function indexOf({ headers }: Reply): string | undefined {
  * Runs the request as a long poll that waits for a change after `index`. With an empty `index`, it returns the current
  * state.
  */
-async function ask(request: ApiRequest, context: Context, operation: Operation, index: string): Promise<Reply> {
+async function poll(request: ApiRequest, context: Context, operation: Operation, index: string): Promise<Reply> {
 	const reply = await operation.handle(new LongPoll(request, { index, wait: `${roundMs}ms` }), context);
 	if (index !== "" && reply.status !== 200 && reply.status !== 404) {
 		throw new DiscoError("STREAM_ENDED", reply.body.kind === "text" ? reply.body.text : `status ${reply.status}`);

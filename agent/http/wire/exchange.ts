@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { WatchSet } from "../../endpoints/index.ts";
-import { type EncodedBody, piecesOf } from "./encode-body.ts";
+import { type EncodedBody, contentPieces } from "./encode-body.ts";
 import { isLarge, writePaced } from "./paced-write.ts";
 import { hasBody, type ReadBody, readBody } from "./read-body.ts";
 
@@ -23,7 +23,7 @@ export interface Exchange {
 	/** Collects the state that the response depends on. Set only if the response may be replayed for other requests. */
 	readonly notes?: WatchSet | undefined;
 	/** Prevents the response from being replayed, because it also depends on something that `notes` does not track. */
-	repeatNot?(): void;
+	preventCaching?(): void;
 	/**
 	 * Reads a body of at most `sizeMax` bytes (see `readBody`). Returns it synchronously if it has already arrived, and
 	 * undefined if the request has no body.
@@ -112,7 +112,7 @@ export class NodeExchange implements Exchange {
 		else if (typeof body.content === "string") response.end(body.content, body.isAscii ? "latin1" : "utf8");
 		else if (isLarge(body)) writePaced(response, body, () => response.end(), { connection: this.#socket });
 		else {
-			const pieces = piecesOf(body.content);
+			const pieces = contentPieces(body.content);
 			for (const piece of pieces.slice(0, -1)) response.write(piece);
 			response.end(pieces.at(-1));
 		}
@@ -136,7 +136,7 @@ export class NodeExchange implements Exchange {
 			if (response.destroyed) return;
 			if (response.write(piece)) continue;
 			socket.setTimeout(timeout);
-			await drained(response);
+			await waitForDrain(response);
 			socket.setTimeout(0);
 		}
 
@@ -145,7 +145,7 @@ export class NodeExchange implements Exchange {
 	}
 }
 
-function drained(response: ServerResponse): Promise<void> {
+function waitForDrain(response: ServerResponse): Promise<void> {
 	return new Promise((resolve) => {
 		const done = () => {
 			response.off("drain", done);

@@ -13,14 +13,14 @@ const resultBytes = 256 * 1024;
  * pieces.
  */
 export async function gzipPieces(pieces: readonly Uint8Array[], options: ZlibOptions): Promise<readonly Uint8Array[]> {
-	const steps = Readable.from(joinedPieces(pieces), { highWaterMark: 1 });
+	const steps = Readable.from(batchPieces(pieces), { highWaterMark: 1 });
 	const compressed: Buffer[] = [];
 	for await (const piece of steps.pipe(createGzip({ ...options, chunkSize: resultBytes })))
 		compressed.push(piece as Buffer);
 	return compressed;
 }
 
-function* joinedPieces(pieces: readonly Uint8Array[]): Generator<Uint8Array> {
+function* batchPieces(pieces: readonly Uint8Array[]): Generator<Uint8Array> {
 	let first = 0;
 	let bytes = 0;
 

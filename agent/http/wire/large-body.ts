@@ -3,7 +3,7 @@ import { inSlices } from "../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../lib/async/steps.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { textInSteps } from "../handler/body.ts";
-import { holdingBytes } from "./read-body.ts";
+import { withReservedBytes } from "./read-body.ts";
 
 /** Handlers parse bodies up to this size without yielding, which takes a few milliseconds. */
 export const smallBodyBytesMax = 64 * 1024;
@@ -22,5 +22,5 @@ export function parseInTurn<Result>(body: Uint8Array, parse: (text: string) => S
 		return yield* parse(text);
 	}
 
-	return holdingBytes(body.length, () => parsing.run(() => inSlices(steps(), nodeClock)));
+	return withReservedBytes(body.length, () => parsing.run(() => inSlices(steps(), nodeClock)));
 }

@@ -8,18 +8,18 @@ import { hasRoomFor, writePaced } from "./paced-write.ts";
 const mebibyte = 1024 * 1024;
 
 /** Returns a response body of any size that uses little memory. */
-function bodyOf(mebibytes: number) {
+function createBody(mebibytes: number) {
 	const content = Array.from({ length: mebibytes }, () => Buffer.alloc(0));
 	return { content, byteLength: mebibytes * mebibyte, contentType: "", isCompressed: false, isAscii: true };
 }
 
 it("counts a response once for all its clients, until the last one has received it or disconnected", async () => {
-	const [large, other] = [bodyOf(400), bodyOf(200)];
-	expect(hasRoomFor(bodyOf(1_000))).toBe(true);
+	const [large, other] = [createBody(400), createBody(200)];
+	expect(hasRoomFor(createBody(1_000))).toBe(true);
 	const [reading, gone] = [new PassThrough(), new PassThrough()];
 	const sent = new Promise<void>((resolve) => writePaced(reading, large, resolve));
 	writePaced(gone, large, () => {});
-	expect([large, other, bodyOf(100)].map(hasRoomFor)).toEqual([true, false, true]);
+	expect([large, other, createBody(100)].map(hasRoomFor)).toEqual([true, false, true]);
 	gone.destroy();
 	await sent;
 	expect(hasRoomFor(other)).toBe(true);
@@ -43,7 +43,7 @@ it("sends the responses of several clients in rotation", async () => {
 });
 
 it("releases responses that node:http could not send before the connection closed", async () => {
-	const [first, second] = [bodyOf(300), bodyOf(300)];
+	const [first, second] = [createBody(300), createBody(300)];
 	let count = 0;
 	const server = createServer((request, response) => {
 		response.writeHead(200);
@@ -61,5 +61,5 @@ it("releases responses that node:http could not send before the connection close
 	await once(client, "close");
 	server.close();
 	await once(server, "close");
-	expect(hasRoomFor(bodyOf(512))).toBe(true);
+	expect(hasRoomFor(createBody(512))).toBe(true);
 });

@@ -1,7 +1,7 @@
 import type { Writable } from "node:stream";
 import { Fifo } from "../../util/fair-queue/index.ts";
 import { afterOthers } from "./after-others.ts";
-import { type EncodedBody, piecesOf } from "./encode-body.ts";
+import { type EncodedBody, contentPieces } from "./encode-body.ts";
 
 /** Responses up to this size are written in one piece. */
 const smallBytesMax = 512 * 1024;
@@ -16,7 +16,7 @@ const pieceBytes = 512 * 1024;
 const sendingBytesMax = 512 * 1024 * 1024;
 
 /** A large response that is being sent. */
-interface Sending {
+interface Transfer {
 	readonly to: Writable;
 	readonly connection: Writable;
 	readonly head: string;
@@ -34,7 +34,7 @@ interface Sending {
 /** The number of clients that each response is being sent to, keyed by the first part of the response. */
 const clientCounts = new Map<unknown, number>();
 let sendingBytes = 0;
-const ready = new Fifo<Sending>();
+const ready = new Fifo<Transfer>();
 let isScheduled = false;
 
 /** Returns whether to send a body with `writePaced`. */
@@ -48,7 +48,7 @@ export function isLarge({ byteLength }: EncodedBody): boolean {
  */
 export function hasRoomFor(body: EncodedBody): boolean {
 	const isAllowed = !isLarge(body) || sendingBytes === 0 || sendingBytes + body.byteLength <= sendingBytesMax;
-	return isAllowed || clientCounts.has(keyOf(body));
+	return isAllowed || clientCounts.has(bodyKey(body));
 }
 
 /**
@@ -66,49 +66,49 @@ export function writePaced(
 	onEnd: () => void,
 	{ head = "", connection = to }: { readonly head?: string; readonly connection?: Writable } = {},
 ): void {
-	const count = clientCounts.get(keyOf(body)) ?? 0;
-	clientCounts.set(keyOf(body), count + 1);
+	const count = clientCounts.get(bodyKey(body)) ?? 0;
+	clientCounts.set(bodyKey(body), count + 1);
 	if (count === 0) sendingBytes += body.byteLength;
 
-	const sending: Sending = {
+	const transfer: Transfer = {
 		to,
 		connection,
 		head,
 		body,
-		parts: piecesOf(body.content),
+		parts: contentPieces(body.content),
 		onEnd,
 		part: 0,
 		offset: 0,
 		isReleased: false,
-		onClose: () => release(sending),
+		onClose: () => release(transfer),
 	};
 
-	connection.once("close", sending.onClose);
-	proceed(sending);
+	connection.once("close", transfer.onClose);
+	scheduleWrite(transfer);
 }
 
-function release(sending: Sending): void {
-	if (sending.isReleased) return;
-	sending.isReleased = true;
-	const { body, connection, onClose } = sending;
+function release(transfer: Transfer): void {
+	if (transfer.isReleased) return;
+	transfer.isReleased = true;
+	const { body, connection, onClose } = transfer;
 	connection.off("close", onClose);
 
-	const count = clientCounts.get(keyOf(body)) ?? 1;
+	const count = clientCounts.get(bodyKey(body)) ?? 1;
 	if (count > 1) {
-		clientCounts.set(keyOf(body), count - 1);
+		clientCounts.set(bodyKey(body), count - 1);
 		return;
 	}
 
-	clientCounts.delete(keyOf(body));
+	clientCounts.delete(bodyKey(body));
 	sendingBytes -= body.byteLength;
 }
 
-function keyOf({ content }: EncodedBody): unknown {
-	return piecesOf(content)[0];
+function bodyKey({ content }: EncodedBody): unknown {
+	return contentPieces(content)[0];
 }
 
-function proceed(sending: Sending): void {
-	ready.push(sending);
+function scheduleWrite(transfer: Transfer): void {
+	ready.push(transfer);
 	if (isScheduled) return;
 	isScheduled = true;
 	afterOthers(writeSome);
@@ -116,26 +116,26 @@ function proceed(sending: Sending): void {
 
 function writeSome(): void {
 	for (let left = bytesPerTurn; left > 0; left -= pieceBytes) {
-		const sending = ready.shift();
-		if (sending === undefined) break;
-		writeNext(sending);
+		const transfer = ready.shift();
+		if (transfer === undefined) break;
+		writeNext(transfer);
 	}
 
 	isScheduled = ready.length > 0;
 	if (isScheduled) afterOthers(writeSome);
 }
 
-function writeNext(sending: Sending): void {
-	const { to, connection, head, onEnd } = sending;
-	if (sending.isReleased || connection.destroyed || to.destroyed || !to.writable) {
-		release(sending);
+function writeNext(transfer: Transfer): void {
+	const { to, connection, head, onEnd } = transfer;
+	if (transfer.isReleased || connection.destroyed || to.destroyed || !to.writable) {
+		release(transfer);
 		return;
 	}
 
-	const isFirst = sending.part === 0 && sending.offset === 0;
+	const isFirst = transfer.part === 0 && transfer.offset === 0;
 	const pieces: Uint8Array[] = [];
 	for (let left = pieceBytes; left > 0; ) {
-		const piece = takePiece(sending, left);
+		const piece = takePiece(transfer, left);
 		if (piece === undefined) break;
 		pieces.push(piece);
 		left -= piece.length;
@@ -143,7 +143,7 @@ function writeNext(sending: Sending): void {
 
 	const last = pieces.pop();
 	if (last === undefined) {
-		release(sending);
+		release(transfer);
 		onEnd();
 		return;
 	}
@@ -153,23 +153,23 @@ function writeNext(sending: Sending): void {
 	if (isFirst && head !== "") to.write(head, "latin1");
 	for (const piece of pieces) to.write(piece);
 	to.write(last, (error) => {
-		if (error === null || error === undefined) proceed(sending);
-		else release(sending);
+		if (error === null || error === undefined) scheduleWrite(transfer);
+		else release(transfer);
 	});
 	to.uncork();
 }
 
-function takePiece(sending: Sending, sizeMax: number): Uint8Array | undefined {
-	const part = sending.parts[sending.part];
+function takePiece(transfer: Transfer, sizeMax: number): Uint8Array | undefined {
+	const part = transfer.parts[transfer.part];
 	if (part === undefined) return undefined;
 
 	const bytes = typeof part === "string" ? Buffer.from(part) : part;
-	const piece = bytes.subarray(sending.offset, sending.offset + sizeMax);
+	const piece = bytes.subarray(transfer.offset, transfer.offset + sizeMax);
 
-	sending.offset += piece.length;
-	if (sending.offset >= bytes.length) {
-		sending.part++;
-		sending.offset = 0;
+	transfer.offset += piece.length;
+	if (transfer.offset >= bytes.length) {
+		transfer.part++;
+		transfer.offset = 0;
 	}
 	return piece;
 }

@@ -6,7 +6,7 @@ import { DiscoError } from "../../../lib/errors.ts";
  * connection stays open.
  */
 const slackFactor = 2;
-const nothing = new Uint8Array();
+const noBytes = new Uint8Array();
 /** Maximum total size of the bodies that are being read. Thousands of clients could each send half a megabyte. */
 const readingBytesMax = 256 * 1024 * 1024;
 let readingBytes = 0;
@@ -29,7 +29,7 @@ export function hasBody({ headers }: IncomingMessage): boolean {
  */
 export function readBody(request: IncomingMessage, sizeMax: number): Promise<ReadBody> {
 	const declared = Number(request.headers["content-length"] ?? 0);
-	if (declared > sizeMax * slackFactor) return Promise.resolve({ bytes: nothing, size: declared });
+	if (declared > sizeMax * slackFactor) return Promise.resolve({ bytes: noBytes, size: declared });
 
 	return new Promise((resolve, reject) => {
 		let chunks: Buffer[] = [];
@@ -52,13 +52,13 @@ export function readBody(request: IncomingMessage, sizeMax: number): Promise<Rea
 				release();
 				if (size <= sizeMax) reject(bodiesTooLarge());
 			}
-			if (size > sizeMax * slackFactor) resolve({ bytes: nothing, size });
+			if (size > sizeMax * slackFactor) resolve({ bytes: noBytes, size });
 		});
 
 		request.on("end", () => {
 			release();
-			const [first = nothing] = chunks;
-			resolve({ bytes: size > sizeMax ? nothing : chunks.length <= 1 ? first : Buffer.concat(chunks), size });
+			const [first = noBytes] = chunks;
+			resolve({ bytes: size > sizeMax ? noBytes : chunks.length <= 1 ? first : Buffer.concat(chunks), size });
 		});
 
 		request.on("error", (error) => reject(new DiscoError("HTTP_CLIENT_GONE", error.message, { cause: error })));
@@ -66,7 +66,7 @@ export function readBody(request: IncomingMessage, sizeMax: number): Promise<Rea
 }
 
 /** Counts a fully read body against the memory limit until `use` has finished. Fails with `BODIES_TOO_LARGE`. */
-export async function holdingBytes<Result>(sizeBytes: number, use: () => Promise<Result>): Promise<Result> {
+export async function withReservedBytes<Result>(sizeBytes: number, use: () => Promise<Result>): Promise<Result> {
 	if (readingBytes + sizeBytes > readingBytesMax) throw bodiesTooLarge();
 
 	readingBytes += sizeBytes;

@@ -1,10 +1,10 @@
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
-import { withoutEnd } from "../../../lib/text/index.ts";
+import { trimEndMatching } from "../../../lib/text/index.ts";
 import type { JsonPieces, Reply } from "../handler/reply.ts";
 import type { ApiRequest } from "../handler/route.ts";
 
 /** Number of responses that are cached. They share most of their elements. */
-const answersMax = 64;
+const responsesMax = 64;
 
 /**
  * The latest responses to `?brief` requests, by query and index. A page first reads such a list in compressed form, and
@@ -17,19 +17,19 @@ export interface RecentResponses {
 }
 
 export function createRecentResponses(): RecentResponses {
-	const responses = new BoundedMap<string, JsonPieces>({ entriesMax: answersMax });
+	const responses = new BoundedMap<string, JsonPieces>({ entriesMax: responsesMax });
 	return {
 		note(request, { headers, body }) {
 			if (body.kind !== "json-pieces" || !request.query.has("brief")) return;
-			responses.set(keyOf(request, headers["X-Consul-Index"] ?? ""), body.pieces);
+			responses.set(cacheKey(request, headers["X-Consul-Index"] ?? ""), body.pieces);
 		},
-		find: (request, index) => responses.peek(keyOf(request, index)),
+		find: (request, index) => responses.peek(cacheKey(request, index)),
 	};
 }
 
 /** Returns a cache key that is the same for a request and for the request that opens its stream. */
-function keyOf({ url, token }: ApiRequest, index: string): string {
-	const general = url.replace(/(?<=[?&])(?:stream|delta|index=[^&]*|wait=[^&]*)(?=&|$)/g, "");
-	const question = withoutEnd(general, /&/);
-	return `${index} ${token} ${question}`;
+function cacheKey({ url, token }: ApiRequest, index: string): string {
+	const stripped = url.replace(/(?<=[?&])(?:stream|delta|index=[^&]*|wait=[^&]*)(?=&|$)/g, "");
+	const baseUrl = trimEndMatching(stripped, /&/);
+	return `${index} ${token} ${baseUrl}`;
 }

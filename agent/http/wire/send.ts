@@ -6,7 +6,7 @@ import {
 	encodedText,
 	encodePieces,
 	encodeValue,
-	squeezed,
+	maybeCompress,
 } from "./encode-body.ts";
 import type { Exchange } from "./exchange.ts";
 import { hasRoomFor } from "./paced-write.ts";
@@ -28,11 +28,11 @@ interface SendOptions {
 export function send(exchange: Exchange, reply: Reply, options: SendOptions): Promise<void> | void {
 	const { body } = reply;
 	if (body.kind === "stream") {
-		const headers = [...headersOf(reply, options.headers), "Content-Type", body.contentType];
+		const headers = [...mergeHeaders(reply, options.headers), "Content-Type", body.contentType];
 		return exchange.stream(reply.status, headers, body.pieces);
 	}
 
-	const encoding = bodyOf(reply, options);
+	const encoding = encodeBody(reply, options);
 	if (encoding instanceof Promise) return encoding.then((encoded) => write(exchange, reply, encoded, options.headers));
 	write(exchange, reply, encoding, options.headers);
 }
@@ -53,7 +53,7 @@ function write(exchange: Exchange, reply: Reply, body: EncodedBody | undefined, 
 		return;
 	}
 
-	const headers = headersOf(reply, common);
+	const headers = mergeHeaders(reply, common);
 	if (body === undefined) headers.push("Content-Length", "0");
 	else {
 		headers.push("Content-Type", body.contentType);
@@ -65,31 +65,31 @@ function write(exchange: Exchange, reply: Reply, body: EncodedBody | undefined, 
 }
 
 /** Returns all headers of a response. The reply's headers replace common headers with the same name. */
-function headersOf(reply: Reply, common: readonly string[]): string[] {
+function mergeHeaders(reply: Reply, common: readonly string[]): string[] {
 	const headers = [...common];
 	for (const name in reply.headers) {
 		const value = reply.headers[name];
 		if (value === undefined) continue;
 
-		const known = headers.indexOf(name);
-		if (known < 0) headers.push(name, value);
-		else headers[known + 1] = value;
+		const position = headers.indexOf(name);
+		if (position < 0) headers.push(name, value);
+		else headers[position + 1] = value;
 	}
 	return headers;
 }
 
-function bodyOf(reply: Reply, options: SendOptions): EncodedBody | undefined | Promise<EncodedBody> {
+function encodeBody(reply: Reply, options: SendOptions): EncodedBody | undefined | Promise<EncodedBody> {
 	const { body } = reply;
 	switch (body.kind) {
 		case "empty":
 		case "stream":
 			return undefined;
 		case "text":
-			return squeezed(encodedText(body.text, textType), options.gzip);
+			return maybeCompress(encodedText(body.text, textType), options.gzip);
 		case "bytes":
-			return squeezed(encodedBytes(body), options.gzip && body.isCompressed !== true);
+			return maybeCompress(encodedBytes(body), options.gzip && body.isCompressed !== true);
 		case "json":
-			return squeezed(encodeValue(body.value, options.pretty), options.gzip);
+			return maybeCompress(encodeValue(body.value, options.pretty), options.gzip);
 		case "json-pieces":
 			return encodePieces(body.pieces, options, options.encoded, options.clock);
 	}
@@ -102,7 +102,7 @@ function encodedBytes(body: Reply["body"] & { readonly kind: "bytes" }): Encoded
 }
 
 /** Returns whether an `Accept-Encoding` header accepts a coding (RFC 9110 section 12.5.3; `q=0` excludes it). */
-export function accepts(wanted: "gzip" | "br", header: string | undefined): boolean {
+export function acceptsEncoding(wanted: "gzip" | "br", header: string | undefined): boolean {
 	if (header === undefined) return false;
 	return header.split(",").some((part) => {
 		const [coding, ...parameters] = part.split(";").map((piece) => piece.trim().toLowerCase());

@@ -1,5 +1,5 @@
 /** Number of woken long polls that may respond before other tasks get a turn. One response takes up to 0.2 ms. */
-const answersPerTurn = 48;
+const responsesPerTurn = 48;
 
 /** Lets callers that were woken at the same time continue a few at a time. */
 export interface Turns {
@@ -12,11 +12,11 @@ export function createTurns(): Turns {
 	let scheduled = false;
 
 	function run(): void {
-		const now = waiting.slice(0, answersPerTurn);
-		waiting = waiting.slice(answersPerTurn);
+		const batch = waiting.slice(0, responsesPerTurn);
+		waiting = waiting.slice(responsesPerTurn);
 
 		// The callers continue after this function has returned, and before the next immediate.
-		for (const go of now) go();
+		for (const resume of batch) resume();
 
 		scheduled = waiting.length > 0;
 		if (scheduled) setImmediate(run);

@@ -11,7 +11,7 @@ function wins(cluster: Cluster, id: string): boolean {
 }
 
 /** Returns a cluster led by the first voter, which sends one entry per call. */
-function started(voters: readonly string[], empty: readonly string[] = []): Cluster {
+function startCluster(voters: readonly string[], empty: readonly string[] = []): Cluster {
 	const cluster = new Cluster({ limits: { appendEntriesMax: 1 } });
 	cluster.bootstrap(voterConfiguration(...voters), empty);
 	expect(wins(cluster, voters[0] ?? "")).toBe(true);
@@ -31,7 +31,7 @@ function refill(cluster: Cluster, leader: string, id: string, index: number): vo
 }
 
 it.each([0, 1, 2])("elects no server without the newest write while a wiped voter has only %i entries", (index) => {
-	const cluster = started(["a", "b", "c"]);
+	const cluster = startCluster(["a", "b", "c"]);
 	cluster.isolate("b");
 	write(cluster, "a", "precious");
 	refill(cluster, "a", "c", index);
@@ -46,7 +46,7 @@ it.each([0, 1, 2])("elects no server without the newest write while a wiped vote
 });
 
 it("does not let a wiped founder lead alone when it has received the first configuration", () => {
-	const cluster = started(["a"], ["b", "c"]);
+	const cluster = startCluster(["a"], ["b", "c"]);
 	for (const id of ["b", "c"]) {
 		cluster.node("a").raft.changeConfiguration({ kind: "add-voter", id, address: address(id) });
 		write(cluster, "a", id);
@@ -65,13 +65,13 @@ it.each([[["b"]], [["b", "c"]]])("starts a new cluster in which %j have no log y
 });
 
 it("continues with the only log if all other voters were wiped and agree", () => {
-	const cluster = started(["a", "b", "c"]);
+	const cluster = startCluster(["a", "b", "c"]);
 	for (const id of ["a", "b"]) cluster.wipe(id, id);
 	expect(wins(cluster, "c")).toBe(true);
 });
 
 it("accepts the vote of a wiped follower of two, but not that of a wiped leader, which may have removed the other", () => {
-	const cluster = started(["a", "b"]);
+	const cluster = startCluster(["a", "b"]);
 	cluster.wipe("b", "b");
 	expect(wins(cluster, "a")).toBe(true);
 	cluster.wipe("a", "a");
@@ -79,7 +79,7 @@ it("accepts the vote of a wiped follower of two, but not that of a wiped leader,
 });
 
 it("does not let a stalled leader commit with a wiped voter that had elected its successor", () => {
-	const cluster = started(["a", "b", "c"]);
+	const cluster = startCluster(["a", "b", "c"]);
 	cluster.isolate("a");
 	cluster.restart("c");
 	cluster.timeout("b");

@@ -1,7 +1,7 @@
-import { type ConfigurationChange, changed } from "./configuration.ts";
-import { configurationBusy, noLeaderHere, transferring } from "./core-errors.ts";
-import { appendOwn } from "./leader.ts";
-import { configurationIndexOf, configurationOf, type RaftState } from "./state.ts";
+import { type ConfigurationChange, applyConfigurationChange } from "./configuration.ts";
+import { configurationBusy, noLeaderHere, leadershipTransferring } from "./core-errors.ts";
+import { appendAsLeader } from "./leader.ts";
+import { activeConfigurationIndex, activeConfiguration, type RaftState } from "./state.ts";
 
 /**
  * Appends a configuration that differs by one server, and returns its index. Follows thesis §4.1 with its later
@@ -12,13 +12,13 @@ import { configurationIndexOf, configurationOf, type RaftState } from "./state.t
 export function changeConfiguration(state: RaftState, change: ConfigurationChange, previousIndex: number): number {
 	const { leading } = state;
 	if (leading === undefined) throw noLeaderHere();
-	if (leading.transfer !== undefined) throw transferring();
+	if (leading.transfer !== undefined) throw leadershipTransferring();
 	if (state.configurations.length > 1) throw configurationBusy("the previous change is not committed yet");
 	if (!state.options.rules.mayChangeMembers(state.commitIndex, leading.firstIndex))
 		throw configurationBusy("the leader was only just elected");
-	if (previousIndex !== 0 && previousIndex !== configurationIndexOf(state))
-		throw configurationBusy(`they were last changed at index ${configurationIndexOf(state)}, not at ${previousIndex}`);
+	if (previousIndex !== 0 && previousIndex !== activeConfigurationIndex(state))
+		throw configurationBusy(`they were last changed at index ${activeConfigurationIndex(state)}, not at ${previousIndex}`);
 
-	const configuration = changed(configurationOf(state), change);
-	return appendOwn(state, { type: "configuration", data: new Uint8Array(), configuration });
+	const configuration = applyConfigurationChange(activeConfiguration(state), change);
+	return appendAsLeader(state, { type: "configuration", data: new Uint8Array(), configuration });
 }

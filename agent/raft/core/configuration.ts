@@ -15,43 +15,43 @@ export function voters({ servers }: Configuration): Server[] {
 	return servers.filter(({ voter }) => voter);
 }
 
-export function serverOf({ servers }: Configuration, id: string): Server | undefined {
+export function findServer({ servers }: Configuration, id: string): Server | undefined {
 	return servers.find((server) => server.id === id);
 }
 
 export function isVoter(configuration: Configuration, id: string): boolean {
-	return serverOf(configuration, id)?.voter === true;
+	return findServer(configuration, id)?.voter === true;
 }
 
 /** Returns the configuration after the change. Fails with `CONFIGURATION_INVALID`. */
-export function changed(configuration: Configuration, change: ConfigurationChange): Configuration {
+export function applyConfigurationChange(configuration: Configuration, change: ConfigurationChange): Configuration {
 	const next = { servers: changedServers(configuration.servers, change) };
-	assertValid(next);
+	assertValidConfiguration(next);
 	return next;
 }
 
 function changedServers(servers: readonly Server[], change: ConfigurationChange): Server[] {
 	const others = servers.filter(({ id }) => id !== change.id);
-	const present = servers.find(({ id }) => id === change.id);
+	const existing = servers.find(({ id }) => id === change.id);
 	switch (change.kind) {
 		case "add-voter":
-			return replaced(servers, { id: change.id, address: change.address, voter: true });
+			return upsertServer(servers, { id: change.id, address: change.address, voter: true });
 		case "add-non-voter":
-			return replaced(servers, { id: change.id, address: change.address, voter: present?.voter === true });
+			return upsertServer(servers, { id: change.id, address: change.address, voter: existing?.voter === true });
 		case "demote-voter":
-			return present === undefined ? [...servers] : replaced(servers, { ...present, voter: false });
+			return existing === undefined ? [...servers] : upsertServer(servers, { ...existing, voter: false });
 		case "remove":
 			return others;
 	}
 }
 
-function replaced(servers: readonly Server[], server: Server): Server[] {
+function upsertServer(servers: readonly Server[], server: Server): Server[] {
 	const known = servers.some(({ id }) => id === server.id);
 	return known ? servers.map((each) => (each.id === server.id ? server : each)) : [...servers, server];
 }
 
 /** Fails with `CONFIGURATION_INVALID` if an id or address is empty or used twice, or if there is no voter. */
-export function assertValid({ servers }: Configuration): void {
+export function assertValidConfiguration({ servers }: Configuration): void {
 	for (const [at, { id, address }] of servers.entries()) {
 		if (id === "" || address === "") throw invalid(`server ${at + 1} has an empty ${id === "" ? "id" : "address"}`);
 		if (servers.findIndex((each) => each.id === id) !== at) throw invalid(`id ${JSON.stringify(id)} is used twice`);

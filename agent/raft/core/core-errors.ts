@@ -10,7 +10,7 @@ export function noLeaderHere(): DiscoError {
 	);
 }
 
-export function transferring(): DiscoError {
+export function leadershipTransferring(): DiscoError {
 	return new DiscoError(
 		"LEADERSHIP_TRANSFERRING",
 		"leadership is being transferred to another server; try again in a moment",

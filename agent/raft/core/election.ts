@@ -1,10 +1,10 @@
-import { isVoter, serverOf } from "./configuration.ts";
+import { isVoter, findServer } from "./configuration.ts";
 import { becomeLeader } from "./leader.ts";
 import { isMajority } from "./rules.ts";
 import {
 	becomeFollower,
 	type CallContext,
-	configurationOf,
+	activeConfiguration,
 	hardStateChanged,
 	isOnlyVoter,
 	leaveRole,
@@ -19,8 +19,8 @@ import {
 import type { Position, PreVoteRequest, Response, VoteRequest } from "./types.ts";
 
 /** Handles the expiry of a follower's or candidate's election timer. */
-export function electionTimeout(state: RaftState): void {
-	if (mayBeNeeded(state)) startPreVote(state);
+export function handleElectionTimeout(state: RaftState): void {
+	if (canCampaign(state)) startPreVote(state);
 	else {
 		// This may also be a new server that has no configuration yet. It waits until a leader adds it.
 		state.leader = undefined;
@@ -34,7 +34,7 @@ export function electionTimeout(state: RaftState): void {
  * The other voter cannot win, because its log is shorter, so this server must lead until the change is committed
  * (thesis §4.2.2).
  */
-function mayBeNeeded({ configurations, options }: RaftState): boolean {
+function canCampaign({ configurations, options }: RaftState): boolean {
 	return configurations.some(({ configuration }) => isVoter(configuration, options.self.id));
 }
 
@@ -51,7 +51,7 @@ function startPreVote(state: RaftState): void {
 	// meantime.
 	startElectionTimer(state, timings.electionTimeoutMs / 4);
 
-	grantedBy(state, self.id, state.isCatchingUp);
+	countVote(state, self.id, state.isCatchingUp);
 	// A sole voter already has a quorum.
 	if (state.role !== "pre-candidate") return;
 
@@ -88,22 +88,22 @@ export function startElection(state: RaftState, leadershipTransfer: boolean): vo
 /** Called when the term and vote are durable. From now on, a candidate's vote for itself counts. */
 export function hardStateStored(state: RaftState): void {
 	if (state.role === "candidate" && state.votedFor === state.options.self.id)
-		grantedBy(state, state.options.self.id, state.isCatchingUp);
+		countVote(state, state.options.self.id, state.isCatchingUp);
 }
 
-export function voteAnswered(state: RaftState, { call }: CallContext, given: Response): void {
-	const { term, success, from = call.to.id, isCatchingUp = false } = given;
-	const expected = call.request.kind === "vote" ? "candidate" : "pre-candidate";
+export function handleVoteReply(state: RaftState, { call }: CallContext, voteReply: Response): void {
+	const { term, success, from = call.to.id, isCatchingUp = false } = voteReply;
+	const expectedRole = call.request.kind === "vote" ? "candidate" : "pre-candidate";
 	if (!success && term > state.term) becomeFollower(state, term);
-	else if (success && state.role === expected) grantedBy(state, from, isCatchingUp, call.to.id);
+	else if (success && state.role === expectedRole) countVote(state, from, isCatchingUp, call.to.id);
 }
 
 /**
  * Counts a vote or pre-vote. Only votes from voters count, and that also applies to this server's own vote (thesis
  * §4.2.2).
  */
-function grantedBy(state: RaftState, id: string, isCatchingUp: boolean, askedId = id): void {
-	const configuration = configurationOf(state);
+function countVote(state: RaftState, id: string, isCatchingUp: boolean, askedId = id): void {
+	const configuration = activeConfiguration(state);
 	if (isVoter(configuration, id)) (isCatchingUp ? state.votesCatchingUp : state.votes).add(id);
 	else if (isVoter(configuration, askedId)) state.votesInPlace.add(askedId);
 	else return;
@@ -145,14 +145,14 @@ function voteResponse(state: RaftState, granted: boolean): Response {
 }
 
 /** Handles RequestVote (Raft figure 2). Checks the reasons for rejecting it in the same order as Consul. */
-export function voteRequested(state: RaftState, request: VoteRequest, token: unknown): void {
-	const granted = grants(state, request);
+export function handleVoteRequest(state: RaftState, request: VoteRequest, token: unknown): void {
+	const granted = tryGrantVote(state, request);
 	if (granted) startElectionTimer(state, state.options.timings.heartbeatTimeoutMs);
 	reply(state, token, voteResponse(state, granted));
 }
 
-function grants(state: RaftState, { from, term, last, leadershipTransfer }: VoteRequest): boolean {
-	if (!mayAsk(state, from.id, last) || (followsAnother(state, from.id) && !leadershipTransfer)) return false;
+function tryGrantVote(state: RaftState, { from, term, last, leadershipTransfer }: VoteRequest): boolean {
+	if (!mayRequestVote(state, from.id, last) || (hasLiveLeader(state, from.id) && !leadershipTransfer)) return false;
 	if (term < state.term) return false;
 	if (term > state.term) becomeFollower(state, term);
 	if (!mayLead(state, from.id, last)) return false;
@@ -169,18 +169,18 @@ function grants(state: RaftState, { from, term, last, leadershipTransfer }: Vote
 }
 
 /** Handles a pre-vote request with the same checks as for a vote, but stores nothing and sets no timer. */
-export function preVoteRequested(state: RaftState, request: PreVoteRequest, token: unknown): void {
+export function handlePreVoteRequest(state: RaftState, request: PreVoteRequest, token: unknown): void {
 	const { from, term, last } = request;
 	const granted =
-		mayAsk(state, from.id, last) &&
-		!followsAnother(state, from.id) &&
+		mayRequestVote(state, from.id, last) &&
+		!hasLiveLeader(state, from.id) &&
 		term >= state.term &&
 		mayLead(state, from.id, last) &&
 		state.options.rules.upToDate(last, state.entries.last);
 
 	// As in Consul, a granted pre-vote echoes the candidate's term, but this server does not adopt that term.
-	const answered = voteResponse(state, granted);
-	reply(state, token, { ...answered, term: granted ? Math.max(term, state.term) : state.term });
+	const result = voteResponse(state, granted);
+	reply(state, token, { ...result, term: granted ? Math.max(term, state.term) : state.term });
 }
 
 /**
@@ -189,13 +189,13 @@ export function preVoteRequested(state: RaftState, request: PreVoteRequest, toke
  * ours is considered too: the entries that we lack may have added it, and it may need our vote for a quorum (§4.1).
  * Consul rejects the candidate in this case, which can leave the cluster permanently without a leader.
  */
-function mayAsk(state: RaftState, id: string, last: Position): boolean {
-	const configuration = configurationOf(state);
-	return configuration.servers.length === 0 || serverOf(configuration, id) !== undefined || isAhead(state, last);
+function mayRequestVote(state: RaftState, id: string, last: Position): boolean {
+	const configuration = activeConfiguration(state);
+	return configuration.servers.length === 0 || findServer(configuration, id) !== undefined || isAhead(state, last);
 }
 
 function mayLead(state: RaftState, id: string, last: Position): boolean {
-	const configuration = configurationOf(state);
+	const configuration = activeConfiguration(state);
 	return configuration.servers.length === 0 || isVoter(configuration, id) || isAhead(state, last);
 }
 
@@ -212,7 +212,7 @@ function isAhead(state: RaftState, { index, term }: Position): boolean {
  * Returns true if this server is the leader, or has heard from a leader other than the candidate within the heartbeat
  * timeout. That is the shortest time after which a follower gives up on its leader (thesis §4.2.3).
  */
-function followsAnother(state: RaftState, candidate: string): boolean {
+function hasLiveLeader(state: RaftState, candidate: string): boolean {
 	if (state.leading !== undefined) return true;
 	if (state.leader === undefined || state.leader.id === candidate) return false;
 	return state.nowMs - (state.lastContactMs ?? 0) < state.options.timings.heartbeatTimeoutMs;

@@ -15,14 +15,14 @@ import {
 import type { AppendRequest, Peer, SnapshotMeta, SnapshotRequest } from "./types.ts";
 
 /** Handles AppendEntries (Raft figure 2). */
-export function appendRequested(state: RaftState, request: AppendRequest, token: unknown): void {
-	if (!heardFromLeader(state, request.term, request.from)) reply(state, token, response(state, false));
+export function handleAppendRequest(state: RaftState, request: AppendRequest, token: unknown): void {
+	if (!acceptLeader(state, request.term, request.from)) reply(state, token, response(state, false));
 	// A heartbeat does not depend on the log, so it gets a reply even while the disk is busy.
 	else if (isHeartbeat(request)) reply(state, token, response(state, true));
-	else if (!agreesAt(state, request)) reply(state, token, response(state, false, true));
+	else if (!previousEntryMatches(state, request)) reply(state, token, response(state, false, true));
 	else {
 		const lastNewIndex = request.previous.index + request.entries.length;
-		store(state, request);
+		storeEntries(state, request);
 		checkCaughtUp(state, request);
 
 		const { rules } = state.options;
@@ -35,11 +35,11 @@ export function appendRequested(state: RaftState, request: AppendRequest, token:
  * Handles InstallSnapshot (Raft figure 13), except that the data arrives as a separate stream. Replies immediately if
  * the snapshot is not needed.
  */
-export function snapshotRequested(state: RaftState, request: SnapshotRequest, token: unknown): void {
-	if (!heardFromLeader(state, request.term, request.from) || isForeign(state, request.snapshot))
+export function handleSnapshotRequest(state: RaftState, request: SnapshotRequest, token: unknown): void {
+	if (!acceptLeader(state, request.term, request.from) || isForeign(state, request.snapshot))
 		reply(state, token, response(state, false));
-	else if (snapshotNeeded(state, request.snapshot)) state.outputs.push({ kind: "install", token, request });
-	else snapshotNotNeeded(state, request.snapshot, token);
+	else if (needsSnapshot(state, request.snapshot)) state.outputs.push({ kind: "install", token, request });
+	else skipSnapshot(state, request.snapshot, token);
 }
 
 /**
@@ -54,19 +54,19 @@ function isForeign(state: RaftState, { index, term }: SnapshotMeta): boolean {
  * Returns false if the log contains the snapshot's last entry. The log then has everything in the snapshot, and must
  * keep the entries after it, because they may be committed (§7).
  */
-export function snapshotNeeded(state: RaftState, { index, term }: SnapshotMeta): boolean {
+export function needsSnapshot(state: RaftState, { index, term }: SnapshotMeta): boolean {
 	return index > state.commitIndex && state.entries.termAt(index) !== term;
 }
 
 /** Confirms a snapshot without installing it, because the log already has its entries. */
-export function snapshotNotNeeded(state: RaftState, { index }: SnapshotMeta, token: unknown): void {
+export function skipSnapshot(state: RaftState, { index }: SnapshotMeta, token: unknown): void {
 	commitThrough(state, index);
 	reply(state, token, response(state, true), Math.min(index, state.entries.lastIndex));
 }
 
 /** Called when the snapshot is durable and the state machine has restored it. */
 export function snapshotInstalled(state: RaftState, snapshot: SnapshotMeta): void {
-	assert(snapshotNeeded(state, snapshot), "a snapshot is installed only if it is ahead");
+	assert(needsSnapshot(state, snapshot), "a snapshot is installed only if it is ahead");
 	state.entries.reset(snapshot);
 	state.snapshot = snapshot;
 	state.commitIndex = snapshot.index;
@@ -74,7 +74,7 @@ export function snapshotInstalled(state: RaftState, snapshot: SnapshotMeta): voi
 }
 
 /** Returns true if the sender is the leader of the current or a later term, and records it as the leader. */
-function heardFromLeader(state: RaftState, term: number, from: Peer): boolean {
+function acceptLeader(state: RaftState, term: number, from: Peer): boolean {
 	// If this server is the only voter, the sender leads either another cluster or this cluster as it was before a
 	// `peers.json` recovery. Following it would lose confirmed writes.
 	if (term < state.term || isOnlyVoter(state)) return false;
@@ -111,7 +111,7 @@ export function isHeartbeat({ previous, entries, commitIndex }: AppendRequest): 
  * that are no longer in memory are assumed to match, because every later leader has them. Those still in memory are
  * compared, to detect a leader from another cluster.
  */
-function agreesAt(state: RaftState, { previous }: AppendRequest): boolean {
+function previousEntryMatches(state: RaftState, { previous }: AppendRequest): boolean {
 	const term = state.entries.termAt(previous.index);
 	return term === undefined ? previous.index <= state.commitIndex : term === previous.term;
 }
@@ -120,12 +120,12 @@ function agreesAt(state: RaftState, { previous }: AppendRequest): boolean {
  * Stores new entries. Removes entries only if they differ from the leader's, because a delayed call must not shorten
  * the log (§5.3; figure 2: "if an existing entry conflicts").
  */
-function store(state: RaftState, { entries }: AppendRequest): void {
+function storeEntries(state: RaftState, { entries }: AppendRequest): void {
 	for (const entry of entries) {
 		if (entry.index <= state.commitIndex) continue;
-		const present = state.entries.termAt(entry.index);
-		if (present === entry.term) continue;
-		if (present !== undefined) truncateFrom(state, entry.index);
+		const existingTerm = state.entries.termAt(entry.index);
+		if (existingTerm === entry.term) continue;
+		if (existingTerm !== undefined) truncateFrom(state, entry.index);
 		appendEntry(state, entry);
 	}
 }

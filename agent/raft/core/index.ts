@@ -1,4 +1,4 @@
-export { assertValid, type ConfigurationChange } from "./configuration.ts";
+export { assertValidConfiguration, type ConfigurationChange } from "./configuration.ts";
 export { Raft } from "./raft.ts";
 export { type Rules, raftRules } from "./rules.ts";
 export type { Limits, RaftOptions, Restored, Timings } from "./state.ts";

@@ -31,7 +31,7 @@ export interface Progress {
 }
 
 /** A pending request to confirm that this server is still the leader (see `verify.ts`). */
-interface Question {
+interface Verification {
 	readonly token: unknown;
 	readonly readIndex: number;
 	/** Undefined until the round that verifies this request begins. */
@@ -55,7 +55,7 @@ export interface LeaderState {
 	 * exist by now.
 	 */
 	isLeaseOver: boolean;
-	verifications: Question[];
+	verifications: Verification[];
 	round: number;
 	transfer: Transfer | undefined;
 	/** Whether a follower needs entries that are neither in memory nor in a snapshot. */

@@ -4,21 +4,21 @@ import { endCatchUp } from "./catch-up.ts";
 import { isVoter, voters } from "./configuration.ts";
 import { isHeartbeat } from "./follower.ts";
 import { newProgress, type Progress } from "./leader-state.ts";
-import { dropInFlight, feed, heartbeat, snapshotSent } from "./replication.ts";
+import { dropInFlight, replicateTo, sendHeartbeatIfDue, handleSnapshotReply } from "./replication.ts";
 import { majorityValue } from "./rules.ts";
 import {
 	appendEntry,
 	becomeFollower,
 	type CallContext,
 	commitThrough,
-	configurationOf,
+	activeConfiguration,
 	leaveRole,
 	otherServers,
 	type RaftState,
 } from "./state.ts";
 import { transferStep } from "./transfer.ts";
 import type { AppendRequest, Entry, EntryType, Response } from "./types.ts";
-import { questionsStep } from "./verify.ts";
+import { verificationStep } from "./verify.ts";
 
 const empty = new Uint8Array();
 
@@ -43,12 +43,12 @@ export function becomeLeader(state: RaftState): void {
 		snapshotWanted: false,
 	};
 
-	followServers(state, state.entries.lastIndex + 1);
-	appendOwn(state, { type: "no-op", data: empty });
+	syncFollowers(state, state.entries.lastIndex + 1);
+	appendAsLeader(state, { type: "no-op", data: empty });
 }
 
 /** Appends an entry to the leader's log and returns its index. */
-export function appendOwn(
+export function appendAsLeader(
 	state: RaftState,
 	content: { readonly type: EntryType; readonly data: Uint8Array } & Partial<Pick<Entry, "configuration">>,
 ): number {
@@ -56,12 +56,12 @@ export function appendOwn(
 	const { type, data, configuration } = content;
 	const entry = { index, term: state.term, type, data };
 	appendEntry(state, configuration === undefined ? entry : { ...entry, configuration });
-	if (configuration !== undefined) followServers(state, index);
+	if (configuration !== undefined) syncFollowers(state, index);
 	return index;
 }
 
 /** Adds and removes `Progress` records so that there is exactly one for every other server in the configuration. */
-function followServers(state: RaftState, nextIndex: number): void {
+function syncFollowers(state: RaftState, nextIndex: number): void {
 	const progress = progressOf(state);
 	const others = otherServers(state);
 	for (const { id } of others) if (!progress.has(id)) progress.set(id, newProgress(nextIndex, state.nowMs));
@@ -70,13 +70,13 @@ function followServers(state: RaftState, nextIndex: number): void {
 
 /** Sends everything that is due to the followers. Called whenever something may have changed. */
 export function leaderStep(state: RaftState): void {
-	questionsStep(state);
+	verificationStep(state);
 	transferStep(state);
 	for (const server of otherServers(state)) {
 		const progress = progressOf(state).get(server.id);
 		assert(progress !== undefined, "every server in the configuration has a progress record");
-		feed(state, server, progress);
-		heartbeat(state, server, progress);
+		replicateTo(state, server, progress);
+		sendHeartbeatIfDue(state, server, progress);
 	}
 }
 
@@ -84,20 +84,20 @@ export function leaderStep(state: RaftState): void {
  * Returns the latest time at which a quorum is known to have accepted this leader, based on when the acknowledged calls
  * were sent.
  */
-function majorityContactMs(state: RaftState): number {
+function quorumContactMs(state: RaftState): number {
 	const progress = progressOf(state);
 	if (progress.size === 0) return state.nowMs;
 
 	const { id: self } = state.options.self;
 	return majorityValue(
-		voters(configurationOf(state)).map(({ id }) =>
+		voters(activeConfiguration(state)).map(({ id }) =>
 			id === self ? state.nowMs : (progress.get(id)?.lastAckSentAtMs ?? 0),
 		),
 	);
 }
 
 function leaseEndMs(state: RaftState): number {
-	return majorityContactMs(state) + state.options.timings.leaderLeaseTimeoutMs;
+	return quorumContactMs(state) + state.options.timings.leaderLeaseTimeoutMs;
 }
 
 /**
@@ -127,7 +127,7 @@ export function advanceCommit(state: RaftState): void {
 	const progress = progressOf(state);
 	const { self, rules, timings } = state.options;
 	const index = majorityValue(
-		voters(configurationOf(state)).map(({ id }) =>
+		voters(activeConfiguration(state)).map(({ id }) =>
 			id === self.id ? state.entries.durableIndex : (progress.get(id)?.matchIndex ?? 0),
 		),
 	);
@@ -139,11 +139,11 @@ export function advanceCommit(state: RaftState): void {
 
 	// A leader that is not in the new configuration steps down when that configuration is committed (§6).
 	const configurationCommitted = state.configurations.length === 1;
-	if (configurationCommitted && !isVoter(configurationOf(state), self.id)) becomeFollower(state, state.term);
+	if (configurationCommitted && !isVoter(activeConfiguration(state), self.id)) becomeFollower(state, state.term);
 }
 
 /** Handles a follower's reply to an append or snapshot request. */
-export function leaderAnswered(state: RaftState, context: CallContext, response: Response): void {
+export function handleReplicationReply(state: RaftState, context: CallContext, response: Response): void {
 	if (response.term > state.term) {
 		becomeFollower(state, response.term);
 		return;
@@ -151,9 +151,9 @@ export function leaderAnswered(state: RaftState, context: CallContext, response:
 
 	const { request, to } = context.call;
 	const { from = to.id } = response;
-	if (from !== to.id && isVoter(configurationOf(state), from)) {
+	if (from !== to.id && isVoter(activeConfiguration(state), from)) {
 		// Two servers have swapped addresses. This reply must not count as coming from a second voter.
-		leaderCallFailed(state, context);
+		handleFailedCall(state, context);
 		return;
 	}
 
@@ -162,18 +162,18 @@ export function leaderAnswered(state: RaftState, context: CallContext, response:
 	if (state.leading?.isLeaseOver === true && request.kind === "append" && response.lastIndex < progress.matchIndex) {
 		// The follower has lost its data, and may have forgotten that it elected another leader while this server was
 		// stalled.
-		leaderCallFailed(state, context);
+		handleFailedCall(state, context);
 		return;
 	}
 
 	progress.lastAckSentAtMs = Math.max(progress.lastAckSentAtMs, context.sentAtMs);
 	progress.ackedRound = Math.max(progress.ackedRound, context.round);
-	if (request.kind === "append") appendAnswered(state, progress, context, request, response);
-	else if (request.kind === "snapshot") snapshotSent(state, progress, request, response.success);
+	if (request.kind === "append") handleAppendReply(state, progress, context, request, response);
+	else if (request.kind === "snapshot") handleSnapshotReply(state, progress, request, response.success);
 	if (state.leading !== undefined) advanceCommit(state);
 }
 
-function appendAnswered(
+function handleAppendReply(
 	state: RaftState,
 	progress: Progress,
 	context: CallContext,
@@ -181,13 +181,13 @@ function appendAnswered(
 	response: Response,
 ): void {
 	if (isHeartbeat(request)) {
-		reachableAgain(state, progress);
+		markReachable(state, progress);
 		return;
 	}
 
 	progress.inFlight.delete(context.call.id);
 	if (!response.success) {
-		refused(state, progress, request, response);
+		handleRejection(state, progress, request, response);
 		return;
 	}
 
@@ -203,7 +203,7 @@ function appendAnswered(
  * Handles the first successful heartbeat after failed ones. Earlier calls have most likely been lost, so there is no
  * need to wait for them to time out.
  */
-function reachableAgain(state: RaftState, progress: Progress): void {
+function markReachable(state: RaftState, progress: Progress): void {
 	if (progress.heartbeatFailureCount === 0) return;
 	progress.heartbeatFailureCount = 0;
 	progress.failureCount = 0;
@@ -216,7 +216,7 @@ function reachableAgain(state: RaftState, progress: Progress): void {
  * earlier (Raft §5.3), and no later than just after the follower's last entry. The protocol does not say where the
  * follower's conflicting term begins, so the step doubles each time.
  */
-function refused(state: RaftState, progress: Progress, request: AppendRequest, response: Response): void {
+function handleRejection(state: RaftState, progress: Progress, request: AppendRequest, response: Response): void {
 	dropInFlight(state, progress);
 	// A follower that has fewer entries than it once confirmed has lost its data.
 	if (response.lastIndex < progress.matchIndex) progress.matchIndex = 0;
@@ -229,7 +229,7 @@ function refused(state: RaftState, progress: Progress, request: AppendRequest, r
 }
 
 /** Handles a call that got no reply. The follower may still have received it. */
-export function leaderCallFailed(state: RaftState, { call }: CallContext): void {
+export function handleFailedCall(state: RaftState, { call }: CallContext): void {
 	const leading = state.leading;
 	const progress = leading?.progress.get(call.to.id);
 	if (leading === undefined || progress === undefined) return;

@@ -1,36 +1,36 @@
 import { assert } from "../../../lib/errors.ts";
 import { changeConfiguration } from "./change-configuration.ts";
-import { assertValid, type ConfigurationChange } from "./configuration.ts";
-import { noLeaderHere, transferring } from "./core-errors.ts";
+import { assertValidConfiguration, type ConfigurationChange } from "./configuration.ts";
+import { noLeaderHere, leadershipTransferring } from "./core-errors.ts";
 import {
-	electionTimeout,
+	handleElectionTimeout,
 	hardStateStored,
-	preVoteRequested,
+	handlePreVoteRequest,
 	startElection,
-	voteAnswered,
-	voteRequested,
+	handleVoteReply,
+	handleVoteRequest,
 } from "./election.ts";
 import {
-	appendRequested,
+	handleAppendRequest,
 	snapshotInstalled,
-	snapshotNeeded,
-	snapshotNotNeeded,
-	snapshotRequested,
+	needsSnapshot,
+	skipSnapshot,
+	handleSnapshotRequest,
 } from "./follower.ts";
 import {
 	advanceCommit,
-	appendOwn,
+	appendAsLeader,
 	checkLease,
-	leaderAnswered,
-	leaderCallFailed,
+	handleReplicationReply,
+	handleFailedCall,
 	leaderStep,
 	leaseDueMs,
 } from "./leader.ts";
 import {
 	appendEntry,
 	becomeFollower,
-	configurationIndexOf,
-	configurationOf,
+	activeConfigurationIndex,
+	activeConfiguration,
 	createState,
 	isOnlyVoter,
 	otherServers,
@@ -61,7 +61,7 @@ import { askLeadership } from "./verify.ts";
  * The number of entries that a leader without followers removes from memory at a time. Smaller batches cost more per
  * entry, and larger ones cost time in the garbage collector.
  */
-const entriesKeptAlone = 256;
+const soloCompactionEntries = 256;
 
 /**
  * The Raft algorithm without a clock, network or disk. The caller
@@ -77,7 +77,7 @@ const entriesKeptAlone = 256;
  */
 export class Raft {
 	readonly #state: RaftState;
-	#batchOut: Batch | undefined;
+	#pendingBatch: Batch | undefined;
 
 	constructor(options: RaftOptions, restored: Restored, nowMs: number) {
 		this.#state = createState(options, restored);
@@ -144,11 +144,11 @@ export class Raft {
 
 	/** The active configuration, committed or not. */
 	get configuration(): Configuration {
-		return configurationOf(this.#state);
+		return activeConfiguration(this.#state);
 	}
 
 	get configurationIndex(): number {
-		return configurationIndexOf(this.#state);
+		return activeConfigurationIndex(this.#state);
 	}
 
 	/** The newest committed configuration, which a snapshot must include. */
@@ -181,7 +181,7 @@ export class Raft {
 		assert(nowMs >= state.nowMs, "time does not go backwards");
 		state.nowMs = nowMs;
 		if (state.leading !== undefined) checkLease(state);
-		else if (nowMs >= state.electionDueMs) electionTimeout(state);
+		else if (nowMs >= state.electionDueMs) handleElectionTimeout(state);
 	}
 
 	/**
@@ -228,7 +228,7 @@ export class Raft {
 	bootstrap(configuration: Configuration): boolean {
 		const state = this.#state;
 		if (state.term > 0 || state.entries.lastIndex > 0) return false;
-		assertValid(configuration);
+		assertValidConfiguration(configuration);
 
 		state.isCatchingUp = false;
 		becomeFollower(state, 1);
@@ -245,16 +245,16 @@ export class Raft {
 		const state = this.#state;
 		switch (request.kind) {
 			case "append":
-				appendRequested(state, request, token);
+				handleAppendRequest(state, request, token);
 				return;
 			case "vote":
-				voteRequested(state, request, token);
+				handleVoteRequest(state, request, token);
 				return;
 			case "pre-vote":
-				preVoteRequested(state, request, token);
+				handlePreVoteRequest(state, request, token);
 				return;
 			case "snapshot":
-				snapshotRequested(state, request, token);
+				handleSnapshotRequest(state, request, token);
 				return;
 			case "timeout-now":
 				// The election starts immediately, without a pre-vote. The vote requests are marked as a transfer, so that
@@ -266,7 +266,7 @@ export class Raft {
 	}
 
 	/** Reports the reply to a call. */
-	answered(callId: number, given: Response): void {
+	answered(callId: number, callReply: Response): void {
 		const context = this.#state.calls.get(callId);
 		if (context === undefined) return;
 		this.#state.calls.delete(callId);
@@ -274,11 +274,11 @@ export class Raft {
 		switch (context.call.request.kind) {
 			case "append":
 			case "snapshot":
-				leaderAnswered(this.#state, context, given);
+				handleReplicationReply(this.#state, context, callReply);
 				return;
 			case "vote":
 			case "pre-vote":
-				voteAnswered(this.#state, context, given);
+				handleVoteReply(this.#state, context, callReply);
 				return;
 			case "timeout-now":
 				return;
@@ -290,7 +290,7 @@ export class Raft {
 		const context = this.#state.calls.get(callId);
 		if (context === undefined) return;
 		this.#state.calls.delete(callId);
-		leaderCallFailed(this.#state, context);
+		handleFailedCall(this.#state, context);
 	}
 
 	/**
@@ -299,8 +299,8 @@ export class Raft {
 	propose(type: "command" | "barrier" | "restore", data: Uint8Array): number {
 		const { leading } = this.#state;
 		if (leading === undefined) throw noLeaderHere();
-		if (leading.transfer !== undefined) throw transferring();
-		return appendOwn(this.#state, { type, data });
+		if (leading.transfer !== undefined) throw leadershipTransferring();
+		return appendAsLeader(this.#state, { type, data });
 	}
 
 	/**
@@ -351,8 +351,8 @@ export class Raft {
 	 * the request and returns false.
 	 */
 	stillNeeded(token: unknown, { snapshot }: SnapshotRequest): boolean {
-		const needed = snapshotNeeded(this.#state, snapshot);
-		if (!needed) snapshotNotNeeded(this.#state, snapshot, token);
+		const needed = needsSnapshot(this.#state, snapshot);
+		if (!needed) skipSnapshot(this.#state, snapshot, token);
 		return needed;
 	}
 
@@ -377,7 +377,7 @@ export class Raft {
 	 */
 	forgetApplied(appliedIndex: number): void {
 		const { entries } = this.#state;
-		if (this.leadsAlone && appliedIndex - entries.compactedIndex >= entriesKeptAlone)
+		if (this.leadsAlone && appliedIndex - entries.compactedIndex >= soloCompactionEntries)
 			entries.compact(Math.min(appliedIndex, entries.durableIndex));
 	}
 
@@ -391,7 +391,7 @@ export class Raft {
 	/** Returns the next changes to store. Returns undefined if there are none or the previous batch is not stored yet. */
 	takeBatch(): Batch | undefined {
 		const state = this.#state;
-		if (this.#batchOut !== undefined) return undefined;
+		if (this.#pendingBatch !== undefined) return undefined;
 		const hardStateDue = !state.hardStateDurable && !state.hardStateTaken;
 		if (!hardStateDue && !state.entries.hasUnstored && state.outputsAfterStore.length === 0) return undefined;
 
@@ -405,14 +405,14 @@ export class Raft {
 		state.hasJustCaughtUp = false;
 		if (hardStateDue) state.hardStateTaken = true;
 		state.outputsAfterStore = [];
-		this.#batchOut = batch;
+		this.#pendingBatch = batch;
 		return batch;
 	}
 
 	batchStored(batch: Batch): void {
 		const state = this.#state;
-		assert(this.#batchOut === batch, "batches are stored one by one");
-		this.#batchOut = undefined;
+		assert(this.#pendingBatch === batch, "batches are stored one by one");
+		this.#pendingBatch = undefined;
 
 		const last = batch.entries.at(-1);
 		if (last !== undefined) state.entries.stored(last.index);

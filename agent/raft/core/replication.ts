@@ -4,21 +4,21 @@ import { type RaftState, send } from "./state.ts";
 import type { AppendRequest, Peer, SnapshotRequest } from "./types.ts";
 
 /** Sends the follower its missing entries, as far as its mode allows, and any new commit index. */
-export function feed(state: RaftState, to: Peer, progress: Progress): void {
+export function replicateTo(state: RaftState, to: Peer, progress: Progress): void {
 	const { limits } = state.options;
 	const inFlightMax = () => (progress.mode === "probe" ? 1 : limits.inFlightMax);
 	while (
 		progress.mode !== "snapshot" &&
 		state.nowMs >= progress.retryAtMs &&
 		progress.inFlight.size < inFlightMax() &&
-		(progress.nextIndex <= state.entries.lastIndex || commitNewsDue(state, progress))
+		(progress.nextIndex <= state.entries.lastIndex || isCommitUpdateDue(state, progress))
 	) {
 		if (sendAppend(state, to, progress)) continue;
 		if (!sendSnapshot(state, to, progress)) return;
 	}
 }
 
-function commitNewsDue(state: RaftState, { sentCommitIndex, sendCommitAtMs }: Progress): boolean {
+function isCommitUpdateDue(state: RaftState, { sentCommitIndex, sendCommitAtMs }: Progress): boolean {
 	return sentCommitIndex < state.commitIndex && sendCommitAtMs !== undefined && sendCommitAtMs <= state.nowMs;
 }
 
@@ -70,7 +70,7 @@ function sendSnapshot(state: RaftState, to: Peer, progress: Progress): boolean {
 	return true;
 }
 
-export function snapshotSent(state: RaftState, progress: Progress, request: SnapshotRequest, success: boolean): void {
+export function handleSnapshotReply(state: RaftState, progress: Progress, request: SnapshotRequest, success: boolean): void {
 	progress.mode = "probe";
 	if (!success) {
 		progress.retryAtMs = state.nowMs + state.options.timings.heartbeatTimeoutMs;
@@ -84,7 +84,7 @@ export function snapshotSent(state: RaftState, progress: Progress, request: Snap
 }
 
 /** Sends a heartbeat if one is due (Raft §5.2). The interval is random, between a tenth and a fifth of the timeout. */
-export function heartbeat(state: RaftState, to: Peer, progress: Progress): void {
+export function sendHeartbeatIfDue(state: RaftState, to: Peer, progress: Progress): void {
 	if (state.nowMs < progress.heartbeatDueMs) return;
 	const { timings, random, self } = state.options;
 	progress.heartbeatDueMs = state.nowMs + (timings.heartbeatTimeoutMs / 10) * (1 + random.next());

@@ -165,25 +165,25 @@ export function createState(options: RaftOptions, restored: Restored): RaftState
 		outputsAfterStore: [],
 	};
 
-	for (const entry of entries) if (entry.index > state.commitIndex) noteConfiguration(state, entry);
+	for (const entry of entries) if (entry.index > state.commitIndex) trackConfiguration(state, entry);
 	assert(state.entries.last.term <= state.term, "the log holds no entry from a later term than the server has seen");
 	return state;
 }
 
-export function configurationOf(state: RaftState): Configuration {
+export function activeConfiguration(state: RaftState): Configuration {
 	return (state.configurations.at(-1) as IndexedConfiguration).configuration;
 }
 
-export function configurationIndexOf(state: RaftState): number {
+export function activeConfigurationIndex(state: RaftState): number {
 	return (state.configurations.at(-1) as IndexedConfiguration).index;
 }
 
 export function otherServers(state: RaftState): Server[] {
-	return configurationOf(state).servers.filter(({ id }) => id !== state.options.self.id);
+	return activeConfiguration(state).servers.filter(({ id }) => id !== state.options.self.id);
 }
 
 export function voterCount(state: RaftState): number {
-	return voters(configurationOf(state)).length;
+	return voters(activeConfiguration(state)).length;
 }
 
 /**
@@ -192,17 +192,17 @@ export function voterCount(state: RaftState): number {
  * may have lost such an entry.
  */
 export function isOnlyVoter(state: RaftState): boolean {
-	const [voter, another] = voters(configurationOf(state));
+	const [voter, another] = voters(activeConfiguration(state));
 	return voter?.id === state.options.self.id && another === undefined && !state.isCatchingUp;
 }
 
 /** Appends an entry to the log. A configuration in the entry takes effect immediately. */
 export function appendEntry(state: RaftState, entry: Entry): void {
 	state.entries.append(entry);
-	noteConfiguration(state, entry);
+	trackConfiguration(state, entry);
 }
 
-function noteConfiguration(state: RaftState, { index, configuration }: Entry): void {
+function trackConfiguration(state: RaftState, { index, configuration }: Entry): void {
 	if (configuration !== undefined) state.configurations.push({ index, configuration });
 }
 
@@ -306,8 +306,8 @@ export function send(
  * Replies to a request, but only once everything that the reply confirms is durable: the term, the vote and the entries
  * through `confirmedIndex`.
  */
-export function reply(state: RaftState, token: unknown, response: Response, promisesIndex = 0): void {
-	const durable = state.hardStateDurable && state.entries.durableIndex >= promisesIndex;
+export function reply(state: RaftState, token: unknown, response: Response, confirmedIndex = 0): void {
+	const durable = state.hardStateDurable && state.entries.durableIndex >= confirmedIndex;
 	(durable ? state.outputs : state.outputsAfterStore).push({ kind: "answer", token, response });
 }
 

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { voters } from "./configuration.ts";
 import { noLeaderHere } from "./core-errors.ts";
-import { configurationOf, type RaftState, send } from "./state.ts";
+import { activeConfiguration, type RaftState, send } from "./state.ts";
 
 /**
  * Starts a leadership transfer (thesis §3.10). The leader stops accepting entries, sends the target all entries that it
@@ -11,13 +11,13 @@ import { configurationOf, type RaftState, send } from "./state.ts";
 export function startTransfer(state: RaftState, target: string | undefined, token: unknown): void {
 	const { leading } = state;
 	if (leading === undefined) throw noLeaderHere();
-	if (leading.transfer !== undefined) throw refused("another transfer is in progress");
+	if (leading.transfer !== undefined) throw transferRefused("another transfer is in progress");
 
-	const others = voters(configurationOf(state)).filter(({ id }) => id !== state.options.self.id);
+	const others = voters(activeConfiguration(state)).filter(({ id }) => id !== state.options.self.id);
 	const chosen = target ?? mostUpToDate(state, others);
-	if (chosen === undefined) throw refused("there is no other voter");
+	if (chosen === undefined) throw transferRefused("there is no other voter");
 	if (!others.some(({ id }) => id === chosen))
-		throw refused(`${JSON.stringify(chosen)} is not one of the other voters`);
+		throw transferRefused(`${JSON.stringify(chosen)} is not one of the other voters`);
 
 	const dueMs = state.nowMs + state.options.timings.electionTimeoutMs;
 	leading.transfer = { token, target: chosen, dueMs, timeoutNowSent: false };
@@ -39,7 +39,7 @@ export function transferStep(state: RaftState): void {
 		return;
 	}
 
-	const server = configurationOf(state).servers.find(({ id }) => id === transfer.target);
+	const server = activeConfiguration(state).servers.find(({ id }) => id === transfer.target);
 	const upToDate = leading.progress.get(transfer.target)?.matchIndex === state.entries.lastIndex;
 	if (server === undefined || !upToDate || transfer.timeoutNowSent) return;
 
@@ -48,6 +48,6 @@ export function transferStep(state: RaftState): void {
 	send(state, server, { kind: "timeout-now", from: self }, { timeoutMs: timings.electionTimeoutMs });
 }
 
-function refused(why: string): DiscoError {
+function transferRefused(why: string): DiscoError {
 	return new DiscoError("TRANSFER_REFUSED", `leadership cannot be transferred: ${why}`);
 }

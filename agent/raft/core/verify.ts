@@ -1,6 +1,6 @@
 import { voters } from "./configuration.ts";
 import { majorityValue } from "./rules.ts";
-import { configurationOf, type RaftState } from "./state.ts";
+import { activeConfiguration, type RaftState } from "./state.ts";
 
 /**
  * Starts verifying that this server is still the leader, for a read that must be current (thesis §6.4). The read is
@@ -22,26 +22,26 @@ export function askLeadership(state: RaftState, token: unknown): void {
  * Completes the verifications that a quorum has confirmed, and starts a new round if needed. Requests that arrive
  * during a round share the next one.
  */
-export function questionsStep(state: RaftState): void {
+export function verificationStep(state: RaftState): void {
 	const { leading } = state;
 	if (leading === undefined || leading.verifications.length === 0) return;
 
-	settle(state);
+	settleVerifications(state);
 	if (leading.verifications.length === 0 || leading.verifications.some(({ round }) => round !== undefined)) return;
 
 	leading.round++;
 	for (const verification of leading.verifications) verification.round = leading.round;
 	for (const progress of leading.progress.values()) progress.heartbeatDueMs = state.nowMs;
-	settle(state);
+	settleVerifications(state);
 }
 
-function settle(state: RaftState): void {
+function settleVerifications(state: RaftState): void {
 	const { leading } = state;
 	if (leading === undefined) return;
 
 	const { id: self } = state.options.self;
 	const confirmedRound = majorityValue(
-		voters(configurationOf(state)).map(({ id }) =>
+		voters(activeConfiguration(state)).map(({ id }) =>
 			id === self ? leading.round : (leading.progress.get(id)?.ackedRound ?? 0),
 		),
 	);

@@ -175,7 +175,7 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 		while (this.#pending.length > 0 && this.#failure === undefined) {
 			const batch = this.#takeBatch();
 			try {
-				const entries = this.#entriesOf(batch);
+				const entries = this.#createEntries(batch);
 				if (entries.length > 0) await this.#writer?.append(entries);
 				this.#applyBatch(batch);
 			} catch (error) {
@@ -236,7 +236,7 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 		return this.#pending.splice(0, count);
 	}
 
-	#entriesOf(batch: readonly Pending<Result>[]): LogEntry[] {
+	#createEntries(batch: readonly Pending<Result>[]): LogEntry[] {
 		const entries: LogEntry[] = [];
 		for (const { command } of batch)
 			if (command !== undefined) entries.push({ type: "command", term: this.#term, index: ++this.#lastIndex, command });

@@ -4,16 +4,16 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { entrySizeBytesMax, type ForeignSnapshot, type ReplicatedLog, type StateMachine } from "../index.ts";
 
 export const bytes = (value: string) => new TextEncoder().encode(value);
-const text = (content: Uint8Array) => new TextDecoder().decode(content);
+const decodeText = (content: Uint8Array) => new TextDecoder().decode(content);
 
 /** A state machine that records the applied commands by index. */
 class Recorder implements StateMachine<string> {
 	applied = new Map<number, string>();
 
 	apply(index: number, command: Uint8Array): string {
-		if (text(command) === "poison") throw new Error("poison");
-		this.applied.set(index, text(command));
-		return `did ${text(command)}`;
+		if (decodeText(command) === "poison") throw new Error("poison");
+		this.applied.set(index, decodeText(command));
+		return `did ${decodeText(command)}`;
 	}
 
 	*snapshot(): Generator<Uint8Array> {
@@ -23,7 +23,7 @@ class Recorder implements StateMachine<string> {
 
 	async restore(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
 		let whole = "";
-		for await (const piece of pieces) whole += text(piece);
+		for await (const piece of pieces) whole += decodeText(piece);
 		this.applied = new Map(JSON.parse(whole));
 	}
 }
@@ -43,7 +43,7 @@ export class List implements StateMachine<number> {
 	items: string[] = [];
 
 	apply(_index: number, command: Uint8Array): number {
-		return this.items.push(text(command));
+		return this.items.push(decodeText(command));
 	}
 
 	snapshot(): Uint8Array[] {
@@ -52,7 +52,7 @@ export class List implements StateMachine<number> {
 
 	async restore(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
 		let whole = "";
-		for await (const piece of pieces) whole += text(piece);
+		for await (const piece of pieces) whole += decodeText(piece);
 		try {
 			this.items = JSON.parse(whole);
 		} catch (error) {
@@ -61,7 +61,7 @@ export class List implements StateMachine<number> {
 	}
 }
 
-export const foreign = (content: string, newestIndex: number): ForeignSnapshot => ({
+export const foreignSnapshot = (content: string, newestIndex: number): ForeignSnapshot => ({
 	pieces: [...content].map(bytes),
 	newestIndex,
 	giveWay: settle,
@@ -80,7 +80,7 @@ export interface TestedEngine {
 
 /** Defines the tests that every implementation of `ReplicatedLog` must pass. */
 export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine): void {
-	async function started<Result>(machine: StateMachine<Result>): Promise<ReplicatedLog<Result>> {
+	async function startLog<Result>(machine: StateMachine<Result>): Promise<ReplicatedLog<Result>> {
 		const log = make(machine);
 		await log.start();
 		await ready?.(log);
@@ -89,7 +89,7 @@ export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine
 
 	describe(name, () => {
 		it("applies commands in order and returns their index and result", async () => {
-			const log = await started(new Machine());
+			const log = await startLog(new Machine());
 			const replies = await Promise.all(["a", "b", "c"].map((command) => log.propose(bytes(command))));
 			expect(replies.map(({ result }) => result)).toEqual(["did a", "did b", "did c"]);
 			expect(replies.map(({ index }) => index)).toEqual([2, 3, 4]);
@@ -131,10 +131,10 @@ export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine
 			{ newestIndex: 900, expected: 901 },
 		])("replaces the state with a foreign snapshot of index $newestIndex and continues at $expected", async (given) => {
 			const machine = new List();
-			const log = await started(machine);
+			const log = await startLog(machine);
 			for (const command of ["a", "b", "c"]) await log.propose(bytes(command));
 
-			expect(await log.restore(foreign('["x"]', given.newestIndex))).toBe(given.expected);
+			expect(await log.restore(foreignSnapshot('["x"]', given.newestIndex))).toBe(given.expected);
 			expect(machine.items).toEqual(["x"]);
 
 			expect(await log.propose(bytes("d"))).toEqual({ index: given.expected + 1, result: 2 });
@@ -143,10 +143,10 @@ export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine
 
 		it("changes nothing if a foreign snapshot cannot be read, and continues", async () => {
 			const machine = new List();
-			const log = await started(machine);
+			const log = await startLog(machine);
 			await log.propose(bytes("a"));
 
-			await expect(log.restore(foreign("[", 900))).rejects.toMatchObject({ code: "SNAPSHOT_INVALID" });
+			await expect(log.restore(foreignSnapshot("[", 900))).rejects.toMatchObject({ code: "SNAPSHOT_INVALID" });
 			expect(machine.items).toEqual(["a"]);
 			expect((await log.propose(bytes("b"))).index).toBe(refusedUsesIndex ? 902 : 3);
 			await log.close();

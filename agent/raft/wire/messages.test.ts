@@ -25,8 +25,8 @@ const vectors = JSON.parse(readFileSync("test/vectors/raft-vectors.json", "utf8"
 	readonly requests: readonly Vector[];
 	readonly responses: readonly Vector[];
 };
-const bytesOf = (hex: string) => Uint8Array.from(Buffer.from(hex, "hex"));
-const hexOf = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
+const fromHex = (hex: string) => Uint8Array.from(Buffer.from(hex, "hex"));
+const toHex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 const requestCodecs = [
 	structs.wireAppendRequest,
 	structs.wireVoteRequest,
@@ -48,19 +48,19 @@ const decoded = (encoded: Uint8Array) => decodeRequest(encoded[0] as number, new
 
 describe("the recorded bytes", () => {
 	it.each(vectors.requests)("request $name: struct both ways", ({ hex }) => {
-		const encoded = bytesOf(hex);
+		const encoded = fromHex(hex);
 		const codec = requestCodecs[encoded[0] as number] as Codec<unknown>;
 		const reader = new Reader(encoded, 1);
 		const value = codec.read(reader);
 		expect(reader.leftBytes).toBe(0);
-		expect(hexOf(encode(codec, value, encoded[0] as number))).toBe(hex);
+		expect(toHex(encode(codec, value, encoded[0] as number))).toBe(hex);
 	});
 
 	it.each(vectors.requests.filter(({ name }) => name !== "append-two"))(
 		"request $name: meaning both ways",
 		({ hex, input }) => {
-			const { request, stateSizeBytes } = decoded(bytesOf(hex));
-			expect(hexOf(encodeRequest(request, stateSizeBytes))).toBe(hex);
+			const { request, stateSizeBytes } = decoded(fromHex(hex));
+			expect(toHex(encodeRequest(request, stateSizeBytes))).toBe(hex);
 			if ("term" in request) expect(request.term).toBe(input["Term"]);
 			expect(request.from).toEqual({ id: "id-1", address: "10.1.2.3:8300" });
 		},
@@ -68,40 +68,40 @@ describe("the recorded bytes", () => {
 
 	it("the newer codec's form is read", () => {
 		const vector = vectors.requests.find(({ hex_v2 }) => hex_v2 !== undefined);
-		expect(decoded(bytesOf(vector?.hex_v2 ?? ""))).toEqual(decoded(bytesOf(vector?.hex ?? "")));
-		expect(decoded(bytesOf(vector?.hex ?? "")).stateSizeBytes).toBe(1024);
+		expect(decoded(fromHex(vector?.hex_v2 ?? ""))).toEqual(decoded(fromHex(vector?.hex ?? "")));
+		expect(decoded(fromHex(vector?.hex ?? "")).stateSizeBytes).toBe(1024);
 	});
 
 	it("entries that are parts of larger ones are refused, not stored without their meaning", () => {
 		const vector = vectors.requests.find(({ name }) => name === "append-two");
-		expect(() => decoded(bytesOf(vector?.hex ?? ""))).toThrow("extensions");
+		expect(() => decoded(fromHex(vector?.hex ?? ""))).toThrow("extensions");
 	});
 
 	it.each(vectors.responses)("response $name: struct and meaning both ways", ({ name, hex, input }) => {
 		const { kind, codec } = responseCodecs[name] as (typeof responseCodecs)[string] & object;
-		const reader = new Reader(bytesOf(hex));
+		const reader = new Reader(fromHex(hex));
 		expect(string.read(reader)).toBe(input["error"]);
 		const value = codec.read(reader);
 		expect(reader.leftBytes).toBe(0);
-		expect(hexOf(encode(string, input["error"] as string)) + hexOf(encode(codec, value))).toBe(hex);
+		expect(toHex(encode(string, input["error"] as string)) + toHex(encode(codec, value))).toBe(hex);
 		if (input["error"] !== "") {
-			expect(decodeResponse(kind, new Reader(bytesOf(hex)))).toMatchObject({
+			expect(decodeResponse(kind, new Reader(fromHex(hex)))).toMatchObject({
 				message: "the peer rejected the request: boom",
 			});
 			return;
 		}
-		const response = decodeResponse(kind, new Reader(bytesOf(hex))) as Response;
+		const response = decodeResponse(kind, new Reader(fromHex(hex))) as Response;
 		const self = { id: "id-1", address: "10.1.2.3:8300" };
-		expect(hexOf(encodeResponse(kind, self, response))).toBe(hex);
+		expect(toHex(encodeResponse(kind, self, response))).toBe(hex);
 	});
 
 	it("configuration", () => {
-		const configuration = decodeConfiguration(bytesOf(vectors.configuration.hex));
+		const configuration = decodeConfiguration(fromHex(vectors.configuration.hex));
 		expect(configuration.servers).toEqual([
 			{ id: "id-1", address: "10.1.2.3:8300", voter: true },
 			{ id: "id-2", address: "10.1.2.4:8300", voter: false },
 		]);
-		expect(hexOf(encodeConfiguration(configuration))).toBe(vectors.configuration.hex);
+		expect(toHex(encodeConfiguration(configuration))).toBe(vectors.configuration.hex);
 	});
 });
 

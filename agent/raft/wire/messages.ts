@@ -51,7 +51,7 @@ export interface ReceivedRequest {
  * request.
  */
 export function encodeRequest(request: Request, stateSizeBytes = 0): Uint8Array {
-	const header = headerOf(request.from);
+	const header = buildHeader(request.from);
 	const type = requestTypes.indexOf(request.kind);
 
 	switch (request.kind) {
@@ -64,7 +64,7 @@ export function encodeRequest(request: Request, stateSizeBytes = 0): Uint8Array 
 					Leader: header.Addr,
 					PrevLogEntry: request.previous.index,
 					PrevLogTerm: request.previous.term,
-					Entries: request.entries.length === 0 ? null : request.entries.map(wireLogOf),
+					Entries: request.entries.length === 0 ? null : request.entries.map(toWireLog),
 					LeaderCommitIndex: request.commitIndex,
 				},
 				type,
@@ -125,9 +125,9 @@ export function decodeRequest(type: number, reader: Reader): ReceivedRequest {
 			const request: Request = {
 				kind,
 				term: wire.Term,
-				from: peerOf(wire),
+				from: decodePeer(wire),
 				previous: { index: wire.PrevLogEntry, term: wire.PrevLogTerm },
-				entries: (wire.Entries ?? []).map(entryOf),
+				entries: (wire.Entries ?? []).map(fromWireLog),
 				commitIndex: wire.LeaderCommitIndex,
 			};
 			return { request, stateSizeBytes: 0 };
@@ -136,21 +136,21 @@ export function decodeRequest(type: number, reader: Reader): ReceivedRequest {
 			const wire = wireVoteRequest.read(reader);
 			const last = { index: wire.LastLogIndex, term: wire.LastLogTerm };
 			const { Term: term, LeadershipTransfer: leadershipTransfer } = wire;
-			return { request: { kind, term, from: peerOf(wire), last, leadershipTransfer }, stateSizeBytes: 0 };
+			return { request: { kind, term, from: decodePeer(wire), last, leadershipTransfer }, stateSizeBytes: 0 };
 		}
 		case "pre-vote": {
 			const wire = wirePreVoteRequest.read(reader);
 			const last = { index: wire.LastLogIndex, term: wire.LastLogTerm };
-			return { request: { kind, term: wire.Term, from: peerOf(wire), last }, stateSizeBytes: 0 };
+			return { request: { kind, term: wire.Term, from: decodePeer(wire), last }, stateSizeBytes: 0 };
 		}
 		case "snapshot":
-			return snapshotRequest(reader);
+			return decodeSnapshotRequest(reader);
 		case "timeout-now":
-			return { request: { kind, from: peerOf(wireTimeoutNow.read(reader)) }, stateSizeBytes: 0 };
+			return { request: { kind, from: decodePeer(wireTimeoutNow.read(reader)) }, stateSizeBytes: 0 };
 	}
 }
 
-function snapshotRequest(reader: Reader): ReceivedRequest {
+function decodeSnapshotRequest(reader: Reader): ReceivedRequest {
 	const wire = wireSnapshotRequest.read(reader);
 	if (wire.SnapshotVersion !== snapshotVersion)
 		throw invalid(`unsupported snapshot version ${wire.SnapshotVersion}; expected ${snapshotVersion}`);
@@ -159,7 +159,7 @@ function snapshotRequest(reader: Reader): ReceivedRequest {
 	const request: SnapshotRequest = {
 		kind: "snapshot",
 		term: wire.Term,
-		from: peerOf(wire),
+		from: decodePeer(wire),
 		snapshot: {
 			index: wire.LastLogIndex,
 			term: wire.LastLogTerm,
@@ -172,7 +172,7 @@ function snapshotRequest(reader: Reader): ReceivedRequest {
 
 /** Encodes a response as an error message (empty on success) and a struct. */
 export function encodeResponse(kind: Request["kind"], self: Peer, response: Response, error = ""): Uint8Array {
-	const header = headerOf(response.isCatchingUp ? { ...self, id: self.id + catchingUpSuffix } : self);
+	const header = buildHeader(response.isCatchingUp ? { ...self, id: self.id + catchingUpSuffix } : self);
 	const { term: Term, success, lastIndex, noRetryBackoff } = response;
 	const writer = new Writer();
 	writer.string(error);
@@ -208,13 +208,13 @@ export function encodeResponse(kind: Request["kind"], self: Peer, response: Resp
  */
 export function decodeResponse(kind: Request["kind"], reader: Reader): Response | DiscoError {
 	const error = string.read(reader);
-	const response = responseOf(kind, reader);
+	const response = decodeResponseBody(kind, reader);
 	return error === ""
 		? response
 		: new DiscoError("RAFT_PEER_ERROR", `the peer rejected the request: ${error}`, { retryable: true });
 }
 
-function responseOf(kind: Request["kind"], reader: Reader): Response {
+function decodeResponseBody(kind: Request["kind"], reader: Reader): Response {
 	switch (kind) {
 		case "append": {
 			const wire = wireAppendResponse.read(reader);
@@ -223,16 +223,16 @@ function responseOf(kind: Request["kind"], reader: Reader): Response {
 				success: wire.Success,
 				lastIndex: wire.LastLog,
 				noRetryBackoff: wire.NoRetryBackoff,
-				...senderOf(wire),
+				...decodeSender(wire),
 			};
 		}
 		case "vote":
-			return voteResponse(wireVoteResponse, reader);
+			return decodeVoteResponse(wireVoteResponse, reader);
 		case "pre-vote":
-			return voteResponse(wirePreVoteResponse, reader);
+			return decodeVoteResponse(wirePreVoteResponse, reader);
 		case "snapshot": {
 			const wire = wireSnapshotResponse.read(reader);
-			return { term: wire.Term, success: wire.Success, lastIndex: 0, noRetryBackoff: false, ...senderOf(wire) };
+			return { term: wire.Term, success: wire.Success, lastIndex: 0, noRetryBackoff: false, ...decodeSender(wire) };
 		}
 		case "timeout-now":
 			wireTimeoutNow.read(reader);
@@ -240,16 +240,16 @@ function responseOf(kind: Request["kind"], reader: Reader): Response {
 	}
 }
 
-function voteResponse(
+function decodeVoteResponse(
 	codec: Codec<{ readonly ID: Uint8Array | null; readonly Term: number; readonly Granted: boolean }>,
 	reader: Reader,
 ): Response {
 	const wire = codec.read(reader);
-	return { term: wire.Term, success: wire.Granted, lastIndex: 0, noRetryBackoff: false, ...senderOf(wire) };
+	return { term: wire.Term, success: wire.Granted, lastIndex: 0, noRetryBackoff: false, ...decodeSender(wire) };
 }
 
 /** Decodes the ID of the server that replied. Older versions of Consul do not send it. */
-function senderOf({ ID }: { readonly ID: Uint8Array | null }): Pick<Response, "from" | "isCatchingUp"> {
+function decodeSender({ ID }: { readonly ID: Uint8Array | null }): Pick<Response, "from" | "isCatchingUp"> {
 	if (ID === null || ID.length === 0) return {};
 	const from = decoder.decode(ID);
 	return from.endsWith(catchingUpSuffix)
@@ -272,7 +272,7 @@ export function decodeConfiguration(encoded: Uint8Array | null): Configuration {
 	};
 }
 
-function wireLogOf({ index, term, type, data, configuration }: Entry): WireLog {
+function toWireLog({ index, term, type, data, configuration }: Entry): WireLog {
 	const content = configuration === undefined ? data : encodeConfiguration(configuration);
 	return {
 		Index: index,
@@ -285,7 +285,7 @@ function wireLogOf({ index, term, type, data, configuration }: Entry): WireLog {
 }
 
 /** Decodes an entry. Copies its data, because the entry outlives the buffer that it came in. */
-function entryOf({ Index: index, Term: term, Type, Data, Extensions }: WireLog): Entry {
+function fromWireLog({ Index: index, Term: term, Type, Data, Extensions }: WireLog): Entry {
 	const type = entryTypes.get(Type);
 	if (type === undefined) throw invalid(`entry ${index} has unknown type ${Type}`);
 	if (Extensions !== null && Extensions.length > 0)
@@ -294,11 +294,11 @@ function entryOf({ Index: index, Term: term, Type, Data, Extensions }: WireLog):
 	return { index, term, type, data: Data?.slice() ?? empty };
 }
 
-function headerOf({ id, address }: Peer) {
+function buildHeader({ id, address }: Peer) {
 	return { ProtocolVersion: protocolVersion, ID: encoder.encode(id), Addr: encoder.encode(address) };
 }
 
-function peerOf({ ID, Addr }: { readonly ID: Uint8Array | null; readonly Addr: Uint8Array | null }): Peer {
+function decodePeer({ ID, Addr }: { readonly ID: Uint8Array | null; readonly Addr: Uint8Array | null }): Peer {
 	if (ID === null || Addr === null) throw invalid("the sender's ID or address is missing");
 	return { id: decoder.decode(ID), address: decoder.decode(Addr) };
 }

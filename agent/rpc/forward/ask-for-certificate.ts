@@ -4,7 +4,7 @@ import { ConnectionStream } from "../wire/connection-stream.ts";
 import { methods } from "../wire/methods.ts";
 import { RpcStream } from "../wire/rpc-stream.ts";
 
-const replyMsMax = 10_000;
+const replyTimeoutMs = 10_000;
 
 /**
  * A client agent's first certificate (`auto_encrypt`), and what it needs to verify servers. Certificates are in PEM
@@ -20,14 +20,14 @@ export interface FirstCertificate {
  * Sends a certificate signing request on a connection that began with `firstBytes.tlsWithoutCertificate`. Fails as
  * `RpcStream.call` does.
  */
-export async function askForCertificate(
+export async function requestFirstCertificate(
 	connection: Connection,
 	request: { readonly csr: string; readonly datacenter: string; readonly token: string },
 	clock: Clock,
 ): Promise<FirstCertificate> {
 	const stream = new RpcStream(new ConnectionStream(connection), createDeadlines(clock));
 	const argument = { CSR: request.csr, Datacenter: request.datacenter, Token: request.token };
-	const reply = await stream.call(methods.autoEncryptSign, argument, { timeoutMs: replyMsMax });
+	const reply = await stream.call(methods.autoEncryptSign, argument, { timeoutMs: replyTimeoutMs });
 
 	const roots = (reply.ConnectCARoots.Roots ?? []).map(({ RootCert: root }) => root);
 	return {

@@ -49,10 +49,10 @@ export interface Caller {
 type ReadArgument = QueryOptions & { readonly Datacenter: string };
 type WriteArgument = { readonly Token: string; readonly Datacenter: string };
 
-type Question<Argument, Reply, Value> = Asked<Argument> &
+type ReadRequest<Argument, Reply, Value> = ReadRequestBase<Argument> &
 	({ readonly take: (reply: Reply) => Value } | { readonly takeInSteps: (reply: Reply) => Steps<Value> });
 
-interface Asked<Argument> {
+interface ReadRequestBase<Argument> {
 	readonly fields: Partial<Argument>;
 	readonly options: ReadOptions;
 	/**
@@ -67,17 +67,17 @@ interface Asked<Argument> {
  * result is staler than the options allow, the read is retried on the leader, because Consul's servers leave this check
  * to the caller.
  */
-export async function ask<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
+export async function sendRead<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
 	caller: Caller,
 	method: Method<Argument, Reply>,
-	question: Question<Argument, Reply, Value>,
+	request: ReadRequest<Argument, Reply, Value>,
 ): Promise<Result<Value>> {
-	const { options } = question;
-	const reply = await askOnce(caller, method, question);
-	if (options.consistency !== "stale" || !isTooOld(reply, options.maxStaleMs)) return reply;
+	const { options } = request;
+	const reply = await sendReadOnce(caller, method, request);
+	if (options.consistency !== "stale" || !isTooStale(reply, options.maxStaleMs)) return reply;
 
 	// Do not block again, because the first attempt has already waited.
-	return askOnce(caller, method, { ...question, options: { ...options, minIndex: 0, consistency: "default" } });
+	return sendReadOnce(caller, method, { ...request, options: { ...options, minIndex: 0, consistency: "default" } });
 }
 
 /** Sets the wait time in the argument of a blocking query. */
@@ -86,20 +86,20 @@ export function withWait<Argument>(argument: Argument, waitMs: number): Argument
 }
 
 /** Returns whether the server that replied had been out of contact with the leader for longer than allowed. */
-export function isTooOld(reply: unknown, maxStaleMs: number | undefined): boolean {
+export function isTooStale(reply: unknown, maxStaleMs: number | undefined): boolean {
 	if (maxStaleMs === undefined || typeof reply !== "object" || reply === null) return false;
 	return "lastContactMs" in reply && Number(reply.lastContactMs) > maxStaleMs;
 }
 
-async function askOnce<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
+async function sendReadOnce<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
 	caller: Caller,
 	method: Method<Argument, Reply>,
-	question: Question<Argument, Reply, Value>,
+	request: ReadRequest<Argument, Reply, Value>,
 ): Promise<Result<Value>> {
-	const { fields, options, cacheKey } = question;
+	const { fields, options, cacheKey } = request;
 	const { cache } = caller;
 	if (cacheKey === undefined || cache === undefined)
-		return inSlices(answerOf(question, await askRaw(caller, method, fields, options)), nodeClock);
+		return inSlices(toResult(request, await sendRawRead(caller, method, fields, options)), nodeClock);
 
 	// The key includes the token, because tokens with different permissions get different replies and would evict each
 	// other's.
@@ -108,19 +108,19 @@ async function askOnce<Argument extends ReadArgument, Reply extends QueryMeta, V
 	const keyFor = ({ length }: Uint8Array) => (length > shortBytesMax ? baseKey + (options.filter ?? "") : baseKey);
 
 	function* decode(encoded: Uint8Array): Steps<Result<Value>> {
-		return yield* answerOf(question, yield* readReply(method.reply, encoded));
+		return yield* toResult(request, yield* readReply(method.reply, encoded));
 	}
 
 	const reply = { readEncoded: (encoded: Uint8Array) => cache.getOrDecode(keyFor(encoded), encoded, decode) };
-	return askRaw(caller, { name: method.name, argument: method.argument, reply }, fields, options);
+	return sendRawRead(caller, { name: method.name, argument: method.argument, reply }, fields, options);
 }
 
-function* answerOf<Argument, Reply extends QueryMeta, Value>(
-	question: Question<Argument, Reply, Value>,
+function* toResult<Argument, Reply extends QueryMeta, Value>(
+	request: ReadRequest<Argument, Reply, Value>,
 	reply: Reply,
 ): Steps<Result<Value>> {
 	return {
-		value: "take" in question ? question.take(reply) : yield* question.takeInSteps(reply),
+		value: "take" in request ? request.take(reply) : yield* request.takeInSteps(reply),
 		index: Math.max(1, reply.Index),
 		knownLeader: reply.KnownLeader,
 		lastContactMs: reply.LastContact / nanosecondsPerMs,
@@ -129,7 +129,7 @@ function* answerOf<Argument, Reply extends QueryMeta, Value>(
 }
 
 /** Like `sendRead`, for replies that lack the usual query metadata. */
-export function askRaw<Argument extends ReadArgument, Reply>(
+export function sendRawRead<Argument extends ReadArgument, Reply>(
 	caller: Caller,
 	method: CalledMethod<Argument, Reply>,
 	fields: Partial<Argument>,
@@ -137,30 +137,30 @@ export function askRaw<Argument extends ReadArgument, Reply>(
 ): Promise<Reply> {
 	const { minIndex, maxWaitMs, signal, consistency, datacenter } = options;
 	const argument = { ...method.argument.zero, ...queryFields(options, caller.datacenter), ...fields };
-	const isForLeader = consistency !== "stale" && isOwn(caller, datacenter);
+	const isForLeader = consistency !== "stale" && isLocalDatacenter(caller, datacenter);
 	return caller.call(method, argument, { isRead: true, waitMs: minIndex === 0 ? 0 : maxWaitMs, signal, isForLeader });
 }
 
 /** Sends a write to a server, preferably straight to the leader. */
-export function command<Argument extends WriteArgument, Reply>(
+export function sendWrite<Argument extends WriteArgument, Reply>(
 	caller: Caller,
 	method: Method<Argument, Reply>,
 	fields: Partial<Argument>,
 	{ datacenter, token }: WriteOptions,
 ): Promise<Reply> {
 	const argument = { ...method.argument.zero, Datacenter: datacenter || caller.datacenter, Token: token, ...fields };
-	return caller.call(method, argument, { isRead: false, waitMs: 0, isForLeader: isOwn(caller, datacenter) });
+	return caller.call(method, argument, { isRead: false, waitMs: 0, isForLeader: isLocalDatacenter(caller, datacenter) });
 }
 
 /** Returns whether a call is for this datacenter. For another datacenter, the receiving server finds the leader. */
-function isOwn(caller: Caller, datacenter: string): boolean {
+function isLocalDatacenter(caller: Caller, datacenter: string): boolean {
 	return datacenter === "" || datacenter === caller.datacenter;
 }
 
-function queryFields(options: ReadOptions, own: string): Partial<ReadArgument> {
+function queryFields(options: ReadOptions, localDatacenter: string): Partial<ReadArgument> {
 	const { datacenter, token, consistency, maxStaleMs, minIndex, maxWaitMs } = options;
 	return {
-		Datacenter: datacenter || own,
+		Datacenter: datacenter || localDatacenter,
 		Token: token,
 		AllowStale: consistency === "stale",
 		RequireConsistent: consistency === "consistent",
@@ -174,20 +174,20 @@ function queryFields(options: ReadOptions, own: string): Partial<ReadArgument> {
 /** Creates the server side of a read method, which handles the requests from `sendRead`. */
 export function servedRead<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
 	method: Method<Argument, Reply>,
-	act: (argument: Argument, options: ReadOptions) => Promise<Result<Value>>,
-	fieldsOf: (value: Value) => Omit<Reply, keyof QueryMeta>,
+	read: (argument: Argument, options: ReadOptions) => Promise<Result<Value>>,
+	toFields: (value: Value) => Omit<Reply, keyof QueryMeta>,
 ): ServedMethod<Argument> {
 	const encodedLists = new WeakMap<object, EncodedList>();
 
 	/** A complete reply consists of the query metadata and the value's fields. */
-	const replyOf = (result: Result<Value>) => Object.assign(metaOf(result), fieldsOf(result.value)) as unknown as Reply;
-	const partsOf = (reply: Reply) => inSlices(allParts(encodeInParts(method.reply, reply)), nodeClock);
+	const buildReply = (result: Result<Value>) => Object.assign(toQueryMeta(result), toFields(result.value)) as unknown as Reply;
+	const encodeReply = (reply: Reply) => inSlices(collectParts(encodeInParts(method.reply, reply)), nodeClock);
 
 	/**
 	 * Encodes the reply for a list. Reuses the previous encoding if the list is the same object and the metadata is
 	 * unchanged.
 	 */
-	function encodedList(result: Result<Value>, list: object): EncodedList["parts"] {
+	function encodeList(result: Result<Value>, list: object): EncodedList["parts"] {
 		const { index, knownLeader, lastContactMs, filteredByAcls } = result;
 		const cached = encodedLists.get(list);
 		if (
@@ -198,7 +198,7 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 		)
 			return cached.parts;
 
-		const parts = partsOf(replyOf(result));
+		const parts = encodeReply(buildReply(result));
 		encodedLists.set(list, { index, knownLeader, lastContactMs, filteredByAcls, parts });
 		if (parts instanceof Promise) parts.catch(() => encodedLists.delete(list));
 		return parts;
@@ -209,16 +209,16 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 		isRead: true,
 		argument: method.argument,
 		async answer(argument, call) {
-			const response = await act(argument, readOptionsOf(argument, call));
-			const { value } = response;
+			const result = await read(argument, toReadOptions(argument, call));
+			const { value } = result;
 
 			if (!Array.isArray(value) && !(value instanceof Map)) {
-				const reply = replyOf(response);
-				if (method.reply.long?.is(reply) === true) return partsOf(reply);
+				const reply = buildReply(result);
+				if (method.reply.long?.is(reply) === true) return encodeReply(reply);
 				return (writer) => method.reply.write(writer, reply);
 			}
 
-			const parts = await encodedList(response, value);
+			const parts = await encodeList(result, value);
 			const [only] = parts;
 			// The header and a short reply are sent together.
 			return only !== undefined && parts.length === 1 ? (writer) => writer.append(only) : parts;
@@ -235,7 +235,7 @@ interface EncodedList {
 }
 
 /** Encodes one part of a reply in each step. */
-function* allParts(encoding: Iterator<Uint8Array, Uint8Array>): Steps<readonly Uint8Array[]> {
+function* collectParts(encoding: Iterator<Uint8Array, Uint8Array>): Steps<readonly Uint8Array[]> {
 	const parts: Uint8Array[] = [];
 	for (;;) {
 		const { value, done } = encoding.next();
@@ -247,7 +247,7 @@ function* allParts(encoding: Iterator<Uint8Array, Uint8Array>): Steps<readonly U
 
 const noMeta = Object.fromEntries(Object.entries(queryMeta).map(([name, codec]) => [name, codec.zero])) as QueryMeta;
 
-export function metaOf({
+export function toQueryMeta({
 	index,
 	knownLeader,
 	lastContactMs,
@@ -262,7 +262,7 @@ export function metaOf({
 	};
 }
 
-export function readOptionsOf(argument: ReadArgument, { signal }: ServedCall): ReadOptions {
+export function toReadOptions(argument: ReadArgument, { signal }: ServedCall): ReadOptions {
 	const { Datacenter, Token, AllowStale, RequireConsistent, MaxStaleDuration, MinQueryIndex, MaxQueryTime, Filter } =
 		argument;
 	const waitMs = MaxQueryTime / nanosecondsPerMs;
@@ -280,6 +280,6 @@ export function readOptionsOf(argument: ReadArgument, { signal }: ServedCall): R
 	};
 }
 
-export function writeOptionsOf({ Datacenter, Token }: WriteArgument): WriteOptions {
+export function toWriteOptions({ Datacenter, Token }: WriteArgument): WriteOptions {
 	return { datacenter: Datacenter, token: Token };
 }

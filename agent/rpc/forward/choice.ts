@@ -4,10 +4,10 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { methods } from "../wire/methods.ts";
 import type { CalledMethod } from "../wire/rpc.ts";
 import { type Caller, type CallKind, withWait } from "./caller.ts";
-import { createHold, isUnreachable, mayTryAgain, restOfWait } from "./hold.ts";
-import { createLeaderChoice } from "./leader-choice.ts";
+import { createHold, isUnreachable, isSafeToRetry, remainingWaitMs } from "./hold.ts";
+import { createLeaderTracker } from "./leader-choice.ts";
 import { createReplyCache } from "./reply-cache.ts";
-import type { Servers } from "./servers.ts";
+import type { ServerConnections } from "./servers.ts";
 
 /**
  * The timeout for a non-blocking call. A blocking query gets its wait time, plus a sixteenth of it (the server's
@@ -22,17 +22,17 @@ const waitGraceMs = 7_000;
 const rebalanceMsMin = 120_000;
 const rebalancesPerSecond = 64;
 const pingTimeoutMs = 5_000;
-const quietMs = 10_000;
+const warnIntervalMs = 10_000;
 /** The list of servers is reused for this long, because the gossip pool may have thousands of members to search. */
 const serversAgeMsMax = 100;
 
-export function timeoutMsOf(waitMs: number): number {
+export function computeCallTimeoutMs(waitMs: number): number {
 	return waitMs === 0 ? callTimeoutMs : waitMs + waitMs / 16 + waitGraceMs;
 }
 
-export interface ChoosingDependencies {
+export interface ClientCallerDependencies {
 	readonly datacenter: string;
-	readonly connections: Servers;
+	readonly connections: ServerConnections;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
@@ -43,7 +43,7 @@ export interface ChoosingDependencies {
 	readonly holdTimeoutMs: number;
 }
 
-export interface ChoosingCaller extends Caller {
+export interface ClientCaller extends Caller {
 	close(): void;
 }
 
@@ -55,10 +55,10 @@ export interface ChoosingCaller extends Caller {
  * Calls that only the leader can handle go straight to the leader as long as it is known and reachable, because any
  * other server would have to forward them.
  */
-export function createChoosingCaller(deps: ChoosingDependencies): ChoosingCaller {
+export function createClientCaller(deps: ClientCallerDependencies): ClientCaller {
 	const { connections, clock, random, logger } = deps;
 	const hold = createHold(deps);
-	const leader = createLeaderChoice({ ...deps, servers: current });
+	const leader = createLeaderTracker({ ...deps, servers: orderedServers });
 	/** When the last warning about a server was logged, by address. */
 	const warnedMs = new Map<string, number>();
 	let order: readonly string[] = [];
@@ -69,7 +69,7 @@ export function createChoosingCaller(deps: ChoosingDependencies): ChoosingCaller
 	 * Returns the known servers in order of preference. Existing servers keep their order, and new ones follow in random
 	 * order.
 	 */
-	function current(): readonly string[] {
+	function orderedServers(): readonly string[] {
 		const nowMs = clock.monotonicMs();
 		if (nowMs - orderedMs < serversAgeMsMax && order.length > 0) return order;
 		orderedMs = nowMs;
@@ -89,13 +89,13 @@ export function createChoosingCaller(deps: ChoosingDependencies): ChoosingCaller
 	/**
 	 * Logs an unreachable server. Warnings are rate-limited per server, because every waiting request keeps retrying it.
 	 */
-	function noteUnreachable(address: string, method: string, error: unknown): void {
+	function logUnreachable(address: string, method: string, error: unknown): void {
 		const nowMs = clock.monotonicMs();
-		const isQuiet = nowMs - (warnedMs.get(address) ?? Number.NEGATIVE_INFINITY) < quietMs;
-		if (!isQuiet) warnedMs.set(address, nowMs);
+		const warnedRecently = nowMs - (warnedMs.get(address) ?? Number.NEGATIVE_INFINITY) < warnIntervalMs;
+		if (!warnedRecently) warnedMs.set(address, nowMs);
 
 		const fields = { server: address, method, error: errorMessage(error) };
-		logger[isQuiet ? "debug" : "warn"]("a server is not responding; trying the next one", fields);
+		logger[warnedRecently ? "debug" : "warn"]("a server is not responding; trying the next one", fields);
 	}
 
 	function moveToEnd(address: string): void {
@@ -110,12 +110,12 @@ export function createChoosingCaller(deps: ChoosingDependencies): ChoosingCaller
 
 	function rebalance(): void {
 		timer = clock.after(nextRebalanceMs(), rebalance);
-		void chooseAnew();
+		void reshuffle();
 	}
 
 	/** Shuffles the servers, and moves the first one that responds to a ping to the front. */
-	async function chooseAnew(): Promise<void> {
-		const shuffled = shuffle(current(), random);
+	async function reshuffle(): Promise<void> {
+		const shuffled = shuffle(orderedServers(), random);
 		for (const address of shuffled) {
 			try {
 				await connections.call(address, methods.ping, {}, { timeoutMs: pingTimeoutMs });
@@ -128,8 +128,8 @@ export function createChoosingCaller(deps: ChoosingDependencies): ChoosingCaller
 	}
 
 	/** Returns the server to call next. Fails with `SERVERS_UNKNOWN`. */
-	function chosen(): string {
-		const [address] = current();
+	function preferredServer(): string {
+		const [address] = orderedServers();
 		if (address !== undefined) return address;
 		throw new DiscoError("SERVERS_UNKNOWN", "no servers known; join the cluster with -retry-join", { retryable: true });
 	}
@@ -137,36 +137,36 @@ export function createChoosingCaller(deps: ChoosingDependencies): ChoosingCaller
 	return {
 		datacenter: deps.datacenter,
 		cache: createReplyCache(),
-		address: chosen,
+		address: preferredServer,
 		call<Argument, Reply>(method: CalledMethod<Argument, Reply>, argument: Argument, kind: CallKind): Promise<Reply> {
 			const beganMs = clock.monotonicMs();
 
-			async function ask(address: string): Promise<Reply> {
-				const waitMs = restOfWait(kind.waitMs, clock.monotonicMs() - beganMs);
-				const options = { timeoutMs: timeoutMsOf(waitMs), signal: kind.signal };
+			async function callServer(address: string): Promise<Reply> {
+				const waitMs = remainingWaitMs(kind.waitMs, clock.monotonicMs() - beganMs);
+				const options = { timeoutMs: computeCallTimeoutMs(waitMs), signal: kind.signal };
 				try {
 					return await connections.call(address, method, withWait(argument, waitMs), options);
 				} catch (error) {
-					if (isUnreachable(error)) noteUnreachable(address, method.name, error);
+					if (isUnreachable(error)) logUnreachable(address, method.name, error);
 					// A server without a leader may be partitioned from other servers that have one.
 					if (isUnreachable(error) || errorCode(error) === "NO_LEADER") moveToEnd(address);
 					throw error;
 				}
 			}
 
-			async function askLeader(address: string): Promise<Reply> {
+			async function callLeader(address: string): Promise<Reply> {
 				try {
-					return await ask(address);
+					return await callServer(address);
 				} catch (error) {
 					if (isUnreachable(error) || errorCode(error) === "NO_LEADER") leader.failed();
-					if (!mayTryAgain(error, kind.isRead)) throw error;
+					if (!isSafeToRetry(error, kind.isRead)) throw error;
 				}
-				return ask(chosen());
+				return callServer(preferredServer());
 			}
 
 			return hold.run(() => {
 				const address = kind.isForLeader === true ? leader.current() : undefined;
-				return address === undefined ? ask(chosen()) : askLeader(address);
+				return address === undefined ? callServer(preferredServer()) : callLeader(address);
 			}, kind);
 		},
 		close: () => timer.cancel(),

@@ -1,15 +1,15 @@
 import type { Clock, Network, Random } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { checkedByServers, type Endpoints, type GuardedEndpoints, type GuardedEvents } from "../../endpoints/index.ts";
-import { createChoosingCaller } from "./choice.ts";
-import { answerWhenStored } from "./families/acl-stored.ts";
-import { type EncodedEvent, spreadEvent } from "./families/event.ts";
-import { askToExplain } from "./families/explain.ts";
+import { createClientCaller } from "./choice.ts";
+import { waitForLocalAclWrites } from "./families/acl-stored.ts";
+import { type EncodedEvent, broadcastEventViaServer } from "./families/event.ts";
+import { requestAclExplanation } from "./families/explain.ts";
 import { createHold } from "./hold.ts";
 import { createLeaderCaller } from "./leader.ts";
 import { remoteEndpoints } from "./remote-endpoints.ts";
 import { routeToLeader } from "./route.ts";
-import { createServers } from "./servers.ts";
+import { createServerConnections } from "./servers.ts";
 
 /** The default of Consul's `performance.rpc_hold_timeout`. */
 const holdTimeoutMsDefault = 7_000;
@@ -59,14 +59,14 @@ export interface ForwardingEndpoints extends GuardedEndpoints {
 export function createForwardingEndpoints(options: ForwardingOptions): ForwardingEndpoints {
 	const { own, event } = options;
 	const holdTimeoutMs = options.holdTimeoutMs ?? holdTimeoutMsDefault;
-	const connections = createServers(options);
+	const connections = createServerConnections(options);
 
 	if (own === undefined) {
-		const caller = createChoosingCaller({ ...options, holdTimeoutMs, connections });
+		const caller = createClientCaller({ ...options, holdTimeoutMs, connections });
 		return {
-			...checkedByServers<Endpoints>(remoteEndpoints(caller, options), (...asked) => askToExplain(caller, ...asked)),
+			...checkedByServers<Endpoints>(remoteEndpoints(caller, options), (...args) => requestAclExplanation(caller, ...args)),
 			...(event === undefined ? {} : { event }),
-			spreadEvent: (datacenter, event) => spreadEvent(caller, datacenter, event),
+			spreadEvent: (datacenter, event) => broadcastEventViaServer(caller, datacenter, event),
 			async close() {
 				caller.close();
 				await connections.close();
@@ -76,7 +76,7 @@ export function createForwardingEndpoints(options: ForwardingOptions): Forwardin
 
 	const remote = remoteEndpoints(createLeaderCaller({ ...options, connections }), options);
 	const { untilAclStored } = options;
-	const acl = untilAclStored === undefined ? remote.acl : answerWhenStored(remote.acl, untilAclStored);
+	const acl = untilAclStored === undefined ? remote.acl : waitForLocalAclWrites(remote.acl, untilAclStored);
 	const leader = { ...remote, acl };
 	const hold = createHold({ ...options, holdTimeoutMs });
 

@@ -2,40 +2,40 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { type Caller, withWait } from "./caller.ts";
-import { timeoutMsOf } from "./choice.ts";
+import { computeCallTimeoutMs } from "./choice.ts";
 import { type DatacenterRouter, datacenterUnreachable } from "./datacenter-router.ts";
-import { isUnreachable, mayTryAgain, restOfWait } from "./hold.ts";
+import { isUnreachable, isSafeToRetry, remainingWaitMs } from "./hold.ts";
 import { createReplyCache } from "./reply-cache.ts";
-import type { Servers } from "./servers.ts";
+import type { ServerConnections } from "./servers.ts";
 
 /** After this long, no more servers are tried, because the caller has waited long enough. */
-const tryMsMax = 10_000;
+const failoverMsMax = 10_000;
 
 /**
  * Creates a caller for another datacenter. It calls one of the servers there, which finds its leader or waits for one.
  * If a server is unreachable, the next one is tried immediately. When no servers are left, the call fails with
  * `DATACENTER_UNREACHABLE`.
  */
-export function createDatacenterCaller(parts: {
+export function createDatacenterCaller(deps: {
 	/** The other datacenter. */
 	readonly datacenter: string;
 	readonly router: DatacenterRouter;
-	readonly connections: Servers;
+	readonly connections: ServerConnections;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): Caller {
-	const { datacenter, router, connections, clock, logger } = parts;
+	const { datacenter, router, connections, clock, logger } = deps;
 	/**
 	 * The last failure logged for each server, to avoid repeating warnings: a datacenter may be unavailable for days
 	 * while calls keep coming.
 	 */
-	const logged = new Map<string, string>();
+	const lastFailures = new Map<string, string>();
 
 	/**
 	 * Retries a read that was interrupted because this agent replaced its connection. The same server is used, because it
 	 * may be the only one in its datacenter.
 	 */
-	async function repeated<Reply>(read: () => Promise<Reply>): Promise<Reply> {
+	async function retryIfReplaced<Reply>(read: () => Promise<Reply>): Promise<Reply> {
 		for (;;) {
 			try {
 				return await read();
@@ -55,12 +55,12 @@ export function createDatacenterCaller(parts: {
 		},
 		async call(method, argument, { isRead, waitMs, signal }) {
 			const beganMs = clock.monotonicMs();
-			const untilMs = beganMs + tryMsMax;
+			const untilMs = beganMs + failoverMsMax;
 
-			const ask = (address: string) => {
-				const restMs = restOfWait(waitMs, clock.monotonicMs() - beganMs);
-				return connections.call(address, method, withWait(argument, restMs), {
-					timeoutMs: timeoutMsOf(restMs),
+			const callServer = (address: string) => {
+				const remainingMs = remainingWaitMs(waitMs, clock.monotonicMs() - beganMs);
+				return connections.call(address, method, withWait(argument, remainingMs), {
+					timeoutMs: computeCallTimeoutMs(remainingMs),
 					signal,
 				});
 			};
@@ -68,8 +68,8 @@ export function createDatacenterCaller(parts: {
 			let failure: unknown;
 			for (const address of router.route(datacenter)) {
 				try {
-					const reply = await (isRead ? repeated(() => ask(address)) : ask(address));
-					logged.delete(address);
+					const reply = await (isRead ? retryIfReplaced(() => callServer(address)) : callServer(address));
+					lastFailures.delete(address);
 					return reply;
 				} catch (error) {
 					// The server replied with an error, or the caller cancelled: do not try another server.
@@ -77,8 +77,8 @@ export function createDatacenterCaller(parts: {
 					router.failed(datacenter, address);
 
 					const text = errorMessage(error);
-					const level = logged.get(address) === text ? "debug" : "warn";
-					logged.set(address, text);
+					const level = lastFailures.get(address) === text ? "debug" : "warn";
+					lastFailures.set(address, text);
 					logger[level]("a server in another datacenter is not responding", {
 						datacenter,
 						server: address,
@@ -87,7 +87,7 @@ export function createDatacenterCaller(parts: {
 					});
 
 					failure = error;
-					if (!mayTryAgain(error, isRead) || clock.monotonicMs() >= untilMs) break;
+					if (!isSafeToRetry(error, isRead) || clock.monotonicMs() >= untilMs) break;
 				}
 			}
 

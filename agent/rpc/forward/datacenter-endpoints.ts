@@ -5,9 +5,9 @@ import type { Coordinate, QueryService } from "../../state/index.ts";
 import type { Caller } from "./caller.ts";
 import { createDatacenterCaller } from "./datacenter-caller.ts";
 import { createDatacenterRouter, type WanServer } from "./datacenter-router.ts";
-import { type EncodedEvent, spreadEvent } from "./families/event.ts";
+import { type EncodedEvent, broadcastEventViaServer } from "./families/event.ts";
 import { type RemoteEndpoints, remoteEndpoints } from "./remote-endpoints.ts";
-import { createServers, type Servers } from "./servers.ts";
+import { createServerConnections, type ServerConnections } from "./servers.ts";
 
 /** If a server does not accept a connection within this time, the next one is tried. */
 const connectTimeoutMs = 3_000;
@@ -26,14 +26,14 @@ export interface DatacenterEndpoints extends Datacenters {
 	close(): Promise<void>;
 }
 
-interface Other {
+interface RemoteDatacenter {
 	/** Each datacenter has its own connections, because `networkTo` may return a different network for each. */
-	readonly connections: Servers;
+	readonly connections: ServerConnections;
 	readonly caller: Caller;
 	readonly endpoints: RemoteEndpoints;
 }
 
-export function createDatacenterEndpoints(parts: {
+export function createDatacenterEndpoints(deps: {
 	readonly datacenter: string;
 	/** Returns all known servers that have not left, including those in this datacenter. */
 	readonly servers: () => readonly WanServer[];
@@ -47,25 +47,25 @@ export function createDatacenterEndpoints(parts: {
 	readonly random: Random;
 	readonly logger: Logger;
 }): DatacenterEndpoints {
-	const { servers } = parts;
-	const router = createDatacenterRouter(parts);
-	const others = new Map<string, Other>();
+	const { servers } = deps;
+	const router = createDatacenterRouter(deps);
+	const remotes = new Map<string, RemoteDatacenter>();
 
-	function other(datacenter: string): Other {
+	function getOrCreateRemote(datacenter: string): RemoteDatacenter {
 		// Throws for unknown datacenters, so that requests cannot grow this map.
-		if (!others.has(datacenter)) router.route(datacenter);
+		if (!remotes.has(datacenter)) router.route(datacenter);
 
-		let found = others.get(datacenter);
+		let found = remotes.get(datacenter);
 		if (found === undefined) {
-			const { clock } = parts;
-			const network = parts.networkTo(datacenter);
-			const connections = createServers({ network, clock, connectTimeoutMs });
-			const caller = withTokens(
-				createDatacenterCaller({ ...parts, datacenter, router, connections }),
-				parts.tokenElsewhere,
+			const { clock } = deps;
+			const network = deps.networkTo(datacenter);
+			const connections = createServerConnections({ network, clock, connectTimeoutMs });
+			const caller = withMappedTokens(
+				createDatacenterCaller({ ...deps, datacenter, router, connections }),
+				deps.tokenElsewhere,
 			);
 			found = { connections, caller, endpoints: remoteEndpoints(caller, { network, clock }) };
-			others.set(datacenter, found);
+			remotes.set(datacenter, found);
 		}
 
 		return found;
@@ -76,32 +76,32 @@ export function createDatacenterEndpoints(parts: {
 		coordinates: () => router.coordinates(),
 		async instances(datacenter: string, query: QueryService, { limit, token }) {
 			const read: ReadOptions = { datacenter, token, consistency: "default", minIndex: 0, maxWaitMs: 0 };
-			return (await other(datacenter).endpoints.query.instances(query, limit, read)).value;
+			return (await getOrCreateRemote(datacenter).endpoints.query.instances(query, limit, read)).value;
 		},
-		endpointsOf: (datacenter) => other(datacenter).endpoints,
-		spreadEvent: (datacenter, event) => spreadEvent(other(datacenter).caller, datacenter, event),
+		endpointsOf: (datacenter) => getOrCreateRemote(datacenter).endpoints,
+		spreadEvent: (datacenter, event) => broadcastEventViaServer(getOrCreateRemote(datacenter).caller, datacenter, event),
 		serversChanged() {
 			const known = servers();
-			for (const [datacenter, { connections }] of others) {
-				const there = known.filter((server) => server.datacenter === datacenter);
-				connections.keepOnly(there.filter(({ isAlive }) => isAlive).map(({ address }) => address));
-				if (there.length === 0) others.delete(datacenter);
+			for (const [datacenter, { connections }] of remotes) {
+				const remoteServers = known.filter((server) => server.datacenter === datacenter);
+				connections.keepOnly(remoteServers.filter(({ isAlive }) => isAlive).map(({ address }) => address));
+				if (remoteServers.length === 0) remotes.delete(datacenter);
 			}
 		},
 		async close() {
-			await Promise.all([...others.values()].map(({ connections }) => connections.close()));
+			await Promise.all([...remotes.values()].map(({ connections }) => connections.close()));
 		},
 	};
 }
 
-function withTokens(caller: Caller, tokenElsewhere: ((token: string) => string) | undefined): Caller {
+function withMappedTokens(caller: Caller, tokenElsewhere: ((token: string) => string) | undefined): Caller {
 	if (tokenElsewhere === undefined) return caller;
 	return {
 		...caller,
 		call(method, argument, kind) {
 			const { Token: token } = argument as { readonly Token?: unknown };
-			const given = typeof token === "string" ? { ...argument, Token: tokenElsewhere(token) } : argument;
-			return caller.call(method, given, kind);
+			const mapped = typeof token === "string" ? { ...argument, Token: tokenElsewhere(token) } : argument;
+			return caller.call(method, mapped, kind);
 		},
 	};
 }

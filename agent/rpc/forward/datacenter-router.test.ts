@@ -9,7 +9,7 @@ function server(address: string, datacenter: string, change: Partial<WanServer> 
 	return { node: `n-${address}`, address, datacenter, isAlive: true, coordinate: undefined, ...change };
 }
 
-function world(servers: WanServer[], seed = 1) {
+function setUp(servers: WanServer[], seed = 1) {
 	const clock = new FakeClock();
 	const pool = { servers };
 	const router = createDatacenterRouter({
@@ -24,7 +24,7 @@ function world(servers: WanServer[], seed = 1) {
 
 describe("datacenters", () => {
 	it("stand by the median of the distances to their servers, this one first, those not measured last and by name", () => {
-		const { router } = world([
+		const { router } = setUp([
 			server("z1", "zeta"),
 			server("a1", "alpha"),
 			server("f1", "far", { coordinate: at(0.001) }),
@@ -45,12 +45,12 @@ describe("datacenters", () => {
 
 	it("as far as each other stand by name, whatever order the pool has", () => {
 		const others = ["dc4", "dc2", "dc3"].map((name) => server(name, name, { coordinate: at(0.01) }));
-		expect(world(others).router.names()).toEqual(["dc1", "dc2", "dc3", "dc4"]);
-		expect(world(others.toReversed()).router.names()).toEqual(["dc1", "dc2", "dc3", "dc4"]);
+		expect(setUp(others).router.names()).toEqual(["dc1", "dc2", "dc3", "dc4"]);
+		expect(setUp(others.toReversed()).router.names()).toEqual(["dc1", "dc2", "dc3", "dc4"]);
 	});
 
 	it("that are unknown are distinguished from those whose servers have failed", () => {
-		const { router, pool } = world([server("a", "dc2", { isAlive: false })]);
+		const { router, pool } = setUp([server("a", "dc2", { isAlive: false })]);
 		expect(router.names()).toEqual(["dc1", "dc2"]);
 		expect(() => router.route("dc2")).toThrow(expect.objectContaining({ code: "DATACENTER_UNREACHABLE" }));
 		expect(() => router.route("dc3")).toThrow(expect.objectContaining({ code: "DATACENTER_UNKNOWN" }));
@@ -65,7 +65,7 @@ describe("a datacenter's servers", () => {
 	const three = ["a", "b", "c"].map((address) => server(address, "dc2"));
 
 	it("are asked in the same order until one fails, which is last from then on", () => {
-		const { router, pool } = world([...three, server("other", "dc3")]);
+		const { router, pool } = setUp([...three, server("other", "dc3")]);
 		const order = router.route("dc2");
 		expect(order.toSorted()).toEqual(["a", "b", "c"]);
 		expect(router.route("dc2")).toEqual(order);
@@ -84,7 +84,7 @@ describe("a datacenter's servers", () => {
 		const firsts = new Map<string | undefined, number>();
 		let changed = 0;
 		for (let seed = 1; seed <= 300; seed++) {
-			const { router, clock } = world(three, seed);
+			const { router, clock } = setUp(three, seed);
 			const order = router.route("dc2");
 			firsts.set(order[0], (firsts.get(order[0]) ?? 0) + 1);
 			clock.advance(119_999);

@@ -8,7 +8,7 @@ import type { Coordinate } from "../../state/index.ts";
  * A datacenter's servers are reshuffled after 1 to 1.5 times this interval, so that servers that joined later are used
  * too.
  */
-const orderMsMin = 120_000;
+const reshuffleMsMin = 120_000;
 /** Consul's name for the gossip pool that contains the servers of all datacenters. */
 const area = "wan";
 
@@ -38,7 +38,7 @@ export interface DatacenterRouter {
 	failed(datacenter: string, address: string): void;
 }
 
-export function createDatacenterRouter(parts: {
+export function createDatacenterRouter(deps: {
 	/** This agent's datacenter. */
 	readonly datacenter: string;
 	/** Returns all known servers that have not left. */
@@ -48,10 +48,10 @@ export function createDatacenterRouter(parts: {
 	readonly clock: Clock;
 	readonly random: Random;
 }): DatacenterRouter {
-	const { datacenter: own, servers, clock, random } = parts;
+	const { datacenter: own, servers, clock, random } = deps;
 	const orders = new Map<string, { readonly addresses: readonly string[]; readonly untilMs: number }>();
 
-	function byDatacenter(): Map<string, WanServer[]> {
+	function groupByDatacenter(): Map<string, WanServer[]> {
 		const found = new Map<string, WanServer[]>();
 		for (const server of servers()) {
 			const known = found.get(server.datacenter);
@@ -62,8 +62,8 @@ export function createDatacenterRouter(parts: {
 	}
 
 	function names(): readonly string[] {
-		const from = parts.coordinate();
-		const all = byDatacenter();
+		const from = deps.coordinate();
+		const all = groupByDatacenter();
 		if (!all.has(own)) all.set(own, []);
 
 		return [...all]
@@ -76,19 +76,19 @@ export function createDatacenterRouter(parts: {
 	 * Returns the live servers in the order in which to try them. Existing servers keep their order, and new ones follow
 	 * in random order.
 	 */
-	function ordered(datacenter: string, alive: readonly string[]): readonly string[] {
+	function orderServers(datacenter: string, alive: readonly string[]): readonly string[] {
 		const nowMs = clock.monotonicMs();
-		const before = orders.get(datacenter);
-		const isCurrent = before !== undefined && nowMs < before.untilMs;
+		const previous = orders.get(datacenter);
+		const isCurrent = previous !== undefined && nowMs < previous.untilMs;
 
-		const stayed = isCurrent ? before.addresses.filter((each) => alive.includes(each)) : [];
-		const come = shuffle(
-			alive.filter((each) => !stayed.includes(each)),
+		const retained = isCurrent ? previous.addresses.filter((each) => alive.includes(each)) : [];
+		const added = shuffle(
+			alive.filter((each) => !retained.includes(each)),
 			random,
 		);
-		const addresses = [...stayed, ...come];
+		const addresses = [...retained, ...added];
 
-		const untilMs = isCurrent ? before.untilMs : nowMs + orderMsMin * (1 + random.next() / 2);
+		const untilMs = isCurrent ? previous.untilMs : nowMs + reshuffleMsMin * (1 + random.next() / 2);
 		orders.set(datacenter, { addresses, untilMs });
 		return addresses;
 	}
@@ -96,7 +96,7 @@ export function createDatacenterRouter(parts: {
 	return {
 		names,
 		coordinates() {
-			const all = byDatacenter();
+			const all = groupByDatacenter();
 			return names().map((datacenter) => ({
 				datacenter,
 				area,
@@ -106,14 +106,14 @@ export function createDatacenterRouter(parts: {
 			}));
 		},
 		route(datacenter) {
-			const known = byDatacenter().get(datacenter);
+			const known = groupByDatacenter().get(datacenter);
 			if (known === undefined) {
 				orders.delete(datacenter);
 				throw datacenterUnknown(datacenter);
 			}
 
 			const alive = known.filter(({ isAlive }) => isAlive).map(({ address }) => address);
-			if (alive.length > 0) return ordered(datacenter, alive);
+			if (alive.length > 0) return orderServers(datacenter, alive);
 
 			orders.delete(datacenter);
 			throw datacenterUnreachable(datacenter, "all its servers have failed");

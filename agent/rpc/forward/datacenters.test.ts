@@ -14,14 +14,14 @@ import type { Endpoints, UserEvent, WriteOptions } from "../../endpoints/endpoin
 import { createDatacenterEndpoints } from "./datacenter-endpoints.ts";
 import type { WanServer } from "./datacenter-router.ts";
 import { routeToDatacenters } from "./route-datacenters.ts";
-import { clientOf, during, serve } from "./testing/server-pair.ts";
+import { createClientEndpoints, during, serve } from "./testing/server-pair.ts";
 
 const there = { ...read, datacenter: "dc2" };
 const writeThere = { ...write, datacenter: "dc2" };
 const set = (key: string, value = "") => ({ operation: "set", key, value: bytes(value), flags: 0n }) as const;
 
 /** Starts a server in each of two datacenters, and a client agent in the first. */
-async function world() {
+async function startDatacenters() {
 	const clock = new FakeClock();
 	const network = new FakeNetwork({ clock });
 	const pool: { servers: WanServer[] } = { servers: [] };
@@ -70,7 +70,7 @@ async function world() {
 
 	const first = await server("dc1", "10.1.0.1");
 	const second = await server("dc2", "10.2.0.1");
-	const client = clientOf({ network: network.host("10.1.0.4"), clock, servers: ["10.1.0.1:8300"] });
+	const client = createClientEndpoints({ network: network.host("10.1.0.4"), clock, servers: ["10.1.0.1:8300"] });
 	const settle = <Value>(promise: Promise<Value>) => during(clock, promise, { limitMs: 60_000, stepMs: 5 });
 	const replaceConnections = () => Promise.all(listeners.map((each) => each()));
 	return { replaceConnections, clock, network, pool, events, first, second, client, settle };
@@ -78,7 +78,7 @@ async function world() {
 
 describe.each(["first", "client"] as const)("another datacenter, asked through the %s", (who) => {
 	async function asked() {
-		const all = await world();
+		const all = await startDatacenters();
 		return { ...all, endpoints: who === "first" ? all.first.endpoints : all.client };
 	}
 
@@ -172,7 +172,7 @@ describe.each(["first", "client"] as const)("another datacenter, asked through t
 });
 
 it("an unreachable server is skipped immediately, and a blocking query on it ends when gossip declares it failed", async () => {
-	const { pool, first, second, settle } = await world();
+	const { pool, first, second, settle } = await startDatacenters();
 	await settle(second.endpoints.kv.write(set("a", "1"), write));
 	pool.servers = [
 		...pool.servers,
@@ -194,7 +194,7 @@ it("an unreachable server is skipped immediately, and a blocking query on it end
 });
 
 it("a blocking query continues when this server replaces its connections, because it has another certificate", async () => {
-	const { replaceConnections, first, second, settle, clock } = await world();
+	const { replaceConnections, first, second, settle, clock } = await startDatacenters();
 	await settle(second.endpoints.kv.write(set("a", "1"), write));
 	const { index } = await settle(first.endpoints.kv.get("a", there));
 	const waiting = first.endpoints.kv.get("a", { ...there, minIndex: index, maxWaitMs: 300_000 });

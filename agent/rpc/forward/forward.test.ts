@@ -6,7 +6,7 @@ import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { bytes, read, registration, startServer, write } from "../../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../../endpoints/endpoints.ts";
 import { createReplyCache } from "./reply-cache.ts";
-import { clientOf, during, serve, serverAddress, serverHost, startPair } from "./testing/server-pair.ts";
+import { createClientEndpoints, during, serve, serverAddress, serverHost, startPair } from "./testing/server-pair.ts";
 
 const set = (key: string, value = "") => ({ operation: "set", key, value: bytes(value), flags: 0n }) as const;
 const noLeader = { code: "NO_LEADER" };
@@ -65,7 +65,7 @@ describe("blocking queries over RPC", () => {
 		const { clock } = base;
 		const network = new FakeNetwork({ clock });
 		await serve(endpoints, { network: network.host(serverHost), clock, host: serverHost, port: 8300 });
-		const client = clientOf({ network: network.host("10.0.0.2"), clock, servers: [serverAddress] });
+		const client = createClientEndpoints({ network: network.host("10.0.0.2"), clock, servers: [serverAddress] });
 		const ends = Array.from({ length: 1_000 }, () => new AbortController());
 		const asked = ends.map(({ signal }) =>
 			client.kv.get("a", { ...read, minIndex: 1_000, maxWaitMs: 300_000, signal }).catch((error: Error) => error),
@@ -84,7 +84,7 @@ describe("blocking queries over RPC", () => {
 describe("a client", () => {
 	it("fails immediately if there is no server", async () => {
 		const clock = new FakeClock();
-		const client = clientOf({ network: new FakeNetwork({ clock }).host("10.0.0.2"), clock, servers: [] });
+		const client = createClientEndpoints({ network: new FakeNetwork({ clock }).host("10.0.0.2"), clock, servers: [] });
 		await expect(client.kv.get("a", read)).rejects.toMatchObject({ code: "SERVERS_UNKNOWN" });
 	});
 
@@ -103,7 +103,7 @@ describe("a client", () => {
 		});
 		for (const host of ["10.0.0.3", "10.0.0.4"])
 			await serve(counted(host), { network: network.host(host), clock, host, port: 8300 });
-		const client = clientOf({ network: clientNetwork, clock, servers: ["10.0.0.3:8300", "10.0.0.4:8300"] });
+		const client = createClientEndpoints({ network: clientNetwork, clock, servers: ["10.0.0.3:8300", "10.0.0.4:8300"] });
 		const first = await during(clock, client.status.leader());
 		network.crash(first);
 		const second = await during(clock, client.status.leader(), { limitMs: 10_000 });
@@ -125,7 +125,7 @@ describe("a client", () => {
 			const own = { ...endpoints, kv: { ...endpoints.kv, get }, status: { ...endpoints.status, leader } };
 			await serve(own, { network: network.host(host), clock, host, port: 8300 });
 		}
-		const client = clientOf({ network: clientNetwork, clock, servers: hosts.map((host) => `${host}:8300`) });
+		const client = createClientEndpoints({ network: clientNetwork, clock, servers: hosts.map((host) => `${host}:8300`) });
 		cutOff = await during(clock, client.status.leader());
 		expect(await during(clock, client.kv.get("a", read), { limitMs: 10_000 })).toMatchObject({ knownLeader: true });
 		expect(hosts.filter((host) => host !== cutOff)).toContain(await during(clock, client.status.leader()));
@@ -134,7 +134,7 @@ describe("a client", () => {
 	it("periodically rebalances across the servers that reply", async () => {
 		const { clock, network, endpoints, clientNetwork } = await startPair();
 		const servers: string[] = [];
-		const client = clientOf({ network: clientNetwork, clock, servers });
+		const client = createClientEndpoints({ network: clientNetwork, clock, servers });
 		for (const host of ["10.0.0.3", "10.0.0.4", "10.0.0.5"]) {
 			const named = { ...endpoints, status: { ...endpoints.status, leader: async () => host } };
 			await serve(named, { network: network.host(host), clock, host, port: 8300 });
@@ -195,12 +195,12 @@ describe("a client", () => {
 		};
 		await serve(breaking, { network: network.host("10.0.0.3"), clock, host: "10.0.0.3", port: 8300 });
 		const servers = ["10.0.0.3:8300", serverAddress];
-		const other = clientOf({ network: network.host("10.0.0.9"), clock, servers });
+		const other = createClientEndpoints({ network: network.host("10.0.0.9"), clock, servers });
 		await during(clock, other.kv.get("a", read), { limitMs: 10_000 });
 		await during(clock, client.status.leader());
 		calls = 0;
 		await serve(breaking, { network: network.host("10.0.0.3"), clock, host: "10.0.0.3", port: 8300 });
-		const writer = clientOf({ network: network.host("10.0.0.8"), clock, servers: ["10.0.0.3:8300"] });
+		const writer = createClientEndpoints({ network: network.host("10.0.0.8"), clock, servers: ["10.0.0.3:8300"] });
 		await expect(during(clock, writer.kv.write(set("a"), write), { limitMs: 10_000 })).rejects.toMatchObject({
 			code: "CONNECTION_LOST",
 		});
@@ -209,12 +209,12 @@ describe("a client", () => {
 });
 
 /** Starts a leader and a follower. The follower has its own state, so that tests can tell which of them replied. */
-async function followerDependencies() {
+async function startLeaderAndFollower() {
 	const leader = await startPair();
 	const { clock, network } = leader;
 	const view = { leads: false };
 	const own = await startServer({ clock, leadership: { leads: () => view.leads, observe: () => undefined } });
-	const routed = clientOf(
+	const routed = createClientEndpoints(
 		{ network: network.host("10.0.0.6"), clock, servers: [serverAddress] },
 		{ own: own.endpoints, leads: () => view.leads, leaderAddress: () => serverAddress },
 	);
@@ -223,7 +223,7 @@ async function followerDependencies() {
 
 describe("a follower", () => {
 	it("serves stale reads itself and forwards everything else to the leader", async () => {
-		const { leader, clock, own, routed } = await followerDependencies();
+		const { leader, clock, own, routed } = await startLeaderAndFollower();
 		await during(clock, routed.kv.write(set("a", "leader's"), write));
 		expect(own.store.kvGet("a").value).toBeUndefined();
 		expect(leader.store.kvGet("a").value).toBeDefined();
@@ -253,14 +253,14 @@ describe("a follower", () => {
 	});
 
 	it("that was elected in the meantime handles the call itself", async () => {
-		const { clock, own, routed, view } = await followerDependencies();
+		const { clock, own, routed, view } = await startLeaderAndFollower();
 		view.leads = true;
 		await during(clock, routed.kv.write(set("a"), write));
 		expect(own.store.kvGet("a").value).toBeDefined();
 	});
 
 	it("forwards to the leader when it lags more than the request allows", async () => {
-		const { leader, clock, own } = await followerDependencies();
+		const { leader, clock, own } = await startLeaderAndFollower();
 		await during(clock, leader.endpoints.kv.write(set("a", "new"), write));
 		const behind = {
 			...own.endpoints,
@@ -269,7 +269,7 @@ describe("a follower", () => {
 				get: async () => ({ value: undefined, index: 1, knownLeader: true, lastContactMs: 900 }),
 			},
 		};
-		const routed = clientOf(
+		const routed = createClientEndpoints(
 			{ network: leader.network.host("10.0.0.7"), clock, servers: [] },
 			{ own: behind, leaderAddress: () => serverAddress },
 		);
@@ -285,7 +285,7 @@ describe("on a real network", () => {
 		const { endpoints } = await startServer({ clock: nodeClock });
 		const parts = { network: nodeNetwork, clock: nodeClock };
 		const listener = await serve(endpoints, { ...parts, host: "127.0.0.1", port: 0 });
-		const client = clientOf({ ...parts, servers: [`127.0.0.1:${listener.local.port}`] });
+		const client = createClientEndpoints({ ...parts, servers: [`127.0.0.1:${listener.local.port}`] });
 		for (let at = 0; at < 20; at++) await client.kv.write(set(`large/${at}`, "x".repeat(300_000)), write);
 		const { value } = await client.kv.list("large/", read);
 		expect(value.map((each) => each.value.length)).toEqual(Array.from({ length: 20 }, () => 300_000));
@@ -329,7 +329,7 @@ it("a client asks the leader for what is staler than it may be", async () => {
 		},
 	};
 	await serve(behind, { network: network.host("10.0.0.3"), clock, host: "10.0.0.3", port: 8300 });
-	const client = clientOf({ network: clientNetwork, clock, servers: ["10.0.0.3:8300"] });
+	const client = createClientEndpoints({ network: clientNetwork, clock, servers: ["10.0.0.3:8300"] });
 	const ask = (maxStaleMs: number) => during(clock, client.kv.get("a", { ...read, consistency: "stale", maxStaleMs }));
 	expect(await ask(1_000)).toMatchObject({ lastContactMs: 900 });
 	expect(await ask(500)).toMatchObject({ lastContactMs: 0 });

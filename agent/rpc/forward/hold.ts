@@ -3,24 +3,24 @@ import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import type { EndSignal } from "../../endpoints/index.ts";
 
 /** A pause between attempts lasts at most the hold timeout divided by this, as in Consul. */
-const pauseParts = 16;
+const jitterFraction = 16;
 
 /** These errors mean that nothing was sent, so the call was not executed. */
-const unsent: ReadonlySet<string> = new Set(["CONNECTION_REFUSED", "CONNECT_TIMEOUT"]);
+const unsentCodes: ReadonlySet<string> = new Set(["CONNECTION_REFUSED", "CONNECT_TIMEOUT"]);
 /** These errors mean that a server that is not (or no longer) the leader rejected the call before doing anything. */
-const refused: ReadonlySet<string> = new Set(["NO_LEADER", "LEADERSHIP_TRANSFERRING"]);
-const lost: ReadonlySet<string> = new Set(["CONNECTION_LOST", "CONNECTION_REPLACED", "STREAM_ENDED"]);
+const notLeaderCodes: ReadonlySet<string> = new Set(["NO_LEADER", "LEADERSHIP_TRANSFERRING"]);
+const connectionLostCodes: ReadonlySet<string> = new Set(["CONNECTION_LOST", "CONNECTION_REPLACED", "STREAM_ENDED"]);
 
 /** Returns whether the call can be retried without the risk of executing a write twice. */
-export function mayTryAgain(error: unknown, isRead: boolean): boolean {
+export function isSafeToRetry(error: unknown, isRead: boolean): boolean {
 	const code = errorCode(error) ?? "";
-	return refused.has(code) || unsent.has(code) || (isRead && lost.has(code));
+	return notLeaderCodes.has(code) || unsentCodes.has(code) || (isRead && connectionLostCodes.has(code));
 }
 
 /** Returns whether the server could not be reached or did not reply. */
 export function isUnreachable(error: unknown): boolean {
 	const code = errorCode(error) ?? "";
-	return unsent.has(code) || lost.has(code) || code === "CALL_TIMEOUT";
+	return unsentCodes.has(code) || connectionLostCodes.has(code) || code === "CALL_TIMEOUT";
 }
 
 /**
@@ -28,8 +28,8 @@ export function isUnreachable(error: unknown): boolean {
  * because the client gives up soon after the time that it asked for. For a blocking query the result is never 0, which
  * between agents means "use the default".
  */
-export function restOfWait(waitMs: number, passedMs: number): number {
-	return waitMs === 0 ? 0 : Math.max(1, waitMs - passedMs);
+export function remainingWaitMs(waitMs: number, elapsedMs: number): number {
+	return waitMs === 0 ? 0 : Math.max(1, waitMs - elapsedMs);
 }
 
 /**
@@ -47,12 +47,12 @@ export interface Hold {
 	): Promise<Value>;
 }
 
-export function createHold(parts: {
+export function createHold(deps: {
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly holdTimeoutMs: number;
 }): Hold {
-	const { clock, random, holdTimeoutMs } = parts;
+	const { clock, random, holdTimeoutMs } = deps;
 
 	/** Resolves after a random time of up to a sixteenth of the hold timeout, or as soon as the caller aborts. */
 	function pause(signal: EndSignal | undefined): Promise<void> {
@@ -62,7 +62,7 @@ export function createHold(parts: {
 				signal?.removeEventListener("abort", done);
 				resolve();
 			};
-			const timer = clock.after((random.next() * holdTimeoutMs) / pauseParts, done);
+			const timer = clock.after((random.next() * holdTimeoutMs) / jitterFraction, done);
 			signal?.addEventListener("abort", done, { once: true });
 		});
 	}
@@ -74,7 +74,7 @@ export function createHold(parts: {
 				try {
 					return await attempt();
 				} catch (error) {
-					if (!mayTryAgain(error, isRead) || clock.monotonicMs() >= untilMs) throw error;
+					if (!isSafeToRetry(error, isRead) || clock.monotonicMs() >= untilMs) throw error;
 				}
 
 				await pause(signal);

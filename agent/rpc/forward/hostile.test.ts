@@ -6,7 +6,7 @@ import { encode } from "../../../lib/msgpack/index.ts";
 import { bytes, read, registration, serviceContent, startServer, write } from "../../datacenter/testing/test-server.ts";
 import { requestHeader, responseHeader } from "../wire/rpc.ts";
 import { encodeFrame, flags } from "../wire/yamux-frame.ts";
-import { clientOf, during, serve } from "./testing/server-pair.ts";
+import { createClientEndpoints, during, serve } from "./testing/server-pair.ts";
 
 // A peer may send anything. These tests send recorded requests and replies with changed, removed, duplicated and
 // replaced bytes, in chunks of any size. Nothing may throw, every connection must close, and nothing may leak.
@@ -150,14 +150,14 @@ describe("malformed bytes", () => {
 		const random = fakeRandom(79);
 		let outcomes = 0;
 		const asked = [
-			(to: ReturnType<typeof clientOf>) => to.kv.get("a", read),
-			(to: ReturnType<typeof clientOf>) => to.kv.keys("a", "", read),
-			(to: ReturnType<typeof clientOf>) => to.catalog.nodes(read),
-			(to: ReturnType<typeof clientOf>) => to.health.service("web", read),
-			(to: ReturnType<typeof clientOf>) => to.catalog.node("n1", read),
-			(to: ReturnType<typeof clientOf>) => to.session.list(read),
-			(to: ReturnType<typeof clientOf>) => to.operator.autopilotHealth(read),
-			(to: ReturnType<typeof clientOf>) =>
+			(to: ReturnType<typeof createClientEndpoints>) => to.kv.get("a", read),
+			(to: ReturnType<typeof createClientEndpoints>) => to.kv.keys("a", "", read),
+			(to: ReturnType<typeof createClientEndpoints>) => to.catalog.nodes(read),
+			(to: ReturnType<typeof createClientEndpoints>) => to.health.service("web", read),
+			(to: ReturnType<typeof createClientEndpoints>) => to.catalog.node("n1", read),
+			(to: ReturnType<typeof createClientEndpoints>) => to.session.list(read),
+			(to: ReturnType<typeof createClientEndpoints>) => to.operator.autopilotHealth(read),
+			(to: ReturnType<typeof createClientEndpoints>) =>
 				to.txn.run([{ kind: "kv", verb: "get", key: "a", value: bytes(""), flags: 0n, index: 0, session: "" }], read),
 		];
 		for (let count = 0; count < cases / 5; count++) {
@@ -166,7 +166,7 @@ describe("malformed bytes", () => {
 				listen: () => Promise.reject(noNetwork),
 				connect: async () => connectionWith(session([pick(replies, random)], random, flags.ack), random).connection,
 			};
-			const client = clientOf({ network, clock, servers: ["10.0.0.1:8300"] }, { holdTimeoutMs: 0 });
+			const client = createClientEndpoints({ network, clock, servers: ["10.0.0.1:8300"] }, { holdTimeoutMs: 0 });
 			await pick(asked, random)(client).catch(() => undefined);
 			outcomes++;
 			await client.close();

@@ -3,7 +3,7 @@ import { FakeClock, FakeNetwork } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { bytes, read, startServer, write } from "../../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../../endpoints/endpoints.ts";
-import { clientOf, during, serve } from "./testing/server-pair.ts";
+import { createClientEndpoints, during, serve } from "./testing/server-pair.ts";
 
 const set = (value: string) => ({ operation: "set", key: "a", value: bytes(value), flags: 0n }) as const;
 const blocking = { ...read, minIndex: 1_000, maxWaitMs: 60_000 };
@@ -23,7 +23,7 @@ async function startTwo(first: (clock: FakeClock, kv: Endpoints["kv"]) => Partia
 	await serve(endpoints, { network: network.host(next), clock, host: next, port: 8300 });
 	await during(clock, endpoints.kv.write(set("1"), write));
 	const parts = { network: network.host(asker), clock, servers: [`${previous}:8300`] };
-	const follower = clientOf(parts, { own: endpoints, leaderAddress: () => view.leader && `${view.leader}:8300` });
+	const follower = createClientEndpoints(parts, { own: endpoints, leaderAddress: () => view.leader && `${view.leader}:8300` });
 	return { clock, view, endpoints, changed, parts, follower };
 }
 
@@ -46,7 +46,7 @@ it.each(["a client", "a follower", "the previous leader"])(
 	async (who) => {
 		const { clock, changed, parts, follower } = await startTwo(steppingDown);
 		const leader = { own: changed, leads: () => clock.monotonicMs() < 40_000, leaderAddress: () => `${next}:8300` };
-		const { kv } = who === "a follower" ? follower : clientOf(parts, who === "a client" ? {} : leader);
+		const { kv } = who === "a follower" ? follower : createClientEndpoints(parts, who === "a client" ? {} : leader);
 		expect(await during(clock, kv.get("a", blocking), limits)).toMatchObject({ value: { value: bytes("1") } });
 		expect(clock.monotonicMs()).toBeGreaterThanOrEqual(60_000);
 	},
@@ -59,7 +59,7 @@ it("a blocking query that was too stale does not wait again at the leader", asyn
 		lastContactMs: options.consistency === "stale" ? 900 : 0,
 	});
 	const own = { ...endpoints, kv: { ...endpoints.kv, get } };
-	const { kv } = clientOf(parts, { own, leaderAddress: () => `${next}:8300` });
+	const { kv } = createClientEndpoints(parts, { own, leaderAddress: () => `${next}:8300` });
 	const reply = kv.get("a", { ...blocking, consistency: "stale", maxStaleMs: 500 });
 	expect(await during(clock, reply, limits)).toMatchObject({ lastContactMs: 0 });
 });

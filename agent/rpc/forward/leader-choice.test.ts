@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
 import { bytes, read, write } from "../../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../../endpoints/endpoints.ts";
-import { clientOf, serve, startPair } from "./testing/server-pair.ts";
+import { createClientEndpoints, serve, startPair } from "./testing/server-pair.ts";
 
 const hosts = ["10.0.0.3", "10.0.0.4", "10.0.0.5"];
 const stale = { ...read, consistency: "stale" } as const;
@@ -11,7 +11,7 @@ const stale = { ...read, consistency: "stale" } as const;
  * Starts three servers that record which of them received which request, and a client that has shuffled them with
  * `seed`.
  */
-async function world(seed: number) {
+async function startServers(seed: number) {
 	const { clock, network, endpoints, clientNetwork, during } = await startPair();
 	const asked: string[] = [];
 	const view = { leader: "10.0.0.4:8300" };
@@ -34,7 +34,7 @@ async function world(seed: number) {
 		await serve(noting, { network: network.host(host), clock, host, port: 8300 });
 	}
 	const servers = hosts.map((host) => `${host}:8300`);
-	const client = clientOf({ network: clientNetwork, clock, random: fakeRandom(seed), servers });
+	const client = createClientEndpoints({ network: clientNetwork, clock, random: fakeRandom(seed), servers });
 	/** Returns the requests that the servers received during the call. */
 	async function asks(call: () => Promise<unknown>): Promise<string[]> {
 		asked.length = 0;
@@ -49,7 +49,7 @@ const set = { operation: "set", key: "a", value: bytes("1"), flags: 0n } as cons
 it.each([1, 2, 3, 4, 5, 6])(
 	"a client asks the leader what only that answers, and any server the rest (seed %i)",
 	async (seed) => {
-		const { client, clock, network, view, asks } = await world(seed);
+		const { client, clock, network, view, asks } = await startServers(seed);
 		const [inFront] = (await asks(() => client.kv.get("a", stale))).map((each) => each.split(" ")[0]);
 		await asks(() => client.kv.get("a", read));
 		await clock.advanceAsync(10);
@@ -80,7 +80,7 @@ it.each([1, 2, 3, 4, 5, 6])(
 );
 
 it("a leader that cannot be reached from here, or is none of the known servers, is not waited for", async () => {
-	const { client, clock, network, view, asks } = await world(1);
+	const { client, clock, network, view, asks } = await startServers(1);
 	for (const leader of ["10.0.0.5:8300", "10.0.0.99:8300", ""]) {
 		view.leader = leader;
 		network.crash("10.0.0.5");

@@ -1,12 +1,12 @@
 import { afterAbout, type Clock, type Timer } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Caller } from "./caller.ts";
-import { timeoutMsOf } from "./choice.ts";
+import { computeCallTimeoutMs } from "./choice.ts";
 import { createReplyCache } from "./reply-cache.ts";
-import type { Servers } from "./servers.ts";
+import type { ServerConnections } from "./servers.ts";
 
 /** How often to check for a new leader while blocking queries are waiting. */
-const lookMs = 1_000;
+const leaderCheckMs = 1_000;
 
 /**
  * Creates the caller that a server uses to reach the leader. It makes each call only once; `route.ts` does the retries,
@@ -15,43 +15,43 @@ const lookMs = 1_000;
  * Blocking queries are aborted with `NO_LEADER` when another server takes over, because a leader that has lost power
  * cannot end them itself.
  */
-export function createLeaderCaller(parts: {
+export function createLeaderCaller(deps: {
 	readonly datacenter: string;
-	readonly connections: Servers;
+	readonly connections: ServerConnections;
 	readonly clock: Clock;
 	/** Returns `host:port`, or an empty string if the leader is unknown. */
 	readonly leaderAddress: () => string;
 	/** Returns whether this server is the leader. */
 	readonly leads: () => boolean;
 }): Caller {
-	const { connections, clock } = parts;
+	const { connections, clock } = deps;
 	let waitCount = 0;
 	/** Runs while blocking queries are waiting. */
 	let timer: Timer | undefined;
 
 	function endWaitsAtPreviousLeaders(): void {
-		const address = parts.leaderAddress();
+		const address = deps.leaderAddress();
 		// If no leader is known, keep waiting, because this server may only have missed some heartbeats.
 		if (address !== "") connections.endWaitsExcept(address);
-		timer = afterAbout(lookMs, clock, endWaitsAtPreviousLeaders);
+		timer = afterAbout(leaderCheckMs, clock, endWaitsAtPreviousLeaders);
 	}
 
-	function leader(): string {
-		const address = parts.leaderAddress();
-		if (address !== "" && !parts.leads()) return address;
+	function requireLeader(): string {
+		const address = deps.leaderAddress();
+		if (address !== "" && !deps.leads()) return address;
 		throw new DiscoError("NO_LEADER", "the cluster has no leader at the moment; try again", { retryable: true });
 	}
 
 	return {
-		datacenter: parts.datacenter,
+		datacenter: deps.datacenter,
 		cache: createReplyCache(),
-		address: leader,
+		address: requireLeader,
 		async call(method, argument, { waitMs, signal }) {
-			const options = { timeoutMs: timeoutMsOf(waitMs), signal, isWait: waitMs > 0 };
-			const reply = connections.call(leader(), method, argument, options);
+			const options = { timeoutMs: computeCallTimeoutMs(waitMs), signal, isWait: waitMs > 0 };
+			const reply = connections.call(requireLeader(), method, argument, options);
 			if (!options.isWait) return reply;
 
-			if (waitCount++ === 0) timer = afterAbout(lookMs, clock, endWaitsAtPreviousLeaders);
+			if (waitCount++ === 0) timer = afterAbout(leaderCheckMs, clock, endWaitsAtPreviousLeaders);
 			try {
 				return await reply;
 			} finally {

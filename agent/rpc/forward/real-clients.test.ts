@@ -7,7 +7,7 @@ import { listenOnServerPort } from "../wire/first-byte.ts";
 import { methods } from "../wire/methods.ts";
 import type { Method } from "../wire/rpc.ts";
 import type { KeyringPool } from "./families/keyring.ts";
-import { askKeyrings } from "./families/keyring.ts";
+import { createKeyringEndpoint } from "./families/keyring.ts";
 import { createServedMethods } from "./served-methods.ts";
 import { callServer } from "./servers.ts";
 import { during } from "./testing/server-pair.ts";
@@ -57,7 +57,7 @@ async function start(keyringPool?: () => KeyringPool | undefined) {
 	const { endpoints, clock } = await startServer();
 	const network = new FakeNetwork({ clock }).host("10.0.0.1");
 	const options = { datacenter: "dc1", filters };
-	const keyring = askKeyrings({
+	const keyring = createKeyringEndpoint({
 		datacenter: "dc1",
 		nodeName: "s1",
 		pool: () => keyringPool?.(),

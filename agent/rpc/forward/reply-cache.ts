@@ -2,7 +2,7 @@ import type { Steps } from "../../../lib/async/steps.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 
 /** Limits the number of cached replies and their total size. */
-const questionsMax = 4_096;
+const repliesMax = 4_096;
 const bytesMax = 32 * 1024 * 1024;
 
 type Decode<Reply> = (encoded: Uint8Array) => Steps<Reply>;
@@ -18,7 +18,7 @@ export interface ReplyCache {
 
 export function createReplyCache(): ReplyCache {
 	const cache = new BoundedMap<string, { readonly encoded: Uint8Array; readonly reply: unknown }>({
-		entriesMax: questionsMax,
+		entriesMax: repliesMax,
 		weightMax: bytesMax,
 	});
 

@@ -4,34 +4,34 @@ import { type Endpoints, type WriteOptions, wrapMethods } from "../../endpoints/
  * Wraps a server's endpoints so that calls can reach other datacenters. A call whose options specify another datacenter
  * is forwarded there with the same parameters. `own` handles all other calls.
  */
-export function routeToDatacenters<Own extends Endpoints>(parts: {
+export function routeToDatacenters<Own extends Endpoints>(deps: {
 	readonly own: Own;
 	/** This server's datacenter. */
 	readonly datacenter: string;
 	/** Fails with `DATACENTER_UNKNOWN`. */
 	readonly endpointsOf: (datacenter: string) => Endpoints;
 }): Own {
-	const { own, datacenter, endpointsOf } = parts;
-	const isElsewhere = (name: string) => name !== "" && name !== datacenter;
+	const { own, datacenter, endpointsOf } = deps;
+	const isRemote = (name: string) => name !== "" && name !== datacenter;
 	const { status } = own;
 
 	return {
 		...wrapMethods(own, (method, _, find) => {
 			// This function is async so that an unknown datacenter rejects the promise like any other error, instead of
 			// throwing.
-			const elsewhere = async (wanted: string, parameters: unknown[]) => find(endpointsOf(wanted))?.(...parameters);
+			const callRemote = async (target: string, parameters: unknown[]) => find(endpointsOf(target))?.(...parameters);
 			return (...parameters) => {
-				const wanted = (parameters.at(-1) as Partial<WriteOptions>).datacenter ?? "";
-				return isElsewhere(wanted) ? elsewhere(wanted, parameters) : method(...parameters);
+				const target = (parameters.at(-1) as Partial<WriteOptions>).datacenter ?? "";
+				return isRemote(target) ? callRemote(target, parameters) : method(...parameters);
 			};
 		}),
 		// Events need no routing here: `EventEndpoints.fire` sends them to other datacenters, and each agent keeps its own
 		// event list.
 		status: {
-			leader: async (wanted = "") =>
-				isElsewhere(wanted) ? endpointsOf(wanted).status.leader(wanted) : status.leader(wanted),
-			peers: async (wanted = "") =>
-				isElsewhere(wanted) ? endpointsOf(wanted).status.peers(wanted) : status.peers(wanted),
+			leader: async (target = "") =>
+				isRemote(target) ? endpointsOf(target).status.leader(target) : status.leader(target),
+			peers: async (target = "") =>
+				isRemote(target) ? endpointsOf(target).status.peers(target) : status.peers(target),
 		},
 	};
 }

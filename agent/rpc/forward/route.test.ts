@@ -6,12 +6,12 @@ import type { Endpoints } from "../../endpoints/endpoints.ts";
 import type { TxnOperation } from "../../state/index.ts";
 import { createHold } from "./hold.ts";
 import { routeToLeader } from "./route.ts";
-import { clientOf } from "./testing/server-pair.ts";
+import { createClientEndpoints } from "./testing/server-pair.ts";
 
 it.each([true, false])("a server sorts by distance itself, without delay (leader: %s)", async (isLeader) => {
 	const { endpoints: own, clock } = await startServer();
 	const network = new FakeNetwork({ clock }).host("10.0.0.1");
-	const { coordinate } = clientOf({ network, clock, servers: [] }, { own, leads: () => isLeader });
+	const { coordinate } = createClientEndpoints({ network, clock, servers: [] }, { own, leads: () => isLeader });
 	const list = ["n2", "n1"];
 	expect(coordinate.sortNear("unknown", list, (node) => node, "")).toBe(list);
 });

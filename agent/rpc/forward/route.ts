@@ -9,8 +9,8 @@ import {
 	wrapMethods,
 } from "../../endpoints/index.ts";
 import type { TxnOperation } from "../../state/index.ts";
-import { isTooOld } from "./caller.ts";
-import { type Hold, mayTryAgain, restOfWait } from "./hold.ts";
+import { isTooStale } from "./caller.ts";
+import { type Hold, isSafeToRetry, remainingWaitMs } from "./hold.ts";
 
 export interface RouteDependencies<Own extends Endpoints> {
 	/** This server's endpoints. On a follower, methods that only the leader may handle fail with `NO_LEADER`. */
@@ -35,7 +35,7 @@ export function routeToLeader<Own extends Endpoints>(deps: RouteDependencies<Own
 }
 
 /** A stale read that fails locally with one of these codes is retried on the leader. */
-const leaderKnowsMore: ReadonlySet<string> = new Set(["NO_LEADER", "ACL_NOT_FOUND"]);
+const retryOnLeaderCodes: ReadonlySet<string> = new Set(["NO_LEADER", "ACL_NOT_FOUND"]);
 
 function routeMethod(
 	own: AnyMethod,
@@ -50,47 +50,47 @@ function routeMethod(
 		let { minIndex } = options;
 		try {
 			const reply = await own(...parameters);
-			if (!isTooOld(reply, options.maxStaleMs)) return reply;
+			if (!isTooStale(reply, options.maxStaleMs)) return reply;
 			// Do not block again on the leader, because the query has already waited.
 			minIndex = 0;
 		} catch (error) {
 			// Some methods need the leader even if the caller accepts stale data, and this server may not have received a new
 			// token yet.
-			if (!leaderKnowsMore.has(errorCode(error) ?? "")) throw error;
+			if (!retryOnLeaderCodes.has(errorCode(error) ?? "")) throw error;
 		}
 
 		return leader(...parameters.slice(0, -1), { ...options, minIndex, consistency: "default" });
 	}
 
-	const reads = (parameters: unknown[]) =>
+	const isReadOnly = (parameters: unknown[]) =>
 		kind === "read" || (kind === "transaction" && isReadOnlyTxn(parameters[0] as readonly TxnOperation[]));
 
 	/** Makes the call with retries. `beganMs` is when the call arrived, which matters only for blocking queries. */
-	function held(parameters: unknown[], options: Partial<ReadOptions>, beganMs: number): Promise<unknown> {
-		const restMs = () => restOfWait(waitMsOf(options), clock.monotonicMs() - beganMs);
-		const attemptForRest = () => {
-			if (waitMsOf(options) === 0) return attempt(parameters, options);
-			const shorter = { ...options, maxWaitMs: restMs() };
+	function callWithRetries(parameters: unknown[], options: Partial<ReadOptions>, beganMs: number): Promise<unknown> {
+		const remainingMs = () => remainingWaitMs(blockingWaitMs(options), clock.monotonicMs() - beganMs);
+		const attemptWithRemainingWait = () => {
+			if (blockingWaitMs(options) === 0) return attempt(parameters, options);
+			const shorter = { ...options, maxWaitMs: remainingMs() };
 			return attempt(parameters.with(-1, shorter), shorter);
 		};
 
-		return hold.run(attemptForRest, { isRead: reads(parameters), waitMs: restMs(), signal: options.signal });
+		return hold.run(attemptWithRemainingWait, { isRead: isReadOnly(parameters), waitMs: remainingMs(), signal: options.signal });
 	}
 
 	return (...parameters) => {
 		const options = parameters.at(-1) as Partial<ReadOptions>;
 		if (kind === "write once") return attempt(parameters, options);
 
-		const beganMs = waitMsOf(options) === 0 ? 0 : clock.monotonicMs();
-		if (!leads()) return held(parameters, options, beganMs);
+		const beganMs = blockingWaitMs(options) === 0 ? 0 : clock.monotonicMs();
+		if (!leads()) return callWithRetries(parameters, options, beganMs);
 		// Fast path for most calls: use `hold` only after a failure, because it costs as much CPU time as a small read.
 		return (own(...parameters) as Promise<unknown>).catch((error: unknown) => {
-			if (!mayTryAgain(error, reads(parameters))) throw error;
-			return held(parameters, options, beganMs);
+			if (!isSafeToRetry(error, isReadOnly(parameters))) throw error;
+			return callWithRetries(parameters, options, beganMs);
 		});
 	};
 }
 
-function waitMsOf({ minIndex = 0, maxWaitMs = 0 }: Partial<ReadOptions>): number {
+function blockingWaitMs({ minIndex = 0, maxWaitMs = 0 }: Partial<ReadOptions>): number {
 	return minIndex > 0 ? maxWaitMs : 0;
 }

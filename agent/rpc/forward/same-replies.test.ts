@@ -163,7 +163,7 @@ const change = fc.oneof(
 				index: 0,
 			} as const;
 			const { results, errors, readOnly } = await to.txn.run([first, second], { ...read, consistency: "stale" });
-			return { results: results.map(bareResult), errors, readOnly };
+			return { results: results.map(stripResult), errors, readOnly };
 		}),
 	key.map((at) => (to: Both) => to.kv.write({ operation: "delete-tree", prefix: at }, write)),
 	fc
@@ -224,7 +224,7 @@ const change = fc.oneof(
 type Both = Required<Endpoints> & { readonly kv: Required<Endpoints["kv"]> };
 
 /** Strips the instances' checks and their nodes' indexes and locality, because these are not sent (`endpoints.ts`). */
-function bare(instances: readonly InstanceRecord[]) {
+function stripInstances(instances: readonly InstanceRecord[]) {
 	return instances.map(({ node: { locality: _, ...node }, service: each }) => ({
 		node: { ...node, createIndex: 0, modifyIndex: 0 },
 		// The API and RPC do not distinguish nil from empty metadata.
@@ -233,13 +233,13 @@ function bare(instances: readonly InstanceRecord[]) {
 }
 
 /** Strips a service's node and the value of a key that was not read, because these are not sent either. */
-function bareResult(result: TxnResult) {
+function stripResult(result: TxnResult) {
 	if (result.kind === "kv" && !result.withValue) return { ...result, record: { ...result.record, value: bytes("") } };
 	return result.kind === "service" ? { ...result, record: { ...result.record, node: "" } } : result;
 }
 
 /** Strips the creation times, because Consul's message has no such field. Only the list of locks includes them. */
-function bareSessions(reply: Awaited<ReturnType<Both["session"]["list"]>>) {
+function stripSessions(reply: Awaited<ReturnType<Both["session"]["list"]>>) {
 	return { ...reply, value: reply.value.map(({ createdMs: _, ...session }) => session) };
 }
 
@@ -260,7 +260,7 @@ const operations: readonly TxnOperation[] = [
 const allKeys = { prefix: "", search: "", inValues: false, after: "", limit: 10 };
 
 /** All requests, by name. */
-const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
+const requests: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 	datacenters: (to) => to.catalog.datacenters(),
 	leader: (to) => to.status.leader(),
 	peers: (to) => to.status.peers(),
@@ -270,11 +270,11 @@ const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 	"services by meta": (to) => to.catalog.services({ ...read, nodeMeta: { k: "" } }),
 	"service instances": async (to) => {
 		const reply = await to.catalog.service("a", read);
-		return { ...reply, value: bare(reply.value) };
+		return { ...reply, value: stripInstances(reply.value) };
 	},
 	"tagged instances": async (to) => {
 		const reply = await to.catalog.service("web-1", { ...read, tags: ["v1", "v2"], consistency: "stale" });
-		return { ...reply, value: bare(reply.value) };
+		return { ...reply, value: stripInstances(reply.value) };
 	},
 	node: (to) => to.catalog.node("n1", { ...read, consistency: "consistent" }),
 	"unknown node": (to) => to.catalog.node("nope", read),
@@ -286,7 +286,7 @@ const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 	"critical checks": (to) => to.health.state("critical", { ...read, nodeMeta: { k: "" } }),
 	"by address": async (to) => {
 		const reply = await to.health.byAddress?.("10.1.0.1", read);
-		return { ...reply, value: bare(reply?.value ?? []) };
+		return { ...reply, value: stripInstances(reply?.value ?? []) };
 	},
 	"changes of services": (to) => to.internal.serviceChanges(0, read),
 	"summaries of services": (to) => to.internal.serviceSummaries(read),
@@ -302,8 +302,8 @@ const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 	},
 	"a page of keys": (to) => to.kv.page({ ...allKeys, limit: 1 }, read),
 	"found keys": (to) => to.kv.page({ ...allKeys, search: "a", inValues: true }, read),
-	sessions: async (to) => bareSessions(await to.session.list(read)),
-	"a node's sessions": async (to) => bareSessions(await to.session.node("n1", read)),
+	sessions: async (to) => stripSessions(await to.session.list(read)),
+	"a node's sessions": async (to) => stripSessions(await to.session.node("n1", read)),
 	"unknown session": (to) => to.session.get("nope", read),
 	"renewed unknown": (to) => to.session.renew("nope", write),
 	queries: (to) => to.query.list(read),
@@ -322,7 +322,7 @@ const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 			`transaction ${at}`,
 			async (to: Both) => {
 				const reply = await to.txn.run([operation], { ...read, consistency: "default" });
-				return { ...reply, results: reply.results.map(bareResult) };
+				return { ...reply, results: reply.results.map(stripResult) };
 			},
 		]),
 	),
@@ -330,7 +330,7 @@ const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 
 async function outcomeOf(asked: Promise<unknown>): Promise<unknown> {
 	try {
-		return plain(await asked);
+		return normalize(await asked);
 	} catch (error) {
 		const { code, message } = error as { code?: string; message: string };
 		return { code, message };
@@ -338,19 +338,19 @@ async function outcomeOf(asked: Promise<unknown>): Promise<unknown> {
 }
 
 /** Returns the replies to all requests. */
-async function allOf(to: Both): Promise<Record<string, unknown>> {
-	const replies = Object.entries(questions).map(async ([asked, ask]) => [asked, await outcomeOf(ask(to))] as const);
+async function sendAllRequests(to: Both): Promise<Record<string, unknown>> {
+	const replies = Object.entries(requests).map(async ([asked, ask]) => [asked, await outcomeOf(ask(to))] as const);
 	return Object.fromEntries(await Promise.all(replies));
 }
 
 /** Normalizes a reply so that equal bytes compare as equal, whatever type holds them. */
-function plain(reply: unknown): unknown {
+function normalize(reply: unknown): unknown {
 	if (reply instanceof Uint8Array) return Buffer.from(reply).toString("hex");
-	if (reply instanceof Map) return plain([...reply].sort());
-	if (Array.isArray(reply)) return reply.map(plain);
+	if (reply instanceof Map) return normalize([...reply].sort());
+	if (Array.isArray(reply)) return reply.map(normalize);
 	if (typeof reply !== "object" || reply === null) return reply;
 	return Object.entries(reply)
-		.map(([field, each]) => [field, plain(each)])
+		.map(([field, each]) => [field, normalize(each)])
 		.sort();
 }
 
@@ -367,8 +367,8 @@ describe("a client's endpoints", () => {
 				await clock.advanceAsync(1_100);
 				// The first request writes the defaults.
 				await during(endpoints.operator.autopilotConfiguration(read));
-				const here = await during(allOf(endpoints));
-				expect(await during(allOf(client))).toEqual(here);
+				const here = await during(sendAllRequests(endpoints));
+				expect(await during(sendAllRequests(client))).toEqual(here);
 			}),
 			{ numRuns: process.env["DISCO_EXPLORE"] === undefined ? 25 : 500 },
 		);
@@ -401,8 +401,8 @@ describe("a client's endpoints", () => {
 				}
 				await direct.clock.advanceAsync(1_100);
 				await over.clock.advanceAsync(1_100);
-				const here = await direct.during(allOf(direct.endpoints));
-				expect(await over.during(allOf(over.endpoints))).toEqual(here);
+				const here = await direct.during(sendAllRequests(direct.endpoints));
+				expect(await over.during(sendAllRequests(over.endpoints))).toEqual(here);
 			}),
 			{ numRuns: process.env["DISCO_EXPLORE"] === undefined ? 15 : 300 },
 		);

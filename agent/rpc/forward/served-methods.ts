@@ -16,7 +16,7 @@ import { keyringServed } from "./families/keyring.ts";
 import { kvServed } from "./families/kv.ts";
 import { operatorServed } from "./families/operator.ts";
 import { queryServed } from "./families/query.ts";
-import { refusedMethods } from "./families/refused-methods.ts";
+import { unsupportedMethods } from "./families/refused-methods.ts";
 import { sessionServed } from "./families/session.ts";
 import { statusServed } from "./families/status.ts";
 import { timelineServed } from "./families/timeline.ts";
@@ -72,8 +72,8 @@ export function createServedMethods(
 		...internalServed(endpoints, options),
 		...keyringServed(endpoints, options),
 		...consumersServed(endpoints),
-		...refusedMethods,
-		// These come last, so that they override the entries in `refusedMethods` for features that are enabled.
+		...unsupportedMethods,
+		// These come last, so that they override the entries in `unsupportedMethods` for features that are enabled.
 		...caServed(endpoints, options),
 		...aclServed(endpoints, options),
 		...explainServed(options.explain),

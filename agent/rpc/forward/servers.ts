@@ -6,7 +6,7 @@ import { RpcClient } from "../wire/rpc-client.ts";
 import type { CallOptions } from "../wire/rpc-stream.ts";
 
 /** Keeps one connection to each server, opened on first use. Addresses are `host:port`. */
-export interface Servers {
+export interface ServerConnections {
 	/** Fails as `RpcClient.call` does. */
 	call<Argument, Reply>(
 		address: string,
@@ -24,27 +24,27 @@ export interface Servers {
 	close(): Promise<void>;
 }
 
-export function createServers(parts: {
+export function createServerConnections(deps: {
 	readonly network: Network;
 	readonly clock: Clock;
 	readonly connectTimeoutMs?: number;
-}): Servers {
-	const { clock } = parts;
+}): ServerConnections {
+	const { clock } = deps;
 	const clients = new Map<string, RpcClient>();
 	const deadlines: Deadlines = createDeadlines(clock);
-	parts.network.onChanged?.(() => Promise.all([...clients.values()].map((client) => client.replace())));
+	deps.network.onChanged?.(() => Promise.all([...clients.values()].map((client) => client.replace())));
 
-	function clientOf(address: string): RpcClient {
+	function getOrCreateClient(address: string): RpcClient {
 		let client = clients.get(address);
 		if (client === undefined) {
-			client = new RpcClient({ ...parts, deadlines, to: parseAddress(address) });
+			client = new RpcClient({ ...deps, deadlines, to: parseAddress(address) });
 			clients.set(address, client);
 		}
 		return client;
 	}
 
 	return {
-		call: async (address, method, argument, options) => clientOf(address).call(method, argument, options),
+		call: async (address, method, argument, options) => getOrCreateClient(address).call(method, argument, options),
 		endWaitsExcept(leader) {
 			for (const [address, client] of clients) if (address !== leader) client.endWaits();
 		},
@@ -65,7 +65,7 @@ export function createServers(parts: {
 
 /** Makes one call on a new connection, which is closed afterwards. Fails as `RpcClient.call` does. */
 export async function callServer<Argument, Reply>(
-	parts: { readonly network: Network; readonly clock: Clock },
+	deps: { readonly network: Network; readonly clock: Clock },
 	address: string,
 	{
 		method,
@@ -77,7 +77,7 @@ export async function callServer<Argument, Reply>(
 		readonly timeoutMs: number;
 	},
 ): Promise<Reply> {
-	const client = new RpcClient({ ...parts, to: parseAddress(address) });
+	const client = new RpcClient({ ...deps, to: parseAddress(address) });
 	try {
 		return await client.call(method, { ...method.argument.zero, ...argument }, { timeoutMs });
 	} finally {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { InstanceRecord } from "../../state/index.ts";
-import { deregistered, registered } from "./health-updates.ts";
+import { deregisterUpdate, registerUpdate } from "./health-updates.ts";
 import { encodeBatch, encodeEvent } from "./messages.ts";
 
 /**
@@ -18,7 +18,7 @@ class EncodedSnapshot {
 	readonly index: number;
 	readonly #list: Instances;
 	readonly #parts: Uint8Array[] = [];
-	#at = 0;
+	#nextInstance = 0;
 
 	constructor(list: Instances, index: number) {
 		this.#list = list;
@@ -26,16 +26,16 @@ class EncodedSnapshot {
 	}
 
 	/** Returns the part with this number, or undefined after the last part. */
-	part(number: number): Uint8Array | undefined {
-		while (this.#parts.length <= number && this.#at < this.#list.length) {
+	part(partNumber: number): Uint8Array | undefined {
+		while (this.#parts.length <= partNumber && this.#nextInstance < this.#list.length) {
 			const batch = new Batch(this.index);
-			while (this.#at < this.#list.length && batch.bytes < partBytesMax) {
-				const instance = this.#list[this.#at++];
-				if (instance !== undefined) batch.add(registered(instance));
+			while (this.#nextInstance < this.#list.length && batch.bytes < partBytesMax) {
+				const instance = this.#list[this.#nextInstance++];
+				if (instance !== undefined) batch.add(registerUpdate(instance));
 			}
 			this.#parts.push(batch.finish());
 		}
-		return this.#parts[number];
+		return this.#parts[partNumber];
 	}
 }
 
@@ -74,11 +74,11 @@ export class HealthEvents {
 	readonly #changes = new WeakMap<object, Change>();
 
 	/** Returns one part of a snapshot, or undefined after the last one. */
-	snapshotPart(list: Instances, index: number, number: number): Uint8Array | undefined {
-		const known = this.#snapshots.get(list);
-		const snapshot = known?.index === index ? known : new EncodedSnapshot(list, index);
-		if (snapshot !== known) this.#snapshots.set(list, snapshot);
-		return snapshot.part(number);
+	snapshotPart(list: Instances, index: number, partNumber: number): Uint8Array | undefined {
+		const cached = this.#snapshots.get(list);
+		const snapshot = cached?.index === index ? cached : new EncodedSnapshot(list, index);
+		if (snapshot !== cached) this.#snapshots.set(list, snapshot);
+		return snapshot.part(partNumber);
 	}
 
 	/**
@@ -88,37 +88,37 @@ export class HealthEvents {
 	change(from: Instances, to: Instances, index: number): Uint8Array | "large" | undefined {
 		if (from === to) return undefined;
 
-		const known = this.#changes.get(from);
-		if (known?.to.deref() === to && known.index === index) return known.event;
+		const cached = this.#changes.get(from);
+		if (cached?.to.deref() === to && cached.index === index) return cached.event;
 
-		const event = changeOf(from, to, index);
+		const event = encodeChange(from, to, index);
 		this.#changes.set(from, { to: new WeakRef(to), index, event });
 		return event;
 	}
 }
 
-function changeOf(from: Instances, to: Instances, index: number): Uint8Array | "large" | undefined {
-	const before = new Map(from.map((instance) => [keyOf(instance), instance]));
+function encodeChange(from: Instances, to: Instances, index: number): Uint8Array | "large" | undefined {
+	const before = new Map(from.map((instance) => [instanceKey(instance), instance]));
 	const batch = new Batch(index);
 
 	for (const instance of to) {
-		const key = keyOf(instance);
+		const key = instanceKey(instance);
 		const old = before.get(key);
 		before.delete(key);
-		if (old !== undefined && isSame(old, instance)) continue;
+		if (old !== undefined && isSameInstance(old, instance)) continue;
 		if (batch.bytes >= changeBytesMax) return "large";
-		batch.add(registered(instance));
+		batch.add(registerUpdate(instance));
 	}
 
-	for (const gone of before.values()) {
+	for (const removed of before.values()) {
 		if (batch.bytes >= changeBytesMax) return "large";
-		batch.add(deregistered(gone));
+		batch.add(deregisterUpdate(removed));
 	}
 
 	return batch.bytes === 0 ? undefined : batch.finish();
 }
 
-function keyOf({ node, service }: InstanceRecord): string {
+function instanceKey({ node, service }: InstanceRecord): string {
 	return `${node.node.length} ${node.node}${service.id}`;
 }
 
@@ -126,7 +126,7 @@ function keyOf({ node, service }: InstanceRecord): string {
  * Compares two instances. Unchanged records from the local state are the same objects, but records from another
  * datacenter must be compared by value.
  */
-function isSame(one: InstanceRecord, other: InstanceRecord): boolean {
+function isSameInstance(one: InstanceRecord, other: InstanceRecord): boolean {
 	return (
 		isSameRecord(one.node, other.node) &&
 		isSameRecord(one.service, other.service) &&

@@ -5,7 +5,7 @@ import type { Connection } from "../../../lib/env/index.ts";
  * Wraps a connection in the duplex stream that Node's HTTP/2 needs. The stream closes as soon as either side stops
  * sending, because HTTP/2 cannot use a half-open connection.
  */
-export function duplexOf(connection: Connection): Duplex {
+export function toDuplex(connection: Connection): Duplex {
 	const chunks = connection.incoming[Symbol.asyncIterator]();
 	const write = (bytes: Uint8Array, done: (error?: Error | null) => void): void => {
 		connection.write(bytes).then(

@@ -61,7 +61,7 @@ async function sessionTo(listener: Listener): Promise<ClientHttp2Session> {
 }
 
 /** Resolves with the call's gRPC status when the call has ended. */
-function statusOf(stream: ClientHttp2Stream): Promise<number> {
+function waitForStatus(stream: ClientHttp2Stream): Promise<number> {
 	return new Promise((resolve) => {
 		const look = (headers: Readonly<Record<string, unknown>>) => {
 			if (headers["grpc-status"] !== undefined) resolve(Number(headers["grpc-status"]));
@@ -87,7 +87,7 @@ class Call extends Subscriber {
 			te: "trailers",
 		});
 		this.stream.on("error", () => undefined);
-		this.status = statusOf(this.stream);
+		this.status = waitForStatus(this.stream);
 		const message = encodeSubscribeRequest({ key: "web", ...request });
 		const head = Buffer.alloc(5);
 		head.writeUInt32BE(message.length, 1);
@@ -178,7 +178,7 @@ describe("the server port, first byte 8", () => {
 		const ask = async (path: string) => {
 			const head = { ":method": "POST", "content-type": "application/grpc", te: "trailers" };
 			const stream = session.request({ ...head, ":path": path });
-			const status = statusOf(stream);
+			const status = waitForStatus(stream);
 			stream.end(Buffer.alloc(5));
 			const parts: Buffer[] = [];
 			for await (const part of stream) parts.push(part);
@@ -192,7 +192,7 @@ describe("the server port, first byte 8", () => {
 
 	it("ends connections that bring anything else", async () => {
 		const { listener, session } = await start();
-		const recorded = await recording((socket) => new Call(connectOver(socket), {}));
+		const recorded = await recordClientBytes((socket) => new Call(connectOver(socket), {}));
 		await fc.assert(
 			fc.asyncProperty(
 				fc.nat(recorded.length - 1),
@@ -220,7 +220,7 @@ function connectOver(socket: Duplex): ClientHttp2Session {
 }
 
 /** Returns the bytes that a client writes before it gets a response. */
-async function recording(act: (socket: Duplex) => void): Promise<Buffer> {
+async function recordClientBytes(act: (socket: Duplex) => void): Promise<Buffer> {
 	const written: Buffer[] = [];
 	const socket = new Duplex({
 		read: () => undefined,

@@ -2,8 +2,8 @@ import type { Http2Server } from "node:http2";
 import grpc, { type ServerWritableStream } from "@grpc/grpc-js";
 import type { Connection } from "../../../lib/env/index.ts";
 import { errorCode } from "../../../lib/errors.ts";
-import { CallEnd, referenceText } from "../../endpoints/index.ts";
-import { duplexOf } from "./connection-duplex.ts";
+import { CallEnd, consulErrorText } from "../../endpoints/index.ts";
+import { toDuplex } from "./connection-duplex.ts";
 import { decodeSubscribeRequest, type SubscribeRequest } from "./messages.ts";
 import type { Subscriptions } from "./subscription.ts";
 
@@ -53,7 +53,7 @@ export interface GrpcServer {
 
 /** Returns a gRPC server for connections that the server port has accepted. */
 export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
-	const open = new Map<Call, CallEnd>();
+	const openCalls = new Map<Call, CallEnd>();
 	const server = new grpc.Server({
 		"grpc.max_concurrent_streams": streamsMax,
 		"grpc.max_receive_message_length": requestBytesMax,
@@ -71,7 +71,7 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 				responseStream: true,
 				requestSerialize: () => Buffer.alloc(0),
 				requestDeserialize: decodeSubscribeRequest,
-				responseSerialize: bufferOf,
+				responseSerialize: toBuffer,
 				responseDeserialize: (event: Buffer) => event,
 			},
 		},
@@ -79,7 +79,7 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 	);
 
 	server.addService(
-		{ PeeringList: peering("PeeringList"), PeeringRead: peering("PeeringRead") },
+		{ PeeringList: peeringMethod("PeeringList"), PeeringRead: peeringMethod("PeeringRead") },
 		{
 			PeeringList: (_: unknown, reply: (error: null, reply: Uint8Array) => void) => reply(null, noPeers),
 			PeeringRead: (_: unknown, reply: (error: null, reply: Uint8Array) => void) => reply(null, noPeer),
@@ -92,26 +92,26 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 	/** Streams the events of one subscription to the client. Never throws. */
 	async function subscribe(call: Call): Promise<void> {
 		const end = new CallEnd();
-		open.set(call, end);
-		const gone = () => end.abort();
-		call.once("cancelled", gone);
-		call.once("close", gone);
+		openCalls.set(call, end);
+		const onGone = () => end.abort();
+		call.once("cancelled", onGone);
+		call.once("close", onGone);
 
 		try {
 			for await (const event of subscriptions.open(call.request, end)) {
-				await written(call, event, end);
+				await writeEvent(call, event, end);
 				if (end.aborted) break;
 			}
-			if (open.has(call)) call.end();
+			if (openCalls.has(call)) call.end();
 		} catch (error) {
-			fail(call, statuses[errorCode(error) ?? ""] ?? status.UNKNOWN, referenceText(error));
+			fail(call, statuses[errorCode(error) ?? ""] ?? status.UNKNOWN, consulErrorText(error));
 		}
 
-		open.delete(call);
+		openCalls.delete(call);
 	}
 
 	function fail(call: Call, code: number, details: string): void {
-		if (!open.delete(call)) return;
+		if (!openCalls.delete(call)) return;
 		call.emit("error", Object.assign(new Error(details), { code, details }));
 	}
 
@@ -120,7 +120,7 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 	 * serving.
 	 */
 	function abortAll(details: string): void {
-		for (const [call, end] of [...open]) {
+		for (const [call, end] of [...openCalls]) {
 			fail(call, status.ABORTED, details);
 			end.abort();
 		}
@@ -128,7 +128,7 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 
 	return {
 		async serve(connection) {
-			const duplex = duplexOf(connection);
+			const duplex = toDuplex(connection);
 			// Errors reach the code that reads or writes the stream, so the event can be ignored.
 			duplex.on("error", () => undefined);
 			const closed = new Promise<void>((resolve) => void duplex.once("close", () => resolve()));
@@ -163,24 +163,24 @@ function ignoreClosedStreams(server: grpc.Server): void {
 }
 
 /** Returns the definition of a method that Consul's web UI calls. */
-function peering(method: string) {
+function peeringMethod(method: string) {
 	return {
 		path: `/hashicorp.consul.internal.peering.PeeringService/${method}`,
 		requestStream: false,
 		responseStream: false,
 		requestSerialize: () => Buffer.alloc(0),
 		requestDeserialize: () => ({}),
-		responseSerialize: bufferOf,
+		responseSerialize: toBuffer,
 		responseDeserialize: (reply: Buffer) => reply,
 	};
 }
 
-function bufferOf(bytes: Uint8Array): Buffer {
+function toBuffer(bytes: Uint8Array): Buffer {
 	return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /** Writes an event, and resolves when HTTP/2 has accepted it or the call has ended. */
-function written(call: Call, event: Uint8Array, end: CallEnd): Promise<void> {
+function writeEvent(call: Call, event: Uint8Array, end: CallEnd): Promise<void> {
 	return new Promise((resolve) => {
 		const done = () => {
 			end.removeEventListener("abort", done);

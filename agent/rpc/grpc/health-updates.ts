@@ -3,16 +3,16 @@ import { checkProtobuf, nodeProtobuf, serviceProtobuf } from "../../structs/inde
 import { catalogOps } from "./messages.ts";
 
 /** Returns the update for an instance that is new or has changed. It is the payload of an event, without the index. */
-export function registered(instance: InstanceRecord) {
-	return { Op: catalogOps.register, CheckServiceNode: messageOf(instance) };
+export function registerUpdate(instance: InstanceRecord) {
+	return { Op: catalogOps.register, CheckServiceNode: instanceMessage(instance) };
 }
 
 /** Returns the update for an instance that was removed. It has no checks, because subscribers only look at the names. */
-export function deregistered(instance: InstanceRecord) {
-	return { Op: catalogOps.deregister, CheckServiceNode: messageOf({ ...instance, checks: [] }) };
+export function deregisterUpdate(instance: InstanceRecord) {
+	return { Op: catalogOps.deregister, CheckServiceNode: instanceMessage({ ...instance, checks: [] }) };
 }
 
-function messageOf({ node, service, checks }: InstanceRecord) {
+function instanceMessage({ node, service, checks }: InstanceRecord) {
 	return {
 		Node: nodeProtobuf.convert(node),
 		Service: serviceProtobuf.convert(service),

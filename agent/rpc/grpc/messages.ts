@@ -64,13 +64,13 @@ const root = protobuf.Root.fromJSON({
 		Object.entries(definitions).map(([name, fields]) => [
 			name,
 			{
-				fields: Object.fromEntries(Object.entries(fields).map(([field, text]) => [field, fieldOf(text)])),
+				fields: Object.fromEntries(Object.entries(fields).map(([field, text]) => [field, parseField(text)])),
 			},
 		]),
 	),
 });
 
-function fieldOf(text: string) {
+function parseField(text: string) {
 	const [id = "", type = "", rule] = text.split(" ").reverse();
 	if (rule === "map") return { keyType: "string", type, id: Number(id) };
 	return { type, id: Number(id), ...(rule === undefined ? {} : { rule }) };
@@ -100,15 +100,15 @@ export interface SubscribeRequest {
 
 /** Fails with a `RangeError` or an `Error` of protobufjs if the bytes are not a valid request. */
 export function decodeSubscribeRequest(encoded: Uint8Array): SubscribeRequest {
-	const found = requestType.toObject(requestType.decode(encoded), { longs: Number, defaults: true });
-	const { Topic, Token, Index, Datacenter, NamedSubject: named } = found;
+	const decoded = requestType.toObject(requestType.decode(encoded), { longs: Number, defaults: true });
+	const { Topic, Token, Index, Datacenter, NamedSubject: named } = decoded;
 	return {
 		topic: Topic,
-		key: found["WildcardSubject"] === true ? undefined : (named?.Key ?? found["Key"]),
+		key: decoded["WildcardSubject"] === true ? undefined : (named?.Key ?? decoded["Key"]),
 		token: Token,
 		index: Index,
 		datacenter: Datacenter,
-		peerName: named?.PeerName ?? found["PeerName"],
+		peerName: named?.PeerName ?? decoded["PeerName"],
 	};
 }
 

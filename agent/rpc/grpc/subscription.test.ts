@@ -10,7 +10,7 @@ import {
 	write,
 } from "../../datacenter/testing/test-server.ts";
 import type { CheckContent, Deregistration, InstanceRecord, Registration, ServiceContent } from "../../state/index.ts";
-import { registered } from "./health-updates.ts";
+import { registerUpdate } from "./health-updates.ts";
 import { decodeEvent, encodeEvent, topics } from "./messages.ts";
 import { createSubscriptions } from "./subscription.ts";
 import { PulledSubscriber, type View } from "./testing/subscriber.ts";
@@ -41,7 +41,7 @@ async function takeAll(subscriber: PulledSubscriber, { idle }: Server): Promise<
 function viewOf(instances: readonly InstanceRecord[]): View {
 	return new Map(
 		instances.map((instance) => {
-			const event = decodeEvent(encodeEvent({ ServiceHealth: registered(instance) })) as {
+			const event = decodeEvent(encodeEvent({ ServiceHealth: registerUpdate(instance) })) as {
 				readonly ServiceHealth: { readonly CheckServiceNode: unknown };
 			};
 			return [`${instance.node.node}/${instance.service.id}`, event.ServiceHealth.CheckServiceNode];

@@ -8,7 +8,7 @@ import { configEntryTopics, encodeEvent, type SubscribeRequest, topics } from ".
 /** The blocking query that waits for changes is restarted after this time. */
 const waitMs = 600_000;
 
-const none: readonly InstanceRecord[] = Object.freeze([]);
+const noInstances: readonly InstanceRecord[] = Object.freeze([]);
 
 export interface Subscriptions {
 	/**
@@ -25,8 +25,8 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 	const events = new HealthEvents();
 
 	async function* snapshot({ value, index }: Result<readonly InstanceRecord[]>): AsyncGenerator<Uint8Array> {
-		for (let number = 0; ; number++) {
-			const part = events.snapshotPart(value, index, number);
+		for (let partNumber = 0; ; partNumber++) {
+			const part = events.snapshotPart(value, index, partNumber);
 			if (part === undefined) break;
 			yield part;
 			await nextTurn();
@@ -37,7 +37,7 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 	async function* follow(request: SubscribeRequest, signal: EndSignal): AsyncGenerator<Uint8Array> {
 		if (configEntryTopics.includes(request.topic)) {
 			if (request.index === 0) yield encodeEvent({ Index: 1, EndOfSnapshot: true });
-			return ended(signal);
+			return waitForAbort(signal);
 		}
 
 		const key = requireKey(request);
@@ -46,7 +46,7 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 		const isEmpty = request.topic === topics.serviceHealthConnect || request.peerName !== "";
 		const read = async (wait: Pick<ReadOptions, "minIndex" | "maxWaitMs">) => {
 			const reply = await health.service(key, { ...options, ...wait });
-			return isEmpty ? { ...reply, value: none } : reply;
+			return isEmpty ? { ...reply, value: noInstances } : reply;
 		};
 
 		let last = await read({ minIndex: 0, maxWaitMs: waitMs });
@@ -88,7 +88,7 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 }
 
 /** Waits until the subscription ends. Nothing is sent, because config entries are not supported. */
-function ended(signal: EndSignal): Promise<void> {
+function waitForAbort(signal: EndSignal): Promise<void> {
 	return new Promise((resolve) => {
 		if (signal.aborted) resolve();
 		else signal.addEventListener("abort", resolve, { once: true });
@@ -97,11 +97,11 @@ function ended(signal: EndSignal): Promise<void> {
 
 /** Returns the service that the client subscribes to. */
 function requireKey({ topic, key }: SubscribeRequest): string {
-	const known = Object.values<number>(topics).includes(topic);
-	if (known && key !== undefined && key !== "") return key;
+	const isKnownTopic = Object.values<number>(topics).includes(topic);
+	if (isKnownTopic && key !== undefined && key !== "") return key;
 
-	const what = known
+	const message = isKnownTopic
 		? "a subscription must specify a service"
 		: `topic ${topic} is not supported: this server has no config entries`;
-	throw new DiscoError("SUBSCRIPTION_INVALID", what);
+	throw new DiscoError("SUBSCRIPTION_INVALID", message);
 }

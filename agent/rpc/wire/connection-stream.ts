@@ -11,7 +11,7 @@ export class ConnectionStream implements ServedStream {
 	readonly #chunks: AsyncIterator<Uint8Array>;
 	#chunk: Uint8Array | undefined;
 	#ending: DiscoError | undefined;
-	#tell: () => void = () => undefined;
+	#notify: () => void = () => undefined;
 
 	constructor(connection: Connection) {
 		this.#connection = connection;
@@ -31,7 +31,7 @@ export class ConnectionStream implements ServedStream {
 	}
 
 	onReadable(listener: () => void): void {
-		this.#tell = listener;
+		this.#notify = listener;
 	}
 
 	write(bytes: Uint8Array): Promise<void> {
@@ -45,15 +45,15 @@ export class ConnectionStream implements ServedStream {
 	async #fetch(): Promise<void> {
 		try {
 			const next = await this.#chunks.next();
-			if (next.done === true) this.#ending = lost("the peer closed the connection");
+			if (next.done === true) this.#ending = connectionLost("the peer closed the connection");
 			else this.#chunk = next.value;
 		} catch (error) {
-			this.#ending = error instanceof DiscoError ? error : lost(errorMessage(error));
+			this.#ending = error instanceof DiscoError ? error : connectionLost(errorMessage(error));
 		}
-		this.#tell();
+		this.#notify();
 	}
 }
 
-function lost(why: string): DiscoError {
-	return new DiscoError("CONNECTION_LOST", why, { retryable: true });
+function connectionLost(reason: string): DiscoError {
+	return new DiscoError("CONNECTION_LOST", reason, { retryable: true });
 }

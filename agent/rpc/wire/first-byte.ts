@@ -21,8 +21,8 @@ export const firstBytes = {
 /** The methods that Consul's client agents may call before they have a certificate. */
 const methodsWithoutCertificate: ReadonlySet<string> = new Set(["AutoEncrypt.Sign", "AutoConfig.InitialConfiguration"]);
 /** Limits how many bytes such an agent may send, and how long its connection stays open. */
-const bytesWithoutCertificateMax = 64 * 1024;
-const msWithoutCertificateMax = 10_000;
+const withoutCertificateBytesMax = 64 * 1024;
+const withoutCertificateTimeoutMs = 10_000;
 
 /** Maps the protocol that native TLS negotiates (ALPN) to the first byte that it replaces. */
 export const nativeProtocols: Readonly<Record<string, number>> = {
@@ -34,7 +34,7 @@ export const nativeProtocols: Readonly<Record<string, number>> = {
 };
 
 /** The codes of the errors that are reported to `onRefused`. */
-const refusals: ReadonlySet<string> = new Set(["TLS_FAILED", "TLS_REFUSED"]);
+const refusalCodes: ReadonlySet<string> = new Set(["TLS_FAILED", "TLS_REFUSED"]);
 
 /** A connection that has been admitted. If it uses TLS, the handshake is complete. */
 export interface AdmittedConnection {
@@ -88,23 +88,23 @@ export interface ServerPortOptions {
  * with an unknown first byte are closed. `close` resolves when the writes in progress have been replied to.
  */
 export async function listenOnServerPort(options: ServerPortOptions): Promise<Listener> {
-	const open = new Map<string, number>();
+	const connectionCounts = new Map<string, number>();
 	const sessions = new ServedSessions(options);
 	const { network, host, port, connectionsPerAddressMax = 100 } = options;
 
 	const onConnection = (connection: Connection): void => {
 		const from = connection.remote.host;
-		const count = (open.get(from) ?? 0) + 1;
+		const count = (connectionCounts.get(from) ?? 0) + 1;
 		if (connectionsPerAddressMax > 0 && count > connectionsPerAddressMax) {
 			void connection.close();
 			return;
 		}
 
-		open.set(from, count);
+		connectionCounts.set(from, count);
 		void serve(options, connection, sessions).finally(() => {
-			const left = (open.get(from) ?? 1) - 1;
-			if (left === 0) open.delete(from);
-			else open.set(from, left);
+			const remaining = (connectionCounts.get(from) ?? 1) - 1;
+			if (remaining === 0) connectionCounts.delete(from);
+			else connectionCounts.set(from, remaining);
 		});
 	};
 
@@ -143,7 +143,7 @@ async function serve(options: ServerPortOptions, accepted: Connection, sessions:
 		}
 
 		const incoming = new Incoming(connection.incoming);
-		const first = admitted.firstByte ?? (await incoming.byte());
+		const firstByte = admitted.firstByte ?? (await incoming.byte());
 		timer?.cancel();
 
 		const rest: Connection = {
@@ -152,10 +152,10 @@ async function serve(options: ServerPortOptions, accepted: Connection, sessions:
 			write: (bytes) => connection.write(bytes),
 			close: () => connection.close(),
 		};
-		await reply({ ...options, sessions }, admitted, first, rest);
+		await dispatch({ ...options, sessions }, admitted, firstByte, rest);
 	} catch (error) {
 		// Any other error means that the peer disconnected before it selected a protocol, which is not worth reporting.
-		if (error instanceof DiscoError && refusals.has(error.code)) options.onRefused?.(accepted.remote, error);
+		if (error instanceof DiscoError && refusalCodes.has(error.code)) options.onRefused?.(accepted.remote, error);
 	}
 
 	timer?.cancel();
@@ -165,14 +165,14 @@ async function serve(options: ServerPortOptions, accepted: Connection, sessions:
 
 async function serveWithoutCertificate({ clock, methods }: ServerPortOptions, connection: Connection): Promise<void> {
 	const allowed = new Map([...methods].filter(([name]) => methodsWithoutCertificate.has(name)));
-	const timer = clock.after(msWithoutCertificateMax, () => void connection.close());
+	const timer = clock.after(withoutCertificateTimeoutMs, () => void connection.close());
 
-	const incoming = limited(connection.incoming, bytesWithoutCertificateMax);
+	const incoming = limitBytes(connection.incoming, withoutCertificateBytesMax);
 	await serveRpcStream(new ConnectionStream({ ...connection, incoming }), allowed);
 	timer.cancel();
 }
 
-async function* limited(chunks: AsyncIterable<Uint8Array>, bytesMax: number): AsyncGenerator<Uint8Array> {
+async function* limitBytes(chunks: AsyncIterable<Uint8Array>, bytesMax: number): AsyncGenerator<Uint8Array> {
 	let sizeBytes = 0;
 	for await (const chunk of chunks) {
 		sizeBytes += chunk.length;
@@ -181,19 +181,19 @@ async function* limited(chunks: AsyncIterable<Uint8Array>, bytesMax: number): As
 	}
 }
 
-async function reply(
+async function dispatch(
 	{ sessions, methods, queue, onRaft, onSnapshot, onGrpc }: ServerPortOptions & { readonly sessions: ServedSessions },
 	{ raftRefusal }: AdmittedConnection,
-	first: number | undefined,
+	firstByte: number | undefined,
 	rest: Connection,
 ): Promise<void> {
-	if (first === firstBytes.raft) {
+	if (firstByte === firstBytes.raft) {
 		if (raftRefusal !== undefined) throw new DiscoError("TLS_REFUSED", raftRefusal);
 		await onRaft(rest);
-	} else if (first === firstBytes.snapshot) await onSnapshot?.(rest);
-	else if (first === firstBytes.grpc) await onGrpc?.(rest);
-	else if (first === firstBytes.rpc) await serveRpcStream(new ConnectionStream(rest), methods, { queue });
-	else if (first === firstBytes.yamux) await sessions.serve(rest);
-	else if (first === firstBytes.tls)
+	} else if (firstByte === firstBytes.snapshot) await onSnapshot?.(rest);
+	else if (firstByte === firstBytes.grpc) await onGrpc?.(rest);
+	else if (firstByte === firstBytes.rpc) await serveRpcStream(new ConnectionStream(rest), methods, { queue });
+	else if (firstByte === firstBytes.yamux) await sessions.serve(rest);
+	else if (firstByte === firstBytes.tls)
 		throw new DiscoError("TLS_REFUSED", "TLS is not enabled on this server, or the peer tried to start TLS within TLS");
 }

@@ -20,7 +20,7 @@ export class FrameReader {
 	#partialBytes = 0;
 	/** The frame whose body is arriving, and the number of bytes that are still missing. */
 	#header: FrameHeader | undefined;
-	#leftBytes = 0;
+	#remainingBytes = 0;
 
 	constructor(handler: FrameHandler) {
 		this.#handler = handler;
@@ -28,18 +28,18 @@ export class FrameReader {
 
 	/** Fails with `YAMUX_INVALID`, or with any error of the handler. Do not call it again after an error. */
 	push(chunk: Uint8Array): void {
-		for (let at = 0; at < chunk.length; )
-			at = this.#header === undefined ? this.#takeHeader(chunk, at) : this.#takeBody(this.#header, chunk, at);
+		for (let offset = 0; offset < chunk.length; )
+			offset = this.#header === undefined ? this.#takeHeader(chunk, offset) : this.#takeBody(this.#header, chunk, offset);
 	}
 
 	/** Reads header bytes from the chunk, and returns the offset after them. */
-	#takeHeader(chunk: Uint8Array, at: number): number {
-		if (this.#partialBytes === 0 && chunk.length - at >= frameHeaderBytes) {
-			this.#begin(decodeFrame(chunk, at));
-			return at + frameHeaderBytes;
+	#takeHeader(chunk: Uint8Array, offset: number): number {
+		if (this.#partialBytes === 0 && chunk.length - offset >= frameHeaderBytes) {
+			this.#begin(decodeFrame(chunk, offset));
+			return offset + frameHeaderBytes;
 		}
 
-		const part = chunk.subarray(at, at + frameHeaderBytes - this.#partialBytes);
+		const part = chunk.subarray(offset, offset + frameHeaderBytes - this.#partialBytes);
 		this.#partial.set(part, this.#partialBytes);
 		this.#partialBytes += part.length;
 		if (this.#partialBytes === frameHeaderBytes) {
@@ -47,25 +47,25 @@ export class FrameReader {
 			this.#begin(decodeFrame(this.#partial));
 		}
 
-		return at + part.length;
+		return offset + part.length;
 	}
 
 	#begin(header: FrameHeader): void {
-		this.#leftBytes = this.#handler.onHeader(header);
-		if (this.#leftBytes === 0) this.#handler.onEnd(header);
+		this.#remainingBytes = this.#handler.onHeader(header);
+		if (this.#remainingBytes === 0) this.#handler.onEnd(header);
 		else this.#header = header;
 	}
 
-	#takeBody(header: FrameHeader, chunk: Uint8Array, at: number): number {
-		const part = chunk.subarray(at, at + this.#leftBytes);
-		this.#leftBytes -= part.length;
+	#takeBody(header: FrameHeader, chunk: Uint8Array, offset: number): number {
+		const part = chunk.subarray(offset, offset + this.#remainingBytes);
+		this.#remainingBytes -= part.length;
 		this.#handler.onBody(header, part);
 
-		if (this.#leftBytes === 0) {
+		if (this.#remainingBytes === 0) {
 			this.#header = undefined;
 			this.#handler.onEnd(header);
 		}
 
-		return at + part.length;
+		return offset + part.length;
 	}
 }

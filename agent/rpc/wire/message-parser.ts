@@ -1,7 +1,7 @@
 import { inSlices } from "../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../lib/async/steps.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { type Readable, Reader, readInSteps, ValueEnd } from "../../../lib/msgpack/index.ts";
+import { type Readable, Reader, readInSteps, ValueEndFinder } from "../../../lib/msgpack/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { Parse } from "../../util/stream/index.ts";
 
@@ -23,7 +23,7 @@ const smallBytesMax = 32 * 1024;
  * Fails with `MESSAGE_TOO_LARGE`.
  */
 export function messageParser<Value>(codec: Readable<Value>): Parse<Value> {
-	const end = new ValueEnd();
+	const end = new ValueEndFinder();
 	return (buffer, offset) => {
 		// The buffer may have moved since the last call, but the value still begins at the offset.
 		const endOffset = offset + end.find(buffer.subarray(offset));
@@ -36,17 +36,17 @@ export function messageParser<Value>(codec: Readable<Value>): Parse<Value> {
  * One of three results: the argument of a call, the steps that read a long argument, or a `MESSAGE_TOO_LARGE` error if
  * the argument was skipped.
  */
-export type ArgumentRead<Value> =
+export type ParsedArgument<Value> =
 	| { readonly argument: Value }
 	| { readonly steps: Steps<Value> }
 	| { readonly refusal: DiscoError };
 
 /** Works like `messageParser` for the argument of a call. */
-export function argumentParser<Value>(codec: Readable<Value>): Parse<ArgumentRead<Value>> {
-	const end = new ValueEnd();
+export function argumentParser<Value>(codec: Readable<Value>): Parse<ParsedArgument<Value>> {
+	const end = new ValueEndFinder();
 	return (buffer, offset) => {
 		const endOffset = offset + end.find(buffer.subarray(offset));
-		const excess = excessOf(end);
+		const excess = findExceededLimit(end);
 		if (excess !== undefined) return { value: { refusal: tooLarge(excess) }, endOffset };
 
 		const reader = new Reader(buffer, offset);
@@ -55,7 +55,7 @@ export function argumentParser<Value>(codec: Readable<Value>): Parse<ArgumentRea
 	};
 }
 
-function excessOf(end: ValueEnd): string | undefined {
+function findExceededLimit(end: ValueEndFinder): string | undefined {
 	if (end.count > valuesMax) return `${valuesMax} values`;
 	if (end.mapCount > mapsMax) return `${mapsMax} maps`;
 	return end.membersMax > membersMax ? `${membersMax} members in one map` : undefined;
@@ -70,7 +70,7 @@ function tooLarge(excess: string): DiscoError {
  * a promise.
  */
 export function replyParser<Value>(reply: ReplyReader<Value>): Parse<Value | Promise<Value>> {
-	const end = new ValueEnd();
+	const end = new ValueEndFinder();
 	return (buffer, offset) => {
 		const endOffset = offset + end.find(buffer.subarray(offset));
 		const encoded = buffer.subarray(offset, endOffset);

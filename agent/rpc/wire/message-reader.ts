@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { type Parse, Received } from "../../util/stream/index.ts";
+import { type Parse, ReceiveBuffer } from "../../util/stream/index.ts";
 
 /** Limits the size of a request or reply. The limit is high because a list of keys can be long. */
 const messageBytesMax = 64 * 1024 * 1024;
@@ -23,7 +23,7 @@ export interface MessageSource {
  */
 export class MessageReader {
 	readonly #source: MessageSource;
-	readonly #received = new Received();
+	readonly #received = new ReceiveBuffer();
 
 	constructor(source: MessageSource) {
 		this.#source = source;

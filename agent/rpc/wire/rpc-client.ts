@@ -13,7 +13,7 @@ const idleStreamsMax = 32;
  * A replaced connection is closed after this time. Calls that are still waiting for a reply then fail with
  * `CONNECTION_REPLACED` and are retried by their callers. That is safe because only reads wait this long.
  */
-const replacedMs = 10_000;
+const replaceGraceMs = 10_000;
 const pollMs = 50;
 
 /** Calls one server over a yamux session, which is opened on demand. Each call in progress has its own stream. */
@@ -23,11 +23,11 @@ export class RpcClient {
 	readonly #connectTimeoutMs: number;
 	readonly #deadlines: Deadlines;
 	readonly #to: Address;
-	#open: YamuxSession | undefined;
+	#session: YamuxSession | undefined;
 	#opening: Promise<YamuxSession> | undefined;
-	#idle: RpcStream[] = [];
+	#idleStreams: RpcStream[] = [];
 	/** The streams that carry blocking queries. */
-	readonly #waiting = new Set<RpcStream>();
+	readonly #blockingStreams = new Set<RpcStream>();
 	#closed = false;
 
 	constructor(options: {
@@ -51,16 +51,16 @@ export class RpcClient {
 		argument: Argument,
 		options: CallOptions,
 	): Promise<Reply> {
-		const session = this.#open?.isOpen === true ? this.#open : await this.#openSession();
-		const stream = this.#streamOf(session);
-		if (options.isWait === true) this.#waiting.add(stream);
+		const session = this.#session?.isOpen === true ? this.#session : await this.#openSession();
+		const stream = this.#acquireStream(session);
+		if (options.isWait === true) this.#blockingStreams.add(stream);
 
 		try {
 			return await stream.call(method, argument, options);
 		} finally {
-			this.#waiting.delete(stream);
-			const isPresent = session === this.#open && !this.#closed;
-			if (stream.isUsable && isPresent && this.#idle.length < idleStreamsMax) this.#idle.push(stream);
+			this.#blockingStreams.delete(stream);
+			const isCurrentSession = session === this.#session && !this.#closed;
+			if (stream.isUsable && isCurrentSession && this.#idleStreams.length < idleStreamsMax) this.#idleStreams.push(stream);
 			else void stream.close();
 		}
 	}
@@ -69,9 +69,9 @@ export class RpcClient {
 	 * Fails the blocking queries in progress with `NO_LEADER`. Called when this client's server is no longer the leader.
 	 */
 	endWaits(): void {
-		if (this.#waiting.size === 0) return;
+		if (this.#blockingStreams.size === 0) return;
 		const error = new DiscoError("NO_LEADER", "another server has become the leader; try again", { retryable: true });
-		for (const stream of this.#waiting) stream.fail(error);
+		for (const stream of this.#blockingStreams) stream.fail(error);
 	}
 
 	/**
@@ -81,29 +81,29 @@ export class RpcClient {
 	async replace(): Promise<void> {
 		// A connection that is still being opened may also use the old settings.
 		await this.#opening?.catch(() => undefined);
-		const old = this.#open;
+		const old = this.#session;
 		if (old === undefined) return;
 
-		this.#open = undefined;
-		for (const stream of this.#idle.splice(0)) void stream.close();
+		this.#session = undefined;
+		for (const stream of this.#idleStreams.splice(0)) void stream.close();
 
-		const untilMs = this.#clock.monotonicMs() + replacedMs;
+		const untilMs = this.#clock.monotonicMs() + replaceGraceMs;
 		while (old.streamCount > 0 && old.isOpen && this.#clock.monotonicMs() < untilMs) await pause(pollMs, this.#clock);
 
-		const why = "the connection was replaced because this agent's certificate has changed";
-		await old.close(new DiscoError("CONNECTION_REPLACED", why, { retryable: true }));
+		const reason = "the connection was replaced because this agent's certificate has changed";
+		await old.close(new DiscoError("CONNECTION_REPLACED", reason, { retryable: true }));
 	}
 
 	async close(): Promise<void> {
 		this.#closed = true;
-		this.#idle = [];
+		this.#idleStreams = [];
 		// If opening fails, the call that needed the connection reports the error.
 		await this.#opening?.catch(() => undefined);
-		await this.#open?.close();
+		await this.#session?.close();
 	}
 
-	#streamOf(session: YamuxSession): RpcStream {
-		for (let idle = this.#idle.pop(); idle !== undefined; idle = this.#idle.pop()) if (idle.isUsable) return idle;
+	#acquireStream(session: YamuxSession): RpcStream {
+		for (let idle = this.#idleStreams.pop(); idle !== undefined; idle = this.#idleStreams.pop()) if (idle.isUsable) return idle;
 		return new RpcStream(session.open(), this.#deadlines);
 	}
 
@@ -120,8 +120,8 @@ export class RpcClient {
 		await connection.write(Uint8Array.of(firstBytes.yamux));
 
 		const session = new YamuxSession({ connection, clock: this.#clock, side: "client" });
-		this.#idle = [];
-		this.#open = session;
+		this.#idleStreams = [];
+		this.#session = session;
 		return session;
 	}
 }

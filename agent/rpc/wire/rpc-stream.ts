@@ -4,7 +4,7 @@ import type { Infer } from "../../../lib/msgpack/index.ts";
 import type { EndSignal } from "../../endpoints/index.ts";
 import type { Deadlines, Waiting } from "../../util/deadlines.ts";
 import type { Parse } from "../../util/stream/index.ts";
-import { message } from "./message.ts";
+import { encodeMessage } from "./message.ts";
 import { messageParser, replyParser } from "./message-parser.ts";
 import { MessageReader, type MessageSource } from "./message-reader.ts";
 import { type CalledMethod, errorBody, requestHeader, responseHeader } from "./rpc.ts";
@@ -58,7 +58,7 @@ export class RpcStream implements Waiting {
 		this.#stream = stream;
 		this.#deadlines = deadlines;
 		this.#reader = new MessageReader(stream);
-		stream.onReadable(() => this.#proceed());
+		stream.onReadable(() => this.#onReadable());
 	}
 
 	/**
@@ -74,13 +74,13 @@ export class RpcStream implements Waiting {
 		{ timeoutMs, signal }: CallOptions,
 	): Promise<Reply> {
 		const seq = ++this.#seq;
-		const question = message((writer) => {
+		const request = encodeMessage((writer) => {
 			requestHeader.write(writer, { ServiceMethod: method.name, Seq: seq });
 			method.argument.write(writer, argument);
 		});
 
 		return new Promise((resolve, reject) => {
-			const onAbort = () => this.#giveUp("caller");
+			const onAbort = () => this.#abandon("caller");
 			this.#call = {
 				seq,
 				method,
@@ -100,13 +100,13 @@ export class RpcStream implements Waiting {
 			}
 
 			signal?.addEventListener("abort", onAbort, { once: true });
-			this.#stream.write(question).catch((error: unknown) => this.fail(error));
+			this.#stream.write(request).catch((error: unknown) => this.fail(error));
 		});
 	}
 
 	/** Abandons the call because it has timed out. */
 	onDue(): void {
-		this.#giveUp("timeout");
+		this.#abandon("timeout");
 	}
 
 	async close(): Promise<void> {
@@ -115,7 +115,7 @@ export class RpcStream implements Waiting {
 	}
 
 	/** Reads as much of the reply as has arrived. */
-	#proceed(): void {
+	#onReadable(): void {
 		const call = this.#call;
 		try {
 			if (call !== undefined) this.#readReply(call);
@@ -143,7 +143,7 @@ export class RpcStream implements Waiting {
 		this.#finish(call);
 		if (error.startsWith("rpc: can't find")) this.isUsable = false;
 		if (error === "") call.resolve(read.value as never);
-		else call.reject(errorOf(error, read.value as Infer<typeof errorBody>));
+		else call.reject(decodeRpcError(error, read.value as Infer<typeof errorBody>));
 	}
 
 	/** Fails the call in progress with this error, and closes the stream. */
@@ -154,12 +154,12 @@ export class RpcStream implements Waiting {
 		call?.reject(error);
 	}
 
-	#giveUp(by: "timeout" | "caller"): void {
+	#abandon(cause: "timeout" | "caller"): void {
 		const call = this.#call;
 		if (call === undefined) return;
 
 		const error =
-			by === "caller"
+			cause === "caller"
 				? new DiscoError("WAIT_ABORTED", "the wait was aborted", { retryable: true })
 				: new DiscoError("CALL_TIMEOUT", `${call.method.name} received no reply within ${call.timeoutMs} ms`, {
 						retryable: true,
@@ -198,7 +198,7 @@ const retryableCodes: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns the error that a server sent. Disco's servers add their own code and message to Consul's text. */
-export function errorOf(text: string, body: { readonly Code: string; readonly Message: string }): DiscoError {
+export function decodeRpcError(text: string, body: { readonly Code: string; readonly Message: string }): DiscoError {
 	const originalText = text.replaceAll(hopPrefix, "");
 	const code = body.Code || (codesByText.find(([known]) => originalText.includes(known))?.[1] ?? "RPC_FAILED");
 	return new DiscoError(code, body.Message || originalText, { retryable: retryableCodes.has(code) });

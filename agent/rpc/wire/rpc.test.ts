@@ -17,7 +17,7 @@ import {
 	writeValue,
 } from "../../../lib/msgpack/index.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
-import { referenceText } from "../../endpoints/error-texts.ts";
+import { consulErrorText } from "../../endpoints/error-texts.ts";
 import { FairQueue } from "../../util/fair-queue/index.ts";
 import { empty } from "./common.ts";
 import { listenOnServerPort } from "./first-byte.ts";
@@ -117,7 +117,7 @@ const table = new Map(
 	].map((method) => [method.name, method]),
 );
 
-async function world(queue?: FairQueue) {
+async function setUp(queue?: FairQueue) {
 	const clock = new FakeClock();
 	const network = new FakeNetwork({ clock });
 	const server = network.host("10.0.0.1");
@@ -147,7 +147,7 @@ const query = { ...methods.leader.argument.zero, Datacenter: "dc1" };
 
 describe("the server port", () => {
 	it("handles many concurrent calls over yamux, with large replies and errors", async () => {
-		const { client, during } = await world();
+		const { client, during } = await setUp();
 		expect(await during(client.call(methods.ping, {}, { timeoutMs: 1_000 }))).toEqual({});
 		const many = Array.from({ length: 40 }, () => client.call(methods.leader, query, { timeoutMs: 1_000 }));
 		expect(new Set(await during(Promise.all(many)))).toEqual(new Set(["dc1:8300"]));
@@ -160,7 +160,7 @@ describe("the server port", () => {
 	});
 
 	it("handles a long request, and closes the stream of one that is malformed near its end", async () => {
-		const { client, clock } = await world();
+		const { client, clock } = await setUp();
 		/** Slices run in later turns of the real event loop. */
 		async function call(argument: Codec<Value>, value: Value) {
 			let isOver = false;
@@ -181,7 +181,7 @@ describe("the server port", () => {
 	});
 
 	it("rejects a request with too many values, and handles the next one", async () => {
-		const { client, during } = await world();
+		const { client, during } = await setUp();
 		const huge = { name: methods.ping.name, argument: list(bool), reply: empty };
 		await expect(during(client.call(huge, Array(530_000).fill(true), { timeoutMs: 1_000 }))).rejects.toMatchObject({
 			code: "MESSAGE_TOO_LARGE",
@@ -194,15 +194,15 @@ describe("the server port", () => {
 		const queue = new FairQueue(new FakeClock());
 		queue.isFree = () => false;
 		queue.enter = (queued) => (queued.isVital ? queued.run() : queued.refuse());
-		const { client, during } = await world(queue);
+		const { client, during } = await setUp(queue);
 		const keys = client.call(methods.kvListKeys, methods.kvListKeys.argument.zero, { timeoutMs: 1_000 });
 		await expect(during(keys)).rejects.toMatchObject({ code: "SERVER_OVERLOADED", retryable: true });
 		expect(await during(client.call(methods.leader, query, { timeoutMs: 1_000 }))).toBe("dc1:8300");
-		expect(referenceText(new DiscoError("SERVER_OVERLOADED", ""))).toBe("RPC rate limit exceeded");
+		expect(consulErrorText(new DiscoError("SERVER_OVERLOADED", ""))).toBe("RPC rate limit exceeded");
 	});
 
 	it("tells of unknown services and methods in the reference's words", async () => {
-		const { client, during } = await world();
+		const { client, during } = await setUp();
 		const call = (name: string) => during(client.call({ ...methods.ping, name }, {}, { timeoutMs: 1_000 }));
 		await expect(call("Nothing.Ping")).rejects.toMatchObject({ message: "rpc: can't find service Nothing.Ping" });
 		await expect(call("Status.Nothing")).rejects.toMatchObject({ message: "rpc: can't find method Status.Nothing" });
@@ -210,7 +210,7 @@ describe("the server port", () => {
 	});
 
 	it("handles calls without yamux one at a time, however they are split into chunks", async () => {
-		const { clock, during, host } = await world();
+		const { clock, during, host } = await setUp();
 		const connection = await during(host.connect({ host: "10.0.0.1", port: 8300 }, { timeoutMs: 100 }));
 		const calls = [1, 2, 3].map((Seq) => [
 			encode(requestHeader, { ServiceMethod: "Status.Leader", Seq }),
@@ -235,7 +235,7 @@ describe("the server port", () => {
 	});
 
 	it("passes Raft's connections on, closes others, and those that say nothing", async () => {
-		const { clock, during, host, raft } = await world();
+		const { clock, during, host, raft } = await setUp();
 		const connect = () => during(host.connect({ host: "10.0.0.1", port: 8300 }, { timeoutMs: 100 }));
 		await during((await connect()).write(Buffer.from("\u0001hello")));
 		expect(raft.join("")).toBe("hello");
@@ -249,7 +249,7 @@ describe("the server port", () => {
 	});
 
 	it("a call that gets no reply times out", async () => {
-		const { clock, host } = await world();
+		const { clock, host } = await setUp();
 		await host.listen({ host: "10.0.0.2", port: 9 }, () => undefined);
 		const client = new RpcClient({ network: host, clock, to: { host: "10.0.0.2", port: 9 } });
 		const call = client.call(methods.ping, {}, { timeoutMs: 1_000 });

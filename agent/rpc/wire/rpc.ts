@@ -53,13 +53,13 @@ export interface ServedMethod<Argument = unknown> {
 /** Pairs a method with the handler that implements it. */
 export function served<Argument, Reply>(
 	method: Method<Argument, Reply>,
-	act: (argument: Argument, call: ServedCall) => Promise<Reply>,
+	handler: (argument: Argument, call: ServedCall) => Promise<Reply>,
 ): ServedMethod<Argument> {
 	return {
 		name: method.name,
 		argument: method.argument,
 		async answer(argument, call) {
-			const reply = await act(argument, call);
+			const reply = await handler(argument, call);
 			return (writer) => method.reply.write(writer, reply);
 		},
 	};

@@ -3,11 +3,11 @@ import type { Steps } from "../../../lib/async/steps.ts";
 import type { Address } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, withSource } from "../../../lib/node/index.ts";
-import { CallEnd, referenceText } from "../../endpoints/index.ts";
+import { CallEnd, consulErrorText } from "../../endpoints/index.ts";
 import type { FairQueue, QueuedRequest } from "../../util/fair-queue/index.ts";
 import type { Parse } from "../../util/stream/index.ts";
-import { message } from "./message.ts";
-import { type ArgumentRead, argumentParser, messageParser } from "./message-parser.ts";
+import { encodeMessage } from "./message.ts";
+import { type ParsedArgument, argumentParser, messageParser } from "./message-parser.ts";
 import { MessageReader, type MessageSource } from "./message-reader.ts";
 import { OpenWrites } from "./open-writes.ts";
 import {
@@ -39,7 +39,7 @@ export interface ServeOptions {
 }
 
 /** The size that the queue assumes for every call. Only calls that carry KV values are large. */
-const callBytes = 16 * 1024;
+const assumedCallBytes = 16 * 1024;
 
 interface Header {
 	readonly ServiceMethod: string;
@@ -47,12 +47,12 @@ interface Header {
 }
 
 /** The implementation of the called method; undefined if no such method exists. */
-type Run = ((call: ServedCall) => Promise<EncodedReply>) | undefined;
+type Handler = ((call: ServedCall) => Promise<EncodedReply>) | undefined;
 
-interface Begun {
+interface IncomingCall {
 	readonly header: Header;
 	readonly method: ServedMethod | undefined;
-	readonly parse: Parse<ArgumentRead<unknown>>;
+	readonly parse: Parse<ParsedArgument<unknown>>;
 }
 
 /**
@@ -81,12 +81,12 @@ class StreamServer implements QueuedRequest {
 	readonly #call: ServedCall = { signal: new CallEnd() };
 	#parseHeader = messageParser(requestHeader);
 	/** The header of a call whose argument has not arrived yet, and the parser for the argument. */
-	#begun: Begun | undefined;
+	#incoming: IncomingCall | undefined;
 	readonly #queue: FairQueue | undefined;
 	/** The call that is waiting in the queue. */
-	#waiting: { readonly header: Header; readonly handler: Run } | undefined;
+	#waiting: { readonly header: Header; readonly handler: Handler } | undefined;
 	readonly client: string;
-	readonly sizeBytes = callBytes;
+	readonly sizeBytes = assumedCallBytes;
 	isVital = false;
 	ranMs = Number.NEGATIVE_INFINITY;
 	/** True while a call is being handled, and after the stream has ended. Nothing is read during that time. */
@@ -115,26 +115,26 @@ class StreamServer implements QueuedRequest {
 	proceed(): void {
 		if (this.#isBusy) return;
 		try {
-			this.#begun ??= this.#readHeader();
-			if (this.#begun === undefined) return;
+			this.#incoming ??= this.#readHeader();
+			if (this.#incoming === undefined) return;
 
-			const begun = this.#begun;
-			const read = this.#reader.read(begun.parse)?.value;
+			const incoming = this.#incoming;
+			const read = this.#reader.read(incoming.parse)?.value;
 			if (read === undefined) return;
 
-			this.#begun = undefined;
+			this.#incoming = undefined;
 			this.#isBusy = true;
-			if ("steps" in read) void this.#admitLong(begun, read.steps);
-			else this.#admit(begun, read);
+			if ("steps" in read) void this.#admitLong(incoming, read.steps);
+			else this.#admit(incoming, read);
 		} catch {
 			// No error is sent; the peer only sees the stream close.
 			this.#end();
 		}
 	}
 
-	async #admitLong(begun: Begun, steps: Steps<unknown>): Promise<void> {
+	async #admitLong(incoming: IncomingCall, steps: Steps<unknown>): Promise<void> {
 		try {
-			this.#admit(begun, { argument: await inSlices(steps, nodeClock) });
+			this.#admit(incoming, { argument: await inSlices(steps, nodeClock) });
 		} catch {
 			// A malformed argument closes the stream, as in `proceed`.
 			this.#end();
@@ -142,10 +142,10 @@ class StreamServer implements QueuedRequest {
 	}
 
 	/** Runs a complete call immediately, or queues it if the server is busy. */
-	#admit({ header, method }: Begun, read: Exclude<ArgumentRead<unknown>, { readonly steps: unknown }>): void {
-		const run: Run =
+	#admit({ header, method }: IncomingCall, read: Exclude<ParsedArgument<unknown>, { readonly steps: unknown }>): void {
+		const handler: Handler =
 			method && ((call) => ("refusal" in read ? Promise.reject(read.refusal) : method.answer(read.argument, call)));
-		this.#waiting = { header, handler: run };
+		this.#waiting = { header, handler };
 
 		if (this.#isWrite(header)) this.#writes.begin();
 		if (this.#queue === undefined || this.#queue.isFree()) this.run();
@@ -159,17 +159,17 @@ class StreamServer implements QueuedRequest {
 	run(): void {
 		const call = this.#waiting;
 		this.#waiting = undefined;
-		if (call !== undefined) void this.#answer(call.header, call.handler);
+		if (call !== undefined) void this.#respond(call.header, call.handler);
 	}
 
 	/** Rejects the waiting call, because the server is overloaded. */
 	refuse(): void {
 		const call = this.#waiting;
 		this.#waiting = undefined;
-		if (call !== undefined) void this.#answer(call.header, refused);
+		if (call !== undefined) void this.#respond(call.header, rejectOverloaded);
 	}
 
-	#readHeader(): Begun | undefined {
+	#readHeader(): IncomingCall | undefined {
 		const read = this.#reader.read(this.#parseHeader);
 		if (read === undefined) return undefined;
 		this.#parseHeader = messageParser(requestHeader);
@@ -178,12 +178,12 @@ class StreamServer implements QueuedRequest {
 		return { header, method, parse: argumentParser(method?.argument ?? ignoredArgument) };
 	}
 
-	async #answer(header: Header, run: Run): Promise<void> {
+	async #respond(header: Header, handler: Handler): Promise<void> {
 		try {
 			const parts =
-				run === undefined
-					? [encodeError(header, unknownMethod(header.ServiceMethod, this.#methods))]
-					: await outcome(header, this.#run(run));
+				handler === undefined
+					? [encodeError(header, unknownMethodText(header.ServiceMethod, this.#methods))]
+					: await encodeOutcome(header, this.#invoke(handler));
 			for (const part of parts) await this.#stream.write(part);
 		} catch {
 			return this.#end();
@@ -191,7 +191,7 @@ class StreamServer implements QueuedRequest {
 			if (this.#isWrite(header)) this.#writes.end();
 		}
 
-		if (run === undefined) return this.#end();
+		if (handler === undefined) return this.#end();
 		this.#isBusy = false;
 		this.proceed();
 	}
@@ -200,10 +200,10 @@ class StreamServer implements QueuedRequest {
 		return this.#methods.get(ServiceMethod)?.isRead !== true;
 	}
 
-	#run(run: NonNullable<Run>): ReturnType<NonNullable<Run>> {
+	#invoke(handler: NonNullable<Handler>): ReturnType<NonNullable<Handler>> {
 		return withSource(
 			() => this.#stream.remote?.host ?? "",
-			() => run(this.#call),
+			() => handler(this.#call),
 		);
 	}
 
@@ -213,7 +213,7 @@ class StreamServer implements QueuedRequest {
 	}
 }
 
-const refused: Run = () =>
+const rejectOverloaded: Handler = () =>
 	Promise.reject(
 		new DiscoError("SERVER_OVERLOADED", "the server is receiving more requests than it can handle; try again later", {
 			retryable: true,
@@ -221,15 +221,15 @@ const refused: Run = () =>
 	);
 
 /** Waits for the handler, and returns the encoded parts of its reply or error. */
-async function outcome(header: Header, running: Promise<EncodedReply>): Promise<readonly Uint8Array[]> {
+async function encodeOutcome(header: Header, running: Promise<EncodedReply>): Promise<readonly Uint8Array[]> {
 	let reply: EncodedReply;
 	try {
 		reply = await running;
 	} catch (error) {
-		return [encodeError(header, referenceText(error), error)];
+		return [encodeError(header, consulErrorText(error), error)];
 	}
 
-	const first = message((writer) => {
+	const first = encodeMessage((writer) => {
 		responseHeader.write(writer, { ServiceMethod: header.ServiceMethod, Seq: header.Seq, Error: "" });
 		if (typeof reply === "function") reply(writer);
 	});
@@ -237,17 +237,17 @@ async function outcome(header: Header, running: Promise<EncodedReply>): Promise<
 }
 
 function encodeError(header: Header, text: string, error?: unknown): Uint8Array {
-	const known = error instanceof DiscoError;
-	const Message = known && error.message !== text ? error.message : "";
-	return message((writer) => {
+	const isKnown = error instanceof DiscoError;
+	const Message = isKnown && error.message !== text ? error.message : "";
+	return encodeMessage((writer) => {
 		responseHeader.write(writer, { ...header, Error: text === "" ? "unknown error" : text });
-		errorBody.write(writer, { Code: known ? error.code : "", Message });
+		errorBody.write(writer, { Code: isKnown ? error.code : "", Message });
 	});
 }
 
 /** Returns Consul's error text for an unknown method, because callers match on it. */
-function unknownMethod(name: string, methods: ReadonlyMap<string, ServedMethod>): string {
+function unknownMethodText(name: string, methods: ReadonlyMap<string, ServedMethod>): string {
 	const service = `${name.split(".")[0]}.`;
-	const known = [...methods.keys()].some((each) => each.startsWith(service));
-	return `rpc: can't find ${known ? "method" : "service"} ${name}`;
+	const isKnown = [...methods.keys()].some((each) => each.startsWith(service));
+	return `rpc: can't find ${isKnown ? "method" : "service"} ${name}`;
 }

@@ -54,13 +54,13 @@ export class ServedSessions {
 	 */
 	async finish(): Promise<void> {
 		let stopWaiting: () => void = () => {};
-		const late = new Promise<void>((resolve) => {
+		const timedOut = new Promise<void>((resolve) => {
 			stopWaiting = resolve;
 		});
 		const timer = this.#clock.after(finishMsMax, stopWaiting);
 
 		const retired = Promise.all([...this.#open].map((session) => session.retire()));
-		await Promise.race([retired.then(() => this.#writes.none()), late]);
+		await Promise.race([retired.then(() => this.#writes.none()), timedOut]);
 		timer.cancel();
 	}
 }

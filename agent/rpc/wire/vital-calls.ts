@@ -1,5 +1,5 @@
 /** Small calls that sessions, service health, and the authorization of a client agent's other calls depend on. */
-const vital =
+const vitalMethods =
 	/^(?:Session\.Renew|Catalog\.(?:Register|Deregister)|Status\.\w+|ACL\.(?:TokenRead|PolicyResolve|RoleResolve))$/;
 
 /**
@@ -8,7 +8,7 @@ const vital =
  * through a client agent.
  */
 export function isVitalCall(method: string, argument: unknown): boolean {
-	if (vital.test(method)) return true;
+	if (vitalMethods.test(method)) return true;
 	if (typeof argument !== "object" || argument === null) return false;
 	if (method === "KVS.Apply") return "Op" in argument && argument.Op === "unlock";
 	const isKeyRead = method === "KVS.Get" || method === "KVS.List";

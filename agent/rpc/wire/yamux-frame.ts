@@ -22,9 +22,9 @@ export interface FrameHeader {
  * Encodes a frame header. It avoids a DataView, for which V8 would move the small array off its heap; that takes longer
  * than encoding the frame.
  */
-export function encodeFrame({ type, flags: set, stream, length }: FrameHeader): Uint8Array {
+export function encodeFrame({ type, flags: flagBits, stream, length }: FrameHeader): Uint8Array {
 	const bytes = new Uint8Array(frameHeaderBytes);
-	writeUint32(bytes, 0, (frameTypes.indexOf(type) << 16) | set);
+	writeUint32(bytes, 0, (frameTypes.indexOf(type) << 16) | flagBits);
 	writeUint32(bytes, 4, stream);
 	writeUint32(bytes, 8, length);
 	return bytes;
@@ -32,8 +32,8 @@ export function encodeFrame({ type, flags: set, stream, length }: FrameHeader): 
 
 /** Reads the header that begins at `offset`. Fails with `YAMUX_INVALID`. */
 export function decodeFrame(bytes: Uint8Array, offset = 0): FrameHeader {
-	const first = readUint32(bytes, offset);
-	const [version, typeNumber] = [first >>> 24, (first >>> 16) & 0xff];
+	const firstWord = readUint32(bytes, offset);
+	const [version, typeNumber] = [firstWord >>> 24, (firstWord >>> 16) & 0xff];
 	const type = frameTypes[typeNumber];
 	if (version !== 0 || type === undefined)
 		throw new DiscoError(
@@ -41,7 +41,7 @@ export function decodeFrame(bytes: Uint8Array, offset = 0): FrameHeader {
 			`received an unsupported yamux frame (version ${version}, type ${typeNumber})`,
 		);
 
-	return { type, flags: first & 0xffff, stream: readUint32(bytes, offset + 4), length: readUint32(bytes, offset + 8) };
+	return { type, flags: firstWord & 0xffff, stream: readUint32(bytes, offset + 4), length: readUint32(bytes, offset + 8) };
 }
 
 function writeUint32(bytes: Uint8Array, offset: number, value: number): void {

@@ -24,17 +24,17 @@ export class YamuxStream implements Connection {
 	readonly #chunks: Uint8Array[] = [];
 	#wake: () => void = () => undefined;
 	#sendWindow = windowBytes;
-	#whenGranted: (() => void)[] = [];
+	#blockedWriters: (() => void)[] = [];
 	/** The number of bytes that the peer may still send. */
 	#receiveWindow = windowBytes;
 	// The number of bytes read since the peer's window was last increased.
 	#readBytes = 0;
 	#sentFin = false;
 	/** True once this side has closed the stream. Data that still arrives is dropped. */
-	#deaf = false;
+	#dropsIncoming = false;
 	#receivedFin = false;
-	#broken: DiscoError | undefined;
-	#whenPeerEnds: (() => void) | undefined;
+	#error: DiscoError | undefined;
+	#peerEndListener: (() => void) | undefined;
 
 	constructor(session: StreamSession, id: number, remote: Address) {
 		this.#session = session;
@@ -49,7 +49,7 @@ export class YamuxStream implements Connection {
 	/** Returns the next chunk that has arrived, or undefined. Never waits. */
 	take(): Uint8Array | undefined {
 		const chunk = this.#chunks.shift();
-		if (chunk !== undefined) this.#consumed(chunk.length);
+		if (chunk !== undefined) this.#countConsumed(chunk.length);
 		return chunk;
 	}
 
@@ -58,8 +58,8 @@ export class YamuxStream implements Connection {
 	 * Chunks that have already arrived can still be taken.
 	 */
 	get ending(): DiscoError | undefined {
-		if (this.#broken !== undefined) return this.#broken;
-		return this.#receivedFin || this.#deaf ? peerEnded() : undefined;
+		if (this.#error !== undefined) return this.#error;
+		return this.#receivedFin || this.#dropsIncoming ? peerClosedError() : undefined;
 	}
 
 	/**
@@ -76,7 +76,7 @@ export class YamuxStream implements Connection {
 			this.#assertOpen();
 			const size = Math.min(bytes.length - at, this.#sendWindow);
 			if (size === 0) {
-				await new Promise<void>((resolve) => this.#whenGranted.push(resolve));
+				await new Promise<void>((resolve) => this.#blockedWriters.push(resolve));
 				continue;
 			}
 
@@ -93,21 +93,21 @@ export class YamuxStream implements Connection {
 	 * previous one.
 	 */
 	onPeerEnd(listener: () => void): void {
-		if (this.#receivedFin || this.#broken !== undefined) listener();
-		else this.#whenPeerEnds = listener;
+		if (this.#receivedFin || this.#error !== undefined) listener();
+		else this.#peerEndListener = listener;
 	}
 
 	/** Stops sending, and drops everything that the peer still sends. */
 	async close(): Promise<void> {
 		this.closeWrite();
-		this.#deaf = true;
-		for (const { length } of this.#chunks.splice(0)) this.#consumed(length);
+		this.#dropsIncoming = true;
+		for (const { length } of this.#chunks.splice(0)) this.#countConsumed(length);
 		this.#wake();
 	}
 
 	/** Stops sending. The stream can still be read. */
 	closeWrite(): void {
-		if (this.#sentFin || this.#broken !== undefined) return;
+		if (this.#sentFin || this.#error !== undefined) return;
 		this.#sentFin = true;
 		this.#session.finish(this.id);
 		if (this.#receivedFin) this.#session.forget(this.id);
@@ -120,7 +120,7 @@ export class YamuxStream implements Connection {
 		this.#receiveWindow -= bytes.length;
 		if (this.#receiveWindow < 0)
 			throw new DiscoError("YAMUX_INVALID", `stream ${this.id} sent more data than its window allows`);
-		if (this.#deaf) this.#consumed(bytes.length);
+		if (this.#dropsIncoming) this.#countConsumed(bytes.length);
 		else this.#chunks.push(bytes);
 		this.#wake();
 	}
@@ -128,28 +128,28 @@ export class YamuxStream implements Connection {
 	/** Called by the session when the peer increases the send window. */
 	granted(bytes: number): void {
 		this.#sendWindow += bytes;
-		for (const resume of this.#whenGranted.splice(0)) resume();
+		for (const resume of this.#blockedWriters.splice(0)) resume();
 	}
 
 	/** Called by the session when the peer has stopped sending (FIN). */
 	finished(): void {
 		this.#receivedFin = true;
 		this.#wake();
-		this.#peerEnded();
+		this.#notifyPeerEnd();
 		if (this.#sentFin) this.#session.forget(this.id);
 	}
 
 	/** Called by the session when the stream is reset or the session ends. */
 	fail(error: DiscoError): void {
-		this.#broken ??= error;
+		this.#error ??= error;
 		this.#wake();
-		this.#peerEnded();
-		for (const resume of this.#whenGranted.splice(0)) resume();
+		this.#notifyPeerEnd();
+		for (const resume of this.#blockedWriters.splice(0)) resume();
 	}
 
-	#peerEnded(): void {
-		const listener = this.#whenPeerEnds;
-		this.#whenPeerEnds = undefined;
+	#notifyPeerEnd(): void {
+		const listener = this.#peerEndListener;
+		this.#peerEndListener = undefined;
 		listener?.();
 	}
 
@@ -161,8 +161,8 @@ export class YamuxStream implements Connection {
 				continue;
 			}
 
-			if (this.#broken !== undefined) throw this.#broken;
-			if (this.#receivedFin || this.#deaf) return;
+			if (this.#error !== undefined) throw this.#error;
+			if (this.#receivedFin || this.#dropsIncoming) return;
 			await new Promise<void>((resolve) => {
 				this.#wake = resolve;
 			});
@@ -170,7 +170,7 @@ export class YamuxStream implements Connection {
 	}
 
 	/** Grants the peer more bytes when half of the window has been read, as Consul does. */
-	#consumed(bytes: number): void {
+	#countConsumed(bytes: number): void {
 		this.#readBytes += bytes;
 		if (this.#readBytes < windowBytes / 2 || this.#receivedFin) return;
 		this.#receiveWindow += this.#readBytes;
@@ -179,11 +179,11 @@ export class YamuxStream implements Connection {
 	}
 
 	#assertOpen(): void {
-		if (this.#broken !== undefined) throw this.#broken;
+		if (this.#error !== undefined) throw this.#error;
 		if (this.#sentFin) throw new DiscoError("CONNECTION_LOST", "the stream is closed", { retryable: true });
 	}
 }
 
-function peerEnded(): DiscoError {
+function peerClosedError(): DiscoError {
 	return new DiscoError("CONNECTION_LOST", "the peer closed the stream", { retryable: true });
 }

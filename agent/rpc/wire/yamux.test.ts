@@ -12,13 +12,13 @@ const vectors = (
 		readonly yamux: readonly { readonly name: string; readonly hex: string }[];
 	}
 ).yamux;
-const bytesOf = (hex: string) => Uint8Array.from(Buffer.from(hex, "hex"));
-const hexOf = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
+const fromHex = (hex: string) => Uint8Array.from(Buffer.from(hex, "hex"));
+const toHex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 
 it.each(vectors)("$name: frame both ways", ({ hex }) => {
-	const header = decodeFrame(bytesOf(hex));
+	const header = decodeFrame(fromHex(hex));
 	const body = hex.slice(24);
-	expect(hexOf(encodeFrame(header)) + body).toBe(hex);
+	expect(toHex(encodeFrame(header)) + body).toBe(hex);
 	if (header.type === "data") expect(header.length).toBe(body.length / 2);
 });
 
@@ -171,7 +171,7 @@ describe("a session", () => {
 		const { clock, near, far } = await pair();
 		const session = new YamuxSession({ connection: near, clock, side: "client" });
 		const [one, two] = [session.open(), session.open()];
-		await far.write(bytesOf("000100080000000100000000"));
+		await far.write(fromHex("000100080000000100000000"));
 		await clock.advanceAsync(1);
 		await expect(all(one)).rejects.toMatchObject({ code: "CONNECTION_LOST" });
 		await two.write(Uint8Array.of(1));

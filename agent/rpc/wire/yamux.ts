@@ -12,10 +12,10 @@ const silenceMs = 1_000;
  * After that ping, the client waits for this many intervals of `silenceMs` before it gives up. That equals Raft's
  * default timeout for an unresponsive server.
  */
-const probeParts = 5;
+const probeIntervals = 5;
 /** Limits the open streams of a session. Any additional stream that the peer opens is reset. */
 const streamsMax = 16_384;
-const closedByUs = () => new DiscoError("CONNECTION_LOST", "the session was closed", { retryable: true });
+const sessionClosedError = () => new DiscoError("CONNECTION_LOST", "the session was closed", { retryable: true });
 
 /**
  * Multiplexes many streams over one connection (HashiCorp's yamux, version 0). Each stream has a window of 256 KiB in
@@ -38,17 +38,17 @@ export class YamuxSession {
 	#outbox: Uint8Array[] = [];
 	#flushTimer: Timer | undefined;
 	#isWriting = false;
-	#pinged: { readonly value: number; readonly timer: Timer } | undefined;
+	#pendingPing: { readonly value: number; readonly timer: Timer } | undefined;
 	#pingTimer: Timer | undefined;
-	#pings = 0;
+	#nextPingValue = 0;
 	#retirement: { readonly value: number; readonly resolve: () => void } | undefined;
 	readonly #expectsReplies: boolean;
 	/** Starts when data is sent, and keeps running until something has been received since the last send. */
-	#silence: Timer | undefined;
-	#heard = false;
-	#sentSinceHeard = false;
-	#peerGoesAway = false;
-	#ended: DiscoError | undefined;
+	#silenceTimer: Timer | undefined;
+	#hasReceived = false;
+	#sentSinceReceive = false;
+	#receivedGoAway = false;
+	#endReason: DiscoError | undefined;
 
 	/** `onStream` receives each stream that the peer opens. */
 	constructor(options: {
@@ -66,11 +66,11 @@ export class YamuxSession {
 		this.#expectsReplies = options.side === "client";
 
 		this.#schedulePing();
-		void this.#run();
+		void this.#readLoop();
 	}
 
 	get isOpen(): boolean {
-		return this.#ended === undefined && !this.#peerGoesAway;
+		return this.#endReason === undefined && !this.#receivedGoAway;
 	}
 
 	get streamCount(): number {
@@ -79,7 +79,7 @@ export class YamuxSession {
 
 	/** Fails with `CONNECTION_LOST` if the session has ended or the peer accepts no more streams. */
 	open(): YamuxStream {
-		if (!this.isOpen) throw this.#ended ?? closedByUs();
+		if (!this.isOpen) throw this.#endReason ?? sessionClosedError();
 		const id = this.#nextId;
 		this.#nextId += 2;
 		const stream = this.#addStream(id);
@@ -92,9 +92,9 @@ export class YamuxSession {
 	 * use can still finish. Call it only once.
 	 */
 	retire(): Promise<void> {
-		if (this.#ended !== undefined) return Promise.resolve();
+		if (this.#endReason !== undefined) return Promise.resolve();
 		return new Promise((resolve) => {
-			const value = this.#pings++;
+			const value = this.#nextPingValue++;
 			this.#retirement = { value, resolve };
 			this.#send({ type: "go-away", flags: 0, stream: 0, length: 0 });
 			this.#send({ type: "ping", flags: flags.syn, stream: 0, length: value });
@@ -102,8 +102,8 @@ export class YamuxSession {
 	}
 
 	/** Notifies the peer and fails all streams with this error. Idempotent. */
-	async close(reason = closedByUs()): Promise<void> {
-		if (this.#ended !== undefined) return;
+	async close(reason = sessionClosedError()): Promise<void> {
+		if (this.#endReason !== undefined) return;
 		this.#send({ type: "go-away", flags: 0, stream: 0, length: 0 });
 		await this.#flush();
 		this.#end(reason);
@@ -112,10 +112,10 @@ export class YamuxSession {
 	#addStream(id: number): YamuxStream {
 		const stream = new YamuxStream(
 			{
-				data: (to, bytes) => this.#send({ type: "data", flags: 0, stream: to, length: bytes.length }, bytes),
-				grant: (to, length) => this.#send({ type: "window", flags: 0, stream: to, length }),
-				finish: (to) => this.#send({ type: "window", flags: flags.fin, stream: to, length: 0 }),
-				forget: (to) => void this.#streams.delete(to),
+				data: (streamId, bytes) => this.#send({ type: "data", flags: 0, stream: streamId, length: bytes.length }, bytes),
+				grant: (streamId, length) => this.#send({ type: "window", flags: 0, stream: streamId, length }),
+				finish: (streamId) => this.#send({ type: "window", flags: flags.fin, stream: streamId, length: 0 }),
+				forget: (streamId) => void this.#streams.delete(streamId),
 			},
 			id,
 			this.#connection.remote,
@@ -129,7 +129,7 @@ export class YamuxSession {
 	 * a write. Under load, one write therefore serves many callers.
 	 */
 	#send(header: FrameHeader, body?: Uint8Array): void {
-		if (this.#ended !== undefined) return;
+		if (this.#endReason !== undefined) return;
 		if (this.#expectsReplies && body !== undefined) this.#expectReply();
 		this.#outbox.push(encodeFrame(header));
 		if (body !== undefined) this.#outbox.push(body);
@@ -144,88 +144,88 @@ export class YamuxSession {
 
 		this.#isWriting = true;
 		try {
-			while (this.#outbox.length > 0 && this.#ended === undefined) {
+			while (this.#outbox.length > 0 && this.#endReason === undefined) {
 				const parts = this.#outbox;
 				this.#outbox = [];
-				await this.#connection.write(joined(parts));
+				await this.#connection.write(concatBytes(parts));
 			}
 		} catch (error) {
-			this.#end(asLost(error));
+			this.#end(toConnectionError(error));
 		}
 		this.#isWriting = false;
 	}
 
-	async #run(): Promise<void> {
+	async #readLoop(): Promise<void> {
 		// Collect the body of a frame and pass it on in one piece, because each attempt to parse an incomplete message
 		// costs an exception.
 		const body: Uint8Array[] = [];
 		const frames = new FrameReader({
-			onHeader: (header) => this.#begun(header),
+			onHeader: (header) => this.#handleHeader(header),
 			onBody: (_, part) => void body.push(part),
 			onEnd: (header) => {
-				if (body.length > 0) this.#streams.get(header.stream)?.received(joined(body.splice(0)));
-				this.#received(header);
+				if (body.length > 0) this.#streams.get(header.stream)?.received(concatBytes(body.splice(0)));
+				this.#handleFrame(header);
 			},
 		});
 
 		try {
 			const chunks = this.#connection.incoming[Symbol.asyncIterator]();
-			while (this.#ended === undefined) {
+			while (this.#endReason === undefined) {
 				const next = await chunks.next();
 				if (next.done === true)
 					throw new DiscoError("CONNECTION_LOST", "the peer closed the connection", { retryable: true });
-				this.#heard = true;
-				this.#sentSinceHeard = false;
+				this.#hasReceived = true;
+				this.#sentSinceReceive = false;
 				frames.push(next.value);
 			}
 		} catch (error) {
-			this.#end(asLost(error));
+			this.#end(toConnectionError(error));
 		}
 	}
 
 	/** Checks a frame's header, accepts a new stream, and returns the number of data bytes that follow. */
-	#begun({ type, flags: set, stream, length }: FrameHeader): number {
+	#handleHeader({ type, flags: flagBits, stream, length }: FrameHeader): number {
 		if (type === "data" && length > windowBytes)
 			throw new DiscoError("YAMUX_INVALID", `a frame of ${length} bytes is larger than any window`);
-		if ((type === "data" || type === "window") && (set & flags.syn) !== 0) this.#accept(stream);
+		if ((type === "data" || type === "window") && (flagBits & flags.syn) !== 0) this.#accept(stream);
 		return type === "data" ? length : 0;
 	}
 
-	#received(header: FrameHeader): void {
+	#handleFrame(header: FrameHeader): void {
 		if (header.type === "ping") this.#receivePing(header);
-		else if (header.type === "go-away") this.#peerGoesAway = true;
+		else if (header.type === "go-away") this.#receivedGoAway = true;
 		else this.#receiveOnStream(header);
 	}
 
-	#receivePing({ flags: set, length }: FrameHeader): void {
-		if ((set & flags.syn) !== 0) {
+	#receivePing({ flags: flagBits, length }: FrameHeader): void {
+		if ((flagBits & flags.syn) !== 0) {
 			this.#send({ type: "ping", flags: flags.ack, stream: 0, length });
 			return;
 		}
 
 		if (this.#retirement?.value === length) this.#retirement.resolve();
-		if (this.#pinged?.value !== length) return;
-		this.#pinged.timer.cancel();
-		this.#pinged = undefined;
+		if (this.#pendingPing?.value !== length) return;
+		this.#pendingPing.timer.cancel();
+		this.#pendingPing = undefined;
 	}
 
-	#receiveOnStream({ type, flags: set, stream: id, length }: FrameHeader): void {
+	#receiveOnStream({ type, flags: flagBits, stream: id, length }: FrameHeader): void {
 		const stream = this.#streams.get(id);
 		// Frames of a stream that has ended may still arrive.
 		if (stream === undefined) return;
 		if (type === "window" && length > 0) stream.granted(length);
-		if ((set & flags.fin) !== 0) stream.finished();
+		if ((flagBits & flags.fin) !== 0) stream.finished();
 
-		if ((set & flags.rst) === 0) return;
+		if ((flagBits & flags.rst) === 0) return;
 		this.#streams.delete(id);
 		stream.fail(new DiscoError("CONNECTION_LOST", "the peer reset the stream", { retryable: true }));
 	}
 
 	#accept(id: number): void {
-		if (this.#ended !== undefined) return;
+		if (this.#endReason !== undefined) return;
 
-		const ours = id % 2 === this.#nextId % 2;
-		if (ours || this.#streams.has(id))
+		const isOurId = id % 2 === this.#nextId % 2;
+		if (isOurId || this.#streams.has(id))
 			throw new DiscoError("YAMUX_INVALID", `the peer is not allowed to open stream ${id}`);
 		if (this.#streams.size >= streamsMax) {
 			this.#send({ type: "window", flags: flags.rst, stream: id, length: 0 });
@@ -238,16 +238,16 @@ export class YamuxSession {
 	}
 
 	#expectReply(): void {
-		this.#sentSinceHeard = true;
-		if (this.#silence === undefined) this.#watchSilence();
+		this.#sentSinceReceive = true;
+		if (this.#silenceTimer === undefined) this.#watchSilence();
 	}
 
 	#watchSilence(): void {
-		this.#heard = false;
-		this.#silence = this.#clock.after(silenceMs, () => {
-			this.#silence = undefined;
-			if (!this.#heard) this.#probe();
-			else if (this.#sentSinceHeard) this.#watchSilence();
+		this.#hasReceived = false;
+		this.#silenceTimer = this.#clock.after(silenceMs, () => {
+			this.#silenceTimer = undefined;
+			if (!this.#hasReceived) this.#probe();
+			else if (this.#sentSinceReceive) this.#watchSilence();
 		});
 	}
 
@@ -256,40 +256,40 @@ export class YamuxSession {
 	 * that if this process itself was blocked, the data that arrived in the meantime is read before the next interval
 	 * ends.
 	 */
-	#probe(partsLeft = probeParts): void {
-		if (partsLeft === probeParts) this.#send({ type: "ping", flags: flags.syn, stream: 0, length: this.#pings++ });
-		this.#silence = this.#clock.after(silenceMs, () => {
-			this.#silence = undefined;
-			if (this.#heard) {
+	#probe(intervalsLeft = probeIntervals): void {
+		if (intervalsLeft === probeIntervals) this.#send({ type: "ping", flags: flags.syn, stream: 0, length: this.#nextPingValue++ });
+		this.#silenceTimer = this.#clock.after(silenceMs, () => {
+			this.#silenceTimer = undefined;
+			if (this.#hasReceived) {
 				// The countdown must stop here, because `#watchSilence` forgets that the peer has replied.
-				if (this.#sentSinceHeard) this.#watchSilence();
+				if (this.#sentSinceReceive) this.#watchSilence();
 				return;
 			}
-			if (partsLeft > 1) this.#probe(partsLeft - 1);
+			if (intervalsLeft > 1) this.#probe(intervalsLeft - 1);
 			else this.#end(new DiscoError("CONNECTION_LOST", "the peer has stopped responding", { retryable: true }));
 		});
 	}
 
 	#schedulePing(): void {
 		this.#pingTimer = this.#clock.after(pingEveryMs, () => {
-			const value = this.#pings++;
+			const value = this.#nextPingValue++;
 			const timer = this.#clock.after(pingTimeoutMs, () =>
 				this.#end(new DiscoError("CONNECTION_LOST", "the peer does not reply to pings", { retryable: true })),
 			);
-			this.#pinged = { value, timer };
+			this.#pendingPing = { value, timer };
 			this.#send({ type: "ping", flags: flags.syn, stream: 0, length: value });
 			this.#schedulePing();
 		});
 	}
 
 	#end(error: DiscoError): void {
-		if (this.#ended !== undefined) return;
-		this.#ended = error;
+		if (this.#endReason !== undefined) return;
+		this.#endReason = error;
 
 		this.#pingTimer?.cancel();
 		this.#flushTimer?.cancel();
-		this.#pinged?.timer.cancel();
-		this.#silence?.cancel();
+		this.#pendingPing?.timer.cancel();
+		this.#silenceTimer?.cancel();
 		this.#retirement?.resolve();
 
 		for (const stream of this.#streams.values()) stream.fail(error);
@@ -299,21 +299,21 @@ export class YamuxSession {
 	}
 }
 
-function asLost(error: unknown): DiscoError {
+function toConnectionError(error: unknown): DiscoError {
 	return error instanceof DiscoError
 		? error
 		: new DiscoError("CONNECTION_LOST", errorMessage(error), { retryable: true });
 }
 
-function joined(parts: readonly Uint8Array[]): Uint8Array {
+function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
 	const [first] = parts;
 	if (first !== undefined && parts.length === 1) return first;
 
 	const whole = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
-	let at = 0;
+	let offset = 0;
 	for (const part of parts) {
-		whole.set(part, at);
-		at += part.length;
+		whole.set(part, offset);
+		offset += part.length;
 	}
 
 	return whole;

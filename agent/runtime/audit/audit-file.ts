@@ -2,7 +2,7 @@ import { appendFile, mkdir, readdir, rename, stat, unlink } from "node:fs/promis
 import { basename, dirname, extname, join } from "node:path";
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { type Logger, oldFileName, oldFileNames } from "../../../lib/log/index.ts";
+import { type Logger, rotatedFileName, rotatedFileNames } from "../../../lib/log/index.ts";
 import type { AuditFileConfig } from "../../config/index.ts";
 
 /** The maximum total size of the lines that are waiting to be written. Lines beyond it are dropped and counted. */
@@ -26,7 +26,7 @@ export function openAuditFile(
 ): AuditFile {
 	const { path, mode } = config;
 	const dir = dirname(path);
-	const ending = extname(path) || ".json";
+	const extension = extname(path) || ".json";
 	const stem = basename(path, extname(path));
 
 	let waiting: string[] = [];
@@ -47,14 +47,14 @@ export function openAuditFile(
 		const nowMs = clock.nowMs();
 		// The new name must sort after the other names from the same millisecond, even if the first of them has been
 		// removed.
-		const newest = oldFileNames([...names], stem, ending).findLast((each) => each.startsWith(`${stem}-${nowMs}`)) ?? "";
+		const newest = rotatedFileNames([...names], stem, extension).findLast((each) => each.startsWith(`${stem}-${nowMs}`)) ?? "";
 		let count = 0;
-		while (oldFileName(stem, ending, nowMs, count) <= newest) count++;
-		const name = oldFileName(stem, ending, nowMs, count);
+		while (rotatedFileName(stem, extension, nowMs, count) <= newest) count++;
+		const name = rotatedFileName(stem, extension, nowMs, count);
 		await rename(path, join(dir, name));
 
 		if (config.filesMax === 0) return;
-		const old = oldFileNames([...names, name], stem, ending);
+		const old = rotatedFileNames([...names, name], stem, extension);
 		const surplus = Math.max(0, old.length - Math.max(0, config.filesMax));
 		for (const each of old.slice(0, surplus)) await unlink(join(dir, each));
 	}
@@ -69,7 +69,7 @@ export function openAuditFile(
 			try {
 				if (hasFailed) await mkdir(dir, { recursive: true, mode: 0o700 });
 				await rotate();
-				await appendFile(path, lines.join("") + (lost === 0 ? "" : lostLine(clock, lost)), { mode });
+				await appendFile(path, lines.join("") + (lost === 0 ? "" : formatLostLine(clock, lost)), { mode });
 				waitingBytes -= bytes;
 				lostCount -= lost;
 				hasFailed = false;
@@ -107,7 +107,7 @@ export function openAuditFile(
 	};
 }
 
-function lostLine(clock: Clock, count: number): string {
+function formatLostLine(clock: Clock, count: number): string {
 	const time = new Date(clock.nowMs()).toISOString();
 	return `${JSON.stringify({ created_at: time, event_type: "lost", payload: { count } })}\n`;
 }

@@ -1,7 +1,7 @@
 import { type BackupState, backupStateOf, backupTag, backupTagOf, isFromFuture } from "../../../lib/api/index.ts";
 import { runCommand } from "../../../lib/process/run-command.ts";
 import type { BackupConfig } from "../../config/index.ts";
-import { stateMachine } from "../../fsm/index.ts";
+import { createStateMachine } from "../../fsm/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import { withoutOtherIncarnations } from "../../security/identity/index.ts";
 import { backupDir } from "../../snapshot/index.ts";
@@ -23,9 +23,9 @@ export function startBackups(
 	},
 ): void {
 	const { store, log, leadership } = parts.engine;
-	const dirOf = ({ dir }: BackupConfig) => backupDir(dir, `${config.datacenter}-${config.nodeName}`);
+	const openBackupDir = ({ dir }: BackupConfig) => backupDir(dir, `${config.datacenter}-${config.nodeName}`);
 	const startMs = clock.nowMs();
-	let own: BackupState | undefined;
+	let ownState: BackupState | undefined;
 
 	const elsewhereMs = () =>
 		withoutOtherIncarnations(parts.members())
@@ -37,19 +37,19 @@ export function startBackups(
 			config: () => active.current().config.backup,
 			leads: () => leadership?.leads() !== false,
 			elsewhereMs,
-			list: (settings) => dirOf(settings).list(),
+			list: (settings) => openBackupDir(settings).list(),
 			async save(settings) {
 				await store.settled();
 				const { appliedIndex, term } = log.state();
 				const head = { index: Math.max(1, appliedIndex), term, nowMs: clock.nowMs() };
-				return dirOf(settings).add({ head, state: stateMachine(store).snapshot() }, settings.retain);
+				return openBackupDir(settings).add({ head, state: createStateMachine(store).snapshot() }, settings.retain);
 			},
 			send({ path }, command) {
 				const environment = { ...(process.env as Record<string, string>), DISCO_BACKUP_FILE: path };
 				return runCommand({ argv: ["sh", "-c", command] }, { environment, timeoutMs: commandMsMax, capture: true });
 			},
 			onState(state) {
-				own = state;
+				ownState = state;
 				parts.setTag(backupTag, state && backupTagOf(state));
 			},
 			clock,
@@ -59,12 +59,12 @@ export function startBackups(
 
 	// A gauge that returns NaN is omitted.
 	metrics.gauge("backup.age", () => {
-		if (own === undefined) return Number.NaN;
+		if (ownState === undefined) return Number.NaN;
 
 		const nowMs = clock.nowMs();
-		const newestMs = Math.max(0, ...[own.newestMs, ...elsewhereMs()].filter((each) => !isFromFuture(each, nowMs)));
+		const newestMs = Math.max(0, ...[ownState.newestMs, ...elsewhereMs()].filter((each) => !isFromFuture(each, nowMs)));
 		return Math.max(0, Math.round((nowMs - (newestMs || startMs)) / 1000));
 	});
-	metrics.gauge("backup.interval", () => (own === undefined ? Number.NaN : own.intervalMs / 1000));
-	metrics.gauge("backup.failing", () => (own === undefined ? Number.NaN : Number(own.failed !== "")));
+	metrics.gauge("backup.interval", () => (ownState === undefined ? Number.NaN : ownState.intervalMs / 1000));
+	metrics.gauge("backup.failing", () => (ownState === undefined ? Number.NaN : Number(ownState.failed !== "")));
 }

@@ -6,7 +6,7 @@ import type { BackupConfig } from "../../config/index.ts";
 import type { Backup } from "../../snapshot/index.ts";
 
 /** How often a server checks whether a backup is due. */
-const lookMs = 5_000;
+const checkIntervalMs = 5_000;
 /** A failed step is retried after this time, or after the backup interval if that is shorter. */
 const retryMs = 60_000;
 
@@ -39,20 +39,20 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 	let notBeforeMs = 0;
 	let isStopped = false;
 
-	async function look(config: BackupConfig): Promise<void> {
+	async function backUpIfDue(config: BackupConfig): Promise<void> {
 		const nowMs = clock.nowMs();
-		const newestOf = (times: readonly number[]) => Math.max(0, ...times.filter((each) => !isFromFuture(each, nowMs)));
+		const latestTime = (times: readonly number[]) => Math.max(0, ...times.filter((each) => !isFromFuture(each, nowMs)));
 
 		// Read the directory each time, because a deleted backup must not count. If it cannot be read, saving fails and
 		// reports why.
-		newestMs = newestOf((await deps.list(config).catch(() => [])).map(({ timeMs }) => timeMs));
+		newestMs = latestTime((await deps.list(config).catch(() => [])).map(({ timeMs }) => timeMs));
 
 		if (!leads()) {
 			[failed, unsent, notBeforeMs] = ["", undefined, 0];
 			return;
 		}
 
-		const isDue = nowMs - newestOf([newestMs, ...deps.elsewhereMs()]) >= config.intervalMs;
+		const isDue = nowMs - latestTime([newestMs, ...deps.elsewhereMs()]) >= config.intervalMs;
 		if (clock.monotonicMs() < notBeforeMs) return;
 
 		let step: BackupState["failed"] = "save";
@@ -82,14 +82,14 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 
 	async function run(): Promise<void> {
 		const config = deps.config();
-		if (config !== undefined) await look(config);
+		if (config !== undefined) await backUpIfDue(config);
 		publish();
-		if (!isStopped) timer = clock.after(lookMs, () => void run());
+		if (!isStopped) timer = clock.after(checkIntervalMs, () => void run());
 	}
 
 	publish();
 	// Delay the first check too, so that gossip has time to report the other servers' backups.
-	let timer = clock.after(lookMs, () => void run());
+	let timer = clock.after(checkIntervalMs, () => void run());
 
 	return () => {
 		isStopped = true;

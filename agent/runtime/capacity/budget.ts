@@ -2,8 +2,8 @@ import type { Memory } from "../../../lib/start/heap.ts";
 
 const mebibyte = 1024 ** 2;
 /** The heap and the total memory that a server needs when its state is empty. */
-const ownHeapBytes = 24 * mebibyte;
-const ownTotalBytes = 144 * mebibyte;
+const baseHeapBytes = 24 * mebibyte;
+const baseTotalBytes = 144 * mebibyte;
 const quotaBytesMin = 4 * mebibyte;
 
 /**
@@ -11,7 +11,7 @@ const quotaBytesMin = 4 * mebibyte;
  * and the new state, and the process also holds the snapshot's bytes and garbage.
  */
 export function defaultQuotaBytes({ heapBytes, totalBytes }: Memory): number {
-	const bytes = Math.min((heapBytes - ownHeapBytes) / 3, (totalBytes - ownTotalBytes) / 5);
+	const bytes = Math.min((heapBytes - baseHeapBytes) / 3, (totalBytes - baseTotalBytes) / 5);
 	return Math.max(quotaBytesMin, Math.floor(bytes / mebibyte) * mebibyte);
 }
 
@@ -19,6 +19,6 @@ export function defaultQuotaBytes({ heapBytes, totalBytes }: Memory): number {
  * Returns how many bytes of entries the log collects before a snapshot, and how many it keeps afterwards. Both are held
  * in memory.
  */
-export function logBytesOf({ totalBytes }: Memory): number {
+export function logBudgetBytes({ totalBytes }: Memory): number {
 	return Math.min(64 * mebibyte, Math.floor(totalBytes / 64));
 }

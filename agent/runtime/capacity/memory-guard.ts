@@ -5,7 +5,7 @@ import { runInNewContext } from "node:vm";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Memory } from "../../../lib/start/heap.ts";
-import { mebibytes } from "../../fsm/index.ts";
+import { formatMebibytes } from "../../fsm/index.ts";
 import type { StateStore } from "../../state/index.ts";
 
 /** Above this share of the heap, V8 terminates the process if garbage collections free too little. */
@@ -23,10 +23,10 @@ const nodeBytes = 80 * 1024 ** 2;
 export function guardMemory(store: StateStore, memory: Memory, logger: Logger): void {
 	store.observe({
 		grew() {
-			if (shortage(memory, usedShareMax) === undefined) return;
+			if (describeShortage(memory, usedShareMax) === undefined) return;
 
 			collectGarbage();
-			const advice = shortage(memory, liveShareMax);
+			const advice = describeShortage(memory, liveShareMax);
 			if (advice === undefined) return;
 
 			logger.error(`stopping, because ${advice}. The stored data is intact`, { code: "MEMORY_FULL" });
@@ -45,11 +45,11 @@ export function requireRoomForSnapshots(dir: string, memory: Memory): void {
 		.at(-1);
 	const sizeBytes = newest === undefined ? 0 : statSync(join(dir, newest)).size;
 	if (sizeBytes > 0 && sizeBytes + nodeBytes > memory.totalBytes)
-		throw new DiscoError("MEMORY_FULL", totalAdvice(memory, 5 * sizeBytes));
+		throw new DiscoError("MEMORY_FULL", describeTotalShortage(memory, 5 * sizeBytes));
 }
 
 /** Describes which memory limit is too low and how to raise it. Returns undefined if there is enough room. */
-function shortage(memory: Memory, shareMax: number): string | undefined {
+function describeShortage(memory: Memory, shareMax: number): string | undefined {
 	const { heapBytes, totalBytes } = memory;
 	const oldBytes = getHeapSpaceStatistics()
 		.filter(({ space_name: name }) => !name.startsWith("new_"))
@@ -59,15 +59,15 @@ function shortage(memory: Memory, shareMax: number): string | undefined {
 	// Young objects count too, because a single collection can promote all of them to the old generation.
 	if (allBytes > heapBytes * shareMax) {
 		const larger = Math.ceil((4 * heapBytes) / 1024 ** 2);
-		return `the state does not fit into the heap of ${mebibytes(heapBytes)}; raise it, for example with NODE_OPTIONS=--max-old-space-size=${larger}`;
+		return `the state does not fit into the heap of ${formatMebibytes(heapBytes)}; raise it, for example with NODE_OPTIONS=--max-old-space-size=${larger}`;
 	}
 
 	const usedBytes = oldBytes + externalBytes;
-	return usedBytes > (totalBytes - nodeBytes) * shareMax ? totalAdvice(memory, 4 * totalBytes) : undefined;
+	return usedBytes > (totalBytes - nodeBytes) * shareMax ? describeTotalShortage(memory, 4 * totalBytes) : undefined;
 }
 
-function totalAdvice({ totalBytes }: Memory, largerBytes: number): string {
-	return `the state does not fit into ${mebibytes(totalBytes)} of memory; raise the memory limit of the container (docker run --memory), the service (MemoryMax=) or the machine, for example to ${mebibytes(largerBytes)}`;
+function describeTotalShortage({ totalBytes }: Memory, largerBytes: number): string {
+	return `the state does not fit into ${formatMebibytes(totalBytes)} of memory; raise the memory limit of the container (docker run --memory), the service (MemoryMax=) or the machine, for example to ${formatMebibytes(largerBytes)}`;
 }
 
 function collectGarbage(): void {

@@ -6,7 +6,7 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
 import { ownMemory } from "../../../lib/start/heap.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
-import { type CommandResult, encodeCommand, mebibytes, StateQuota } from "../../fsm/index.ts";
+import { type CommandResult, encodeCommand, formatMebibytes, StateQuota } from "../../fsm/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import type { ReplicatedLog } from "../../raft/index.ts";
 import type { StateStore } from "../../state/index.ts";
@@ -67,37 +67,37 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 
 	metrics.gauge("state.size_bytes", () => store.sizeBytes);
 	metrics.gauge("state.quota_bytes", () => quotaBytes);
-	metrics.gauge("raft.can_write", () => Number([undefined, "disk-low"].includes(faultOf(engine, freeBytes))));
+	metrics.gauge("raft.can_write", () => Number([undefined, "disk-low"].includes(detectStorageFailure(engine, freeBytes))));
 	metrics.gauge("raft.disk_free_bytes", () => freeBytes);
 
 	const percent = () => Math.min(100, Math.floor((100 * quota.usedShare) / percentStep) * percentStep);
 
-	function presentTags(): Tags {
-		const fault = faultOf(engine, freeBytes);
+	function currentTags(): Tags {
+		const failure = detectStorageFailure(engine, freeBytes);
 		return {
 			// A dev agent has no other servers, and its tags must match Consul's.
 			...(config.dev ? {} : { [conditionTags.quota]: String(ownBytes) }),
 			...(percent() < stateWarningPercent ? {} : { [conditionTags.state]: String(percent()) }),
-			...(fault === undefined ? {} : { [conditionTags.fault]: fault }),
+			...(failure === undefined ? {} : { [conditionTags.fault]: failure }),
 		};
 	}
 
-	let tags = presentTags();
+	let tags = currentTags();
 	let onTags = () => {};
 	let loggedPercent = 0;
 	let timer: Timer | undefined;
 	let isClosed = false;
 
-	function look(): void {
+	function refresh(): void {
 		quotaBytes = smallestQuota(members(), ownBytes);
 
 		if (percent() >= stateWarningPercent && percent() > loggedPercent) {
-			const sizes = { size: mebibytes(store.sizeBytes), quota: mebibytes(quotaBytes) };
+			const sizes = { size: formatMebibytes(store.sizeBytes), quota: formatMebibytes(quotaBytes) };
 			logger.warn(`the state uses ${percent()}% of its quota; delete data, or give the servers more memory`, sizes);
 		}
 		loggedPercent = percent();
 
-		const next = presentTags();
+		const next = currentTags();
 		if (JSON.stringify(next) !== JSON.stringify(tags)) {
 			tags = next;
 			onTags();
@@ -107,8 +107,8 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 	}
 
 	async function measure(): Promise<void> {
-		if (engine.raft !== undefined) freeBytes = await freeBytesOf(config.dataDir);
-		if (!isClosed) look();
+		if (engine.raft !== undefined) freeBytes = await readFreeBytes(config.dataDir);
+		if (!isClosed) refresh();
 	}
 
 	void measure();
@@ -138,7 +138,7 @@ export function smallestQuota(
 		}, ownBytes);
 }
 
-function faultOf({ log, raft, etcd }: Engine, freeBytes: number): ServerFault | undefined {
+function detectStorageFailure({ log, raft, etcd }: Engine, freeBytes: number): ServerFault | undefined {
 	if (log.state().role === "failed") return "log-failed";
 	if (raft?.log.isDiskFull === true) return "disk-full";
 	const figures = etcd?.log.figures();
@@ -151,7 +151,7 @@ function faultOf({ log, raft, etcd }: Engine, freeBytes: number): ServerFault | 
  * Returns the free disk space, or NaN if the file system does not report it. A missing directory is reported by the log
  * instead.
  */
-function freeBytesOf(dir: string): Promise<number> {
+function readFreeBytes(dir: string): Promise<number> {
 	return statfs(dir).then(
 		({ bavail, bsize, blocks }) => (blocks === 0 ? Number.NaN : bavail * bsize),
 		() => Number.NaN,

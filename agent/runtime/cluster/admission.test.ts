@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { createLogger } from "../../../lib/log/index.ts";
-import { admission } from "./admission.ts";
+import { createAdmission } from "./admission.ts";
 import type { ServerMember } from "./server-member.ts";
 
 function member(id: string, change: Partial<ServerMember> = {}): ServerMember {
@@ -23,7 +23,7 @@ function member(id: string, change: Partial<ServerMember> = {}): ServerMember {
  * Sets up admission for a cluster of 10.0.0.1 and 10.0.0.2, with the IDs 1 and 2. Servers without an entry in `ids` run
  * a version that returns only addresses.
  */
-function world(
+function setUp(
 	peers: Readonly<Record<string, readonly string[]>>,
 	ids: Readonly<Record<string, readonly string[]>> = {},
 	appliedIndex = 100,
@@ -34,10 +34,10 @@ function world(
 	const logger = createLogger({ level: "info", clock, write: (line) => lines.push(line) });
 	const parts = {
 		own: () => ["1", "2"].map((id) => ({ id, address: `10.0.0.${id}:8300`, voter: true })),
-		peerIdsOf: async (address: string) => ids[address],
-		appliedIndexOf: async () => appliedIndex,
+		fetchPeerIds: async (address: string) => ids[address],
+		fetchAppliedIndex: async () => appliedIndex,
 		lastIndex: () => 100,
-		peersOf: async (address: string) => {
+		fetchPeers: async (address: string) => {
 			asked.push(address);
 			const response = peers[address];
 			if (response === undefined) throw new Error("nobody there");
@@ -46,12 +46,12 @@ function world(
 		clock,
 		logger,
 	};
-	return { lines, asked, clock, ...admission(parts) };
+	return { lines, asked, clock, ...createAdmission(parts) };
 }
 
 describe("whom a cluster takes in", () => {
 	it("one without a log, and one that was of this cluster before", async () => {
-		const { ask, mayJoin, lines } = world({
+		const { ask, mayJoin, lines } = setUp({
 			"10.0.0.4:8300": [],
 			"10.0.0.5:8300": ["10.0.0.5:8300", "10.0.0.2:8300", "10.0.0.9:8300"],
 		});
@@ -63,7 +63,7 @@ describe("whom a cluster takes in", () => {
 	});
 
 	it("not one that has begun a cluster itself, or is of another: it is named once", async () => {
-		const { ask, mayJoin, lines, clock } = world({
+		const { ask, mayJoin, lines, clock } = setUp({
 			"10.0.0.4:8300": ["10.0.0.4:8300"],
 			"10.0.0.5:8300": ["10.0.0.5:8300", "10.0.0.6:8300"],
 		});
@@ -77,7 +77,7 @@ describe("whom a cluster takes in", () => {
 	});
 
 	it("not a new server with a cluster of its own at the address of one of ours", async () => {
-		const { ask, mayJoin } = world({ "10.0.0.2:8300": ["10.0.0.2:8300"] });
+		const { ask, mayJoin } = setUp({ "10.0.0.2:8300": ["10.0.0.2:8300"] });
 		const setUpAnew = member("7", { address: "10.0.0.2:8300" });
 		await ask([setUpAnew]);
 		expect(mayJoin(setUpAnew)).toBe(false);
@@ -85,27 +85,27 @@ describe("whom a cluster takes in", () => {
 
 	it("not the servers of a cluster that had a server at the address of ours", async () => {
 		const known = ["10.0.0.1:8300", "10.0.0.4:8300"];
-		const { ask, mayJoin, lines } = world({ "10.0.0.4:8300": known }, { "10.0.0.4:8300": ["former", "4"] });
+		const { ask, mayJoin, lines } = setUp({ "10.0.0.4:8300": known }, { "10.0.0.4:8300": ["former", "4"] });
 		await ask([member("4")]);
 		expect(mayJoin(member("4"))).toBe(false);
 		expect(lines[0]).toMatch(/another cluster/);
 	});
 
 	it("one that knows the ID of one of ours, wherever that server is now", async () => {
-		const { ask, mayJoin } = world({ "10.0.0.4:8300": ["10.0.0.99:8300"] }, { "10.0.0.4:8300": ["2", "4"] });
+		const { ask, mayJoin } = setUp({ "10.0.0.4:8300": ["10.0.0.99:8300"] }, { "10.0.0.4:8300": ["2", "4"] });
 		await ask([member("4")]);
 		expect(mayJoin(member("4"))).toBe(true);
 	});
 
 	it("not the servers of a cluster whose first server has begun again with its ID and an empty log", async () => {
-		const { ask, mayJoin, lines } = world({ "10.0.0.4:8300": ["10.0.0.1:8300"] }, { "10.0.0.4:8300": ["1", "4"] }, 101);
+		const { ask, mayJoin, lines } = setUp({ "10.0.0.4:8300": ["10.0.0.1:8300"] }, { "10.0.0.4:8300": ["1", "4"] }, 101);
 		await ask([member("4")]);
 		expect(mayJoin(member("4"))).toBe(false);
 		expect(lines[0]).toMatch(/another cluster/);
 	});
 
 	it("not Consul's servers, which are not even asked", async () => {
-		const { ask, mayJoin, lines, asked } = world({ "10.0.0.4:8300": [] });
+		const { ask, mayJoin, lines, asked } = setUp({ "10.0.0.4:8300": [] });
 		await ask([member("4", { engine: "consul" })]);
 		expect(mayJoin(member("4", { engine: "consul" }))).toBe(false);
 		expect(asked).toEqual([]);
@@ -114,7 +114,7 @@ describe("whom a cluster takes in", () => {
 
 	it("retries servers that did not reply, and rechecks the others after a while", async () => {
 		const peers: Record<string, readonly string[]> = {};
-		const { ask, mayJoin, asked, clock } = world(peers);
+		const { ask, mayJoin, asked, clock } = setUp(peers);
 		await ask([member("4")]);
 		peers["10.0.0.4:8300"] = [];
 		await ask([member("4")]);

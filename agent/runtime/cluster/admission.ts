@@ -13,7 +13,7 @@ export interface Admission {
 	 * Asks servers that are not in this cluster whether they belong to another one, unless they replied recently. Never
 	 * fails: servers that do not reply are asked again next time.
 	 */
-	ask(strangers: readonly ServerMember[]): Promise<void>;
+	ask(candidates: readonly ServerMember[]): Promise<void>;
 	mayJoin(member: ServerMember): boolean;
 }
 
@@ -25,21 +25,21 @@ export interface Admission {
  *
  * Consul itself detects a second cluster by looking for two members with the `bootstrap` tag.
  */
-export function admission(parts: {
+export function createAdmission(parts: {
 	/** Returns the cluster's servers. */
 	readonly own: () => readonly Server[];
 	/**
 	 * Returns `host:port` of each Raft server known to the server at this address, or an empty list if it has no log.
 	 * Fails if it does not reply.
 	 */
-	readonly peersOf: (address: string) => Promise<readonly string[]>;
+	readonly fetchPeers: (address: string) => Promise<readonly string[]>;
 	/** Returns the IDs of those Raft servers, or undefined if the server at this address is too old to report them. */
-	readonly peerIdsOf: (address: string) => Promise<readonly string[] | undefined>;
+	readonly fetchPeerIds: (address: string) => Promise<readonly string[] | undefined>;
 	/**
 	 * Returns the index of the last entry applied by the server at this address, or undefined if it is too old to report
 	 * it.
 	 */
-	readonly appliedIndexOf: (address: string) => Promise<number | undefined>;
+	readonly fetchAppliedIndex: (address: string) => Promise<number | undefined>;
 	/** Returns the index of the last entry in the cluster's log. */
 	readonly lastIndex: () => number;
 	/** Returns whether `disco cluster remove` removed the server with this ID. The server may still be running. */
@@ -47,12 +47,12 @@ export function admission(parts: {
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): Admission {
-	const { own, peersOf, peerIdsOf, appliedIndexOf, lastIndex, isRemoved = () => false, clock, logger } = parts;
+	const { own, fetchPeers, fetchPeerIds, fetchAppliedIndex, lastIndex, isRemoved = () => false, clock, logger } = parts;
 	const responses = new Map<
 		string,
 		{ readonly address: string; readonly mayJoin: boolean; readonly askedMs: number }
 	>();
-	const named = new Set<string>();
+	const loggedIds = new Set<string>();
 
 	async function ask({ id, name, address, engine }: ServerMember): Promise<void> {
 		if (engine === "consul")
@@ -66,7 +66,7 @@ export function admission(parts: {
 		if (known?.address === address && askedMs - known.askedMs < askAgainMs) return;
 
 		try {
-			const peers = await peersOf(address);
+			const peers = await fetchPeers(address);
 			const mayJoin = peers.length === 0 || ((await isOurs(address, peers)) && !(await isAhead(address)));
 			responses.set(id, { address, mayJoin, askedMs });
 			if (!mayJoin)
@@ -87,7 +87,7 @@ export function admission(parts: {
 	 * the other servers already know.
 	 */
 	async function isOurs(address: string, peers: readonly string[]): Promise<boolean> {
-		const ids = await peerIdsOf(address);
+		const ids = await fetchPeerIds(address);
 		if (ids !== undefined) return own().some(({ id }) => ids.includes(id));
 		// Ignore the address of the server itself: if its machine was reinstalled, our configuration still has that
 		// address.
@@ -99,22 +99,22 @@ export function admission(parts: {
 	 * an empty log on a server that kept its ID, and adding the other server would destroy its data.
 	 */
 	async function isAhead(address: string): Promise<boolean> {
-		return ((await appliedIndexOf(address)) ?? 0) > lastIndex();
+		return ((await fetchAppliedIndex(address)) ?? 0) > lastIndex();
 	}
 
 	function refuse(id: string, name: string, why: string): void {
-		if (named.has(id)) return;
-		named.add(id);
+		if (loggedIds.has(id)) return;
+		loggedIds.add(id);
 		logger.error("refused to add a server to the cluster", { server: name, id, why });
 	}
 
 	return {
-		async ask(strangers) {
-			const ids = new Set(strangers.map(({ id }) => id));
+		async ask(candidates) {
+			const ids = new Set(candidates.map(({ id }) => id));
 			for (const id of responses.keys()) if (!ids.has(id)) responses.delete(id);
-			for (const id of named) if (!ids.has(id)) named.delete(id);
+			for (const id of loggedIds) if (!ids.has(id)) loggedIds.delete(id);
 
-			await Promise.all(strangers.map(ask));
+			await Promise.all(candidates.map(ask));
 		},
 
 		mayJoin: ({ id, address }) => {

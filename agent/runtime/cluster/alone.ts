@@ -1,7 +1,7 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { apiVersion } from "../../../lib/version.ts";
-import { createLonelyServerPool } from "../../endpoints/index.ts";
+import { createSingleServerPool } from "../../endpoints/index.ts";
 import type { LogState, Peer } from "../../raft/index.ts";
 import type { ServerMember } from "./server-member.ts";
 import type { ServerRole } from "./server-role.ts";
@@ -10,7 +10,7 @@ import type { ServerRole } from "./server-role.ts";
  * Creates the role of a server that keeps its state in memory (`-dev`) and is therefore always the leader. Its health
  * in the catalog comes from its own registration or, with `keepsItself`, from gossip, as in a cluster.
  */
-export function alone(parts: {
+export function createStandaloneRole(parts: {
 	readonly self: Peer;
 	readonly nodeName: string;
 	readonly keepsItself: boolean;
@@ -25,7 +25,7 @@ export function alone(parts: {
 
 	return {
 		leadership: { leads: () => true, observe: () => undefined },
-		serverPool: createLonelyServerPool({ ...self, node: nodeName, version: apiVersion, log, clock }),
+		serverPool: createSingleServerPool({ ...self, node: nodeName, version: apiVersion, log, clock }),
 		keeps: ({ name }) => keepsItself || name !== nodeName,
 		leaderAddress: () => (log.state().role === "leader" ? self.address : ""),
 		peerAddresses: () => [self.address],

@@ -71,8 +71,8 @@ export function nextJoinStep({
 	for (const member of members.values()) {
 		if (member.status !== "alive") continue;
 		const { id, address } = member;
-		const present = servers.find((server) => server.id === id);
-		if (present?.address === address || (present === undefined && !mayJoin(member))) continue;
+		const existing = servers.find((server) => server.id === id);
+		if (existing?.address === address || (existing === undefined && !mayJoin(member))) continue;
 
 		const holder = servers.find((server) => server.address === address && server.id !== id);
 		// The machine was reinstalled, so the server with the previous ID will not come back.
@@ -80,13 +80,13 @@ export function nextJoinStep({
 			return { kind: "remove", id: holder.id, why: `its address now belongs to ${member.name}` };
 		if (holder !== undefined) continue;
 
-		if (present?.voter === true) return { kind: "add-voter", id, address, why: "its address has changed" };
+		if (existing?.voter === true) return { kind: "add-voter", id, address, why: "its address has changed" };
 		return { kind: "add-non-voter", id, address, why: "it joined" };
 	}
 
 	for (const { id, address, voter, healthy, stableSinceMs } of health) {
-		const wanted = members.get(id)?.voter === true;
-		if (!voter && wanted && healthy && nowMs - stableSinceMs >= autopilot.serverStabilizationTimeMs)
+		const wantsVote = members.get(id)?.voter === true;
+		if (!voter && wantsVote && healthy && nowMs - stableSinceMs >= autopilot.serverStabilizationTimeMs)
 			return { kind: "add-voter", id, address, why: "it was healthy for long enough" };
 	}
 
@@ -109,7 +109,7 @@ export function deadServers(facts: ClusterFacts): ServerStep[] {
 
 	const minQuorum = autopilot.minQuorum || (keepsServers ? keptVoters : 0);
 	let voters = servers.filter(({ voter }) => voter).length;
-	let mayGo = Math.floor((voters - 1) / 2);
+	let removableVoters = Math.floor((voters - 1) / 2);
 	const steps: ServerStep[] = [];
 
 	for (const { id, voter } of servers) {
@@ -117,9 +117,9 @@ export function deadServers(facts: ClusterFacts): ServerStep[] {
 		const dead = member === undefined ? knowsPool : member.status === "failed";
 		if (id === selfId || !dead) continue;
 
-		if (voter && (mayGo < 1 || voters - 1 < minQuorum)) continue;
+		if (voter && (removableVoters < 1 || voters - 1 < minQuorum)) continue;
 		if (voter) {
-			mayGo--;
+			removableVoters--;
 			voters--;
 		}
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { createLogger } from "../../../lib/log/index.ts";
-import { beginUnlessFound } from "./bootstrap-alone.ts";
+import { bootstrapUnlessClusterExists } from "./bootstrap-alone.ts";
 import type { ServerMember } from "./server-member.ts";
 
 function member(id: string, change: Partial<ServerMember> = {}): ServerMember {
@@ -10,15 +10,15 @@ function member(id: string, change: Partial<ServerMember> = {}): ServerMember {
 }
 
 /** Returns the server with the ID 2, which was started with `bootstrap` and an empty log. */
-function world(others: readonly ServerMember[], peers: Record<string, readonly string[]>) {
+function setUp(others: readonly ServerMember[], peers: Record<string, readonly string[]>) {
 	const clock = new FakeClock();
 	const lines: string[] = [];
 	const seen = { begun: 0 };
-	const first = beginUnlessFound({
+	const first = bootstrapUnlessClusterExists({
 		servers: () => [member("2", { bootstrap: true }), ...others],
 		selfId: "2",
 		hasLog: () => seen.begun > 0,
-		peersOf: async (address) => {
+		fetchPeers: async (address) => {
 			const found = peers[address];
 			if (found === undefined) throw new Error("no answer");
 			return found;
@@ -33,7 +33,7 @@ function world(others: readonly ServerMember[], peers: Record<string, readonly s
 }
 
 it("begins a cluster after the attempt to join others, once", async () => {
-	const { joinTried, clock, seen } = world([], {});
+	const { joinTried, clock, seen } = setUp([], {});
 	await clock.advanceAsync(1_000);
 	expect(seen.begun).toBe(0);
 	joinTried();
@@ -42,20 +42,20 @@ it("begins a cluster after the attempt to join others, once", async () => {
 });
 
 it("bootstraps a cluster if the others never reply", async () => {
-	const { clock, seen } = world([], {});
+	const { clock, seen } = setUp([], {});
 	await clock.advanceAsync(60_000);
 	expect(seen.begun).toBe(1);
 });
 
 it("begins a cluster if the others have no log", async () => {
-	const { joinTried, clock, seen } = world([member("3"), member("4", { status: "failed" })], { "s3:8300": [] });
+	const { joinTried, clock, seen } = setUp([member("3"), member("4", { status: "failed" })], { "s3:8300": [] });
 	joinTried();
 	await clock.advanceAsync(5_000);
 	expect(seen.begun).toBe(1);
 });
 
 it("does not begin a second cluster next to one that has lost its leader", async () => {
-	const { joinTried, clock, seen, lines } = world([member("3")], { "s3:8300": ["s2:8300", "s3:8300"] });
+	const { joinTried, clock, seen, lines } = setUp([member("3")], { "s3:8300": ["s2:8300", "s3:8300"] });
 	joinTried();
 	await clock.advanceAsync(60_000);
 	expect(seen.begun).toBe(0);
@@ -65,7 +65,7 @@ it("does not begin a second cluster next to one that has lost its leader", async
 
 it("waits while another server does not say whether it has a log", async () => {
 	const peers: Record<string, readonly string[]> = {};
-	const { joinTried, clock, seen, lines } = world([member("3")], peers);
+	const { joinTried, clock, seen, lines } = setUp([member("3")], peers);
 	joinTried();
 	await clock.advanceAsync(60_000);
 	expect(seen.begun).toBe(0);
@@ -78,7 +78,7 @@ it("waits while another server does not say whether it has a log", async () => {
 
 it("leaves the beginning to one of several servers with the option", async () => {
 	const peers: Record<string, readonly string[]> = { "s1:8300": [] };
-	const { joinTried, clock, seen, lines } = world([member("1", { bootstrap: true })], peers);
+	const { joinTried, clock, seen, lines } = setUp([member("1", { bootstrap: true })], peers);
 	joinTried();
 	await clock.advanceAsync(5_000);
 	expect(seen.begun).toBe(0);

@@ -12,7 +12,7 @@ const retryMs = 1_000;
  * The number of failed attempts after which the reason is logged as a warning. Servers that are merely starting up
  * respond sooner.
  */
-const patientAttempts = 10;
+const attemptsBeforeWarning = 10;
 
 /** Implements `bootstrap` for a server that has an empty log and is also configured to join other agents. */
 export interface FirstServer {
@@ -26,7 +26,7 @@ export interface FirstServer {
  * directory was wiped, but whose configuration still has `bootstrap`, would start an empty cluster next to the one with
  * the data.
  */
-export function beginUnlessFound(parts: {
+export function bootstrapUnlessClusterExists(parts: {
 	/** Servers in the pool, including this one. */
 	readonly servers: () => readonly ServerMember[];
 	/** ID of this server. */
@@ -37,15 +37,15 @@ export function beginUnlessFound(parts: {
 	 * Returns `host:port` of each Raft server known to the server at this address, or an empty list if it has no log.
 	 * Fails if it does not reply.
 	 */
-	readonly peersOf: (address: string) => Promise<readonly string[]>;
+	readonly fetchPeers: (address: string) => Promise<readonly string[]>;
 	/** Bootstraps the cluster. */
 	readonly begin: () => void;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): FirstServer {
-	const { servers, selfId, hasLog, peersOf, begin, clock, logger } = parts;
-	let isOver = false;
-	let hasLooked = false;
+	const { servers, selfId, hasLog, fetchPeers, begin, clock, logger } = parts;
+	let isDone = false;
+	let hasStarted = false;
 	let failedCount = 0;
 	let timer: Timer | undefined = clock.after(joinMsMax, joinTried);
 
@@ -54,13 +54,13 @@ export function beginUnlessFound(parts: {
 			({ id, status, engine }) => id !== selfId && status === "alive" && engine === "raft",
 		);
 		const known = await Promise.all(
-			others.map(async ({ name, address }) => ({ name, hasLog: (await peersOf(address)).length > 0 })),
+			others.map(async ({ name, address }) => ({ name, hasLog: (await fetchPeers(address)).length > 0 })),
 		);
-		if (isOver || hasLog()) return;
+		if (isDone || hasLog()) return;
 
 		const found = known.find((each) => each.hasLog);
 		if (found !== undefined) {
-			isOver = true;
+			isDone = true;
 			logger.warn(
 				"the pool already has a cluster, so -bootstrap has no effect: this server waits until that cluster adds it. Remove the option. If that cluster has no leader, disco doctor explains how to continue with its data",
 				{ server: found.name },
@@ -74,37 +74,37 @@ export function beginUnlessFound(parts: {
 		if (first !== undefined)
 			throw new Error(`${first.name} was also started with -bootstrap and will bootstrap the cluster`);
 
-		isOver = true;
+		isDone = true;
 		begin();
 	}
 
 	function logWaiting(error: unknown): void {
-		const level = ++failedCount === patientAttempts ? "warn" : "debug";
+		const level = ++failedCount === attemptsBeforeWarning ? "warn" : "debug";
 		logger[level](
 			"not bootstrapping a cluster yet, because another server in the pool may already have one and is not responding; trying again",
 			{ error: errorMessage(error) },
 		);
 	}
 
-	function look(): void {
+	function attemptWithRetry(): void {
 		attempt()
 			.catch(logWaiting)
 			.finally(() => {
-				if (!isOver && !hasLog()) timer = clock.after(retryMs, look);
+				if (!isDone && !hasLog()) timer = clock.after(retryMs, attemptWithRetry);
 			});
 	}
 
 	function joinTried(): void {
 		timer?.cancel();
-		if (hasLooked || isOver) return;
-		hasLooked = true;
-		look();
+		if (hasStarted || isDone) return;
+		hasStarted = true;
+		attemptWithRetry();
 	}
 
 	return {
 		joinTried,
 		close() {
-			isOver = true;
+			isDone = true;
 			timer?.cancel();
 		},
 	};

@@ -20,7 +20,7 @@ function member(id: string, change: Partial<ServerMember> = {}): ServerMember {
 	};
 }
 
-async function world(servers: ServerMember[], peersOf = async (_: string): Promise<readonly string[]> => []) {
+async function world(servers: ServerMember[], fetchPeers = async (_: string): Promise<readonly string[]> => []) {
 	const clock = new FakeClock();
 	const begun: Configuration[] = [];
 	const lines: string[] = [];
@@ -29,7 +29,7 @@ async function world(servers: ServerMember[], peersOf = async (_: string): Promi
 		servers: () => servers,
 		selfId: "1",
 		hasLog: () => begun.length > 0,
-		peersOf,
+		fetchPeers,
 		begin: (configuration) => {
 			begun.push(configuration);
 			return true;

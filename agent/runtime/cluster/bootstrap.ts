@@ -35,16 +35,16 @@ export function awaitExpectedServers(parts: {
 	 * Returns `host:port` of each Raft server known to the server at this address, or an empty list if it has no log.
 	 * Fails if it does not reply.
 	 */
-	readonly peersOf: (address: string) => Promise<readonly string[]>;
+	readonly fetchPeers: (address: string) => Promise<readonly string[]>;
 	/** Starts the cluster, like `RaftLog.bootstrap`. */
 	readonly begin: (configuration: Configuration) => boolean;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): ExpectedServers {
-	const { expect, servers, selfId, hasLog, peersOf, begin, clock, logger } = parts;
+	const { expect, servers, selfId, hasLog, fetchPeers, begin, clock, logger } = parts;
 	let timer: Timer | undefined;
-	let over = false;
-	let looking = false;
+	let isDone = false;
+	let isAttempting = false;
 	/** The number of missing servers in the last log line. */
 	let missingLogged = 0;
 	let differenceLogged = "";
@@ -73,21 +73,21 @@ export function awaitExpectedServers(parts: {
 
 	async function attempt(): Promise<void> {
 		const seen = servers().filter(({ status, engine }) => status === "alive" && engine === "raft");
-		const stranger = seen.find((server) => server.bootstrap);
-		if (stranger !== undefined) {
+		const bootstrapped = seen.find((server) => server.bootstrap);
+		if (bootstrapped !== undefined) {
 			logger.info(
 				"another server was started with bootstrap and has a cluster; this server waits until that cluster adds it",
 				{
-					server: stranger.name,
+					server: bootstrapped.name,
 				},
 			);
-			over = true;
+			isDone = true;
 			return;
 		}
 
-		const odd = seen.find((server) => server.expect !== 0 && server.expect !== expect);
-		if (odd !== undefined) {
-			logDifference(odd);
+		const mismatched = seen.find((server) => server.expect !== 0 && server.expect !== expect);
+		if (mismatched !== undefined) {
+			logDifference(mismatched);
 			return;
 		}
 
@@ -95,41 +95,41 @@ export function awaitExpectedServers(parts: {
 		if (voters.length < expect) return logMissing(expect - voters.length);
 		if (!voters.some(({ id }) => id === selfId)) return;
 
-		const peers = await Promise.all(voters.filter(({ id }) => id !== selfId).map(({ address }) => peersOf(address)));
-		if (over || hasLog()) return;
+		const peers = await Promise.all(voters.filter(({ id }) => id !== selfId).map(({ address }) => fetchPeers(address)));
+		if (isDone || hasLog()) return;
 		if (peers.some(({ length }) => length > 0)) {
 			logger.info("the other servers already have a cluster; this server waits until that cluster adds it");
-			over = true;
+			isDone = true;
 			return;
 		}
 
 		const began = begin({ servers: voters.map(({ id, address }) => ({ id, address, voter: true })) });
-		over = true;
+		isDone = true;
 		if (began) logger.info("all expected servers have joined; starting the cluster", { servers: voters.length });
 	}
 
-	function look(): void {
-		if (hasLog()) over = true;
-		if (over || looking) return;
+	function attemptWithRetry(): void {
+		if (hasLog()) isDone = true;
+		if (isDone || isAttempting) return;
 
-		looking = true;
+		isAttempting = true;
 		timer?.cancel();
 		attempt()
 			.catch((error: unknown) =>
 				logger.debug("an expected server is not responding yet; trying again", { error: errorMessage(error) }),
 			)
 			.finally(() => {
-				looking = false;
-				if (!over) timer = clock.after(retryMs, look);
+				isAttempting = false;
+				if (!isDone) timer = clock.after(retryMs, attemptWithRetry);
 			});
 	}
 
-	look();
+	attemptWithRetry();
 
 	return {
-		poolChanged: look,
+		poolChanged: attemptWithRetry,
 		close() {
-			over = true;
+			isDone = true;
 			timer?.cancel();
 		},
 	};

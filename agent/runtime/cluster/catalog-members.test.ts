@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
-import { behindTag } from "../node-entry.ts";
+import { staleAddressesTag } from "../node-entry.ts";
 import { createServerEndpoints } from "../server-endpoints.ts";
 import { memoryEngine } from "../state-engine.ts";
-import { catalogMembers } from "./catalog-members.ts";
+import { createCatalogMembers } from "./catalog-members.ts";
 
 const read = { datacenter: "", token: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 const write = { datacenter: "", token: "" };
@@ -14,7 +14,7 @@ function agent(name: string, change: Partial<AgentMemberRecord> = {}): AgentMemb
 	return { name, address: "10.0.0.7", port: 8301, tags, status: "alive", ...change };
 }
 
-async function world(alive: readonly string[] = []) {
+async function setUp(alive: readonly string[] = []) {
 	const { store, log } = memoryEngine();
 	await log.start();
 	const endpoints = createServerEndpoints({
@@ -26,7 +26,7 @@ async function world(alive: readonly string[] = []) {
 		leaderAddress: () => "",
 		peerAddresses: () => [],
 	});
-	const members = catalogMembers({
+	const members = createCatalogMembers({
 		endpoints,
 		datacenter: "dc1",
 		selfName: "s1",
@@ -43,7 +43,7 @@ async function world(alive: readonly string[] = []) {
 }
 
 it("an agent is passing, critical when it fails, passing when it is back, and gone when it leaves", async () => {
-	const { endpoints, members, statusOf, lastIndex } = await world();
+	const { endpoints, members, statusOf, lastIndex } = await setUp();
 	await members.reconcile(agent("a", { status: "failed" }));
 	expect(lastIndex()).toBe(0);
 	await members.reconcile(agent("a"));
@@ -62,8 +62,8 @@ it("an agent is passing, critical when it fails, passing when it is back, and go
 });
 
 it("a failed agent stays critical until it has corrected the addresses of its containers", async () => {
-	const { members, statusOf } = await world();
-	const behind = agent("a", { tags: { ...agent("a").tags, [behindTag]: "1" } });
+	const { members, statusOf } = await setUp();
+	const behind = agent("a", { tags: { ...agent("a").tags, [staleAddressesTag]: "1" } });
 	for (const member of [agent("a"), agent("a", { status: "failed" }), behind]) await members.reconcile(member);
 	expect(await statusOf("a")).toBe("critical");
 	await members.reconcile(agent("a"));
@@ -71,7 +71,7 @@ it("a failed agent stays critical until it has corrected the addresses of its co
 });
 
 it("what an agent wrote of its node stays; an address that has changed is taken over", async () => {
-	const { endpoints, members } = await world();
+	const { endpoints, members } = await setUp();
 	const node = { node: "a", id: "id-a", address: "10.0.0.7", datacenter: "dc1" };
 	const own = { taggedAddresses: { lan: "10.0.0.7" }, meta: { rack: "4" } };
 	await endpoints.catalog.register({ ...node, ...own, skipNodeUpdate: false, checks: [] }, write);
@@ -82,7 +82,7 @@ it("what an agent wrote of its node stays; an address that has changed is taken 
 });
 
 it("an agent whose data directory was deleted keeps its name with a new ID", async () => {
-	const { endpoints, members, statusOf, lastIndex } = await world();
+	const { endpoints, members, statusOf, lastIndex } = await setUp();
 	await members.reconcile(agent("a"));
 	const again = agent("a", { tags: { ...agent("a").tags, id: "new" } });
 	await members.reconcile(again);
@@ -94,7 +94,7 @@ it("an agent whose data directory was deleted keeps its name with a new ID", asy
 });
 
 it("an agent does not take the name of another living one", async () => {
-	const { endpoints, members } = await world(["id-a"]);
+	const { endpoints, members } = await setUp(["id-a"]);
 	await members.reconcile(agent("a"));
 	const other = agent("A", { address: "10.0.0.8", tags: { ...agent("a").tags, id: "other" } });
 	await expect(members.reconcile(other)).rejects.toMatchObject({ code: "NODE_NAME_TAKEN" });
@@ -102,7 +102,7 @@ it("an agent does not take the name of another living one", async () => {
 });
 
 it("a server is an instance of the service consul", async () => {
-	const { endpoints, members } = await world();
+	const { endpoints, members } = await setUp();
 	const tags = { ...agent("s2").tags, role: "consul", port: "8300" };
 	await members.reconcile(agent("s2", { tags }));
 	const { value } = await endpoints.catalog.service("consul", read);
@@ -110,7 +110,7 @@ it("a server is an instance of the service consul", async () => {
 });
 
 it("others in the pool have no place in the catalog; nodes that gossip kept go with it, others stay", async () => {
-	const { endpoints, members, lastIndex } = await world();
+	const { endpoints, members, lastIndex } = await setUp();
 	await members.reconcile(agent("serf", { tags: {} }));
 	await members.reconcile(agent("far", { tags: { ...agent("far").tags, dc: "dc2" } }));
 	await members.reconcile(agent("s1", { status: "left" }));
@@ -125,21 +125,21 @@ it("others in the pool have no place in the catalog; nodes that gossip kept go w
 		meta: null,
 	};
 	await endpoints.catalog.register({ ...outside, skipNodeUpdate: false, checks: [] }, write);
-	await members.removeStrangers([agent("A")]);
+	await members.removeNonMembers([agent("A")]);
 	expect((await endpoints.catalog.nodes(read)).value.map(({ node }) => node)).toEqual(["a", "printer"]);
-	await members.removeStrangers([]);
+	await members.removeNonMembers([]);
 	expect((await endpoints.catalog.nodes(read)).value.map(({ node }) => node)).toEqual(["printer"]);
 });
 
 it("keeps the node of a voter that gossip has forgotten, and marks it as failed", async () => {
-	const { members, statusOf } = await world();
+	const { members, statusOf } = await setUp();
 	await members.reconcile(agent("voter"));
-	await members.removeStrangers([]);
+	await members.removeNonMembers([]);
 	expect(await statusOf("voter")).toBe("critical");
 });
 
 it("removes only those nodes without a wait whose agents cannot return", async () => {
-	const { endpoints, members } = await world();
+	const { endpoints, members } = await setUp();
 	for (const name of ["lost", "running", "late"]) await members.reconcile(agent(name));
 	await members.reconcile(agent("reused", { tags: agent("successor").tags }));
 

@@ -10,11 +10,11 @@ import type {
 	ServiceContent,
 } from "../../endpoints/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
-import { behindTag, serfHealth, serverService } from "../node-entry.ts";
+import { staleAddressesTag, serfHealth, serverService } from "../node-entry.ts";
 
-const read: ReadOptions = { datacenter: "", token: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 };
+const readOptions: ReadOptions = { datacenter: "", token: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 };
 
-const write = { datacenter: "", token: "" };
+const writeOptions = { datacenter: "", token: "" };
 
 /** The check output that Consul writes for a failed member. */
 const failedOutput = "Agent not live or unreachable";
@@ -27,7 +27,7 @@ export interface CatalogMembers {
 	 * Removes every node that has the gossip health check but is no longer in the pool. A server that the cluster keeps
 	 * is marked as failed instead.
 	 */
-	removeStrangers(members: readonly AgentMemberRecord[]): Promise<void>;
+	removeNonMembers(members: readonly AgentMemberRecord[]): Promise<void>;
 	/**
 	 * Removes the nodes of agents that cannot return, such as servers from before a restore, unless they are still in the
 	 * pool.
@@ -35,7 +35,7 @@ export interface CatalogMembers {
 	removeExpelled(members: readonly AgentMemberRecord[]): Promise<void>;
 }
 
-export function catalogMembers(parts: {
+export function createCatalogMembers(parts: {
 	/** The endpoints of this server, which reads its own state and writes as the leader. */
 	readonly endpoints: Pick<Endpoints, "catalog" | "health">;
 	readonly datacenter: string;
@@ -54,47 +54,47 @@ export function catalogMembers(parts: {
 	 * Marks a node as failed. This is needed, for example, when an agent's data directory was deleted and the name now
 	 * belongs to a new ID: the catalog rejects the new agent as long as it believes that the previous one is alive.
 	 */
-	async function retire({ node, id, address, taggedAddresses, meta }: NodeContent): Promise<void> {
+	async function markFailed({ node, id, address, taggedAddresses, meta }: NodeContent): Promise<void> {
 		const check = { ...serfHealth, status: "critical", output: failedOutput } as const;
 		const known = { node, id, address, datacenter, taggedAddresses, meta, skipNodeUpdate: true };
-		await endpoints.catalog.register({ ...known, checks: [check] }, write);
+		await endpoints.catalog.register({ ...known, checks: [check] }, writeOptions);
 	}
 
 	async function setHealth(member: AgentMemberRecord, check: CheckContent): Promise<void> {
 		const { name, address, tags } = member;
-		const [{ value: present }, { value: checks }] = await Promise.all([
-			endpoints.catalog.node(name, read),
-			endpoints.health.node(name, read),
+		const [{ value: existing }, { value: checks }] = await Promise.all([
+			endpoints.catalog.node(name, readOptions),
+			endpoints.health.node(name, readOptions),
 		]);
 
 		const isServer = tags["role"] === "consul" && tags["port"] !== undefined;
 		const service = isServer ? serverService(tags) : undefined;
 		const known = checks.find(({ checkId }) => checkId === check.checkId);
-		const hasService = service === undefined || present?.services.some((each) => isSameService(each, service)) === true;
+		const hasService = service === undefined || existing?.services.some((each) => isSameService(each, service)) === true;
 
 		const id = tags["id"] ?? "";
-		const previousId = present?.node.id.toLowerCase() ?? "";
+		const previousId = existing?.node.id.toLowerCase() ?? "";
 		const isReplaced = ![id.toLowerCase(), ""].includes(previousId) && id !== "" && check.status === "passing";
-		if (isReplaced && present !== undefined && !isAlive(previousId)) await retire(present.node);
-		else if (present?.node.address === address && known?.status === check.status && hasService) return;
+		if (isReplaced && existing !== undefined && !isAlive(previousId)) await markFailed(existing.node);
+		else if (existing?.node.address === address && known?.status === check.status && hasService) return;
 
 		// Ignore failures of nodes that are not in the catalog.
-		if (present === undefined && check.status !== "passing") return;
+		if (existing === undefined && check.status !== "passing") return;
 
 		const registration: Registration = {
 			node: name,
 			id,
 			address,
 			datacenter,
-			taggedAddresses: present?.node.taggedAddresses ?? null,
-			meta: present?.node.meta ?? null,
-			...(present?.node.locality === undefined ? {} : { locality: present.node.locality }),
+			taggedAddresses: existing?.node.taggedAddresses ?? null,
+			meta: existing?.node.meta ?? null,
+			...(existing?.node.locality === undefined ? {} : { locality: existing.node.locality }),
 			// The agent writes more details about its node than gossip knows, so only a changed address is updated here.
-			skipNodeUpdate: present === undefined || (present.node.address === address && !isReplaced),
+			skipNodeUpdate: existing === undefined || (existing.node.address === address && !isReplaced),
 			...(service === undefined ? {} : { service }),
 			checks: [check],
 		};
-		await endpoints.catalog.register(registration, write);
+		await endpoints.catalog.register(registration, writeOptions);
 	}
 
 	return {
@@ -102,29 +102,29 @@ export function catalogMembers(parts: {
 			if (!isAgent(member, datacenter)) return;
 			// A failed node stays critical until its agent has corrected its service addresses, which may now belong to other
 			// containers.
-			if (member.status === "alive") return behindTag in member.tags ? undefined : setHealth(member, serfHealth);
+			if (member.status === "alive") return staleAddressesTag in member.tags ? undefined : setHealth(member, serfHealth);
 
 			if (member.status === "failed")
 				return setHealth(member, { ...serfHealth, status: "critical", output: failedOutput });
 
 			if (member.status !== "left" || member.name === selfName) return;
-			const { value } = await endpoints.catalog.node(member.name, read);
-			if (value !== undefined) await endpoints.catalog.deregister({ node: member.name }, write);
+			const { value } = await endpoints.catalog.node(member.name, readOptions);
+			if (value !== undefined) await endpoints.catalog.deregister({ node: member.name }, writeOptions);
 		},
 
-		async removeStrangers(members) {
+		async removeNonMembers(members) {
 			const known = new Set(members.map(({ name }) => name.toLowerCase()));
-			const { value: checks } = await endpoints.health.state("any", read);
-			const strangers = flatMapInSteps(checks, (check) =>
+			const { value: checks } = await endpoints.health.state("any", readOptions);
+			const orphanedChecks = flatMapInSteps(checks, (check) =>
 				check.checkId === serfHealth.checkId && !known.has(check.node.toLowerCase()) ? [check] : [],
 			);
 
-			for (const { node, status } of await inSlices(strangers, clock)) {
+			for (const { node, status } of await inSlices(orphanedChecks, clock)) {
 				if (!isKept(node)) {
-					await endpoints.catalog.deregister({ node }, write);
+					await endpoints.catalog.deregister({ node }, writeOptions);
 				} else if (status !== "critical") {
-					const { value: present } = await endpoints.catalog.node(node, read);
-					if (present !== undefined) await retire(present.node);
+					const { value: existing } = await endpoints.catalog.node(node, readOptions);
+					if (existing !== undefined) await markFailed(existing.node);
 				}
 			}
 		},
@@ -132,8 +132,8 @@ export function catalogMembers(parts: {
 		async removeExpelled(members) {
 			const known = new Set(members.map(({ name }) => name));
 			for (const { nodeId, node } of expelled().filter((each) => !known.has(each.node))) {
-				const { value: present } = await endpoints.catalog.node(node, read);
-				if (present?.node.id === nodeId) await endpoints.catalog.deregister({ node }, write);
+				const { value: existing } = await endpoints.catalog.node(node, readOptions);
+				if (existing?.node.id === nodeId) await endpoints.catalog.deregister({ node }, writeOptions);
 			}
 		},
 	};

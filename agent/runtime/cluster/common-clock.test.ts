@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock, settle } from "../../../lib/env/testing/index.ts";
 import { type Logger, silentLogger } from "../../../lib/log/index.ts";
-import { agreedRange, commonClock } from "./common-clock.ts";
+import { agreedRange, createCommonClock } from "./common-clock.ts";
 
 const hourMs = 3_600_000;
 const infinity = Number.POSITIVE_INFINITY;
@@ -17,10 +17,10 @@ function setUp({ aheadMs = 0, others }: { readonly aheadMs?: number; readonly ot
 	};
 	const lines: string[] = [];
 	const logger: Logger = { ...silentLogger, warn: (text) => void lines.push(text) };
-	const clock = commonClock({
+	const clock = createCommonClock({
 		clock: own,
 		others: () => given.others.map((_, at) => String(at)),
-		timeOf: async (address) => {
+		fetchTime: async (address) => {
 			const differenceMs = given.others[Number(address)] ?? Number.NaN;
 			if (Number.isNaN(differenceMs)) throw new Error("no answer");
 			return right.nowMs() + differenceMs;

@@ -39,23 +39,23 @@ export interface CommonClock extends Clock {
  * The other servers' times are stored relative to the monotonic clock. If this server's clock jumps or its machine was
  * suspended, it asks them again immediately, and uses its own time until they reply.
  */
-export function commonClock(parts: {
+export function createCommonClock(parts: {
 	readonly clock: Clock;
 	/** Returns the addresses of the other servers that are alive. */
 	readonly others: () => readonly string[];
 	/** Returns a server's wall-clock time. Fails if the server does not reply or is too old to report it. */
-	readonly timeOf: (address: string) => Promise<number>;
+	readonly fetchTime: (address: string) => Promise<number>;
 	/** Whether no other server is part of the cluster. */
 	readonly isAlone: () => boolean;
 	readonly logger: Logger;
 }): CommonClock {
-	const { clock, others, timeOf, isAlone, logger } = parts;
+	const { clock, others, fetchTime, isAlone, logger } = parts;
 	/** When this server began waiting for the first reply: at startup, or when its clock last jumped. */
-	let waitsSinceMs = clock.monotonicMs();
+	let waitingSinceMs = clock.monotonicMs();
 	/**
 	 * The other servers' times by address, and when each replied. An entry is kept for a while after its server is lost.
 	 */
-	let responses = new Map<string, Response>();
+	let samples = new Map<string, ClockSample>();
 	let range = anyTime;
 	/** This server's time at the last comparison, relative to the monotonic clock. */
 	let comparedMs: number | undefined;
@@ -84,8 +84,8 @@ export function commonClock(parts: {
 	/** Discards the other servers' times, which are meaningless after a clock jump, and asks for them again. */
 	function forget(): void {
 		comparedMs = undefined;
-		waitsSinceMs = clock.monotonicMs();
-		responses = new Map();
+		waitingSinceMs = clock.monotonicMs();
+		samples = new Map();
 		range = anyTime;
 		timer?.cancel();
 		if (!isAsking) timer = clock.after(0, () => void compare());
@@ -93,9 +93,9 @@ export function commonClock(parts: {
 
 	async function ask(address: string): Promise<void> {
 		const askedMs = clock.monotonicMs();
-		const timeMs = await timeOf(address).catch(() => undefined);
+		const timeMs = await fetchTime(address).catch(() => undefined);
 		const atMs = clock.monotonicMs();
-		if (timeMs !== undefined) responses.set(address, { atMs, offsetMs: timeMs - (askedMs + atMs) / 2 });
+		if (timeMs !== undefined) samples.set(address, { atMs, offsetMs: timeMs - (askedMs + atMs) / 2 });
 	}
 
 	async function compare(): Promise<void> {
@@ -106,15 +106,15 @@ export function commonClock(parts: {
 		if (isClosed) return;
 
 		const sinceMs = clock.monotonicMs() - keptMs;
-		for (const [address, { atMs }] of responses) if (atMs < sinceMs) responses.delete(address);
-		if (responses.size > 0) {
-			range = agreedRange([...responses.values()].map(({ offsetMs }) => offsetMs));
+		for (const [address, { atMs }] of samples) if (atMs < sinceMs) samples.delete(address);
+		if (samples.size > 0) {
+			range = agreedRange([...samples.values()].map(({ offsetMs }) => offsetMs));
 			comparedMs = ownMs;
 			report();
 		}
 
 		// Servers that run older versions never reply.
-		const isEarly = responses.size === 0 && clock.monotonicMs() - waitsSinceMs < waitMsMax;
+		const isEarly = samples.size === 0 && clock.monotonicMs() - waitingSinceMs < waitMsMax;
 		timer = clock.after(isEarly ? retryMs : compareMs, () => void compare());
 	}
 
@@ -143,7 +143,7 @@ export function commonClock(parts: {
 		isCompared() {
 			// Called for its side effect: it detects a clock jump.
 			aheadMs();
-			return comparedMs !== undefined || isAlone() || clock.monotonicMs() - waitsSinceMs >= waitMsMax;
+			return comparedMs !== undefined || isAlone() || clock.monotonicMs() - waitingSinceMs >= waitMsMax;
 		},
 		begin: () => void compare(),
 		close() {
@@ -153,7 +153,7 @@ export function commonClock(parts: {
 	};
 }
 
-interface Response {
+interface ClockSample {
 	readonly atMs: number;
 	/** The server's time relative to this server's monotonic clock. */
 	readonly offsetMs: number;

@@ -6,7 +6,7 @@ import { clientCaCerts, readTlsFiles } from "../../../lib/tls/index.ts";
 import type { ClusterConfig, EtcdEngineConfig } from "../../config/index.ts";
 import type { Leadership } from "../../endpoints/index.ts";
 import type { EtcdClientOptions, EtcdLog } from "../../etcd/index.ts";
-import { type CommandResult, stateMachine } from "../../fsm/index.ts";
+import { type CommandResult, createStateMachine } from "../../fsm/index.ts";
 import type { Peer } from "../../raft/index.ts";
 import { StateStore } from "../../state/index.ts";
 
@@ -20,7 +20,7 @@ export interface EtcdEngine {
 const passwordBytesMax = 4_096;
 
 /** Creates the engine. `log.start()` connects it. Fails with `TLS_FILE_INVALID` or `PASSWORD_FILE_INVALID`. */
-export async function etcdEngine(parts: {
+export async function createEtcdEngine(parts: {
 	readonly self: Peer;
 	readonly config: EtcdEngineConfig;
 	readonly cluster: Pick<ClusterConfig, "snapshotAfterEntries">;
@@ -37,7 +37,7 @@ export async function etcdEngine(parts: {
 	const { endpoints, prefix, leaseMs } = config;
 	const { snapshotAfterEntries } = parts.cluster;
 
-	const access = accessOf(config);
+	const access = createCredentialReaders(config);
 	// Read the files now, so that errors are reported at startup rather than when connecting.
 	access.tls?.();
 	access.login?.password();
@@ -59,12 +59,12 @@ export async function etcdEngine(parts: {
 		logger,
 		client: openEtcdClient({ endpoints, ...access, clock, logger }),
 		snapshotAfterEntries,
-		machine: stateMachine(store),
+		machine: createStateMachine(store),
 		onNewerData: parts.onNewerData,
-		onLeading: (now) => {
-			leads = now;
-			logger.info(now ? "this server is now the leader" : "this server is no longer the leader");
-			for (const observer of observers) observer(now);
+		onLeading: (isLeader) => {
+			leads = isLeader;
+			logger.info(isLeader ? "this server is now the leader" : "this server is no longer the leader");
+			for (const observer of observers) observer(isLeader);
 		},
 	});
 
@@ -80,7 +80,7 @@ export async function etcdEngine(parts: {
 }
 
 /** Returns functions that reread the certificates and the password for each connection. */
-function accessOf({ tls, login }: EtcdEngineConfig): Pick<EtcdClientOptions, "tls" | "login"> {
+function createCredentialReaders({ tls, login }: EtcdEngineConfig): Pick<EtcdClientOptions, "tls" | "login"> {
 	return {
 		...(tls === undefined
 			? {}
@@ -94,26 +94,26 @@ function accessOf({ tls, login }: EtcdEngineConfig): Pick<EtcdClientOptions, "tl
 						};
 					},
 				}),
-		...(login === undefined ? {} : { login: { user: login.user, password: () => passwordIn(login.passwordFile) } }),
+		...(login === undefined ? {} : { login: { user: login.user, password: () => readPassword(login.passwordFile) } }),
 	};
 }
 
 /** Reads the password from a single-line file. Errors include the path, but never any of the file's content. */
-function passwordIn(path: string): string {
+function readPassword(path: string): string {
 	const advice = "put the password in a text file with a single line";
 	let text: string;
 	try {
 		text = readTextFileSync(path, { maxBytes: passwordBytesMax });
 	} catch (error) {
-		throw invalid(`failed to read engine_password_file: ${errorMessage(error)}; ${advice}`);
+		throw passwordFileError(`failed to read engine_password_file: ${errorMessage(error)}; ${advice}`);
 	}
 
 	const password = text.replace(/\r?\n$/, "");
 	if (password === "" || /[\r\n]/.test(password))
-		throw invalid(`engine_password_file ${path} ${password === "" ? "is empty" : "has several lines"}; ${advice}`);
+		throw passwordFileError(`engine_password_file ${path} ${password === "" ? "is empty" : "has several lines"}; ${advice}`);
 	return password;
 }
 
-function invalid(text: string): DiscoError {
+function passwordFileError(text: string): DiscoError {
 	return new DiscoError("PASSWORD_FILE_INVALID", text);
 }

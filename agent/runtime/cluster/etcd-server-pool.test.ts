@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { dataFormat } from "../../fsm/index.ts";
 import type { LogState } from "../../raft/index.ts";
-import { etcdServerPool, type ServerReport } from "./etcd-server-pool.ts";
+import { createEtcdServerPool, type ServerReport } from "./etcd-server-pool.ts";
 import type { ServerMember } from "./server-member.ts";
 
 const member = (id: string, status: ServerMember["status"] = "alive") =>
@@ -11,7 +11,7 @@ const member = (id: string, status: ServerMember["status"] = "alive") =>
 function poolOf(members: readonly ServerMember[], reports: Readonly<Record<string, Partial<ServerReport>>> = {}) {
 	const current = { appliedIndex: 1_000, term: 7, lastContactMs: 0 };
 	const pool = (compat: boolean) =>
-		etcdServerPool({
+		createEtcdServerPool({
 			self: { id: "1", address: "1:8300", node: "s1" },
 			log: {
 				state: () => ({ ...current, lastIndex: 1_000 }) as LogState,

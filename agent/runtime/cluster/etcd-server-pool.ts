@@ -19,13 +19,13 @@ export interface ServerReport {
  * How long a healthy follower may go without contact. It hears from etcd once a second, and reports when the leader
  * asks.
  */
-const pauseMs = 2_000;
+const contactAllowanceMs = 2_000;
 
 /**
  * Lists the servers of an etcd-backed cluster, based on gossip. These servers do not vote, but any of them can lead, so
  * each is reported as a voter.
  */
-export function etcdServerPool(parts: {
+export function createEtcdServerPool(parts: {
 	readonly self: Peer & { readonly node: string };
 	readonly log: {
 		state(): LogState;
@@ -48,7 +48,7 @@ export function etcdServerPool(parts: {
 	const times = createHealthTimes(clock);
 
 	/** Returns all servers that have not left, this one first. */
-	function present(): readonly Pick<ServerMember, "id" | "name" | "address" | "status" | "version">[] {
+	function currentServers(): readonly Pick<ServerMember, "id" | "name" | "address" | "status" | "version">[] {
 		const known = members();
 		const own = { id: self.id, name: self.node, address: self.address, status: "alive", version: apiVersion } as const;
 		return [own, ...[...known.values()].filter(({ id, status }) => id !== self.id && status !== "left")];
@@ -56,7 +56,7 @@ export function etcdServerPool(parts: {
 
 	function servers(): RaftServer[] {
 		const leader = log.leader();
-		return present().map(({ id, name, address }) => ({
+		return currentServers().map(({ id, name, address }) => ({
 			id,
 			node: name,
 			address,
@@ -68,7 +68,7 @@ export function etcdServerPool(parts: {
 	function health(): ServerHealth[] {
 		const state = log.state();
 		const { lastContactThresholdMs, maxTrailingLogs } = limits();
-		const byId = new Map(present().map((each) => [each.id, each]));
+		const byId = new Map(currentServers().map((each) => [each.id, each]));
 
 		return servers().map((server) => {
 			const { status = "none", version = "" } = byId.get(server.id) ?? {};
@@ -78,7 +78,7 @@ export function etcdServerPool(parts: {
 			const healthy =
 				status === "alive" &&
 				report !== undefined &&
-				lastContactMs <= lastContactThresholdMs + pauseMs &&
+				lastContactMs <= lastContactThresholdMs + contactAllowanceMs &&
 				appliedIndex + maxTrailingLogs >= state.lastIndex;
 
 			return {

@@ -6,19 +6,19 @@ import type { ServerMember } from "./server-member.ts";
  * agents get different results depending on which server they ask.
  */
 export function reportForeignServers(
-	own: ServerMember["engine"],
+	ownEngine: ServerMember["engine"],
 	logger: Logger,
 ): (servers: readonly ServerMember[]) => void {
-	const named = new Set<string>();
+	const loggedIds = new Set<string>();
 	return (servers) => {
 		for (const { id, name, engine, status } of servers) {
-			if (engine === own || status !== "alive" || named.has(id)) continue;
+			if (engine === ownEngine || status !== "alive" || loggedIds.has(id)) continue;
 
-			named.add(id);
+			loggedIds.add(id);
 			logger.error(
 				engine === "consul"
 					? "a Consul server is in the pool. Consul and disco servers cannot form a cluster and do not share their state; only client agents can be mixed. `disco migrate` replaces the Consul servers"
-					: `a server in the pool keeps its log in ${engine}, and this one in ${own}, so they do not share their state. Start all servers with the same -engine, unless \`disco migrate\` is replacing them`,
+					: `a server in the pool keeps its log in ${engine}, and this one in ${ownEngine}, so they do not share their state. Start all servers with the same -engine, unless \`disco migrate\` is replacing them`,
 				{ server: name },
 			);
 		}

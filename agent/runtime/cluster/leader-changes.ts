@@ -1,7 +1,7 @@
 import { type Clock, type Timer, untilBeatMs } from "../../../lib/env/index.ts";
 
-const lookMs = 1_000;
-const rememberedMs = 10 * 60_000;
+const pollMs = 1_000;
+const windowMs = 10 * 60_000;
 
 /**
  * Counts how often the leader or its term changed in the last ten minutes. Frequent changes mean that the servers are
@@ -15,18 +15,18 @@ export function countLeaderChanges(
 	let last: string | undefined;
 	let changedMs: readonly number[] = [];
 	let timer: Timer | undefined;
-	const recent = () => changedMs.filter((ms) => ms > clock.monotonicMs() - rememberedMs);
+	const recent = () => changedMs.filter((ms) => ms > clock.monotonicMs() - windowMs);
 
-	const look = () => {
+	const poll = () => {
 		const found = leader();
 		if (found !== undefined) {
-			const now = `${found.term} ${found.address}`;
-			if (last !== undefined && now !== last) changedMs = [...recent(), clock.monotonicMs()];
-			last = now;
+			const current = `${found.term} ${found.address}`;
+			if (last !== undefined && current !== last) changedMs = [...recent(), clock.monotonicMs()];
+			last = current;
 		}
-		timer = clock.after(untilBeatMs(lookMs, clock), look);
+		timer = clock.after(untilBeatMs(pollMs, clock), poll);
 	};
 
-	look();
+	poll();
 	return { count: () => recent().length, close: () => timer?.cancel() };
 }

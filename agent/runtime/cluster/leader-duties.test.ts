@@ -1,19 +1,19 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
-import { leaderDuties } from "./leader-duties.ts";
+import { startLeaderDuties } from "./leader-duties.ts";
 
 it("registers the members again immediately after a snapshot was restored, and removes no node of it for a minute", async () => {
 	const clock = new FakeClock();
 	const calls: string[] = [];
-	const duties = leaderDuties({
+	const duties = startLeaderDuties({
 		leadership: { leads: () => true, observe: () => undefined },
 		members: () => [{ name: "s1", address: "10.0.0.1", port: 8301, tags: {}, status: "alive" }],
 		keeps: () => true,
 		catalog: {
 			reconcile: async ({ name }) => void calls.push(name),
 			removeExpelled: async () => {},
-			removeStrangers: async () => void calls.push("remove"),
+			removeNonMembers: async () => void calls.push("remove"),
 		},
 		clock,
 		logger: silentLogger,

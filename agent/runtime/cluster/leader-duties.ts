@@ -6,7 +6,7 @@ import type { AgentMemberRecord } from "../../local/index.ts";
 import type { CatalogMembers } from "./catalog-members.ts";
 
 /** How often to check the servers, to remove dead ones, and to compare all members with the catalog. */
-const lookMs = 2_000;
+const checkServersMs = 2_000;
 const cleanUpMs = 10_000;
 const compareMs = 60_000;
 
@@ -45,7 +45,7 @@ export interface LeaderDuties {
 	close(): void;
 }
 
-export function leaderDuties(parts: {
+export function startLeaderDuties(parts: {
 	readonly leadership: Leadership;
 	readonly members: () => readonly AgentMemberRecord[];
 	/** Returns whether the leader updates this member's health in the catalog. */
@@ -58,13 +58,13 @@ export function leaderDuties(parts: {
 	const { leadership, members, keeps, catalog, raft, clock, logger } = parts;
 	const changed = new Map<string, AgentMemberRecord>();
 	/** The last registration error for each member, so that it is logged only once. */
-	const refused = new Map<string, string>();
+	const lastErrors = new Map<string, string>();
 
 	let timer: Timer | undefined;
 	let running = false;
 	let closed = false;
 	let begun = false;
-	let sinceMs = 0;
+	let leaderSinceMs = 0;
 	let cleanedUpMs = 0;
 	let comparedMs = 0;
 
@@ -79,13 +79,13 @@ export function leaderDuties(parts: {
 		raft?.leadershipChanged(leads);
 		if (!leads || closed) return;
 
-		sinceMs = clock.monotonicMs();
-		cleanedUpMs = sinceMs;
-		comparedMs = sinceMs;
-		soon(0);
+		leaderSinceMs = clock.monotonicMs();
+		cleanedUpMs = leaderSinceMs;
+		comparedMs = leaderSinceMs;
+		scheduleRun(0);
 	}
 
-	function soon(delayMs: number): void {
+	function scheduleRun(delayMs: number): void {
 		timer?.cancel();
 		timer = clock.after(delayMs, () => void run());
 	}
@@ -96,7 +96,7 @@ export function leaderDuties(parts: {
 		running = true;
 		let failed = false;
 		try {
-			await pass();
+			await runPass();
 		} catch (error) {
 			failed = true;
 			// The failed pass may have lost changes, so the next one compares everything again.
@@ -110,11 +110,11 @@ export function leaderDuties(parts: {
 		running = false;
 		if (closed || !leadership.leads()) return;
 
-		if (failed) soon(lookMs);
-		else soon(changed.size > 0 ? 0 : untilBeatMs(lookMs, clock));
+		if (failed) scheduleRun(checkServersMs);
+		else scheduleRun(changed.size > 0 ? 0 : untilBeatMs(checkServersMs, clock));
 	}
 
-	async function pass(): Promise<void> {
+	async function runPass(): Promise<void> {
 		const nowMs = clock.monotonicMs();
 		if (!begun) {
 			// Set this first, because a snapshot restore during the steps below resets it.
@@ -134,7 +134,7 @@ export function leaderDuties(parts: {
 		// Servers that gossip no longer knows are recorded as lost before the comparison removes their nodes and services.
 		if (nowMs - cleanedUpMs >= cleanUpMs || nowMs - comparedMs >= compareMs) {
 			cleanedUpMs = nowMs;
-			await raft?.cleanUp(nowMs - sinceMs >= compareMs);
+			await raft?.cleanUp(nowMs - leaderSinceMs >= compareMs);
 			await catalog.removeExpelled(members());
 		}
 
@@ -142,7 +142,7 @@ export function leaderDuties(parts: {
 		comparedMs = nowMs;
 		await reconcileAll();
 		// This first runs after a minute of leadership. Before that, this server may not have seen the whole pool.
-		await catalog.removeStrangers(members());
+		await catalog.removeNonMembers(members());
 	}
 
 	async function reconcileAll(): Promise<void> {
@@ -153,14 +153,14 @@ export function leaderDuties(parts: {
 		if (!keeps(member)) return;
 		try {
 			await catalog.reconcile(member);
-			refused.delete(member.name);
+			lastErrors.delete(member.name);
 		} catch (error) {
 			// Two agents with the same name must not keep the leader from its other duties.
 			if (errorCode(error) !== "NODE_NAME_TAKEN") throw error;
 			const text = errorMessage(error);
-			if (refused.get(member.name) !== text)
+			if (lastErrors.get(member.name) !== text)
 				logger.warn("an agent is missing from the catalog", { node: member.name, error: text });
-			refused.set(member.name, text);
+			lastErrors.set(member.name, text);
 		}
 	}
 
@@ -173,12 +173,12 @@ export function leaderDuties(parts: {
 			if (closed || !leadership.leads()) return;
 			if (member.status === "left") raft?.left(member);
 			changed.set(member.name, member);
-			if (!running) soon(0);
+			if (!running) scheduleRun(0);
 		},
 		restored() {
 			comparedMs = clock.monotonicMs();
 			begun = false;
-			if (!closed && !running && leadership.leads()) soon(0);
+			if (!closed && !running && leadership.leads()) scheduleRun(0);
 		},
 		close() {
 			closed = true;

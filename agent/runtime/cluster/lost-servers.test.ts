@@ -2,10 +2,10 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { autopilotDefaults } from "../../datacenter/operator.ts";
-import { type Command, encodeCommand, stateMachine } from "../../fsm/index.ts";
+import { type Command, encodeCommand, createStateMachine } from "../../fsm/index.ts";
 import { StateStore } from "../../state/index.ts";
 import { serverService } from "../node-entry.ts";
-import { lostServers } from "./lost-servers.ts";
+import { createLostServers } from "./lost-servers.ts";
 
 const id = "00000000-0000-0000-0000-000000000003";
 const address = "10.0.0.3:8300";
@@ -14,7 +14,7 @@ const newStore = () => new StateStore({ wakeSlices: () => undefined, hashSecret:
 /** Returns the state of a leader whose server s3 has instances of these services. */
 function leader(services: readonly string[]) {
 	const store = newStore();
-	const machine = stateMachine(store);
+	const machine = createStateMachine(store);
 	let index = 0;
 	const apply = (command: Command) => {
 		const result = machine.apply(++index, encodeCommand(command));
@@ -27,9 +27,9 @@ function leader(services: readonly string[]) {
 		const service = { ...serverService({ port: "8300" }), id: `${name}-${at}`, service: name };
 		apply({ kind: "register", registration: { ...node, skipNodeUpdate: false, service, checks: [] } });
 	}
-	const write: Parameters<typeof lostServers>[0]["write"] = async (content, expected) =>
+	const write: Parameters<typeof createLostServers>[0]["write"] = async (content, expected) =>
 		apply({ kind: "autopilot", content, index: expected });
-	const lost = lostServers({ store, write, clock: new FakeClock(), logger: silentLogger });
+	const lost = createLostServers({ store, write, clock: new FakeClock(), logger: silentLogger });
 	return { lost, apply, machine, listed: () => store.autopilot().value?.lostServers ?? [] };
 }
 
@@ -41,7 +41,7 @@ it("keeps a server and its services through new settings and a snapshot", async 
 	apply({ kind: "autopilot", content: { ...autopilotDefaults, minQuorum: 3 } });
 	expect(listed()).toMatchObject([{ id, name: "s3", address, services: ["billing", "web"], instanceCount: 3 }]);
 	const restored = newStore();
-	await stateMachine(restored).restore(machine.snapshot());
+	await createStateMachine(restored).restore(machine.snapshot());
 	expect(restored.autopilot().value).toMatchObject({ minQuorum: 3, lostServers: listed() });
 });
 

@@ -25,7 +25,7 @@ export interface LostServers {
 	forgetReturned(working: readonly { readonly id: string; readonly name: string }[]): Promise<void>;
 }
 
-export function lostServers(parts: {
+export function createLostServers(parts: {
 	readonly store: StateStore;
 	/** Replaces autopilot's record if `index` is still its modifyIndex, and returns whether it did. */
 	readonly write: (content: AutopilotContent & WithLostServers, index: number) => Promise<boolean>;

@@ -4,32 +4,32 @@ import { autopilotDefaults } from "../../datacenter/index.ts";
 import type { AutopilotContent } from "../../endpoints/index.ts";
 import { callServer, methods } from "../../rpc/index.ts";
 import type { EtcdEngine } from "./etcd-engine.ts";
-import { etcdServerPool, type ServerReport } from "./etcd-server-pool.ts";
+import { createEtcdServerPool, type ServerReport } from "./etcd-server-pool.ts";
 import { reportForeignServers } from "./foreign-servers.ts";
 import { countLeaderChanges } from "./leader-changes.ts";
 import type { RaftDuties } from "./leader-duties.ts";
 import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
 import { reportUnknownLeader } from "./unknown-leader.ts";
-import { untilLed } from "./until-led.ts";
+import { waitForLeader } from "./until-led.ts";
 
 /** The timeout for asking another server how much of the log it has applied. */
 const reportTimeoutMs = 1_000;
 
 /** Creates the role of a server whose log is in etcd. The servers also elect their leader through etcd. */
-export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
+export function createEtcdRole(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 	const { config, self, engine, servers, clock, network, logger } = deps;
 	const { log, store, leadership } = engine;
 	const configured: AutopilotContent = { ...autopilotDefaults, ...config.cluster.autopilot };
 	const limits = () => store.autopilot().value ?? configured;
 	const reports = new Map<string, ServerReport>();
-	const nameForeign = reportForeignServers("etcd", logger);
-	const ours = () => servers().filter((server) => server.engine === "etcd");
-	const othersAlive = () => ours().filter(({ id, status }) => id !== self.id && status === "alive");
+	const logForeignServers = reportForeignServers("etcd", logger);
+	const etcdServers = () => servers().filter((server) => server.engine === "etcd");
+	const othersAlive = () => etcdServers().filter(({ id, status }) => id !== self.id && status === "alive");
 
-	const pool = etcdServerPool({
+	const pool = createEtcdServerPool({
 		self: { ...self, node: config.nodeName },
 		log,
-		members: () => new Map(ours().map((server) => [server.id, server])),
+		members: () => new Map(etcdServers().map((server) => [server.id, server])),
 		reports,
 		compat: config.compat,
 		limits,
@@ -55,9 +55,9 @@ export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 
 		await Promise.all(
 			others.map(async ({ id, name, address }) => {
-				const question = { method: methods.raftStats, argument: {}, timeoutMs: reportTimeoutMs };
+				const request = { method: methods.raftStats, argument: {}, timeoutMs: reportTimeoutMs };
 				try {
-					const { LastContact, LastTerm: term, LastIndex } = await callServer({ network, clock }, address, question);
+					const { LastContact, LastTerm: term, LastIndex } = await callServer({ network, clock }, address, request);
 					reports.set(id, {
 						appliedIndex: LastIndex,
 						term,
@@ -78,7 +78,7 @@ export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 	async function forgetFailed(): Promise<void> {
 		if (!limits().cleanupDeadServers || othersAlive().length === 0) return;
 
-		for (const { id, name, address, status } of ours()) {
+		for (const { id, name, address, status } of etcdServers()) {
 			if (status !== "failed") continue;
 			await deps.lost.remember({ id, name, address });
 			logger.info("autopilot: remove", { server: name, why: "it failed" });
@@ -94,7 +94,7 @@ export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 		left: () => undefined,
 		async checkServers() {
 			await gatherReports();
-			await deps.lost.forgetReturned(ours().filter(({ status }) => status === "alive"));
+			await deps.lost.forgetReturned(etcdServers().filter(({ status }) => status === "alive"));
 		},
 		cleanUp: forgetFailed,
 	};
@@ -109,13 +109,13 @@ export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 		leaderChangeCount: () => leaderChanges.count(),
 		standsAlone: () => leadership.leads() && othersAlive().length === 0,
 		begin: () => undefined,
-		poolChanged: () => nameForeign(servers()),
+		poolChanged: () => logForeignServers(servers()),
 		async stepDown() {
 			if (!leadership.leads() || othersAlive().length === 0) return;
 
 			try {
 				await log.transferLeadership();
-				await untilLed(() => log.leader() !== undefined, clock);
+				await waitForLeader(() => log.leader() !== undefined, clock);
 			} catch (error) {
 				logger.warn("leadership transfer failed", { error: errorMessage(error) });
 			}

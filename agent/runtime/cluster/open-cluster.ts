@@ -5,17 +5,17 @@ import type { AutopilotContent, Endpoints } from "../../endpoints/index.ts";
 import type { CommandResult } from "../../fsm/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import type { Peer, ReplicatedLog } from "../../raft/index.ts";
-import { incarnationOf, withoutOtherIncarnations } from "../../security/identity/index.ts";
-import { alone } from "./alone.ts";
+import { readIncarnation, withoutOtherIncarnations } from "../../security/identity/index.ts";
+import { createStandaloneRole } from "./alone.ts";
 import { keepsFailedServers } from "./autopilot.ts";
-import { catalogMembers } from "./catalog-members.ts";
+import { createCatalogMembers } from "./catalog-members.ts";
 import type { EtcdEngine } from "./etcd-engine.ts";
-import { type LeaderDuties, leaderDuties } from "./leader-duties.ts";
-import { lostServers } from "./lost-servers.ts";
-import { onEtcd } from "./on-etcd.ts";
+import { type LeaderDuties, startLeaderDuties } from "./leader-duties.ts";
+import { createLostServers } from "./lost-servers.ts";
+import { createEtcdRole } from "./on-etcd.ts";
 import type { RaftEngine } from "./raft-engine.ts";
-import { amongOthers } from "./raft-role.ts";
-import { type ServerMember, serversOf } from "./server-member.ts";
+import { createRaftRole } from "./raft-role.ts";
+import { type ServerMember, serversInDatacenter } from "./server-member.ts";
 import type { ServerRole } from "./server-role.ts";
 
 /** This server's role in the cluster, as exposed to the rest of the agent. */
@@ -59,27 +59,27 @@ export function openCluster(parts: {
 }): Cluster {
 	const { config, self, engine, endpoints, clock, network, logger } = parts;
 	const members = () => withoutOtherIncarnations(parts.members());
-	const servers = () => serversOf(members(), config.datacenter);
-	const role = roleOf();
+	const servers = () => serversInDatacenter(members(), config.datacenter);
+	const role = createRole();
 
-	function roleOf(): ServerRole {
+	function createRole(): ServerRole {
 		const { log, raft, etcd } = engine;
 		const common = { self, servers, clock, logger };
 		const write = async (content: AutopilotContent, index: number) =>
 			(await endpoints().operator?.setAutopilotConfiguration(content, index, { datacenter: "", token: "" })) === true;
 
-		const replicated = ({ store }: RaftEngine | EtcdEngine) => ({
+		const replicatedDeps = ({ store }: RaftEngine | EtcdEngine) => ({
 			...common,
 			config,
 			network,
 			forget: parts.forceLeave,
-			lost: lostServers({ store, write, clock, logger }),
+			lost: createLostServers({ store, write, clock, logger }),
 			writeAutopilot: async (content: AutopilotContent) => void (await write(content, 0)),
 		});
 
-		if (raft !== undefined) return amongOthers({ ...replicated(raft), engine: raft });
-		if (etcd !== undefined) return onEtcd({ ...replicated(etcd), engine: etcd });
-		return alone({ ...common, nodeName: config.nodeName, keepsItself: config.acl.enabled, log });
+		if (raft !== undefined) return createRaftRole({ ...replicatedDeps(raft), engine: raft });
+		if (etcd !== undefined) return createEtcdRole({ ...replicatedDeps(etcd), engine: etcd });
+		return createStandaloneRole({ ...common, nodeName: config.nodeName, keepsItself: config.acl.enabled, log });
 	}
 
 	function isKept(node: string): boolean {
@@ -98,11 +98,11 @@ export function openCluster(parts: {
 		servers,
 		begin() {
 			role.begin();
-			duties = leaderDuties({
+			duties = startLeaderDuties({
 				leadership: role.leadership,
 				members,
 				keeps: (member) => role.keeps(member),
-				catalog: catalogMembers({
+				catalog: createCatalogMembers({
 					endpoints: endpoints(),
 					datacenter: config.datacenter,
 					selfName: config.nodeName,
@@ -117,7 +117,7 @@ export function openCluster(parts: {
 			});
 		},
 		memberChanged(member, hasExpired) {
-			if (member.tags["role"] === "consul" && incarnationOf(member.tags) !== (config.identity?.incarnation ?? 0))
+			if (member.tags["role"] === "consul" && readIncarnation(member.tags) !== (config.identity?.incarnation ?? 0))
 				return;
 
 			role.poolChanged();

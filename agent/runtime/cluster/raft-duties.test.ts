@@ -2,10 +2,10 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { ConfigurationChange, Server } from "../../raft/index.ts";
-import { raftDuties } from "./raft-duties.ts";
+import { createRaftDuties } from "./raft-duties.ts";
 import { type ServerMember, serverMember } from "./server-member.ts";
 
-type Dependencies = Parameters<typeof raftDuties>[0];
+type Dependencies = Parameters<typeof createRaftDuties>[0];
 
 const record = (number: number) => ({
 	...({ name: `s${number}`, address: `10.0.0.${number}`, port: 8301, status: "alive" } as const),
@@ -15,7 +15,7 @@ const record = (number: number) => ({
 function leaderOf(voters: readonly number[], members: readonly Parameters<typeof serverMember>[0][]) {
 	let servers: readonly Server[] = voters.map((id) => ({ id: `${id}`, address: `10.0.0.${id}:8300`, voter: true }));
 	const pool = new Map(members.map((member) => [member.tags["id"] ?? "", serverMember(member) as ServerMember]));
-	const duties = raftDuties({
+	const duties = createRaftDuties({
 		selfId: "1",
 		log: {
 			cluster: () => ({ configuration: { servers } }),

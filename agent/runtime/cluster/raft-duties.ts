@@ -14,7 +14,7 @@ import { type ServerMember, serverMember } from "./server-member.ts";
 const stepsMax = 16;
 
 /** Creates the autopilot, which changes the Raft configuration to match the servers in the gossip pool. */
-export function raftDuties(parts: {
+export function createRaftDuties(parts: {
 	readonly selfId: string;
 	readonly log: RaftEngine["log"];
 	readonly pool: RaftServerPool;
@@ -38,7 +38,7 @@ export function raftDuties(parts: {
 	const gone = new Map<string, ServerMember>();
 	const members = () => new Map([...gone, ...parts.members()]);
 
-	function facts(knowsPool: boolean): ClusterFacts {
+	function gatherFacts(knowsPool: boolean): ClusterFacts {
 		const { servers } = log.cluster().configuration;
 		const health = pool.health();
 		const { mayJoin } = admission;
@@ -56,7 +56,7 @@ export function raftDuties(parts: {
 		};
 	}
 
-	function strangers(): ServerMember[] {
+	function findCandidates(): ServerMember[] {
 		const { servers } = log.cluster().configuration;
 		const known = new Set(servers.map(({ id }) => id));
 		return [...members().values()].filter(({ id, status }) => status === "alive" && !known.has(id));
@@ -66,13 +66,13 @@ export function raftDuties(parts: {
 	 * Transfers leadership if this server is a read replica. A replica can become the leader if it was a voter before
 	 * being restarted as a replica.
 	 */
-	async function giveWay(): Promise<void> {
+	async function stepDownIfReplica(): Promise<void> {
 		const { servers } = log.cluster().configuration;
 		const isReplica = members().get(selfId)?.voter === false;
 		if (isReplica && servers.some(({ id, voter }) => voter && id !== selfId)) await log.transferLeadership();
 	}
 
-	async function take(step: ServerStep): Promise<void> {
+	async function applyStep(step: ServerStep): Promise<void> {
 		const { why, forget: forgotten, ...change } = step;
 		const name = members().get(change.id)?.name ?? "(unknown)";
 		logger.info(`autopilot: ${change.kind}`, { server: name, id: change.id, why });
@@ -95,13 +95,13 @@ export function raftDuties(parts: {
 			if (server !== undefined) gone.set(server.id, server);
 		},
 		async checkServers() {
-			await admission.ask(strangers());
-			await giveWay();
+			await admission.ask(findCandidates());
+			await stepDownIfReplica();
 
 			for (let count = 0; count < stepsMax; count++) {
-				const step = nextJoinStep(facts(false));
+				const step = nextJoinStep(gatherFacts(false));
 				if (step === undefined) break;
-				await take(step);
+				await applyStep(step);
 			}
 			gone.clear();
 
@@ -110,20 +110,20 @@ export function raftDuties(parts: {
 			await lost.forgetReturned([...members().values()].filter(isBack));
 		},
 		async cleanUp(knowsPool) {
-			const now = facts(knowsPool);
-			for (const step of deadServers(now)) {
+			const current = gatherFacts(knowsPool);
+			for (const step of deadServers(current)) {
 				const { forget: name, ...removal } = step;
 				if (keepsServers && name !== undefined) {
 					// The server only loses its vote. It may just be restarting, so its node and services stay in the catalog,
 					// marked as failed.
-					await take(removal);
+					await applyStep(removal);
 					continue;
 				}
 
 				const { id } = step;
 				// Record the server first, so that it cannot vanish without a trace if the leader fails between the two steps.
-				await lost.remember({ id, name, address: now.servers.find((each) => each.id === id)?.address ?? "" });
-				await take(step);
+				await lost.remember({ id, name, address: current.servers.find((each) => each.id === id)?.address ?? "" });
+				await applyStep(step);
 			}
 		},
 	};

@@ -3,7 +3,7 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import type { Leadership } from "../../endpoints/index.ts";
-import { type CommandResult, stateMachine } from "../../fsm/index.ts";
+import { type CommandResult, createStateMachine } from "../../fsm/index.ts";
 import { type Peer, RaftLog, StreamTransport, serveRaftStream, type Timings } from "../../raft/index.ts";
 import { StateStore } from "../../state/index.ts";
 
@@ -26,7 +26,7 @@ export interface RaftEngine {
 	 * are used. Those are outdated if servers were restarted at different addresses, and only a leader can update them,
 	 * so an election needs the current addresses.
 	 */
-	locateServers(addressOf: (server: Peer) => string): void;
+	locateServers(resolveAddress: (server: Peer) => string): void;
 	/** Returns the IDs of the servers in Raft's configuration. Empty while the log is not running. */
 	serverIds(): readonly string[];
 	/** Closes the connections to other servers. The log has to be closed separately. */
@@ -34,7 +34,7 @@ export interface RaftEngine {
 }
 
 /** Returns Consul's timings, scaled by the configured multiplier. */
-function timingsOf({ raftMultiplier }: ClusterConfig): Timings {
+function scaledTimings({ raftMultiplier }: ClusterConfig): Timings {
 	return {
 		heartbeatTimeoutMs: 1_000 * raftMultiplier,
 		electionTimeoutMs: 1_000 * raftMultiplier,
@@ -51,7 +51,7 @@ function timingsOf({ raftMultiplier }: ClusterConfig): Timings {
 const admittedMs = 1_000;
 
 /** Creates the engine. `log.start()` starts it. */
-export function raftEngine(parts: {
+export function createRaftEngine(parts: {
 	readonly self: Peer;
 	readonly config: ClusterConfig;
 	/** The log's directory, which no other code uses. */
@@ -79,16 +79,16 @@ export function raftEngine(parts: {
 	const { self, config, dir, clock, random, disk, network, logger } = parts;
 	const store = new StateStore({ wakeSlices: parts.wakeSlices, hashSecret: parts.hashSecret });
 
-	let addressOf = ({ address }: Peer) => address;
-	const transport = new StreamTransport({ network, clock, addressOf: (server) => addressOf(server) });
+	let resolveAddress = ({ address }: Peer) => address;
+	const transport = new StreamTransport({ network, clock, addressOf: (server) => resolveAddress(server) });
 
 	const { snapshotAfterEntries, trailingEntries } = config;
 	const observers: ((leads: boolean) => void)[] = [];
-	const timings = timingsOf(config);
+	const timings = scaledTimings(config);
 	let leads = false;
 	/** The reason that was last logged for each address, so that it is not repeated. */
-	const refused = new Map<string, string>();
-	let refusal: (from: Peer) => string | undefined = () => "this server is still starting";
+	const loggedReasons = new Map<string, string>();
+	let findRefusalReason: (from: Peer) => string | undefined = () => "this server is still starting";
 
 	const log = new RaftLog<CommandResult>({
 		self,
@@ -96,7 +96,7 @@ export function raftEngine(parts: {
 		disk,
 		dir,
 		random,
-		machine: stateMachine(store),
+		machine: createStateMachine(store),
 		transport,
 		timings,
 		snapshotAfterEntries,
@@ -125,10 +125,10 @@ export function raftEngine(parts: {
 				...(ofCount === undefined ? {} : { of: ofCount }),
 			}),
 		onElected: (term) => logger.info("won the election", { term }),
-		onLeading: (now) => {
-			leads = now;
-			logger.info(now ? "this server is now the leader" : "this server is no longer the leader");
-			for (const observer of observers) observer(now);
+		onLeading: (isLeader) => {
+			leads = isLeader;
+			logger.info(isLeader ? "this server is now the leader" : "this server is no longer the leader");
+			for (const observer of observers) observer(isLeader);
 		},
 	});
 
@@ -146,24 +146,24 @@ export function raftEngine(parts: {
 					const nowMs = clock.monotonicMs();
 					if (id === admitted.id && nowMs < admitted.untilMs) return log.handle(request, state);
 
-					const why = refusal(request.from);
+					const why = findRefusalReason(request.from);
 					if (why === undefined) {
 						admitted = { id, untilMs: nowMs + admittedMs };
 						return log.handle(request, state);
 					}
 
-					if (refused.get(address) !== why)
+					if (loggedReasons.get(address) !== why)
 						logger.info("refusing Raft calls from another server", { from: address, why });
-					refused.set(address, why);
+					loggedReasons.set(address, why);
 					throw new DiscoError("PEER_REFUSED", `this server refuses Raft calls from ${address}: ${why}`);
 				},
 			});
 		},
 		refuseCalls: (reason) => {
-			refusal = reason;
+			findRefusalReason = reason;
 		},
 		locateServers: (locate) => {
-			addressOf = locate;
+			resolveAddress = locate;
 		},
 		serverIds: () =>
 			["stopped", "failed"].includes(log.state().role) ? [] : log.cluster().configuration.servers.map(({ id }) => id),

@@ -4,25 +4,25 @@ import { autopilotDefaults } from "../../datacenter/index.ts";
 import type { AutopilotContent } from "../../endpoints/index.ts";
 import type { Peer, Server } from "../../raft/index.ts";
 import { callServer, methods } from "../../rpc/index.ts";
-import { admission } from "./admission.ts";
+import { createAdmission } from "./admission.ts";
 import { keepsFailedServers } from "./autopilot.ts";
 import { awaitExpectedServers, type ExpectedServers } from "./bootstrap.ts";
-import { beginUnlessFound, type FirstServer } from "./bootstrap-alone.ts";
+import { bootstrapUnlessClusterExists, type FirstServer } from "./bootstrap-alone.ts";
 import { reportForeignServers } from "./foreign-servers.ts";
 import { countLeaderChanges } from "./leader-changes.ts";
-import { raftDuties } from "./raft-duties.ts";
+import { createRaftDuties } from "./raft-duties.ts";
 import type { RaftEngine } from "./raft-engine.ts";
-import { raftServerPool } from "./raft-server-pool.ts";
+import { createRaftServerPool } from "./raft-server-pool.ts";
 import type { ServerMember } from "./server-member.ts";
 import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
 import { reportCopiedServers, serversById } from "./servers-by-id.ts";
-import { untilLed } from "./until-led.ts";
+import { waitForLeader } from "./until-led.ts";
 
 /** The timeout for asking another server whether it has a log. */
 const peersTimeoutMs = 5_000;
 
 /** How long server addresses are cached before they are looked up in the member list again. */
-const locatedMs = 1_000;
+const addressCacheMs = 1_000;
 
 /** A server that joins the pool is normally added to the cluster within this time. */
 const joinedWithinMs = 10_000;
@@ -37,24 +37,24 @@ interface RaftView {
 	readonly members: () => ReadonlyMap<string, ServerMember>;
 }
 
-interface Forming {
+interface ClusterFormation {
 	joinTried(): void;
 	poolChanged(): void;
 	close(): void;
 }
 
 /** Creates the role of a server that replicates its log with Raft. It may be the only server in the cluster. */
-export function amongOthers(deps: Dependencies): ServerRole {
+export function createRaftRole(deps: Dependencies): ServerRole {
 	const { config, self, engine, servers, clock, logger } = deps;
 	const { log, store, leadership } = engine;
 	const configured: AutopilotContent = { ...autopilotDefaults, ...config.cluster.autopilot };
 	const autopilot = () => store.autopilot().value ?? configured;
 
-	const view = raftView(deps);
+	const view = createRaftView(deps);
 	const { isRunning, configuredServers, members } = view;
 	const voters = () => configuredServers().filter(({ voter }) => voter);
 
-	const pool = raftServerPool({
+	const pool = createRaftServerPool({
 		log,
 		members,
 		admittedName: (id) => store.enrollment.admission(id)?.node,
@@ -68,15 +68,15 @@ export function amongOthers(deps: Dependencies): ServerRole {
 		return leader === undefined ? undefined : { address: leader.address, term: log.state().term };
 	}, clock);
 
-	const locator = serverLocator(members, clock);
-	let forming: Forming | undefined;
-	const nameForeign = reportForeignServers("raft", logger);
-	const nameCopies = reportCopiedServers(logger);
+	const locator = createServerLocator(members, clock);
+	let formation: ClusterFormation | undefined;
+	const logForeignServers = reportForeignServers("raft", logger);
+	const logCopiedServers = reportCopiedServers(logger);
 
 	return {
 		leadership,
 		serverPool: pool,
-		duties: dutiesOf(deps, view, { pool, configured, autopilot }),
+		duties: createDuties(deps, view, { pool, configured, autopilot }),
 		keeps: () => true,
 		leaderAddress: () => (isRunning() ? (log.cluster().leader?.address ?? "") : ""),
 		peerAddresses: () => configuredServers().map(({ address }) => address),
@@ -84,41 +84,41 @@ export function amongOthers(deps: Dependencies): ServerRole {
 		standsAlone: () => isRunning() && voters().every(({ id }) => id === self.id) && voters().length > 0,
 		begin() {
 			engine.locateServers(locator.locate);
-			engine.refuseCalls((peer) => refusal(deps, view, peer));
-			forming = formCluster(deps, view);
+			engine.refuseCalls((peer) => findRefusalReason(deps, view, peer));
+			formation = formCluster(deps, view);
 		},
-		joinTried: () => forming?.joinTried(),
+		joinTried: () => formation?.joinTried(),
 		poolChanged() {
 			locator.clear();
-			nameForeign(servers());
-			nameCopies(servers());
-			forming?.poolChanged();
+			logForeignServers(servers());
+			logCopiedServers(servers());
+			formation?.poolChanged();
 		},
 		async stepDown() {
 			if (!leadership.leads() || voters().length <= 1) return;
 
 			try {
 				await log.transferLeadership();
-				await untilLed(() => log.cluster().leader !== undefined, clock);
+				await waitForLeader(() => log.cluster().leader !== undefined, clock);
 			} catch (error) {
 				logger.warn("leadership transfer failed", { error: errorMessage(error) });
 			}
 		},
 		close() {
 			leaderChanges.close();
-			forming?.close();
+			formation?.close();
 		},
 	};
 }
 
-function raftView({ engine: { log }, servers }: Dependencies): RaftView {
+function createRaftView({ engine: { log }, servers }: Dependencies): RaftView {
 	const isRunning = () => !["stopped", "failed"].includes(log.state().role);
 	const configuredServers = () => (isRunning() ? log.cluster().configuration.servers : []);
 	const members = () => serversById(servers(), (id) => configuredServers().find((each) => each.id === id)?.address);
 	return { isRunning, configuredServers, members };
 }
 
-function dutiesOf(
+function createDuties(
 	deps: Dependencies,
 	{ configuredServers, members }: RaftView,
 	{
@@ -126,7 +126,7 @@ function dutiesOf(
 		configured,
 		autopilot,
 	}: {
-		readonly pool: ReturnType<typeof raftServerPool>;
+		readonly pool: ReturnType<typeof createRaftServerPool>;
 		readonly configured: AutopilotContent;
 		readonly autopilot: () => AutopilotContent;
 	},
@@ -134,13 +134,13 @@ function dutiesOf(
 	const { self, clock, logger } = deps;
 	const { log, store } = deps.engine;
 
-	return raftDuties({
+	return createRaftDuties({
 		selfId: self.id,
 		log,
 		pool,
-		admission: admission({
+		admission: createAdmission({
 			own: configuredServers,
-			...serverQuestions(deps),
+			...createServerQueries(deps),
 			lastIndex: () => log.state().lastIndex,
 			isRemoved: (id) => store.enrollment.admission(id)?.isRemoved === true,
 			clock,
@@ -163,7 +163,7 @@ function dutiesOf(
  * Returns the reason for rejecting Raft calls from another server, or undefined if they are accepted. Calls from a
  * Consul leader must be rejected, because this server would mistake its entries for disco's.
  */
-function refusal(
+function findRefusalReason(
 	{ engine: { log }, servers }: Dependencies,
 	{ members }: RaftView,
 	{ id, address }: Peer,
@@ -182,10 +182,10 @@ function refusal(
  * Bootstraps a cluster according to `bootstrap` or `bootstrap_expect`, or waits until an existing cluster adds this
  * server.
  */
-function formCluster(deps: Dependencies, { isRunning }: RaftView): Forming {
+function formCluster(deps: Dependencies, { isRunning }: RaftView): ClusterFormation {
 	const { config, self, servers, clock, logger } = deps;
 	const { log } = deps.engine;
-	const { peersOf } = serverQuestions(deps);
+	const { fetchPeers } = createServerQueries(deps);
 	const hasLog = () => log.state().lastIndex > 0;
 
 	let expected: ExpectedServers | undefined;
@@ -207,11 +207,11 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): Forming {
 		);
 	}
 
-	const beginAlone = () => void log.bootstrap({ servers: [{ ...self, voter: true }] });
+	const bootstrapAlone = () => void log.bootstrap({ servers: [{ ...self, voter: true }] });
 	const joinsOthers = config.join.start.length + config.join.retry.length > 0;
 	if (config.bootstrap && joinsOthers && !hasLog())
-		first = beginUnlessFound({ servers, selfId: self.id, hasLog, peersOf, begin: beginAlone, clock, logger });
-	else if (config.bootstrap) beginAlone();
+		first = bootstrapUnlessClusterExists({ servers, selfId: self.id, hasLog, fetchPeers, begin: bootstrapAlone, clock, logger });
+	else if (config.bootstrap) bootstrapAlone();
 
 	if (config.bootstrapExpect === 0 && !hasLog()) reminder = clock.after(joinedWithinMs, remind);
 
@@ -221,7 +221,7 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): Forming {
 			servers,
 			selfId: self.id,
 			hasLog,
-			peersOf,
+			fetchPeers,
 			begin: (configuration) => log.bootstrap(configuration),
 			clock,
 			logger,
@@ -238,12 +238,12 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): Forming {
 	};
 }
 
-function serverLocator(members: RaftView["members"], clock: Dependencies["clock"]) {
+function createServerLocator(members: RaftView["members"], clock: Dependencies["clock"]) {
 	/**
 	 * Caches the servers for `locate` until the pool changes. A pool can have thousands of members, and Raft makes
 	 * thousands of calls per second.
 	 */
-	let located: { readonly members: ReadonlyMap<string, ServerMember>; readonly untilMs: number } | undefined;
+	let cached: { readonly members: ReadonlyMap<string, ServerMember>; readonly untilMs: number } | undefined;
 
 	/**
 	 * Returns a server's current address from gossip, or the address in the Raft configuration if gossip does not show
@@ -251,49 +251,49 @@ function serverLocator(members: RaftView["members"], clock: Dependencies["clock"
 	 */
 	function locate({ id, address }: Peer): string {
 		const nowMs = clock.monotonicMs();
-		if (located === undefined || nowMs >= located.untilMs) located = { members: members(), untilMs: nowMs + locatedMs };
-		const member = located.members.get(id);
+		if (cached === undefined || nowMs >= cached.untilMs) cached = { members: members(), untilMs: nowMs + addressCacheMs };
+		const member = cached.members.get(id);
 		return member?.status === "alive" ? member.address : address;
 	}
 
 	return {
 		locate,
 		clear() {
-			located = undefined;
+			cached = undefined;
 		},
 	};
 }
 
-function serverQuestions({ config, network, clock }: Dependencies) {
-	async function peersOf(address: string): Promise<readonly string[]> {
+function createServerQueries({ config, network, clock }: Dependencies) {
+	async function fetchPeers(address: string): Promise<readonly string[]> {
 		const argument = { Datacenter: config.datacenter, AllowStale: true };
-		const question = { method: methods.peers, argument, timeoutMs: peersTimeoutMs };
-		return (await callServer({ network, clock }, address, question)) ?? [];
+		const request = { method: methods.peers, argument, timeoutMs: peersTimeoutMs };
+		return (await callServer({ network, clock }, address, request)) ?? [];
 	}
 
 	/**
 	 * Returns the IDs of the Raft servers known to the server at this address, or undefined if it is too old to report
 	 * them.
 	 */
-	async function peerIdsOf(address: string): Promise<readonly string[] | undefined> {
-		const question = { method: methods.raftServers, timeoutMs: peersTimeoutMs };
-		return ifKnown(callServer({ network, clock }, address, question).then((ids) => ids ?? []));
+	async function fetchPeerIds(address: string): Promise<readonly string[] | undefined> {
+		const request = { method: methods.raftServers, timeoutMs: peersTimeoutMs };
+		return ifSupported(callServer({ network, clock }, address, request).then((ids) => ids ?? []));
 	}
 
 	/**
 	 * Returns the index of the last entry applied by the server at this address, or undefined if it is too old to report
 	 * it.
 	 */
-	async function appliedIndexOf(address: string): Promise<number | undefined> {
-		const question = { method: methods.raftStats, timeoutMs: peersTimeoutMs };
-		return ifKnown(callServer({ network, clock }, address, question).then(({ LastIndex }) => LastIndex));
+	async function fetchAppliedIndex(address: string): Promise<number | undefined> {
+		const request = { method: methods.raftStats, timeoutMs: peersTimeoutMs };
+		return ifSupported(callServer({ network, clock }, address, request).then(({ LastIndex }) => LastIndex));
 	}
 
-	return { peersOf, peerIdsOf, appliedIndexOf };
+	return { fetchPeers, fetchPeerIds, fetchAppliedIndex };
 }
 
 /** Returns another server's reply, or undefined if it runs an older version that does not support the method. */
-async function ifKnown<Response>(response: Promise<Response>): Promise<Response | undefined> {
+async function ifSupported<Response>(response: Promise<Response>): Promise<Response | undefined> {
 	try {
 		return await response;
 	} catch (error) {

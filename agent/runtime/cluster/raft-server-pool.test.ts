@@ -2,13 +2,13 @@ import { expect, it } from "vitest";
 import type { Clock } from "../../../lib/env/index.ts";
 import { FakeClock, FakeDisk, fakeRandom } from "../../../lib/env/testing/index.ts";
 import { RaftLog } from "../../raft/index.ts";
-import { raftServerPool } from "./raft-server-pool.ts";
+import { createRaftServerPool } from "./raft-server-pool.ts";
 
 it("counts the stable time of a server from now when the clock was set back", () => {
 	let nowMs = 5_000_000;
 	const server = { id: "1", address: "10.0.0.1:8300", voter: true };
-	type Dependencies = Parameters<typeof raftServerPool>[0];
-	const pool = raftServerPool({
+	type Dependencies = Parameters<typeof createRaftServerPool>[0];
+	const pool = createRaftServerPool({
 		log: {
 			state: () => ({ term: 1 }),
 			termAt: () => 1,
@@ -49,8 +49,8 @@ it("removes a server whose addition is not committed yet", async () => {
 	await log.start();
 	log.bootstrap({ servers: [{ ...self, voter: true }] });
 	await clock.advanceAsync(5_000);
-	const pool = raftServerPool({ log, members: () => new Map(), clock } as unknown as Parameters<
-		typeof raftServerPool
+	const pool = createRaftServerPool({ log, members: () => new Map(), clock } as unknown as Parameters<
+		typeof createRaftServerPool
 	>[0]);
 	const changes = Promise.all([
 		log.changeConfiguration({ kind: "add-non-voter", id: "b", address: "b:8300" }),

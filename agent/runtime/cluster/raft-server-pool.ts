@@ -1,5 +1,5 @@
 import type { Clock } from "../../../lib/env/index.ts";
-import { lastPeer, type RaftServer, type ServerHealth, type ServerPool } from "../../endpoints/index.ts";
+import { lastPeerError, type RaftServer, type ServerHealth, type ServerPool } from "../../endpoints/index.ts";
 import type { RaftLog } from "../../raft/index.ts";
 import { createHealthTimes } from "./health-times.ts";
 import type { ServerMember } from "./server-member.ts";
@@ -18,7 +18,7 @@ export interface RaftServerPool extends ServerPool {
 	reset(): void;
 }
 
-export function raftServerPool(parts: {
+export function createRaftServerPool(parts: {
 	readonly log: Pick<
 		RaftLog<unknown>,
 		"cluster" | "state" | "termAt" | "barrier" | "changeConfiguration" | "transferLeadership"
@@ -58,12 +58,12 @@ export function raftServerPool(parts: {
 		const { term } = log.state();
 		const { lastContactThresholdMs, maxTrailingLogs } = limits();
 		const known = members();
-		const far = progress();
+		const followerProgress = progress();
 
 		return servers().map((server) => {
 			const member = known.get(server.id);
-			const own = server.leader ? { matchIndex: commitIndex, silentMs: 0 } : far.get(server.id);
-			const { matchIndex, silentMs } = own ?? { matchIndex: 0, silentMs: Number.MAX_SAFE_INTEGER };
+			const serverProgress = server.leader ? { matchIndex: commitIndex, silentMs: 0 } : followerProgress.get(server.id);
+			const { matchIndex, silentMs } = serverProgress ?? { matchIndex: 0, silentMs: Number.MAX_SAFE_INTEGER };
 			const lastTerm = log.termAt(matchIndex) ?? (matchIndex === 0 ? 0 : term);
 
 			const healthy =
@@ -103,8 +103,8 @@ export function raftServerPool(parts: {
 			// Raft allows one change at a time, and autopilot may just have made one.
 			while (log.cluster().configurationIndex > log.cluster().commitIndex) await log.barrier();
 
-			const left = servers().filter((server) => server.voter && server.id !== id);
-			if (left.length === 0) throw lastPeer(id);
+			const remainingVoters = servers().filter((server) => server.voter && server.id !== id);
+			if (remainingVoters.length === 0) throw lastPeerError(id);
 			await log.changeConfiguration({ kind: "remove", id });
 		},
 		transferLeadership: (id) => log.transferLeadership(id),

@@ -47,13 +47,13 @@ export function serverMember(
 	const datacenter = tags["dc"] ?? "";
 	if (tags["role"] !== "consul" || datacenter === "") return undefined;
 
-	const port = integerOf(tags["port"]);
-	const expect = integerOf(tags["expect"] ?? "0");
+	const port = parseInteger(tags["port"]);
+	const expect = parseInteger(tags["expect"] ?? "0");
 	const version = /^\d+\.\d+\.\d+/.exec(tags["build"] ?? "")?.[0];
 	const id = tags["id"] ?? "";
 	const isDisco = tags["build"]?.endsWith(":disco") === true;
 	if (port === undefined || expect === undefined || version === undefined || id === "") return undefined;
-	if (integerOf(tags["vsn"]) === undefined) return undefined;
+	if (parseInteger(tags["vsn"]) === undefined) return undefined;
 
 	const discoEngine = tags["disco_engine"] === "etcd" ? "etcd" : "raft";
 	return {
@@ -68,22 +68,22 @@ export function serverMember(
 		engine: isDisco ? discoEngine : "consul",
 		knowsNewCommands: /^[^:]+:\d[^:]*:disco$/.test(tags["build"] ?? ""),
 		// Servers with formats 1 to 3 do not announce their format.
-		dataFormat: integerOf(tags["disco_data"]) ?? 3,
+		dataFormat: parseInteger(tags["disco_data"]) ?? 3,
 		datacenter,
 	};
 }
 
-function integerOf(text: string | undefined): number | undefined {
+function parseInteger(text: string | undefined): number | undefined {
 	return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : undefined;
 }
 
 /** Works like `serversInAllDatacenters`, but for a single datacenter. */
-export function serversOf(members: readonly AgentMemberRecord[], datacenter: string): DatacenterServer[] {
-	return allServersOf(members).filter((server) => server.datacenter === datacenter);
+export function serversInDatacenter(members: readonly AgentMemberRecord[], datacenter: string): DatacenterServer[] {
+	return serversInAllDatacenters(members).filter((server) => server.datacenter === datacenter);
 }
 
 /** Returns the servers of all datacenters, except those of other incarnations. The first member must be this agent. */
-export function allServersOf(members: readonly AgentMemberRecord[]): DatacenterServer[] {
+export function serversInAllDatacenters(members: readonly AgentMemberRecord[]): DatacenterServer[] {
 	return withoutOtherIncarnations(members)
 		.map(serverMember)
 		.filter((server) => server !== undefined);

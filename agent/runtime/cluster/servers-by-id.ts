@@ -26,7 +26,7 @@ function isBetter(server: ServerMember, other: ServerMember, addressOf: (id: str
 
 /** Returns a function that logs each pair of live servers that share an ID. */
 export function reportCopiedServers(logger: Logger): (servers: readonly ServerMember[]) => void {
-	const named = new Set<string>();
+	const loggedPairs = new Set<string>();
 
 	return (servers) => {
 		const alive = new Map<string, ServerMember>();
@@ -36,9 +36,9 @@ export function reportCopiedServers(logger: Logger): (servers: readonly ServerMe
 			alive.set(server.id, server);
 
 			const pair = [other?.name, server.name].sort().join(" ");
-			if (other === undefined || named.has(pair)) continue;
+			if (other === undefined || loggedPairs.has(pair)) continue;
 
-			named.add(pair);
+			loggedPairs.add(pair);
 			logger.error(
 				"two servers have the same ID, because one's data directory is a copy of the other's. Only the server that joined first takes part in the cluster. Stop the copy, and start it with an empty data directory",
 				{ servers: `${other.name} at ${other.address}, ${server.name} at ${server.address}`, id: server.id },

@@ -22,10 +22,10 @@ export function reportUnknownLeader(parts: {
 	const { self, isKnown, clock, logger } = parts;
 	let timer: Timer | undefined;
 	let missing: { readonly id: string; readonly sinceMs: number } | undefined;
-	let named = "";
+	let loggedLeaderId = "";
 
-	function look(): void {
-		timer = clock.after(compareMs, look);
+	function checkLeader(): void {
+		timer = clock.after(compareMs, checkLeader);
 
 		const leader = parts.leader();
 		if (leader === undefined || leader.id === self.id || isKnown(leader.id)) {
@@ -36,15 +36,15 @@ export function reportUnknownLeader(parts: {
 		const nowMs = clock.monotonicMs();
 		const since = missing?.id === leader.id ? missing : { id: leader.id, sinceMs: nowMs };
 		missing = since;
-		if (nowMs - since.sinceMs < missingMsMax || named === leader.id) return;
+		if (nowMs - since.sinceMs < missingMsMax || loggedLeaderId === leader.id) return;
 
-		named = leader.id;
+		loggedLeaderId = leader.id;
 		logger.error(
 			"the leader in etcd is not in the gossip pool. If it belongs to another cluster, both use the same keys: stop one of them, and give it another prefix (-engine=etcd://HOST/PREFIX). Otherwise, join the servers with -retry-join",
 			{ leader: leader.address },
 		);
 	}
 
-	timer = clock.after(compareMs, look);
+	timer = clock.after(compareMs, checkLeader);
 	return () => timer?.cancel();
 }

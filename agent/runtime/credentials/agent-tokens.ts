@@ -3,7 +3,7 @@ import { InOrder } from "../../../lib/async/in-order.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { AclConfig, ConfiguredTokens } from "../../config/index.ts";
 import { type AgentTokenName, type AgentTokens, agentTokenNames } from "../../local/index.ts";
-import type { KeptTokens, TokensFile } from "./tokens-file.ts";
+import type { PersistedTokens, TokensFile } from "./tokens-file.ts";
 
 /** `AgentTokens` that can be reloaded. */
 export interface ReloadableTokens extends AgentTokens {
@@ -23,13 +23,13 @@ export async function openAgentTokens(
 	file: TokensFile | undefined,
 	logger: Logger,
 ): Promise<ReloadableTokens> {
-	let kept: KeptTokens = (await file?.read()) ?? {};
-	let tokens = combined(config, kept, logger);
+	let persisted: PersistedTokens = (await file?.read()) ?? {};
+	let tokens = mergeTokens(config, persisted, logger);
 	const writes = new InOrder();
 
 	/** Writes the current tokens after all earlier writes have finished, so that the last write wins. */
 	function save(): Promise<void> {
-		return writes.run(async () => file?.write(kept));
+		return writes.run(async () => file?.write(persisted));
 	}
 
 	return {
@@ -42,11 +42,11 @@ export async function openAgentTokens(
 		async replace(name, secret) {
 			tokens = { ...tokens, [name]: secret };
 			if (file === undefined) return;
-			kept = { ...kept, [name]: secret };
+			persisted = { ...persisted, [name]: secret };
 			await save();
 		},
 		reload(next) {
-			tokens = combined(next, kept, logger);
+			tokens = mergeTokens(next, persisted, logger);
 		},
 	};
 }
@@ -54,11 +54,11 @@ export async function openAgentTokens(
 type Tokens = Readonly<Record<AgentTokenName, string>>;
 
 /** Returns each token from the file, or from the configuration if the file does not have it. */
-function combined({ tokens }: AclConfig, kept: KeptTokens, logger: Logger): Tokens {
+function mergeTokens({ tokens }: AclConfig, persisted: PersistedTokens, logger: Logger): Tokens {
 	return Object.fromEntries(
 		agentTokenNames.map((name) => {
-			const configured = tokens[configuredAs[name]];
-			const { [name]: found = "" } = kept;
+			const configured = tokens[configKeys[name]];
+			const { [name]: found = "" } = persisted;
 
 			if (found !== "" && configured !== "" && found !== configured) {
 				logger.warn(
@@ -71,7 +71,7 @@ function combined({ tokens }: AclConfig, kept: KeptTokens, logger: Logger): Toke
 	) as Tokens;
 }
 
-const configuredAs: Readonly<Record<AgentTokenName, keyof ConfiguredTokens>> = {
+const configKeys: Readonly<Record<AgentTokenName, keyof ConfiguredTokens>> = {
 	default: "default",
 	agent: "agent",
 	dns: "dns",

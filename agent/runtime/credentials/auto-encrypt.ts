@@ -9,13 +9,13 @@ import { nodeNetwork } from "../../../lib/node/index.ts";
 import { connectTls, contextOptions, readTlsFiles } from "../../../lib/tls/index.ts";
 import { createKeyPair, createSigningRequest } from "../../../lib/x509/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
-import { askForCertificate, firstBytes } from "../../rpc/index.ts";
+import { requestFirstCertificate, firstBytes } from "../../rpc/index.ts";
 
 const connectMsMax = 5_000;
 const firstPauseMs = 2_000;
 const pauseMsMax = 60_000;
 /** The certificate is renewed at a random point between these fractions of its lifetime. */
-const renewedPart = { first: 0.5, last: 0.8 };
+const renewalWindow = { first: 0.5, last: 0.8 };
 
 /** Manages the certificate that a client agent gets from the servers, as Consul's agents do. */
 export interface AutoEncrypt {
@@ -24,7 +24,7 @@ export interface AutoEncrypt {
 	stop(): void;
 }
 
-type Texts = NonNullable<RuntimeConfig["tls"]["internalRpc"]["texts"]>;
+type PemTexts = NonNullable<RuntimeConfig["tls"]["internalRpc"]["texts"]>;
 
 /**
  * Asks the servers in `retry_join` for a certificate until one replies, and keeps renewing it. `onChange` is called
@@ -41,7 +41,7 @@ export function startAutoEncrypt(
 	},
 ): AutoEncrypt {
 	const { token, onChange, clock, random, logger } = parts;
-	let present: { readonly texts: Texts; readonly verifyServerHostname: boolean } | undefined;
+	let current: { readonly texts: PemTexts; readonly verifyServerHostname: boolean } | undefined;
 	const backoff = new Backoff({ firstMs: firstPauseMs, maxMs: pauseMsMax });
 	let isStopped = false;
 	let timer = clock.after(0, run);
@@ -49,15 +49,15 @@ export function startAutoEncrypt(
 	/** Fetches a new certificate and returns the delay until the next renewal. */
 	async function renew(): Promise<number> {
 		const { privateKey } = createKeyPair();
-		const { certificate, authorities, verifyServerHostname } = await askServers(config, privateKey, token(), parts);
-		present = { texts: { ca: authorities, cert: certificate, key: privateKey }, verifyServerHostname };
+		const { certificate, authorities, verifyServerHostname } = await requestCertificate(config, privateKey, token(), parts);
+		current = { texts: { ca: authorities, cert: certificate, key: privateKey }, verifyServerHostname };
 
 		const { validTo } = new X509Certificate(certificate);
 		onChange();
 		logger.info("got a certificate from a server", { expires: validTo });
 
-		const part = renewedPart.first + random.next() * (renewedPart.last - renewedPart.first);
-		return Math.max(pauseMsMax, (Date.parse(validTo) - clock.nowMs()) * part);
+		const fraction = renewalWindow.first + random.next() * (renewalWindow.last - renewalWindow.first);
+		return Math.max(pauseMsMax, (Date.parse(validTo) - clock.nowMs()) * fraction);
 	}
 
 	function run(): void {
@@ -76,13 +76,13 @@ export function startAutoEncrypt(
 	}
 
 	return {
-		apply(given) {
-			if (present === undefined) return given;
+		apply(base) {
+			if (current === undefined) return base;
 
-			const { internalRpc } = given.tls;
-			const verifyServerHostname = internalRpc.verifyServerHostname || present.verifyServerHostname;
-			const own = { ...internalRpc, texts: present.texts, verifyOutgoing: true, verifyServerHostname };
-			return { ...given, tls: { ...given.tls, internalRpc: own } };
+			const { internalRpc } = base.tls;
+			const verifyServerHostname = internalRpc.verifyServerHostname || current.verifyServerHostname;
+			const own = { ...internalRpc, texts: current.texts, verifyOutgoing: true, verifyServerHostname };
+			return { ...base, tls: { ...base.tls, internalRpc: own } };
 		},
 
 		stop() {
@@ -92,7 +92,7 @@ export function startAutoEncrypt(
 	};
 }
 
-async function askServers(
+async function requestCertificate(
 	config: RuntimeConfig,
 	privateKey: string,
 	token: string,
@@ -107,23 +107,23 @@ async function askServers(
 	};
 	const csr = createSigningRequest(names, createPrivateKey(privateKey));
 
-	const faults: string[] = [];
+	const errors: string[] = [];
 	for (const address of await discoverAddresses([...join.start, ...join.retry], { variables: process.env, logger })) {
 		// These are gossip addresses, so drop their ports. The server port is the same on all agents.
 		const host = address.replace(/^\[(.*)\](?::\d+)?$/, "$1").replace(/^([^:]*):\d+$/, "$1");
 		try {
 			const connection = await connect(config, { host, port: ports.server });
 			try {
-				return await askForCertificate(connection, { csr, datacenter, token }, clock);
+				return await requestFirstCertificate(connection, { csr, datacenter, token }, clock);
 			} finally {
 				void connection.close();
 			}
 		} catch (error) {
-			faults.push(`${host}: ${errorMessage(error)}`);
+			errors.push(`${host}: ${errorMessage(error)}`);
 		}
 	}
 
-	throw new DiscoError("CERTIFICATE_MISSING", faults.join("; ") || "no servers are known; set retry_join");
+	throw new DiscoError("CERTIFICATE_MISSING", errors.join("; ") || "no servers are known; set retry_join");
 }
 
 /**

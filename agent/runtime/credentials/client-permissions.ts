@@ -1,4 +1,4 @@
-import { inSlices, type MaybeLater } from "../../../lib/async/in-slices.ts";
+import { inSlices, type MaybePromise } from "../../../lib/async/in-slices.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
@@ -6,7 +6,7 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { sha256 } from "../../../lib/node/index.ts";
 import type { AclConfig } from "../../config/index.ts";
 import type { AclExpandedToken } from "../../endpoints/index.ts";
-import type { PermissionsElsewhere } from "../../security/authorization/index.ts";
+import type { RemotePermissions } from "../../security/authorization/index.ts";
 import {
 	allowAll,
 	type Granted,
@@ -35,18 +35,18 @@ const tokensMax = 4096;
 /**
  * How long everything is allowed after a server reports that its ACLs are off. Consul's clients use the same duration.
  */
-const offMs = 30_000;
+const aclOffMs = 30_000;
 
 /** The accessor ID that Consul shows for a token that could not be resolved because no server was reachable. */
 const unknownAccessorId = "primary-dc-down";
 
 /** Error codes that concern the token itself. Any other code means that no server could handle the request. */
-const refusals: ReadonlySet<string> = new Set(["ACL_NOT_FOUND", "ACL_ROOT_DENIED", "PERMISSION_DENIED"]);
+const tokenErrorCodes: ReadonlySet<string> = new Set(["ACL_NOT_FOUND", "ACL_ROOT_DENIED", "PERMISSION_DENIED"]);
 
 /** How long a result that no server has confirmed stays valid. */
 const unconfirmedMs = 1_000;
 
-interface CachedPermissions extends PermissionsElsewhere {
+interface CachedPermissions extends RemotePermissions {
 	readonly reply: AclExpandedToken;
 	readonly askedMs: number;
 	readonly ttlMs: number;
@@ -58,21 +58,21 @@ interface CachedPermissions extends PermissionsElsewhere {
  * Resolves the permissions of tokens on a client agent. It asks a server and caches the reply for the shortest of
  * `token_ttl`, `policy_ttl` and `role_ttl` that applies to the token. While no server responds, `down_policy` applies.
  */
-export function createClientPermissions(options: ClientPermissionsOptions): AskedPermissions {
+export function createClientPermissions(options: ClientPermissionsOptions): RemotePermissionsSource {
 	return new ClientPermissions(options);
 }
 
-export interface AskedPermissions extends PermissionsSource {
-	permissionsOf(secret: string): MaybeLater<PermissionsElsewhere>;
+export interface RemotePermissionsSource extends PermissionsSource {
+	permissionsOf(secret: string): MaybePromise<RemotePermissions>;
 }
 
-class ClientPermissions implements AskedPermissions {
+class ClientPermissions implements RemotePermissionsSource {
 	readonly #options: ClientPermissionsOptions;
 	readonly #compiled: PermissionsCache;
-	readonly #down: TokenPermissions;
+	readonly #downPermissions: TokenPermissions;
 	/** Keyed by the hash of the secret. */
 	readonly #cache = new BoundedMap<string, CachedPermissions>({ entriesMax: tokensMax });
-	readonly #asking = new Map<string, Promise<PermissionsElsewhere>>();
+	readonly #inFlight = new Map<string, Promise<RemotePermissions>>();
 	#offUntilMs = 0;
 
 	constructor(options: ClientPermissionsOptions) {
@@ -87,56 +87,56 @@ class ClientPermissions implements AskedPermissions {
 			defaultPolicy: isStatic ? downPolicy : defaultPolicy,
 			countMax: 1,
 		});
-		this.#down = { accessorId: unknownAccessorId, permissions: whenDown.permissionsOf(nothing) };
+		this.#downPermissions = { accessorId: unknownAccessorId, permissions: whenDown.permissionsOf(noGrants) };
 	}
 
-	permissionsOf(secret: string): MaybeLater<PermissionsElsewhere> {
+	permissionsOf(secret: string): MaybePromise<RemotePermissions> {
 		const { clock, config } = this.#options;
 		const nowMs = clock.monotonicMs();
 		if (nowMs < this.#offUntilMs) return this.#unconfirmed({ accessorId: "", permissions: allowAll });
 
 		const key = sha256(secret);
 		const cached = this.#cache.peek(key);
-		if (cached === undefined) return this.#ask(secret, key);
+		if (cached === undefined) return this.#fetchOnce(secret, key);
 		if (cached.expiresMs <= clock.nowMs()) throw tokenNotFound();
 
 		if (nowMs - cached.askedMs < cached.ttlMs) {
-			const present = this.#withCopies(cached);
-			if (present instanceof Promise) return present.then(() => this.permissionsOf(secret));
-			if (present !== undefined) return this.#keep(key, present);
+			const current = this.#applyReplicas(cached);
+			if (current instanceof Promise) return current.then(() => this.permissionsOf(secret));
+			if (current !== undefined) return this.#store(key, current);
 		}
 
-		const response = this.#ask(secret, key);
-		if (config.downPolicy !== "async-cache") return response;
+		const refreshed = this.#fetchOnce(secret, key);
+		if (config.downPolicy !== "async-cache") return refreshed;
 
 		// Refresh in the background. The next request gets the new permissions, or learns that the token no longer exists.
-		response.catch(() => undefined);
+		refreshed.catch(() => undefined);
 		return this.#unconfirmed(cached);
 	}
 
 	/** Fetches a token's permissions. Concurrent requests for the same token share one call to the server. */
-	#ask(secret: string, key: string): Promise<PermissionsElsewhere> {
-		const asking = this.#asking.get(key) ?? this.#askServer(secret, key).finally(() => this.#asking.delete(key));
-		this.#asking.set(key, asking);
-		return asking;
+	#fetchOnce(secret: string, key: string): Promise<RemotePermissions> {
+		const request = this.#inFlight.get(key) ?? this.#fetch(secret, key).finally(() => this.#inFlight.delete(key));
+		this.#inFlight.set(key, request);
+		return request;
 	}
 
-	async #askServer(secret: string, key: string): Promise<PermissionsElsewhere> {
+	async #fetch(secret: string, key: string): Promise<RemotePermissions> {
 		let found: AclExpandedToken | undefined;
 		try {
 			found = await this.#options.readToken(secret);
 			if (found === undefined) throw tokenNotFound();
 		} catch (error) {
-			return this.#withoutResponse(error, key);
+			return this.#handleFetchError(error, key);
 		}
 
-		return this.#keep(key, await this.#compile(found));
+		return this.#store(key, await this.#compile(found));
 	}
 
 	/** Handles a token that a server rejected, or that could not be resolved because the call failed. */
-	#withoutResponse(error: unknown, key: string): PermissionsElsewhere {
+	#handleFetchError(error: unknown, key: string): RemotePermissions {
 		const { clock, logger, copiedGrants } = this.#options;
-		if (refusals.has(errorCode(error) ?? "")) {
+		if (tokenErrorCodes.has(errorCode(error) ?? "")) {
 			this.#cache.delete(key);
 			throw error;
 		}
@@ -144,25 +144,25 @@ class ClientPermissions implements AskedPermissions {
 		// A server enforces its own configuration, even if ACLs are off in the primary datacenter.
 		if (errorCode(error) === "ACL_OFF" && copiedGrants === undefined) {
 			if (this.#offUntilMs === 0) logger.warn("ACLs are off on the servers, so this agent allows every request");
-			this.#offUntilMs = clock.monotonicMs() + offMs;
+			this.#offUntilMs = clock.monotonicMs() + aclOffMs;
 			return this.#unconfirmed({ accessorId: "", permissions: allowAll });
 		}
 
 		logger.error("failed to resolve a token on a server; applying acl.down_policy", { error: errorMessage(error) });
-		return this.#withoutServer(key, this.#cache.peek(key));
+		return this.#applyDownPolicy(key, this.#cache.peek(key));
 	}
 
 	/** Applies `down_policy`: extends the cached permissions, or falls back to the fixed ones. */
-	#withoutServer(key: string, cached: CachedPermissions | undefined): PermissionsElsewhere {
+	#applyDownPolicy(key: string, cached: CachedPermissions | undefined): RemotePermissions {
 		const { clock, config } = this.#options;
 		const { downPolicy } = config;
 		if (cached !== undefined && (downPolicy === "extend-cache" || downPolicy === "async-cache")) {
 			const untilMs = Math.min(cached.expiresMs, clock.nowMs() + cached.ttlMs);
-			return this.#keep(key, { ...cached, askedMs: clock.monotonicMs(), untilMs });
+			return this.#store(key, { ...cached, askedMs: clock.monotonicMs(), untilMs });
 		}
 
 		this.#cache.delete(key);
-		return this.#unconfirmed(this.#down);
+		return this.#unconfirmed(this.#downPermissions);
 	}
 
 	#unconfirmed({
@@ -178,7 +178,7 @@ class ClientPermissions implements AskedPermissions {
 	 * be asked again. While large policies are being compiled, it returns a promise, and the caller must try again once
 	 * that resolves.
 	 */
-	#withCopies(cached: CachedPermissions): CachedPermissions | undefined | Promise<unknown> {
+	#applyReplicas(cached: CachedPermissions): CachedPermissions | undefined | Promise<unknown> {
 		const { copiedGrants } = this.#options;
 		if (copiedGrants === undefined) return cached;
 		const granted = copiedGrants(cached.reply);
@@ -212,7 +212,7 @@ class ClientPermissions implements AskedPermissions {
 		// result is cached only briefly.
 		const isClockWrong = token.expiresMs !== undefined && token.expiresMs <= nowMs;
 		const expiresMs = isClockWrong ? Number.POSITIVE_INFINITY : (token.expiresMs ?? Number.POSITIVE_INFINITY);
-		const lifeMs = isClockWrong ? Math.min(ttlMs, unconfirmedMs) : ttlMs;
+		const effectiveTtlMs = isClockWrong ? Math.min(ttlMs, unconfirmedMs) : ttlMs;
 
 		return {
 			accessorId: token.accessorId,
@@ -222,19 +222,19 @@ class ClientPermissions implements AskedPermissions {
 				this.#options.clock,
 			),
 			reply,
-			ttlMs: lifeMs,
+			ttlMs: effectiveTtlMs,
 			expiresMs,
-			untilMs: Math.min(expiresMs, nowMs + lifeMs),
+			untilMs: Math.min(expiresMs, nowMs + effectiveTtlMs),
 		};
 	}
 
-	#keep(key: string, cached: CachedPermissions): CachedPermissions {
+	#store(key: string, cached: CachedPermissions): CachedPermissions {
 		this.#cache.set(key, cached);
 		return cached;
 	}
 }
 
-const nothing: Granted = { policies: [], serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
+const noGrants: Granted = { policies: [], serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
 
 function tokenNotFound(): DiscoError {
 	return new DiscoError("ACL_NOT_FOUND", "ACL not found");

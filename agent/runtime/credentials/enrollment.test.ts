@@ -8,9 +8,9 @@ const nowMs = Date.UTC(2026, 0, 1);
 const validity = { days: 30, nowMs };
 
 /** Returns a certificate as a TLS connection presents it, with the chain that the agent sent after it. */
-function shown(own: string, ...others: readonly string[]): X509Certificate {
+function peerCertificate(own: string, ...others: readonly string[]): X509Certificate {
 	const [next, ...rest] = others;
-	const issuerCertificate = next === undefined ? undefined : shown(next, ...rest);
+	const issuerCertificate = next === undefined ? undefined : peerCertificate(next, ...rest);
 	return Object.defineProperty(new X509Certificate(own), "issuerCertificate", { value: issuerCertificate });
 }
 
@@ -25,10 +25,10 @@ it("rejects certificates signed by a revoked CA, even through another datacenter
 
 	const store = new StateStore({ wakeSlices: () => {}, hashSecret: String });
 	const refusalOf = refuseRemoved(store);
-	const ofPrevious = shown(leafOf(previous), previous.certificate);
-	const ofElsewhere = shown(leafOf(elsewhere), elsewhere.certificate, previous.certificate);
+	const ofPrevious = peerCertificate(leafOf(previous), previous.certificate);
+	const ofElsewhere = peerCertificate(leafOf(elsewhere), elsewhere.certificate, previous.certificate);
 	// Agents still send the previous CA, because they trusted both when they connected.
-	const ofPresent = shown(leafOf(present), present.certificate, previous.certificate);
+	const ofPresent = peerCertificate(leafOf(present), present.certificate, previous.certificate);
 	const all = [ofPrevious, ofElsewhere, ofPresent];
 	expect(all.map(refusalOf)).toEqual([undefined, undefined, undefined]);
 	const signer = { certificate: present.certificate, chain: [], sealedKey: "", sealKeys: {} };

@@ -5,7 +5,7 @@ import type { RuntimeConfig } from "../../config/index.ts";
 import type { EnrollmentEndpoints, OperatorEndpoints } from "../../endpoints/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import type {
-	EnrollmentElsewhere,
+	DatacenterLinks,
 	EnrollmentSettings,
 	PoolAgent,
 	WanAddresses,
@@ -13,12 +13,12 @@ import type {
 import {
 	askToRenew,
 	readIdentity,
-	sealKeyOf,
+	unlockSealKey,
 	signerAccess,
 	withoutOtherIncarnations,
 } from "../../security/identity/index.ts";
 import type { StateStore } from "../../state/index.ts";
-import { aliveServers, serversOf } from "../cluster/index.ts";
+import { aliveServers, serversInDatacenter } from "../cluster/index.ts";
 import type { LanPool } from "../pool/index.ts";
 
 /** The maximum number of addresses that are sent to a new agent. */
@@ -53,8 +53,8 @@ export function enrollmentSettings(
 		joinAddresses: () => gossipAddresses(withoutOtherIncarnations(parts.members())),
 		elsewhere: enrollmentElsewhere(config, parts),
 		async gossipKey() {
-			const question = { operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false } as const;
-			const [report] = (await parts.keyring()?.(question, { datacenter: "", token: "" })) ?? [];
+			const request = { operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false } as const;
+			const [report] = (await parts.keyring()?.(request, { datacenter: "", token: "" })) ?? [];
 			// Maps each key to the number of agents that encrypt with it.
 			const inUse = Object.entries(report?.primaryKeys ?? {}).toSorted(([, a], [, b]) => b - a);
 			return inUse[0]?.[0] ?? gossip.key;
@@ -69,16 +69,16 @@ export function enrollmentSettings(
 			parts
 				.members()
 				.filter(({ status }) => status !== "left")
-				.map(poolAgent),
+				.map(toPoolAgent),
 		async withoutKey() {
-			const question = { operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false } as const;
-			const [report] = (await parts.keyring()?.(question, { datacenter: "", token: "" })) ?? [];
+			const request = { operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false } as const;
+			const [report] = (await parts.keyring()?.(request, { datacenter: "", token: "" })) ?? [];
 			return new Set(Object.keys(report?.messages ?? {}));
 		},
 	};
 }
 
-function poolAgent({ name, address, status, tags }: AgentMemberRecord): PoolAgent {
+function toPoolAgent({ name, address, status, tags }: AgentMemberRecord): PoolAgent {
 	return {
 		node: name,
 		address,
@@ -93,21 +93,21 @@ function poolAgent({ name, address, status, tags }: AgentMemberRecord): PoolAgen
 export function currentSealKey({ identity, dataDir }: RuntimeConfig, store: StateStore): string | undefined {
 	const signer = store.enrollment.get().value?.signer;
 	if (identity?.authorityKey === undefined || signer === undefined) return identity?.authorityKey?.sealKey;
-	return sealKeyOf(signer, signerAccess(readIdentity(dataDir) ?? identity));
+	return unlockSealKey(signer, signerAccess(readIdentity(dataDir) ?? identity));
 }
 
 function enrollmentElsewhere(
 	{ identity, datacenter }: RuntimeConfig,
 	parts: Pick<Parameters<typeof enrollmentSettings>[1], "wanMembers" | "replicationToken" | "enrollmentOf">,
-): EnrollmentElsewhere {
+): DatacenterLinks {
 	return {
 		own: () => wanAddresses(parts.wanMembers(), datacenter),
 		primary() {
 			if (identity?.primary === undefined) return undefined;
 
 			const { primary, domain } = identity;
-			const reached = wanAddresses(parts.wanMembers(), primary.datacenter);
-			const known = reached.join.length === 0 ? primary : reached;
+			const reachable = wanAddresses(parts.wanMembers(), primary.datacenter);
+			const known = reachable.join.length === 0 ? primary : reachable;
 			const token = parts.replicationToken();
 
 			return {
@@ -126,7 +126,7 @@ function wanAddresses(members: readonly AgentMemberRecord[], datacenter: string)
 	const inDatacenter = withoutOtherIncarnations(members).filter(({ tags }) => tags["dc"] === datacenter);
 	return {
 		join: gossipAddresses(inDatacenter),
-		servers: aliveServers(serversOf(members, datacenter), "").slice(0, addressesMax),
+		servers: aliveServers(serversInDatacenter(members, datacenter), "").slice(0, addressesMax),
 	};
 }
 
@@ -161,7 +161,7 @@ export function refuseRemoved(store: StateStore): (certificate: X509Certificate)
 			return "its agent was removed from the cluster";
 
 		const { revoked = [] } = store.enrollment.get().value ?? {};
-		if (revoked.length > 0 && issuersOf(certificate).some((each) => revoked.includes(each)))
+		if (revoked.length > 0 && listIssuers(certificate).some((each) => revoked.includes(each)))
 			return "its CA was revoked after being compromised";
 
 		// The CA of another datacenter has that datacenter's ID in its name.
@@ -175,17 +175,17 @@ export function refuseRemoved(store: StateStore): (certificate: X509Certificate)
  * Returns the names of all CAs in the chain from a certificate to its root. Other datacenters have their own
  * intermediate CA.
  */
-function issuersOf(leaf: X509Certificate): readonly string[] {
+function listIssuers(leaf: X509Certificate): readonly string[] {
 	// An agent sends all the CAs that it trusts, including those that did not sign its certificate.
 	const sent = new Set<X509Certificate>();
 	for (let next = leaf.issuerCertificate; next !== undefined; next = next.issuerCertificate) sent.add(next);
 
 	const names: string[] = [];
-	for (let at: X509Certificate | undefined = leaf; at !== undefined; ) {
-		const present: X509Certificate = at;
-		names.push(present.issuer);
-		at = [...sent].find((each) => present.checkIssued(each));
-		if (at !== undefined) sent.delete(at);
+	for (let cursor: X509Certificate | undefined = leaf; cursor !== undefined; ) {
+		const current: X509Certificate = cursor;
+		names.push(current.issuer);
+		cursor = [...sent].find((each) => current.checkIssued(each));
+		if (cursor !== undefined) sent.delete(cursor);
 	}
 	return names;
 }

@@ -16,7 +16,7 @@ export function followCa(
 	{ store, clock }: { readonly store: StateStore; readonly clock: Clock },
 	accept: (certificates: readonly string[]) => void,
 ): () => void {
-	let end = () => {};
+	let stopWaiting = () => {};
 	let timer: Timer | undefined;
 
 	function read(): void {
@@ -24,12 +24,12 @@ export function followCa(
 		const { value } = store.authority(watchSet);
 		if (store.enrollment.get(watchSet).value === undefined) accept(value === undefined ? [] : [value.certificate]);
 		else timer ??= clock.after(graceMs, () => accept([]));
-		end = watchSet.wait(read);
+		stopWaiting = watchSet.wait(read);
 	}
 
 	read();
 	return () => {
-		end();
+		stopWaiting();
 		timer?.cancel();
 	};
 }

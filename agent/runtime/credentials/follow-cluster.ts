@@ -2,7 +2,7 @@ import { backoffMs } from "../../../lib/async/backoff.ts";
 import { type Clock, pause, type Random } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { publicKeyOf } from "../../../lib/x509/index.ts";
+import { exportPublicKey } from "../../../lib/x509/index.ts";
 import type { EnrollmentEndpoints, FollowReport, FollowResult } from "../../endpoints/index.ts";
 import {
 	caId,
@@ -10,7 +10,7 @@ import {
 	type Identity,
 	readIdentity,
 	routesKeyAbility,
-	signerIdOf,
+	findSignerId,
 } from "../../security/identity/index.ts";
 
 /** How long a call waits for a change. */
@@ -19,14 +19,14 @@ const plainWaitMsMax = 5_000;
 /** The delay after the first failure. It doubles each time, up to the maximum. */
 const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
 /** The number of consecutive failures after which a warning is logged. */
-const failuresQuiet = 8;
+const failuresBeforeWarning = 8;
 /**
  * The number of consecutive failures after which the agent may have missed a change that it needs in order to talk to
  * the servers.
  */
-const failuresLost = 3;
+const failuresBeforeLost = 3;
 
-export interface Following {
+export interface ClusterFollower {
 	stop(): void;
 	/** Reports to the leader immediately that the certificate has changed. */
 	reportAgain(): void;
@@ -54,32 +54,32 @@ export function followCluster(
 		readonly random: Random;
 		readonly logger: Logger;
 	},
-): Following {
+): ClusterFollower {
 	const { enrollment, token, onChanged, onFollowed, onLost, clock, random, logger } = parts;
 	const stopping = new AbortController();
 	const { signal: stopped } = stopping;
 
 	/** Aborts the current call. */
-	let asking = new AbortController();
+	let currentCall = new AbortController();
 	let index = 0;
 	/** The CAs that connections use. They can differ from those in the file if a reload has failed. */
 	let trusted = readIdentity(dataDir)?.authorities ?? [];
 
-	async function once(): Promise<void> {
-		asking = new AbortController();
-		const { signal } = asking;
+	async function followOnce(): Promise<void> {
+		currentCall = new AbortController();
+		const { signal } = currentCall;
 		const identity = readIdentity(dataDir);
 		const endpoints = enrollment();
 		if (identity === undefined || endpoints === undefined) return;
 
-		const report = { ...reportOf(identity, trusted), ...parts.report() };
+		const report = { ...buildReport(identity, trusted), ...parts.report() };
 		const maxWaitMs = report.plainPeers === undefined ? waitMsMax : plainWaitMsMax;
 		const options = { datacenter: "", token: token(), consistency: "default", maxWaitMs, signal } as const;
 		const response = await endpoints.follow(report, { ...options, minIndex: index });
 
 		const { authorities } = response.value;
 		if (authorities.join() !== trusted.join()) {
-			await changeIdentity(dataDir, (present) => ({ ...present, authorities }));
+			await changeIdentity(dataDir, (current) => ({ ...current, authorities }));
 			await onChanged();
 			trusted = authorities;
 			logger.info("the cluster's CAs have changed", { authorities: authorities.length });
@@ -95,18 +95,18 @@ export function followCluster(
 		let failures = 0;
 		while (!stopped.aborted) {
 			try {
-				await once();
+				await followOnce();
 				failures = 0;
 				// The index is 0 before the first reply, and while the agent has no identity.
 				if (index > 0) continue;
 			} catch (error) {
-				if (asking.signal.aborted) continue;
+				if (currentCall.signal.aborted) continue;
 
 				failures++;
 				const why = errorMessage(error);
-				if (failures % failuresLost === 0) onLost(why);
+				if (failures % failuresBeforeLost === 0) onLost(why);
 				// Short interruptions are normal when the leader changes, and while the servers are upgraded.
-				const level = failures === failuresQuiet ? "warn" : "debug";
+				const level = failures === failuresBeforeWarning ? "warn" : "debug";
 				logger[level]("failed to follow cluster changes; trying again", { error: why });
 			}
 
@@ -120,18 +120,18 @@ export function followCluster(
 	return {
 		stop() {
 			stopping.abort();
-			asking.abort();
+			currentCall.abort();
 		},
-		reportAgain: () => asking.abort(),
+		reportAgain: () => currentCall.abort(),
 	};
 }
 
-function reportOf(identity: Identity, trusted: readonly string[]): FollowReport {
+function buildReport(identity: Identity, trusted: readonly string[]): FollowReport {
 	return {
 		nodeId: identity.nodeId,
 		node: identity.node,
 		trusts: [...trusted.map(caId), routesKeyAbility],
-		signerId: signerIdOf(identity),
-		publicKey: publicKeyOf(identity.privateKey),
+		signerId: findSignerId(identity),
+		publicKey: exportPublicKey(identity.privateKey),
 	};
 }

@@ -5,9 +5,9 @@ import type { StateStore } from "../../state/index.ts";
 import type { LanPool } from "../pool/index.ts";
 import type { ServerDependencies } from "../server-dependencies.ts";
 import { refuseRemoved } from "./enrollment.ts";
-import { openRemovedElsewhere, removedIds, removedTag, removedTagOf } from "./removed-elsewhere.ts";
+import { openRemovedElsewhere, removedIds, removedTag, hashRemovedIds } from "./removed-elsewhere.ts";
 
-const askMsMax = 5_000;
+const callTimeoutMs = 5_000;
 
 /**
  * Makes the server port reject agents that were removed from this or another datacenter, and closes their connections.
@@ -23,8 +23,8 @@ export async function followRemovals(deps: ServerDependencies, store: StateStore
 		primaryDatacenter: config.primaryDatacenter,
 		members: () => (isSecure() ? (deps.pool()?.wan?.members() ?? []) : []),
 		ask: async (datacenter, address) => {
-			const question = { method: methods.removedAgents, timeoutMs: askMsMax };
-			return (await callServer({ network: rpcTls.networkTo(datacenter), clock }, address, question)) ?? [];
+			const request = { method: methods.removedAgents, timeoutMs: callTimeoutMs };
+			return (await callServer({ network: rpcTls.networkTo(datacenter), clock }, address, request)) ?? [];
 		},
 		onChanged: () => closeRefused(),
 		disk: nodeDisk,
@@ -38,7 +38,7 @@ export async function followRemovals(deps: ServerDependencies, store: StateStore
 		(certificate) => refuseOwn(certificate) ?? elsewhere.findRefusalReason(certificate),
 	);
 
-	const announce = () => deps.pool()?.setTag(removedTag, removedTagOf(removedIds(store)));
+	const announce = () => deps.pool()?.setTag(removedTag, hashRemovedIds(removedIds(store)));
 	const changed = () => {
 		closeRefused();
 		announce();

@@ -2,17 +2,17 @@ import { X509Certificate } from "node:crypto";
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { publicKeyOf } from "../../../lib/x509/index.ts";
+import { exportPublicKey } from "../../../lib/x509/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AclEndpoints, AclTokenInput, Leadership } from "../../endpoints/index.ts";
-import { deleteTokens, nodeGrants, toolTokenInput, trustDomainOf } from "../../security/enrollment/index.ts";
+import { deleteTokens, nodeGrants, toolTokenInput, clusterTrustDomain } from "../../security/enrollment/index.ts";
 import { caId, type Identity, ownSigner, tools } from "../../security/identity/index.ts";
 import { globalManagement } from "../../security/policy/index.ts";
 import type { EnrollmentChange, StateStore } from "../../state/index.ts";
 
 const retryMs = 200;
-const own = { datacenter: "", token: "" };
-export const managementInput = {
+const writeOptions = { datacenter: "", token: "" };
+export const managementTokenInput = {
 	accessorId: "",
 	name: "",
 	description: "Management token of disco cluster secure",
@@ -43,15 +43,15 @@ export function foundCluster(
 	if (identity?.founding === undefined) return;
 	const { store, acl, leadership, write, clock, logger } = parts;
 
-	async function found(): Promise<void> {
+	async function initializeState(): Promise<void> {
 		if (store.enrollment.get().value !== undefined) return;
 
-		const agent = await tokenOf(identity as Identity, "agent");
-		const dns = await tokenOf(identity as Identity, "dns");
-		const ofTools = await toolTokensOf(identity as Identity);
+		const agent = await ensureToken(identity as Identity, "agent");
+		const dns = await ensureToken(identity as Identity, "dns");
+		const toolAccessorIds = await ensureToolTokens(identity as Identity);
 		await write({
 			kind: "admit",
-			admission: firstAdmission(identity as Identity, [agent, dns, ...ofTools], clock.nowMs()),
+			admission: firstAdmission(identity as Identity, [agent, dns, ...toolAccessorIds], clock.nowMs()),
 			usedToken: "",
 		});
 
@@ -69,7 +69,7 @@ export function foundCluster(
 				authorities,
 				signer,
 				domain,
-				trustDomain: trustDomainOf({ authorities }),
+				trustDomain: clusterTrustDomain({ authorities }),
 				...(stage === undefined ? {} : { stage }),
 			},
 		});
@@ -88,7 +88,7 @@ export function foundCluster(
 	}
 
 	/** Creates one of the tokens whose secrets are in the identity, unless it exists. Returns its accessor ID. */
-	async function tokenOf({ tokens }: Identity, purpose: "agent" | "dns"): Promise<string> {
+	async function ensureToken({ tokens }: Identity, purpose: "agent" | "dns"): Promise<string> {
 		const secretId = tokens[purpose];
 		const known = store.acl.tokens.withSecret(secretId).value;
 		if (known !== undefined) return known.accessorId;
@@ -108,25 +108,25 @@ export function foundCluster(
 			templatedPolicies: purpose === "dns" ? [{ template: "builtin/dns", name: "", datacenters: [] }] : [],
 		};
 
-		return (await acl.setToken(input, true, own)).accessorId;
+		return (await acl.setToken(input, true, writeOptions)).accessorId;
 	}
 
 	/** Creates the tokens for the tools on this machine, unless they exist. Returns their accessor IDs. */
-	async function toolTokensOf({ tokens }: Identity): Promise<readonly string[]> {
+	async function ensureToolTokens({ tokens }: Identity): Promise<readonly string[]> {
 		const accessorIds: string[] = [];
 		for (const tool of tools) {
 			const secretId = tokens[tool];
 			if (secretId === undefined) continue;
 
 			const known = store.acl.tokens.withSecret(secretId).value;
-			accessorIds.push((known ?? (await acl.setToken(toolTokenInput(tool, nodeName, secretId), true, own))).accessorId);
+			accessorIds.push((known ?? (await acl.setToken(toolTokenInput(tool, nodeName, secretId), true, writeOptions))).accessorId);
 		}
 		return accessorIds;
 	}
 
 	const attempt = (): void => {
 		if (leadership?.leads() === false) return;
-		found().catch((error: unknown) => {
+		initializeState().catch((error: unknown) => {
 			logger.debug("the cluster is not fully initialized yet; trying again", { error: errorMessage(error) });
 			clock.after(retryMs, attempt);
 		});
@@ -139,7 +139,7 @@ export function foundCluster(
 /** Creates a token with full permissions, unless a token with this secret already exists. */
 export async function addManagementToken(secretId: string, store: StateStore, acl: AclEndpoints): Promise<void> {
 	if (secretId === "" || store.acl.tokens.withSecret(secretId).value !== undefined) return;
-	await acl.setToken({ ...managementInput, secretId }, true, own);
+	await acl.setToken({ ...managementTokenInput, secretId }, true, writeOptions);
 }
 
 function firstAdmission(identity: Identity, accessorIds: readonly string[], nowMs: number) {
@@ -154,7 +154,7 @@ function firstAdmission(identity: Identity, accessorIds: readonly string[], nowM
 		admittedMs: nowMs,
 		expiresMs: Date.parse(certificate.validTo),
 		signerId: caId(ownSigner(identity)?.certificate ?? ""),
-		publicKey: publicKeyOf(identity.certificate),
+		publicKey: exportPublicKey(identity.certificate),
 		isRemoved: false,
 	};
 }

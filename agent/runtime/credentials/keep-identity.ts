@@ -1,5 +1,5 @@
 import type { RuntimeConfig } from "../../config/index.ts";
-import { caKeyOf, changeIdentity, signerAccess } from "../../security/identity/index.ts";
+import { toCaKey, changeIdentity, signerAccess } from "../../security/identity/index.ts";
 import type { StateStore } from "../../state/index.ts";
 import type { RpcTls } from "../rpc-tls.ts";
 import { followCluster } from "./follow-cluster.ts";
@@ -38,7 +38,7 @@ export function keepIdentity(
 		await changeIdentity(dataDir, (identity) =>
 			identity.authorityKey === undefined || identity.authorityKey.sealed === signer.sealedKey
 				? identity
-				: { ...identity, authorityKey: caKeyOf(signer, signerAccess(identity)) },
+				: { ...identity, authorityKey: toCaKey(signer, signerAccess(identity)) },
 		);
 	}
 
@@ -48,12 +48,12 @@ export function keepIdentity(
 		onRenewed: async () => {
 			await keepCaKey();
 			await onChanged();
-			following.reportAgain();
+			follower.reportAgain();
 		},
 	});
 
 	const stages = followStage(config.identity, { ...deps, dataDir });
-	const following = followCluster(dataDir, {
+	const follower = followCluster(dataDir, {
 		...deps,
 		report: stages.report,
 		onLost: (why) => {
@@ -70,7 +70,7 @@ export function keepIdentity(
 	});
 
 	return () => {
-		following.stop();
+		follower.stop();
 		renewal.stop();
 	};
 }

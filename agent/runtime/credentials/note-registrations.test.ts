@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
 import type { LocalAgent } from "../../local/index.ts";
-import { compilePermissions, observer, parsePolicy, UseLog } from "../../security/policy/index.ts";
-import { noteRegistrations } from "./note-registrations.ts";
+import { compilePermissions, createPermissionsObserver, parsePolicy, UseLog } from "../../security/policy/index.ts";
+import { recordRegistrationUses } from "./note-registrations.ts";
 
 it("notes registrations that their tokens may not write", async () => {
 	const uses = new UseLog();
-	const observe = observer(uses, true);
+	const observe = createPermissionsObserver(uses, true);
 	const rules = new Map([["web-token", 'service "web" { policy = "write" }']]);
 	const permissionsOf = (secret: string) =>
 		observe({
@@ -24,7 +24,7 @@ it("notes registrations that their tokens may not write", async () => {
 		checks: () => new Map([["disk", check("")]]),
 	} as unknown as LocalAgent;
 	const tokens = { forRequests: () => "anonymous", forFileRegistrations: () => "files" };
-	await noteRegistrations(local, { permissions: { permissionsOf }, tokens, nodeName: "n1" });
+	await recordRegistrationUses(local, { permissions: { permissionsOf }, tokens, nodeName: "n1" });
 	expect(uses.list()).toMatchObject([
 		{
 			accessorId: "anonymous",

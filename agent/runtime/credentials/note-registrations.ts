@@ -6,7 +6,7 @@ import type { Permission, PermissionsSource } from "../../security/policy/index.
  * each check records any access that has no matching rule. Otherwise a denial would not show up until a registration
  * changes, which can take days.
  */
-export async function noteRegistrations(
+export async function recordRegistrationUses(
 	local: Pick<LocalAgent, "services" | "checks">,
 	parts: {
 		readonly permissions: PermissionsSource;
@@ -15,12 +15,12 @@ export async function noteRegistrations(
 	},
 ): Promise<void> {
 	const { permissions, tokens, nodeName } = parts;
-	const names = new Map<string, Map<string, Permission>>();
+	const neededBySecret = new Map<string, Map<string, Permission>>();
 
 	function add({ token, source }: LocalService | LocalCheck, resource: "service" | "node", name: string): void {
 		const secret = token || (source === "file" ? tokens.forFileRegistrations() : tokens.forRequests());
-		const needed = names.get(secret) ?? new Map<string, Permission>();
-		names.set(secret, needed.set(`${resource} ${name}`, { resource, access: "write" }));
+		const needed = neededBySecret.get(secret) ?? new Map<string, Permission>();
+		neededBySecret.set(secret, needed.set(`${resource} ${name}`, { resource, access: "write" }));
 	}
 
 	for (const service of local.services().values()) add(service, "service", service.content.service);
@@ -30,7 +30,7 @@ export async function noteRegistrations(
 		else add(check, "service", service.content.service);
 	}
 
-	for (const [secret, needed] of names) {
+	for (const [secret, needed] of neededBySecret) {
 		const { permissions: found } = await permissions.permissionsOf(secret);
 		for (const [key, permission] of needed) found.allows(permission, key.slice(key.indexOf(" ") + 1));
 	}

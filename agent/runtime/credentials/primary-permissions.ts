@@ -1,9 +1,9 @@
-import type { MaybeLater } from "../../../lib/async/in-slices.ts";
+import type { MaybePromise } from "../../../lib/async/in-slices.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AclEndpoints, AclExpandedToken } from "../../endpoints/index.ts";
-import type { PermissionsElsewhere } from "../../security/authorization/index.ts";
+import type { RemotePermissions } from "../../security/authorization/index.ts";
 import type { Granted } from "../../security/policy/index.ts";
 import type { AclTables } from "../../state/index.ts";
 import { createClientPermissions } from "./client-permissions.ts";
@@ -26,7 +26,7 @@ export function primaryPermissions({
 	readonly tables: () => AclTables;
 	readonly clock: Clock;
 	readonly logger: Logger;
-}): (secret: string) => MaybeLater<PermissionsElsewhere> {
+}): (secret: string) => MaybePromise<RemotePermissions> {
 	const source = createClientPermissions({
 		...parts,
 		config: config.acl,
@@ -38,13 +38,13 @@ export function primaryPermissions({
 }
 
 function copiedGrants(tables: AclTables, { token, policies }: AclExpandedToken): Granted | undefined {
-	const idsOf = (links: readonly { readonly id: string }[]) => links.map(({ id }) => id);
+	const toIds = (links: readonly { readonly id: string }[]) => links.map(({ id }) => id);
 	// The synthetic policies for identities and templates are not stored in any table.
 	const stored = policies.filter(({ createIndex }) => createIndex > 0);
-	const content = { ...token, policies: idsOf(token.policies), roles: idsOf(token.roles) };
+	const content = { ...token, policies: toIds(token.policies), roles: toIds(token.roles) };
 
 	const isCopied =
-		[...content.policies, ...idsOf(stored)].every((id) => tables.policies.get(id).value !== undefined) &&
+		[...content.policies, ...toIds(stored)].every((id) => tables.policies.get(id).value !== undefined) &&
 		content.roles.every((id) => tables.roles.get(id).value !== undefined);
 	return isCopied ? tables.resolve(content) : undefined;
 }

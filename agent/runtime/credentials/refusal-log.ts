@@ -8,18 +8,18 @@ const quietMs = 600_000;
 const linesPerSecondMax = 10;
 /** The maximum number of address and reason pairs to remember. The oldest is forgotten first. */
 const rememberedMax = 1_000;
-const whyLengthMax = 200;
+const reasonLengthMax = 200;
 
 /**
  * Returns a function that logs rejected join requests. Anyone can send any number of them, so most are only counted.
  */
-export function refusalLog(clock: Clock, logger: Logger): (from: string, why: string) => void {
+export function createRefusalLog(clock: Clock, logger: Logger): (from: string, why: string) => void {
 	const logged = new BoundedMap<string, { readonly loggedMs: number; repeated: number }>({ entriesMax: rememberedMax });
 	const rate = new ClientRates(clock);
 
-	return (from, given) => {
+	return (from, reason) => {
 		// Truncate the reason, because it may quote part of the request.
-		const why = given.slice(0, whyLengthMax);
+		const why = reason.slice(0, reasonLengthMax);
 		const key = `${from} ${why}`;
 
 		const nowMs = clock.monotonicMs();

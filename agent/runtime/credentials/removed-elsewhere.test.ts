@@ -3,32 +3,32 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
-import { idOf } from "../../security/enrollment/testing/secure-cluster.ts";
-import { certificateOf, createSigner } from "../../security/identity/index.ts";
-import { openRemovedElsewhere, removedTag, removedTagOf } from "./removed-elsewhere.ts";
+import { testNodeId } from "../../security/enrollment/testing/secure-cluster.ts";
+import { signAgentCertificate, createSigner } from "../../security/identity/index.ts";
+import { openRemovedElsewhere, removedTag, hashRemovedIds } from "./removed-elsewhere.ts";
 
 function certificate(number: number, datacenter: string, ca = "disco dc1"): X509Certificate {
 	const nowMs = Date.now();
 	const signer = createSigner(ca, { nowMs, servers: {} });
 	const agent = {
 		node: "n",
-		nodeId: idOf(number),
+		nodeId: testNodeId(number),
 		kind: "server",
 		datacenter,
 		nowMs,
 		publicKey: createKeyPair().publicKey,
 	} as const;
 	return new X509Certificate(
-		certificateOf({ signer, domain: "consul" }, agent, { ...signer, nodeId: "", privateKey: "" }),
+		signAgentCertificate({ signer, domain: "consul" }, agent, { ...signer, nodeId: "", privateKey: "" }),
 	);
 }
 
 it("refuses what other datacenters have removed of their own, also after a failed question and a restart", async () => {
 	const clock = new FakeClock();
-	const removed: Record<string, string[]> = { dc1: [idOf(11), idOf(40)], dc3: [idOf(12), idOf(50)] };
+	const removed: Record<string, string[]> = { dc1: [testNodeId(11), testNodeId(40)], dc3: [testNodeId(12), testNodeId(50)] };
 	const server = (dc: string, number: number) => {
-		const tag = removedTagOf(removed[dc] ?? []);
-		const tags = { role: "consul", dc, id: idOf(number), port: "8300", vsn: "2", build: "1.14.4:0.3.0:disco" };
+		const tag = hashRemovedIds(removed[dc] ?? []);
+		const tags = { role: "consul", dc, id: testNodeId(number), port: "8300", vsn: "2", build: "1.14.4:0.3.0:disco" };
 		return {
 			name: `s${number}`,
 			address: `10.0.0.${number}`,
@@ -66,7 +66,7 @@ it("refuses what other datacenters have removed of their own, also after a faile
 	expect(asked).toEqual(["dc1", "dc3", "dc1"]);
 	const certificates = [
 		...[certificate(11, "dc1"), certificate(12, "dc1"), certificate(12, "dc3")],
-		...[certificate(41, "dc4", `disco dc4 ${idOf(40)}`), certificate(51, "dc5", `disco dc5 ${idOf(50)}`)],
+		...[certificate(41, "dc4", `disco dc4 ${testNodeId(40)}`), certificate(51, "dc5", `disco dc5 ${testNodeId(50)}`)],
 	];
 	for (const { findRefusalReason } of [first, await open()])
 		expect(certificates.map(findRefusalReason)).toEqual([

@@ -5,7 +5,7 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { sha256 } from "../../../lib/node/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import type { StateStore } from "../../state/index.ts";
-import { allServersOf } from "../cluster/index.ts";
+import { serversInAllDatacenters } from "../cluster/index.ts";
 
 /**
  * The gossip tag that holds a hash of the agents removed from a server's datacenter. When it changes, servers in other
@@ -16,7 +16,7 @@ export const removedTag = "disco_removed";
 const idsMax = 10_000;
 const retryMs = 2_000;
 /** The number of consecutive failures after which a warning is logged. */
-const failuresQuiet = 5;
+const failuresBeforeWarning = 5;
 
 /** Returns the IDs of the agents and datacenters that this datacenter has removed. */
 export function removedIds({ enrollment }: StateStore): readonly string[] {
@@ -24,7 +24,7 @@ export function removedIds({ enrollment }: StateStore): readonly string[] {
 }
 
 /** Returns the value of `removedTag`; undefined if nothing was removed. */
-export function removedTagOf(ids: readonly string[]): string | undefined {
+export function hashRemovedIds(ids: readonly string[]): string | undefined {
 	return ids.length === 0 ? undefined : sha256(ids.toSorted().join()).slice(0, 12);
 }
 
@@ -59,17 +59,17 @@ export async function openRemovedElsewhere(parts: {
 	const { path, members, disk, clock, logger } = parts;
 	const removed = await readLists(parts);
 	/** The tag that each server had when it last replied, by server ID. */
-	const answered = new Map<string, string>();
-	const asking = new Set<string>();
+	const fetchedTags = new Map<string, string>();
+	const inFlight = new Set<string>();
 	let failures = 0;
 	let saving: Promise<void> = Promise.resolve();
 	let timer: Timer | undefined;
 	let isClosed = false;
 
-	const has = (datacenter: string, id: string | undefined) =>
+	const isRemoved = (datacenter: string, id: string | undefined) =>
 		id !== undefined && removed.get(datacenter)?.has(id) === true;
 
-	async function learn(datacenter: string, address: string): Promise<void> {
+	async function fetchRemovals(datacenter: string, address: string): Promise<void> {
 		const ids = await parts.ask(datacenter, address);
 		const merged = new Set([...(removed.get(datacenter) ?? []), ...ids]);
 		removed.set(datacenter, new Set([...merged].slice(-idsMax)));
@@ -84,35 +84,35 @@ export async function openRemovedElsewhere(parts: {
 		await saving;
 	}
 
-	function look(): void {
+	function fetchChangedLists(): void {
 		if (isClosed) return;
 
 		const pool = members();
 		const tags = new Map(pool.map(({ tags: own }) => [own["id"], own[removedTag]]));
-		for (const id of answered.keys()) if (!tags.has(id)) answered.delete(id);
+		for (const id of fetchedTags.keys()) if (!tags.has(id)) fetchedTags.delete(id);
 
-		for (const { id, datacenter, address, status } of allServersOf(pool)) {
+		for (const { id, datacenter, address, status } of serversInAllDatacenters(pool)) {
 			const tag = tags.get(id);
-			const isNews = tag !== undefined && tag !== answered.get(id) && !asking.has(id);
-			if (!isNews || status !== "alive" || datacenter === parts.datacenter || has(datacenter, id)) continue;
+			const needsFetch = tag !== undefined && tag !== fetchedTags.get(id) && !inFlight.has(id);
+			if (!needsFetch || status !== "alive" || datacenter === parts.datacenter || isRemoved(datacenter, id)) continue;
 
-			asking.add(id);
-			learn(datacenter, address).then(
+			inFlight.add(id);
+			fetchRemovals(datacenter, address).then(
 				() => {
 					failures = 0;
-					answered.set(id, tag);
-					asking.delete(id);
-					look();
+					fetchedTags.set(id, tag);
+					inFlight.delete(id);
+					fetchChangedLists();
 				},
 				(error: unknown) => {
-					asking.delete(id);
-					const level = ++failures === failuresQuiet ? "warn" : "debug";
+					inFlight.delete(id);
+					const level = ++failures === failuresBeforeWarning ? "warn" : "debug";
 					logger[level]("failed to learn which agents another datacenter has removed; trying again", {
 						server: address,
 						error: errorMessage(error),
 					});
 					timer?.cancel();
-					if (!isClosed) timer = clock.after(retryMs, look);
+					if (!isClosed) timer = clock.after(retryMs, fetchChangedLists);
 				},
 			);
 		}
@@ -123,12 +123,12 @@ export async function openRemovedElsewhere(parts: {
 			const id = /URI:urn:uuid:([\da-f-]{36})/i.exec(subjectAltName)?.[1];
 			const datacenter = /DNS:(?:server|client)\.([^.,]+)\./.exec(subjectAltName)?.[1] ?? "";
 
-			if (has(datacenter, id)) return `its agent was removed from datacenter ${datacenter}`;
-			return has(parts.primaryDatacenter, /^CN=disco \S+ ([\da-f-]{36})$/im.exec(issuer)?.[1])
+			if (isRemoved(datacenter, id)) return `its agent was removed from datacenter ${datacenter}`;
+			return isRemoved(parts.primaryDatacenter, /^CN=disco \S+ ([\da-f-]{36})$/im.exec(issuer)?.[1])
 				? "its datacenter was removed from the cluster"
 				: undefined;
 		},
-		poolChanged: look,
+		poolChanged: fetchChangedLists,
 		close() {
 			isClosed = true;
 			timer?.cancel();

@@ -7,7 +7,7 @@ import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import {
-	certificateOf,
+	signAgentCertificate,
 	createAgentKey,
 	createSigner,
 	type Identity,
@@ -45,7 +45,7 @@ async function storedIdentity(nowMs: number): Promise<Identity> {
 		gossipKey: "",
 		join: [],
 		servers: [],
-		certificate: certificateOf({ signer, domain: "consul" }, { ...agent, publicKey, nowMs }, access),
+		certificate: signAgentCertificate({ signer, domain: "consul" }, { ...agent, publicKey, nowMs }, access),
 		privateKey: privatePem,
 		tokens: { agent: "a", dns: "d" },
 		authorityKey: { sealed: signer.sealedKey, sealKey },

@@ -4,11 +4,11 @@ import type { Clock, Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
-import { publicKeyOf } from "../../../lib/x509/index.ts";
+import { exportPublicKey } from "../../../lib/x509/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import {
 	askToRenew,
-	certificateOf,
+	signAgentCertificate,
 	changeIdentity,
 	type Identity,
 	ownSigner,
@@ -16,7 +16,7 @@ import {
 	routesKeyId,
 	type Signer,
 	signerAccess,
-	signerIdOf,
+	findSignerId,
 } from "../../security/identity/index.ts";
 
 const dayMs = 86_400_000;
@@ -30,7 +30,7 @@ const retryDelay = { firstMs: 5_000, maxMs: 300_000 };
 /** The time that the other servers need to learn about a new CA. */
 const renewalPauseMs = 1_000;
 /** The certificate is renewed once this fraction of its lifetime has passed. */
-const renewedPart = 1 / 3;
+const renewalFraction = 1 / 3;
 
 export interface Renewal {
 	stop(): void;
@@ -55,7 +55,7 @@ export interface Renewal {
  * been replaced while the agent was down.
  */
 export function renewCertificate(
-	{ identity: given, dataDir, advertiseAddress, ports }: RuntimeConfig,
+	{ identity: initialIdentity, dataDir, advertiseAddress, ports }: RuntimeConfig,
 	parts: {
 		/** Returns `host:port` of the server ports of all other servers that gossip reaches. */
 		readonly servers: () => readonly string[];
@@ -74,18 +74,18 @@ export function renewCertificate(
 		readonly logger: Logger;
 	},
 ): Renewal {
-	if (given === undefined) return { stop() {}, signedBy() {}, routesKeyIs() {}, lost() {} };
+	if (initialIdentity === undefined) return { stop() {}, signedBy() {}, routesKeyIs() {}, lost() {} };
 
 	const { servers, join, isFounded, rejoin, onRenewed, clock, random, logger } = parts;
 	/** A server also asks itself, so that the state records the new expiry date even if there is no other server. */
-	const own = given.kind === "server" ? [hostPort(advertiseAddress, ports.server)] : [];
+	const own = initialIdentity.kind === "server" ? [hostPort(advertiseAddress, ports.server)] : [];
 	/** Random jitter, so that agents that were admitted together do not renew together. */
-	const delayMs = random.next() * dayMs;
+	const jitterMs = random.next() * dayMs;
 
 	/** The CA that must sign the certificate, or undefined if any CA will do. */
 	let signerId: string | undefined;
 	let wantedKeyId: string | undefined;
-	let soonMs: number | undefined;
+	let earlyCheckMs: number | undefined;
 	let isLost = false;
 	let isRunning = false;
 	let isStopped = false;
@@ -98,23 +98,23 @@ export function renewCertificate(
 		const identity = readIdentity(dataDir);
 		if (identity === undefined) return true;
 
-		const reached = servers();
-		const isCutOff = (isLost || reached.length === 0) && identity.servers.length > 0;
-		const isOfOther = signerId !== undefined && signerId !== signerIdOf(identity);
+		const reachable = servers();
+		const isCutOff = (isLost || reachable.length === 0) && identity.servers.length > 0;
+		const hasOtherSigner = signerId !== undefined && signerId !== findSignerId(identity);
 		const hasOldKey =
 			wantedKeyId !== undefined && identity.routesKey !== undefined && routesKeyId(identity.routesKey) !== wantedKeyId;
-		const isDue = isOfOther || hasOldKey || clock.nowMs() >= dueMs(identity) + delayMs;
+		const isDue = hasOtherSigner || hasOldKey || clock.nowMs() >= renewalDueMs(identity) + jitterMs;
 
-		const addresses = [...(isCutOff ? identity.servers : reached), ...own];
+		const addresses = [...(isCutOff ? identity.servers : reachable), ...own];
 		if (isDue || (isCutOff && !isStarting)) await renew(identity, [...new Set(addresses)], isCutOff);
-		else await update(identity, reached);
+		else await update(identity, reachable);
 
 		isLost = false;
 		return !isCutOff;
 	}
 
 	async function renew(identity: Identity, addresses: readonly string[], isCutOff: boolean): Promise<void> {
-		const change = await renewedParts(identity, addresses, { nowMs: clock.nowMs(), advertiseAddress });
+		const change = await requestRenewal(identity, addresses, { nowMs: clock.nowMs(), advertiseAddress });
 		const renewed = { ...identity, ...change };
 
 		await changeIdentity(dataDir, (current) => ({ ...current, ...change }));
@@ -127,12 +127,12 @@ export function renewCertificate(
 	 * Stores the current servers, so that the next start does not depend on servers that are gone. Also removes the data
 	 * that only the cluster's first start needed.
 	 */
-	async function update(identity: Identity, reached: readonly string[]): Promise<void> {
+	async function update(identity: Identity, reachable: readonly string[]): Promise<void> {
 		const isDone = identity.founding !== undefined && !isStarting && isFounded();
-		const isSame = reached.length === 0 || reached.toSorted().join() === identity.servers.toSorted().join();
+		const isSame = reachable.length === 0 || reachable.toSorted().join() === identity.servers.toSorted().join();
 		if (isSame && !isDone) return;
 
-		const addresses = isSame ? {} : { servers: reached, join: join() };
+		const addresses = isSame ? {} : { servers: reachable, join: join() };
 		await changeIdentity(dataDir, ({ founding, ...others }) => ({
 			...others,
 			...(founding === undefined || isDone ? {} : { founding }),
@@ -144,30 +144,30 @@ export function renewCertificate(
 
 	function run(): void {
 		isRunning = true;
-		soonMs = undefined;
+		earlyCheckMs = undefined;
 
 		void check()
 			.catch((error: unknown) => {
 				logger.warn("failed to renew the certificate; trying again", { error: errorMessage(error) });
 				return false;
 			})
-			.then((isWell) => {
+			.then((isConnected) => {
 				isRunning = false;
 				if (isStopped) return;
 
 				let nextMs = checkMs;
-				if (!isWell) nextMs = isStarting ? joinMs : backoff.nextMs();
-				if (isWell || isStarting) backoff.reset();
+				if (!isConnected) nextMs = isStarting ? joinMs : backoff.nextMs();
+				if (isConnected || isStarting) backoff.reset();
 				isStarting = false;
-				timer = clock.after(soonMs ?? nextMs * (0.5 + random.next()), run);
+				timer = clock.after(earlyCheckMs ?? nextMs * (0.5 + random.next()), run);
 			});
 	}
 
-	function hurry(withinMs: number): void {
-		soonMs = renewalPauseMs + random.next() * withinMs;
+	function checkSoon(withinMs: number): void {
+		earlyCheckMs = renewalPauseMs + random.next() * withinMs;
 		if (isRunning) return;
 		timer.cancel();
-		timer = clock.after(soonMs, run);
+		timer = clock.after(earlyCheckMs, run);
 	}
 
 	return {
@@ -178,17 +178,17 @@ export function renewCertificate(
 		signedBy(wanted, withinMs) {
 			if (isStopped || wanted === signerId) return;
 			signerId = wanted;
-			hurry(withinMs);
+			checkSoon(withinMs);
 		},
 		routesKeyIs(id, withinMs) {
 			if (isStopped || id === wantedKeyId) return;
 			wantedKeyId = id;
-			hurry(withinMs);
+			checkSoon(withinMs);
 		},
 		lost() {
 			if (isStopped || isLost) return;
 			isLost = true;
-			hurry(renewalPauseMs);
+			checkSoon(renewalPauseMs);
 		},
 	};
 }
@@ -197,7 +197,7 @@ export function renewCertificate(
  * Gets a new certificate, and returns the identity fields that change with it. If no other server responds, a server
  * signs the certificate itself, because after a long power outage no server would be able to ask another.
  */
-async function renewedParts(
+async function requestRenewal(
 	identity: Identity,
 	servers: readonly string[],
 	own: { readonly nowMs: number; readonly advertiseAddress: string },
@@ -228,23 +228,23 @@ async function renewedParts(
 	} catch (error) {
 		const signer = ownSigner(identity);
 		if (signer === undefined || errorCode(error) === "JOIN_REFUSED") throw error;
-		return { certificate: ownCertificate(identity, signer, own) };
+		return { certificate: signOwnCertificate(identity, signer, own) };
 	}
 }
 
-function ownCertificate(
+function signOwnCertificate(
 	identity: Identity,
 	signer: Signer,
 	{ nowMs, advertiseAddress }: { readonly nowMs: number; readonly advertiseAddress: string },
 ): string {
 	const { domain, node, nodeId, datacenter, privateKey } = identity;
-	const publicKey = publicKeyOf(privateKey);
+	const publicKey = exportPublicKey(privateKey);
 	const agent = { node, nodeId, kind: "server", datacenter, publicKey, nowMs, addresses: [advertiseAddress] } as const;
-	return certificateOf({ signer, domain }, agent, signerAccess(identity));
+	return signAgentCertificate({ signer, domain }, agent, signerAccess(identity));
 }
 
-function dueMs({ certificate }: Identity): number {
+function renewalDueMs({ certificate }: Identity): number {
 	const { validFrom, validTo } = new X509Certificate(certificate);
 	const fromMs = Date.parse(validFrom);
-	return fromMs + (Date.parse(validTo) - fromMs) * renewedPart;
+	return fromMs + (Date.parse(validTo) - fromMs) * renewalFraction;
 }

@@ -4,7 +4,7 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { AclEndpoints } from "../../endpoints/index.ts";
 import type { UseLog } from "../../security/policy/index.ts";
 
-const pauseMs = 10_000;
+const intervalMs = 10_000;
 /** After this many intervals, everything is reported again, because a new leader may have been elected. */
 const repeatAfter = 30;
 /**
@@ -26,16 +26,16 @@ export function reportUses(parts: {
 	readonly logger: Logger;
 }): () => void {
 	const { uses, noteOthers, acl, token, clock, logger } = parts;
-	let reported = 0;
+	let reportedVersion = 0;
 	let notedBefore = 0;
-	let quiet = 0;
+	let quietIntervals = 0;
 	let minute = -1;
-	let hasEnded = false;
-	let timer = clock.after(pauseMs, next);
+	let isStopped = false;
+	let timer = clock.after(intervalMs, next);
 
 	function next(): void {
 		void report().finally(() => {
-			if (!hasEnded) timer = clock.after(pauseMs, next);
+			if (!isStopped) timer = clock.after(intervalMs, next);
 		});
 	}
 
@@ -50,12 +50,12 @@ export function reportUses(parts: {
 			if (version === 0) return;
 
 			const quietMax = noted === notedBefore ? repeatAfter : renewAfter;
-			if (version === reported && ++quiet < quietMax) return;
+			if (version === reportedVersion && ++quietIntervals < quietMax) return;
 
 			await acl()?.reportUses(uses.list(), { datacenter: "", token: token() });
-			reported = version;
+			reportedVersion = version;
 			notedBefore = noted;
-			quiet = 0;
+			quietIntervals = 0;
 		} catch (error) {
 			logger.debug("failed to report token uses that have no matching rule; trying again", {
 				error: errorMessage(error),
@@ -64,7 +64,7 @@ export function reportUses(parts: {
 	}
 
 	return () => {
-		hasEnded = true;
+		isStopped = true;
 		timer.cancel();
 	};
 }

@@ -10,7 +10,7 @@ import {
 	requestBytesMax,
 } from "../../security/identity/index.ts";
 import { ClientRates } from "../../util/client-rates.ts";
-import { refusalLog } from "./refusal-log.ts";
+import { createRefusalLog } from "./refusal-log.ts";
 
 /** A new agent must send its request within this time. */
 const requestMsMax = 5_000;
@@ -32,16 +32,16 @@ export function serveJoin(parts: {
 }): (connection: Connection, binding: Uint8Array) => Promise<void> {
 	const { enrollment, sealKey, clock } = parts;
 	const rates = new ClientRates(clock);
-	const logRefusal = refusalLog(clock, parts.logger);
+	const logRefusal = createRefusalLog(clock, parts.logger);
 
-	async function response(request: JoinRequest, value: Uint8Array, from: string): Promise<JoinResponse> {
+	async function handleRequest(request: JoinRequest, bindingBytes: Uint8Array, from: string): Promise<JoinResponse> {
 		const endpoints = enrollment();
 		const key = sealKey();
 		if (endpoints === undefined || key === undefined)
 			return { error: "this server does not admit new agents", mayChange: true };
 
-		const seen = { binding: Buffer.from(value).toString("base64"), from: from.replace(/^::ffff:/i, "") };
-		const applicant = { ...request, ...seen, fromProof: addressProof(seen, key) };
+		const observed = { binding: Buffer.from(bindingBytes).toString("base64"), from: from.replace(/^::ffff:/i, "") };
+		const applicant = { ...request, ...observed, fromProof: addressProof(observed, key) };
 		return { error: "", admission: await endpoints.admit(applicant, { datacenter: "", token: "" }) };
 	}
 
@@ -50,14 +50,14 @@ export function serveJoin(parts: {
 
 		let reply: JoinResponse;
 		try {
-			const line = await firstLine(connection);
+			const line = await readFirstLine(connection);
 			timer.cancel();
 			// The agent connected only to inspect the certificates.
 			if (line === "") return;
 
 			if (!rates.allows(connection.remote.host, requestsPerSecondMax))
 				throw new DiscoError("JOIN_LIMITED", "too many join requests from this address; try again in a few seconds");
-			reply = await response(decodeJoinRequest(line), binding, connection.remote.host);
+			reply = await handleRequest(decodeJoinRequest(line), binding, connection.remote.host);
 		} catch (error) {
 			timer.cancel();
 			const why = errorMessage(error);
@@ -74,14 +74,14 @@ export function serveJoin(parts: {
 	};
 }
 
-async function firstLine(connection: Connection): Promise<string> {
-	const pieces: Uint8Array[] = [];
+async function readFirstLine(connection: Connection): Promise<string> {
+	const chunks: Uint8Array[] = [];
 	let sizeBytes = 0;
-	for await (const piece of connection.incoming) {
-		pieces.push(piece);
-		sizeBytes += piece.length;
+	for await (const chunk of connection.incoming) {
+		chunks.push(chunk);
+		sizeBytes += chunk.length;
 		if (sizeBytes > requestBytesMax) throw new DiscoError("JOIN_REFUSED", "the request is too long");
-		if (piece.includes(newline)) break;
+		if (chunk.includes(newline)) break;
 	}
-	return Buffer.concat(pieces).toString();
+	return Buffer.concat(chunks).toString();
 }

@@ -7,7 +7,7 @@ import { globalManagement } from "../../security/policy/index.ts";
 import type { AclTokenContent } from "../../state/index.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { RunningServer } from "../server.ts";
-import { managementInput } from "./found-cluster.ts";
+import { managementTokenInput } from "./found-cluster.ts";
 
 const replicationMsMax = 10_000;
 const pollMs = 50;
@@ -32,18 +32,18 @@ export async function serverLogin(
 	// Act with an existing token, so that the leader can check the following requests like any others, even if it runs an
 	// older release.
 	const localTokens = () => server.engine.store.acl.tokens;
-	const sponsor = await replicated(() => localTokens().list().value.find(isLastingManager), clock);
+	const sponsor = await waitForToken(() => localTokens().list().value.find(isPermanentManagementToken), clock);
 	if (sponsor === undefined) throw denied("this server has no management token; see disco acl bootstrap -h");
 
-	const token = await ownToken(acl, loginTokenDescription(config.nodeName), sponsor.secretId);
+	const token = await findOrCreateToken(acl, loginTokenDescription(config.nodeName), sponsor.secretId);
 	logger.warn("issued a management token to disco login", { accessor: token.accessorId });
 
-	await replicated(() => localTokens().get(token.accessorId).value, clock);
+	await waitForToken(() => localTokens().get(token.accessorId).value, clock);
 	return token.secretId;
 }
 
 /** Finds or creates the token on the leader, because this server's state is incomplete after a restart. */
-async function ownToken(acl: AclEndpoints, description: string, sponsor: string): Promise<AclToken> {
+async function findOrCreateToken(acl: AclEndpoints, description: string, sponsor: string): Promise<AclToken> {
 	const options = { datacenter: "", token: sponsor };
 	const filter = { policy: globalManagement.id, includeGlobal: true };
 	const { value: managers } = await acl.tokens(filter, {
@@ -54,15 +54,15 @@ async function ownToken(acl: AclEndpoints, description: string, sponsor: string)
 	});
 
 	const known = managers.find((token) => token.description === description);
-	return known ?? acl.setToken({ ...managementInput, description, secretId: "" }, true, options);
+	return known ?? acl.setToken({ ...managementTokenInput, description, secretId: "" }, true, options);
 }
 
-function isLastingManager({ policies, local, expiresMs }: AclTokenContent): boolean {
+function isPermanentManagementToken({ policies, local, expiresMs }: AclTokenContent): boolean {
 	return policies.includes(globalManagement.id) && !local && expiresMs === undefined;
 }
 
 /** Waits until a token has reached this server, which may be a follower that has just joined. */
-async function replicated(find: () => AclTokenContent | undefined, clock: Clock): Promise<AclTokenContent | undefined> {
+async function waitForToken(find: () => AclTokenContent | undefined, clock: Clock): Promise<AclTokenContent | undefined> {
 	const endMs = clock.monotonicMs() + replicationMsMax;
 	while (find() === undefined && clock.monotonicMs() < endMs) await pause(pollMs, clock);
 	return find();

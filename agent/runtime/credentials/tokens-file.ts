@@ -4,7 +4,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { type AgentTokenName, agentTokenNames } from "../../local/index.ts";
 
 /** Tokens that were set through the API. A missing or empty one was never set. */
-export type KeptTokens = Readonly<Partial<Record<AgentTokenName, string>>>;
+export type PersistedTokens = Readonly<Partial<Record<AgentTokenName, string>>>;
 
 /**
  * Stores the tokens that were set through the API. It uses Consul's format, so that an agent can take over a Consul
@@ -12,8 +12,8 @@ export type KeptTokens = Readonly<Partial<Record<AgentTokenName, string>>>;
  */
 export interface TokensFile {
 	/** Fails with `TOKENS_FILE_INVALID`. */
-	read(): Promise<KeptTokens>;
-	write(tokens: KeptTokens): Promise<void>;
+	read(): Promise<PersistedTokens>;
+	write(tokens: PersistedTokens): Promise<void>;
 }
 
 const fileName = "acl-tokens.json";
@@ -31,14 +31,14 @@ export function openTokensFile(dataDir: string, disk: Disk): TokensFile {
 			return parse(content, path);
 		},
 		async write(tokens) {
-			const given = Object.fromEntries(agentTokenNames.flatMap((name) => (tokens[name] ? [[name, tokens[name]]] : [])));
-			await disk.writeAtomic(path, new TextEncoder().encode(JSON.stringify(given)), 0o600);
+			const nonEmpty = Object.fromEntries(agentTokenNames.flatMap((name) => (tokens[name] ? [[name, tokens[name]]] : [])));
+			await disk.writeAtomic(path, new TextEncoder().encode(JSON.stringify(nonEmpty)), 0o600);
 		},
 	};
 }
 
 /** Parses the file. Errors include its path, but never its content, which is secret. */
-function parse(content: Uint8Array, path: string): KeptTokens {
+function parse(content: Uint8Array, path: string): PersistedTokens {
 	const fail = (what: string) =>
 		new DiscoError(
 			"TOKENS_FILE_INVALID",

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { type Logger, silentLogger } from "../../../lib/log/index.ts";
 import { createCa, createKeyPair, signCertificate } from "../../../lib/x509/index.ts";
-import { certificateProblems, renewalOfFiles, watchCertificates } from "./watch-certificates.ts";
+import { certificateProblems, fileRenewalAdvice, watchCertificates } from "./watch-certificates.ts";
 
 const dayMs = 86_400_000;
 const nowMs = Date.UTC(2026, 0, 1);
@@ -17,7 +17,7 @@ function certificate({
 	const beganMs = nowMs - ageDays * dayMs;
 	const ca = createCa({ commonName: "ca" }, { days: authorityDays, nowMs: beganMs });
 	const pem = signCertificate(ca, { publicKey, subject: { commonName: "s1" }, days, nowMs: beganMs });
-	return { source: "s1.pem", pem, authorities: [ca.certificate], renewal: renewalOfFiles };
+	return { source: "s1.pem", pem, authorities: [ca.certificate], renewal: fileRenewalAdvice };
 }
 
 it.each([

@@ -8,7 +8,7 @@ const checkMs = 3_600_000;
  * Short-lived certificates are renewed automatically, so warn only if renewal is overdue: in this last fraction of the
  * lifetime.
  */
-const latePart = 1 / 8;
+const lateFraction = 1 / 8;
 
 /** A certificate that this agent presents to others. */
 export interface OwnCertificate {
@@ -23,12 +23,12 @@ export interface OwnCertificate {
 }
 
 /** The advice for certificates that are loaded from files. */
-export const renewalOfFiles = {
+export const fileRenewalAdvice = {
 	certificate: "replace the file, and run disco reload",
 	authority: "create a new CA, and trust both until all certificates are replaced (docs/operate/tls.md)",
 };
 /** The advice for certificates that the servers have signed. */
-export const renewalByServers = {
+export const serverRenewalAdvice = {
 	certificate: "the agent renews it automatically; see its log for why renewal is failing",
 	authority: "run disco cluster rotate ca",
 };
@@ -47,19 +47,19 @@ export function certificateProblems(
 	const problems = new Map<string, CertificateProblem>();
 	for (const { source, pem, authorities, renewal } of certificates) {
 		const own = new X509Certificate(pem);
-		const issuers = authorities.flatMap(blocksOf).filter((each) => own.checkIssued(each) && !sameAs(own, each));
+		const issuers = authorities.flatMap(parseCertificates).filter((each) => own.checkIssued(each) && !isSameCertificate(own, each));
 		// Several CAs can have the same name while one is replacing another. Use the one that expires last.
 		const [issuer] = issuers.sort((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
 
-		const shown = [{ what: "the agent's certificate", certificate: own, next: renewal.certificate }];
+		const candidates = [{ what: "the agent's certificate", certificate: own, next: renewal.certificate }];
 		if (issuer !== undefined)
-			shown.push({ what: "the CA of the agent's certificate", certificate: issuer, next: renewal.authority });
+			candidates.push({ what: "the CA of the agent's certificate", certificate: issuer, next: renewal.authority });
 
-		for (const { what, certificate, next } of shown) {
+		for (const { what, certificate, next } of candidates) {
 			const { validFrom, validTo, fingerprint256 } = certificate;
 			const endMs = Date.parse(validTo);
 			const lifeMs = endMs - Date.parse(validFrom);
-			if (endMs - nowMs > Math.min(warningDays * dayMs, lifeMs * latePart) || problems.has(fingerprint256)) continue;
+			if (endMs - nowMs > Math.min(warningDays * dayMs, lifeMs * lateFraction) || problems.has(fingerprint256)) continue;
 
 			const hasExpired = endMs <= nowMs;
 			problems.set(fingerprint256, {
@@ -94,16 +94,16 @@ export function watchCertificates(parts: {
 		const nowMs = clock.monotonicMs();
 		const problems = certificateProblems(certificates(), { nowMs: clock.nowMs(), warningDays: warningDays() });
 
-		const present = new Map<string, number>();
+		const current = new Map<string, number>();
 		for (const { level, text, fields } of problems) {
 			const line = `${text} ${fields["expires"]}`;
 			const sinceMs = logged.get(line);
 			const isDue = sinceMs === undefined || nowMs - sinceMs >= dayMs;
 			if (isDue) logger[level](text, fields);
-			present.set(line, isDue ? nowMs : sinceMs);
+			current.set(line, isDue ? nowMs : sinceMs);
 		}
 
-		logged = present;
+		logged = current;
 		timer = clock.after(checkMs, check);
 	}
 
@@ -116,11 +116,11 @@ export function watchCertificates(parts: {
 	};
 }
 
-function blocksOf(pem: string): readonly X509Certificate[] {
+function parseCertificates(pem: string): readonly X509Certificate[] {
 	const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
 	return blocks.map((block) => new X509Certificate(block));
 }
 
-function sameAs(a: X509Certificate, b: X509Certificate): boolean {
+function isSameCertificate(a: X509Certificate, b: X509Certificate): boolean {
 	return a.fingerprint256 === b.fingerprint256;
 }

@@ -40,10 +40,10 @@ export function registerGauges(metrics: Metrics<AgentMetricName>, { local, pool,
 	metrics.gauge("version", () => 1, { version });
 	metrics.gauge("members", () => local.members().length);
 
-	const alive = (isServer: boolean) =>
+	const countAlive = (isServer: boolean) =>
 		local.members().filter(({ status, tags }) => status === "alive" && (tags["role"] === "consul") === isServer).length;
-	metrics.gauge("members.servers", () => alive(true));
-	metrics.gauge("members.clients", () => alive(false));
+	metrics.gauge("members.servers", () => countAlive(true));
+	metrics.gauge("members.clients", () => countAlive(false));
 	metrics.gauge("members.failed", () => local.members().filter(({ status }) => status === "failed").length);
 
 	if (pool !== undefined) {

@@ -5,8 +5,8 @@ import type { ServedMethod } from "../../rpc/index.ts";
 import type { AgentMetricName } from "./table.ts";
 
 /** Wraps a client agent's endpoints to count its calls to the servers, and how many of them fail. */
-export function countClientCalls<Given extends Endpoints>(endpoints: Given, metrics: Metrics<AgentMetricName>): Given {
-	const failed = (error: unknown) => {
+export function countClientCalls<Wrapped extends Endpoints>(endpoints: Wrapped, metrics: Metrics<AgentMetricName>): Wrapped {
+	const countFailure = (error: unknown) => {
 		const code = errorCode(error);
 		if (code !== "WAIT_ABORTED")
 			metrics.count(code === "SERVER_OVERLOADED" ? "client.rpc.exceeded" : "client.rpc.failed");
@@ -16,7 +16,7 @@ export function countClientCalls<Given extends Endpoints>(endpoints: Given, metr
 	return wrapMethods(endpoints, (method) => (...parameters) => {
 		metrics.count("client.rpc");
 		const result = method(...parameters);
-		return result instanceof Promise ? result.catch(failed) : result;
+		return result instanceof Promise ? result.catch(countFailure) : result;
 	});
 }
 

@@ -28,27 +28,27 @@ export function dumpText(
 	const { prefix, gaugeHost, isShown } = names;
 	const time = `${new Date(intervalStartMs).toISOString().slice(0, 19).replace("T", " ")} +0000 UTC`;
 
-	const line = (kind: string, host: string, { name, labels }: Gauge | Aggregate, value: string) => {
+	const formatLine = (kind: string, host: string, { name, labels }: Gauge | Aggregate, value: string) => {
 		if (!isShown(`${prefix}.${name}`)) return "";
 		const values = Object.values(labels).map((each) => each.replaceAll(/[\s:]/g, "_"));
 		return `[${time}][${kind}] '${[prefix, host, name, ...values].filter((each) => each !== "").join(".")}': ${value}\n`;
 	};
 
 	return [
-		...gauges.map((each) => line("G", gaugeHost, each, each.value.toFixed(3))),
-		...counters.map((each) => line("C", "", each, aggregateText(each))),
-		...samples.map((each) => line("S", "", each, aggregateText(each))),
+		...gauges.map((each) => formatLine("G", gaugeHost, each, each.value.toFixed(3))),
+		...counters.map((each) => formatLine("C", "", each, formatAggregate(each))),
+		...samples.map((each) => formatLine("S", "", each, formatAggregate(each))),
 	].join("");
 }
 
-function aggregateText({ count, sum, min, max, sumSquares }: Aggregate): string {
+function formatAggregate({ count, sum, min, max, sumSquares }: Aggregate): string {
 	if (count === 0) return "Count: 0";
 	const spread =
-		min === max ? {} : { Min: min, Mean: sum / count, Max: max, Stddev: deviation(count, sum, sumSquares) };
+		min === max ? {} : { Min: min, Mean: sum / count, Max: max, Stddev: standardDeviation(count, sum, sumSquares) };
 	const figures = Object.entries({ ...spread, Sum: sum }).map(([name, value]) => `${name}: ${value.toFixed(3)}`);
 	return `Count: ${count} ${figures.join(" ")}`;
 }
 
-function deviation(count: number, sum: number, sumSquares: number): number {
+function standardDeviation(count: number, sum: number, sumSquares: number): number {
 	return Math.sqrt(Math.max(0, (count * sumSquares - sum * sum) / (count * (count - 1))));
 }

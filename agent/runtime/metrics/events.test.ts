@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { createMetrics, metricsText, unusedFamilies } from "../../../lib/metrics/index.ts";
+import { createMetrics, formatMetrics, unusedFamilies } from "../../../lib/metrics/index.ts";
 import type { Endpoints, ReadOptions } from "../../endpoints/index.ts";
 import { agentMetrics, countClientCalls, countMemberEvents } from "./index.ts";
 import { type RaftSources, watchRaft } from "./raft-events.ts";
@@ -16,7 +16,7 @@ function registry() {
 it("counts elections, also those that end between two looks, and measures followers only on the leader", () => {
 	const { clock, metrics, counted } = registry();
 	let state: ReturnType<RaftSources["state"]> = { role: "follower", term: 1 };
-	const stop = watchRaft(metrics, { state: () => state, overdueMs: () => [0, 300], busyPart: () => 0.5 }, clock);
+	const stop = watchRaft(metrics, { state: () => state, overdueMs: () => [0, 300], busyFraction: () => 0.5 }, clock);
 	clock.advance(0);
 	for (const [role, term] of [
 		["follower", 2],
@@ -60,7 +60,7 @@ it("counts a member that returns within a minute as a flap", () => {
 it("has the series of alerts before their first event", () => {
 	const { metrics } = registry();
 	metrics.count("client.rpc");
-	const text = metricsText(unusedFamilies(metrics.report(), "consul"));
+	const text = formatMetrics(unusedFamilies(metrics.report(), "consul"));
 	expect(text).toContain("\nconsul_client_rpc_failed 0\n");
 	expect(text).toContain('\nconsul_raft_leader_lastContact{quantile="0.9"} NaN\n');
 	expect(text).not.toContain("consul_client_rpc ");

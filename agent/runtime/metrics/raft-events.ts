@@ -3,28 +3,28 @@ import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { LogState } from "../../raft/index.ts";
 import type { AgentMetricName } from "./table.ts";
 
-const lookMs = 500;
+const pollMs = 500;
 /** A leader without followers has no elections to miss, so it polls less often. */
-const aloneLookMs = 2_000;
+const alonePollMs = 2_000;
 
 export interface RaftSources {
 	readonly state: () => Pick<LogState, "role" | "term">;
 	/** Returns how long each follower's reply to the leader is overdue, in milliseconds. Called only on the leader. */
 	readonly overdueMs: () => readonly number[];
 	/** Returns the fraction of time since the last call that the main thread was busy, from 0 to 1. */
-	readonly busyPart: () => number;
+	readonly busyFraction: () => number;
 }
 
 /** Records the election and server load metrics that Consul's alerts use. Returns a function that stops recording. */
 export function watchRaft(metrics: Metrics<AgentMetricName>, sources: RaftSources, clock: Clock): () => void {
 	let last: ReturnType<RaftSources["state"]> = { role: "stopped", term: 0 };
-	let timer = clock.after(0, look);
+	let timer = clock.after(0, poll);
 
-	function look(): void {
+	function poll(): void {
 		const { role, term } = sources.state();
 		const overdueMs = role === "leader" ? sources.overdueMs() : undefined;
 		timer =
-			overdueMs?.length === 0 ? clock.after(untilBeatMs(aloneLookMs, clock), look) : afterAbout(lookMs, clock, look);
+			overdueMs?.length === 0 ? clock.after(untilBeatMs(alonePollMs, clock), poll) : afterAbout(pollMs, clock, poll);
 
 		// A follower that learns of a new term stays a follower.
 		const isNew = role !== last.role || (role === "leader" && term !== last.term);
@@ -34,7 +34,7 @@ export function watchRaft(metrics: Metrics<AgentMetricName>, sources: RaftSource
 		last = { role, term };
 
 		for (const ms of overdueMs ?? []) metrics.sample("raft.leader.lastContact", ms);
-		const busy = sources.busyPart();
+		const busy = sources.busyFraction();
 		metrics.sample("raft.thread.main.saturation", busy);
 		metrics.sample("raft.thread.fsm.saturation", busy);
 	}

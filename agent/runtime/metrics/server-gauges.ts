@@ -71,7 +71,7 @@ export function watchServer(
 		// subtract our heartbeat interval.
 		overdueMs: () =>
 			raft?.log.cluster().followers.map(({ silentMs }) => Math.max(0, silentMs - raft.heartbeatPauseMs)) ?? [],
-		busyPart() {
+		busyFraction() {
 			const now = performance.eventLoopUtilization();
 			const { utilization } = performance.eventLoopUtilization(now, before);
 			before = now;
@@ -84,10 +84,10 @@ export function watchServer(
 
 function registerCatalogGauges(metrics: Metrics<AgentMetricName>, { engine: { store } }: ServerSources): void {
 	// Counting a large catalog takes milliseconds, so several gauges share the result.
-	let counted = { at: -1, usage: store.catalogUsage().value };
+	let cached = { at: -1, usage: store.catalogUsage().value };
 	const usage = () => {
-		if (counted.at !== store.changes) counted = { at: store.changes, usage: store.catalogUsage().value };
-		return counted.usage;
+		if (cached.at !== store.changes) cached = { at: store.changes, usage: store.catalogUsage().value };
+		return cached.usage;
 	};
 
 	metrics.gauge("state.nodes", () => usage().nodes);
@@ -121,12 +121,12 @@ function registerExpiryGauges(metrics: Metrics<AgentMetricName>, { engine: { sto
  * Returns a function that computes how many seconds a PEM certificate remains valid, or NaN if there is no certificate.
  */
 export function secondsLeft(certificate: () => string | undefined, clock: Clock): () => number {
-	let read: { readonly pem: string; readonly endMs: number } | undefined;
+	let parsed: { readonly pem: string; readonly endMs: number } | undefined;
 	return () => {
 		const pem = certificate();
 		if (pem === undefined) return Number.NaN;
 
-		if (read?.pem !== pem) read = { pem, endMs: Date.parse(new X509Certificate(pem).validTo) };
-		return Math.round((read.endMs - clock.nowMs()) / 1000);
+		if (parsed?.pem !== pem) parsed = { pem, endMs: Date.parse(new X509Certificate(pem).validTo) };
+		return Math.round((parsed.endMs - clock.nowMs()) / 1000);
 	};
 }

@@ -25,7 +25,7 @@ export function traceChanges(parts: {
 	readonly logger: Logger;
 }): () => void {
 	const { consumers, leads, metrics, send, clock, logger } = parts;
-	let hasEnded = false;
+	let isStopped = false;
 	let measuredMs = clock.nowMs();
 	let timer = clock.after(intervalMs, next);
 
@@ -33,7 +33,7 @@ export function traceChanges(parts: {
 		void (leads() ? measure() : Promise.resolve())
 			.catch((error: unknown) => logger.debug("failed to trace changes", { error: errorMessage(error) }))
 			.finally(() => {
-				if (!hasEnded) timer = clock.after(intervalMs, next);
+				if (!isStopped) timer = clock.after(intervalMs, next);
 			});
 	}
 
@@ -43,8 +43,8 @@ export function traceChanges(parts: {
 		if (untilMs <= sinceMs) return;
 		measuredMs = untilMs;
 
-		const read = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
-		const { value } = await consumers.traces({ sinceMs, untilMs, limit: changesMax }, read);
+		const readOptions = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
+		const { value } = await consumers.traces({ sinceMs, untilMs, limit: changesMax }, readOptions);
 		for (const trace of value) observe(trace);
 		await send(value);
 	}
@@ -57,7 +57,7 @@ export function traceChanges(parts: {
 	}
 
 	return () => {
-		hasEnded = true;
+		isStopped = true;
 		timer.cancel();
 	};
 }

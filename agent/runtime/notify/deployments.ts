@@ -1,21 +1,21 @@
 import type { Verdict } from "../../../lib/api/index.ts";
 import { hasLeader } from "../../../lib/api/verdict/unknown-facts.ts";
-import { deploymentKeysMax, deploymentPrefix, parseResult, projectOfKey } from "../../../lib/catalog/deployments.ts";
+import { deploymentKeysMax, deploymentPrefix, parseResult, parseDeploymentKey } from "../../../lib/catalog/deployments.ts";
 import type { Change } from "../../../lib/notify/message.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { OwnDatacenter } from "../own-datacenter.ts";
-import { type OwnKeys, ownKeys } from "../own-keys.ts";
-import { changeOf } from "./rules.ts";
+import { type OwnKeysReader, createOwnKeysReader } from "../own-keys.ts";
+import { buildChange } from "./rules.ts";
 
 /** Finds deployments that failed or were rolled back. They are events, so the status does not list them. */
 export class FailedDeployments {
-	readonly #readKeys: OwnKeys;
+	readonly #readKeys: OwnKeysReader;
 	readonly #startedMs: number;
 	/** The index of each key at the last read. */
 	#seen: ReadonlyMap<string, number> | undefined;
 
 	constructor(context: AgentContext, datacenter: OwnDatacenter) {
-		this.#readKeys = ownKeys(context, datacenter);
+		this.#readKeys = createOwnKeysReader(context, datacenter);
 		this.#startedMs = context.clock.nowMs();
 	}
 
@@ -28,14 +28,14 @@ export class FailedDeployments {
 		this.#seen = new Map(records.map(({ key, modifyIndex }) => [key, modifyIndex]));
 
 		return records.flatMap(({ key, value, modifyIndex }) => {
-			const project = projectOfKey(key, "result");
+			const project = parseDeploymentKey(key, "result");
 			if (project === undefined || seen?.get(key) === modifyIndex) return [];
 
 			const result = parseResult(Buffer.from(value).toString());
 			if (result === undefined || result.Outcome === "deployed") return [];
 			if (seen === undefined && Date.parse(result.Time) < this.#startedMs) return [];
 
-			return changeOf("occurred", {
+			return buildChange("occurred", {
 				Code: "deploy-failed",
 				Severity: result.Outcome === "rolled-back" ? "warning" : "failure",
 				Subject: { Kind: "cluster", Name: project },

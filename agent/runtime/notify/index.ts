@@ -6,13 +6,13 @@ import { pause } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { sendMessage, sendSample } from "../../../lib/notify/send.ts";
-import type { Judge } from "../../http/index.ts";
+import type { ComputeVerdict } from "../../http/index.ts";
 import { allowAll, anonymousToken } from "../../security/policy/index.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { OwnDatacenter } from "../own-datacenter.ts";
 import { FailedDeployments } from "./deployments.ts";
 import { createOutbox } from "./outbox.ts";
-import { markOf, notifyTag, peersOf, tagOf } from "./peers.ts";
+import { shortMark, notifyTag, findPeers, formatNotifyTag } from "./peers.ts";
 import { openReportedFile } from "./reported-file.ts";
 import { Tracker } from "./tracker.ts";
 
@@ -25,7 +25,7 @@ const intervalMs = 5_000;
 export async function startNotifying(
 	context: AgentContext,
 	datacenter: OwnDatacenter,
-	judge: Judge,
+	judge: ComputeVerdict,
 	failures: Map<string, string>,
 ): Promise<() => Promise<readonly NotifyResult[]>> {
 	const { config, clock, opened } = context;
@@ -35,13 +35,13 @@ export async function startNotifying(
 	const stopped = new AbortController();
 	const { signal } = stopped;
 	setMaxListeners(0, signal);
-	const surroundings = { variables: process.env, signal };
+	const sendOptions = { variables: process.env, signal };
 
 	const outboxes = receivers.map((receiver) =>
 		createOutbox({
 			name: receiver.name,
 			async send(content) {
-				const failure = await sendMessage(receiver, { Node: node, ...content }, surroundings);
+				const failure = await sendMessage(receiver, { Node: node, ...content }, sendOptions);
 				recordDelivery({ Receiver: receiver.name, Error: failure?.reason ?? "" });
 				return failure;
 			},
@@ -52,7 +52,7 @@ export async function startNotifying(
 		}),
 	);
 
-	const group = markOf(
+	const group = shortMark(
 		receivers
 			.map(({ url }) => url)
 			.sort()
@@ -80,7 +80,7 @@ export async function startNotifying(
 	 */
 	function announce(): void {
 		if (failures.size === receivers.length) datacenter.pool?.setTag(notifyTag, "failing");
-		else if (!hasUnsent) datacenter.pool?.setTag(notifyTag, tagOf(group, tracker.claims()));
+		else if (!hasUnsent) datacenter.pool?.setTag(notifyTag, formatNotifyTag(group, tracker.claims()));
 	}
 
 	function save(): void {
@@ -90,9 +90,9 @@ export async function startNotifying(
 		saved = saved.then(() => file.save(reported));
 	}
 
-	async function look(): Promise<void> {
+	async function checkForProblems(): Promise<void> {
 		const verdict = await judge({
-			...readerOf(context, datacenter),
+			...chooseReader(context, datacenter),
 			permissions: allowAll,
 			mayReadAgent: true,
 			datacenter: "",
@@ -105,7 +105,7 @@ export async function startNotifying(
 		const leader = members.find(
 			({ address, tags }) => hostPort(address, Number(tags["port"])) === verdict.Overview?.Leader,
 		);
-		const peers = peersOf(members, node, group, leader?.name);
+		const peers = findPeers(members, node, group, leader?.name);
 
 		const changes = tracker.update(verdict, peers, clock.monotonicMs(), clock.nowMs());
 		for (const post of outboxes) post(changes);
@@ -120,7 +120,7 @@ export async function startNotifying(
 
 	async function follow(): Promise<void> {
 		for (await pause(intervalMs, clock, signal); !signal.aborted; await pause(intervalMs, clock, signal)) {
-			await look().catch((error: unknown) => logger.error(`failed to check for problems: ${errorMessage(error)}`));
+			await checkForProblems().catch((error: unknown) => logger.error(`failed to check for problems: ${errorMessage(error)}`));
 		}
 	}
 
@@ -133,7 +133,7 @@ export async function startNotifying(
 	});
 
 	return async () => {
-		const results = await sendSample(receivers, node, surroundings);
+		const results = await sendSample(receivers, node, sendOptions);
 		for (const result of results) recordDelivery(result);
 		return results;
 	};
@@ -143,7 +143,7 @@ export async function startNotifying(
  * Chooses the endpoints and token for reading the status. The leader reads its own state. Other agents use the token
  * that `disco status` uses on their machine, or else the agent token.
  */
-function readerOf({ active, tokens }: AgentContext, { server, endpoints, permissions }: OwnDatacenter) {
+function chooseReader({ active, tokens }: AgentContext, { server, endpoints, permissions }: OwnDatacenter) {
 	if (server !== undefined && (server.engine.leadership?.leads() !== false || server.cluster.leaderAddress() === ""))
 		return { endpoints: server.unguarded(), token: "" };
 	const token = active.current().config.identity?.tokens.dns || tokens.forAgent() || anonymousToken.secretId;

@@ -36,7 +36,7 @@ export function createOutbox({
 	/** The time at which a full burst is allowed again. */
 	let refilledAtMs = 0;
 
-	function keep(older: readonly Change[], newer: readonly Change[]): void {
+	function enqueue(older: readonly Change[], newer: readonly Change[]): void {
 		waiting = [...older, ...newer.slice(0, changesMax)].slice(-changesMax);
 		leftOut += older.length + newer.length - waiting.length;
 	}
@@ -62,7 +62,7 @@ export function createOutbox({
 				if (failures++ === 0)
 					logger.warn(`failed to send a message to ${name} of DISCO_NOTIFY: ${failure.reason}; trying again`);
 				leftOut += content.LeftOut;
-				keep(content.Changes, waiting);
+				enqueue(content.Changes, waiting);
 			}
 
 			const delayMs = failures === 0 ? retryDelay.firstMs / 2 : backoffMs(retryDelay, failures);
@@ -72,7 +72,7 @@ export function createOutbox({
 	}
 
 	return (changes) => {
-		keep(waiting, changes);
+		enqueue(waiting, changes);
 		if (!isSending) void sendAll();
 	};
 }

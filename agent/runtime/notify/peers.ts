@@ -29,11 +29,11 @@ export interface Peers {
 }
 
 /** Returns a four-character hash, which is too short to reveal a URL. */
-export function markOf(text: string): string {
+export function shortMark(text: string): string {
 	return createHash("sha256").update(text).digest("base64url").slice(0, 4);
 }
 
-export function tagOf(group: string, { open, closed, hasMore }: Claims): string {
+export function formatNotifyTag(group: string, { open, closed, hasMore }: Claims): string {
 	return `${group}.${open.join("")}.${closed.join("")}${hasMore ? "+" : ""}`;
 }
 
@@ -43,14 +43,14 @@ type Member = Pick<AgentMemberRecord, "name" | "status" | "tags">;
  * Reads the peers' claims from their tags, and ranks this agent among them. The leader comes first, because it needs no
  * token to see everything. The others follow by name.
  */
-export function peersOf(members: readonly Member[], node: string, group: string, leader: string | undefined): Peers {
+export function findPeers(members: readonly Member[], node: string, group: string, leader: string | undefined): Peers {
 	const claims = new Map<string, Claims>();
 	for (const { name, status, tags } of members) {
-		const [given, open = "", closed = ""] = tags[notifyTag]?.split(".") ?? [];
-		if (given !== group || name === node || status !== "alive") continue;
+		const [peerGroup, open = "", closed = ""] = tags[notifyTag]?.split(".") ?? [];
+		if (peerGroup !== group || name === node || status !== "alive") continue;
 
-		const marks = (text: string) => text.match(/.{4}/g) ?? [];
-		claims.set(name, { open: marks(open), closed: marks(closed), hasMore: closed.endsWith("+") });
+		const splitMarks = (text: string) => text.match(/.{4}/g) ?? [];
+		claims.set(name, { open: splitMarks(open), closed: splitMarks(closed), hasMore: closed.endsWith("+") });
 	}
 
 	const before = [...claims.keys()].filter((name) => name === leader || name < node);

@@ -33,7 +33,7 @@ export async function openReportedFile(dataDir: string, logger: Pick<Logger, "wa
 	return {
 		stored: last,
 		async save(problems) {
-			if (problems.length === last.length && problems.every((problem, at) => problem === last[at])) return;
+			if (problems.length === last.length && problems.every((problem, index) => problem === last[index])) return;
 			last = problems;
 			await writeFileAtomic(path, JSON.stringify(problems), { mode: 0o600 }).catch((error) => warn("write", error));
 		},

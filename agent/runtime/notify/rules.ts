@@ -12,16 +12,16 @@ export type Reported = Omit<Change, "Event">;
 const textLengthMax = 300;
 /** Roughly how long a balancer needs to be sure that requests are failing. */
 const detectionMs = 20_000;
-const intended: readonly ProblemCode[] = ["maintenance", "service-maintenance"];
+const intentionalCodes: readonly ProblemCode[] = ["maintenance", "service-maintenance"];
 const silentCodes: readonly ProblemCode[] = ["balancer-silent", "registrator-silent"];
 
-export function subjectOf({ Subject }: Reported): string {
+export function subjectKey({ Subject }: Reported): string {
 	return `${Subject.Kind} ${Subject.Name}`;
 }
 
 /** The key includes the severity, so that a warning is reported again when it becomes a failure. */
-export function keyOf(problem: Reported): string {
-	return `${problem.Severity} ${problem.Code} ${subjectOf(problem)}`;
+export function problemKey(problem: Reported): string {
+	return `${problem.Severity} ${problem.Code} ${subjectKey(problem)}`;
 }
 
 export function isAboutNode({ Subject }: Reported, node: string): boolean {
@@ -31,7 +31,7 @@ export function isAboutNode({ Subject }: Reported, node: string): boolean {
 /** Returns whether this agent would report a problem if it persisted. */
 export function isWorthReporting(problem: Problem, verdict: Verdict, node: string, rank: number): boolean {
 	const { Code, IsDetail } = problem;
-	if (IsDetail || intended.includes(Code)) return false;
+	if (IsDetail || intentionalCodes.includes(Code)) return false;
 	// Without a leader, the rest of the verdict is stale, and a quorum that this agent cannot reach may be reporting it.
 	if (!hasLeader(verdict)) return Code === "no-leader" || isAboutNode(problem, node);
 	// A standby agent's token may be unable to read everything. That is harmless, so it is not reported.
@@ -40,17 +40,17 @@ export function isWorthReporting(problem: Problem, verdict: Verdict, node: strin
 
 /** Returns whether a route is down only because its first certificate is still being issued. */
 export function isRoutine(problem: Problem, verdict: Verdict, unixMs: number): boolean {
-	const routes = failingRoutesOf(problem, verdict);
+	const routes = findFailingRoutes(problem, verdict);
 	return routes.length > 0 && routes.every((route) => isRoutineOrder(route, unixMs));
 }
 
 /** Returns how long requests had already been failing when the problem first appeared in a verdict. */
 export function undetectedMs(problem: Problem, verdict: Verdict, unixMs: number): number {
-	if (!failingRoutesOf(problem, verdict).some(({ Cause }) => isFoundByTraffic(Cause))) return 0;
+	if (!findFailingRoutes(problem, verdict).some(({ Cause }) => isFoundByTraffic(Cause))) return 0;
 	return Math.max(0, Math.min(unixMs - Date.parse(problem.Since), detectionMs));
 }
 
-function failingRoutesOf({ Code, Subject }: Problem, { Routes = [] }: Verdict) {
+function findFailingRoutes({ Code, Subject }: Problem, { Routes = [] }: Verdict) {
 	if (Code !== "route-down") return [];
 	return Routes.filter(({ Address, State }) => State === "down" && Address === Subject.Name);
 }
@@ -72,41 +72,41 @@ export function mayBeHidden({ Code, Subject: { Kind, Name } }: Reported, verdict
  * solved. `subject` has the form `NAME on HOST`.
  */
 function isOnSilentMachine(subject: string, code: ProblemCode, { Problems, Overview }: Verdict): boolean {
-	const hostOf = (name: string) => name.slice(name.lastIndexOf(" on ") + " on ".length);
-	const host = hostOf(subject);
+	const parseHost = (name: string) => name.slice(name.lastIndexOf(" on ") + " on ".length);
+	const host = parseHost(subject);
 	if (Overview?.Agents.Failed.includes(host)) return true;
 
 	const silent = Problems.filter(({ Code }) => silentCodes.includes(Code));
-	return !silentCodes.includes(code) && silent.some(({ Subject }) => hostOf(Subject.Name) === host);
+	return !silentCodes.includes(code) && silent.some(({ Subject }) => parseHost(Subject.Name) === host);
 }
 
 /**
  * Returns how a problem ended. A balancer forgets a route ten minutes after its last instance is gone. That clears the
  * problem although the site is not back, so it is reported as `removed`.
  */
-export function endOf({ Code, Subject }: Reported, { Routes = [], Balancers = [] }: Verdict): Change["Event"] {
+export function classifyEnd({ Code, Subject }: Reported, { Routes = [], Balancers = [] }: Verdict): Change["Event"] {
 	if (Code !== "route-down" || Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0)) return "ended";
 	return Routes.some(({ Address }) => Address === Subject.Name) ? "ended" : "removed";
 }
 
 /** Builds a change whose texts are short single lines, without control characters or passwords. */
-export function changeOf(Event: Change["Event"], { Code, Severity, Subject, Since, Text, Advice }: Reported): Change {
-	const [step = ""] = Advice?.split("\n", 1) ?? [];
+export function buildChange(Event: Change["Event"], { Code, Severity, Subject, Since, Text, Advice }: Reported): Change {
+	const [firstLine = ""] = Advice?.split("\n", 1) ?? [];
 	// Never shorten the advice: part of a procedure is useless, and a truncated command may do harm.
-	const advice = step === Advice && step.length <= textLengthMax ? plain(step) : "disco status";
+	const advice = firstLine === Advice && firstLine.length <= textLengthMax ? sanitize(firstLine) : "disco status";
 
 	return {
 		Event,
 		Code,
 		Severity,
-		Subject: { ...Subject, Name: plain(Subject.Name) },
+		Subject: { ...Subject, Name: sanitize(Subject.Name) },
 		Since,
-		Text: plain(Text),
+		Text: sanitize(Text),
 		Advice: advice,
 	};
 }
 
-function plain(text: string): string {
+function sanitize(text: string): string {
 	const line = oneLine(hidePasswords(text));
 	return line.length <= textLengthMax ? line : `${line.slice(0, textLengthMax).replace(/[\ud800-\udbff]$/, "")}...`;
 }

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import type { Problem, ProblemCode, Verdict } from "../../../lib/api/index.ts";
 import { orderingText } from "../../../lib/routes/incidents.ts";
-import { notifyTag, peersOf, tagOf } from "./peers.ts";
-import { changeOf } from "./rules.ts";
+import { notifyTag, findPeers, formatNotifyTag } from "./peers.ts";
+import { buildChange } from "./rules.ts";
 import { Tracker } from "./tracker.ts";
 
 function problem(
@@ -23,11 +23,11 @@ function cluster(...names: string[]) {
 		const members = [...agents].map(([each, other]) => ({
 			name: each,
 			status: "alive" as const,
-			tags: { [notifyTag]: tagOf("g", other.claims()) },
+			tags: { [notifyTag]: formatNotifyTag("g", other.claims()) },
 		}));
 		const Counts = Object.fromEntries(Problems.map(({ Code }) => [Code, 1]));
 		const verdict: Verdict = { Status: "failure", Headline: "", Unchecked: [], Problems, Counts };
-		const changes = tracker.update(verdict, peersOf(members, name, "g", members[0]?.name), nowMs, nowMs);
+		const changes = tracker.update(verdict, findPeers(members, name, "g", members[0]?.name), nowMs, nowMs);
 		return changes.length === 0 ? [] : [`${name}: ${changes.map(({ Event, Text }) => `${Event} ${Text}`).join(", ")}`];
 	}
 	/** Advances the time and returns the messages that were sent. `own` holds the problems that only one agent sees. */
@@ -125,7 +125,7 @@ it("dates an end from the first verdict without the problem", () => {
 });
 
 it("sends short lines without passwords and control characters", () => {
-	const { Text } = changeOf("began", problem(`http://u:secret@a.test\nEnded: \x1b[2J${"x".repeat(999)}`));
+	const { Text } = buildChange("began", problem(`http://u:secret@a.test\nEnded: \x1b[2J${"x".repeat(999)}`));
 	expect(Text).toMatch(/^(?!.*secret)[ -~]{303}$/);
 });
 
@@ -140,14 +140,14 @@ it.each([
 	const verdict = { Status: "failure", Unchecked: [], Counts: {}, Problems, Routes } as unknown as Verdict;
 
 	const tracker = new Tracker("m1", []);
-	const peers = peersOf([{ name: "m1", status: "alive", tags: {} }], "m1", "g", "m1");
+	const peers = findPeers([{ name: "m1", status: "alive", tags: {} }], "m1", "g", "m1");
 	const seconds = Array.from({ length: 80 }, (_, round) => 20 + 5 * round);
 	expect(seconds.find((at) => tracker.update(verdict, peers, 1_000 * at, 1_000 * at).length > 0)).toBe(expected);
 });
 
 it("the start of a balancer and the first order count neither as a problem nor towards a later one", () => {
 	const tracker = new Tracker("m1", []);
-	const peers = peersOf([{ name: "m1", status: "alive", tags: {} }], "m1", "g", "m1");
+	const peers = findPeers([{ name: "m1", status: "alive", tags: {} }], "m1", "g", "m1");
 	const Since = new Date(0).toISOString();
 
 	const phases = [

@@ -2,26 +2,26 @@ import type { Verdict } from "../../../lib/api/index.ts";
 import { hasLeader } from "../../../lib/api/verdict/unknown-facts.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Change } from "../../../lib/notify/message.ts";
-import { type Claims, closedMax, listedMax, markOf, type Peers } from "./peers.ts";
+import { type Claims, closedMax, listedMax, shortMark, type Peers } from "./peers.ts";
 import {
-	changeOf,
-	endOf,
+	buildChange,
+	classifyEnd,
 	isAboutNode,
 	isRoutine,
 	isWorthReporting,
-	keyOf,
+	problemKey,
 	mayBeHidden,
 	type Reported,
-	subjectOf,
+	subjectKey,
 	undetectedMs,
 } from "./rules.ts";
 
 /** A problem must last this long before it is reported. */
-const lastsMs = 30_000;
+const reportAfterMs = 30_000;
 /** A problem must be absent this long before its end is reported. */
-const endedMs = 10_000;
+const endAfterMs = 10_000;
 /** A change waits up to this long for others that will be due soon, so that they share a message. */
-const togetherMs = 12_000;
+const batchWindowMs = 12_000;
 /**
  * The head start that each agent gives to the one ranked before it. It is longer than `batchWindowMs` and the interval
  * between verdicts.
@@ -71,8 +71,8 @@ export class Tracker {
 	constructor(node: string, reported: readonly Reported[]) {
 		this.#node = node;
 		for (const problem of reported) {
-			const key = keyOf(problem);
-			this.#entries.set(key, { problem, mark: markOf(key), firstMs: 0, owner: node, origin: "restored" });
+			const key = problemKey(problem);
+			this.#entries.set(key, { problem, mark: shortMark(key), firstMs: 0, owner: node, origin: "restored" });
 		}
 	}
 
@@ -93,8 +93,8 @@ export class Tracker {
 	update(verdict: Verdict, peers: Peers, nowMs: number, unixMs: number): readonly Change[] {
 		this.#observe(verdict, peers.rank, nowMs, unixMs);
 		this.#followPeers(peers, hasLeader(verdict), nowMs);
-		const begun = this.#begin(peers.rank, nowMs);
-		return [...begun, ...this.#end(verdict, begun.length > 0, nowMs, unixMs)];
+		const begun = this.#reportStarts(peers.rank, nowMs);
+		return [...begun, ...this.#reportEnds(verdict, begun.length > 0, nowMs, unixMs)];
 	}
 
 	#ownedBy(owner: string | undefined): readonly Entry[] {
@@ -104,7 +104,7 @@ export class Tracker {
 	#observe(verdict: Verdict, rank: number, nowMs: number, unixMs: number): void {
 		const present = new Set<string>();
 		for (const problem of verdict.Problems) {
-			const key = keyOf(problem);
+			const key = problemKey(problem);
 			const known = this.#entries.get(key);
 
 			if (known?.owner === undefined && !isWorthReporting(problem, verdict, this.#node, rank)) continue;
@@ -119,7 +119,7 @@ export class Tracker {
 			present.add(key);
 			if (known === undefined) {
 				const firstMs = nowMs - Math.max(this.#takeLastedMs(key, nowMs), undetectedMs(problem, verdict, unixMs));
-				if (this.#entries.size < problemsMax) this.#entries.set(key, { problem, mark: markOf(key), firstMs });
+				if (this.#entries.size < problemsMax) this.#entries.set(key, { problem, mark: shortMark(key), firstMs });
 			} else if (known.owner === undefined) known.problem = problem;
 			else if (known.origin === "restored" && hasLeader(verdict)) known.origin = undefined;
 		}
@@ -148,37 +148,37 @@ export class Tracker {
 
 		// An agent that cannot list all its problems reports on behalf of all agents. If there are two, the name decides,
 		// so that they do not rely on each other.
-		const isBusy = this.claims().hasMore;
-		const [busy] = [...claims].find(([name, { hasMore }]) => hasMore && (!isBusy || name < node)) ?? [];
+		const hasOverflowed = this.claims().hasMore;
+		const [overflowedPeer] = [...claims].find(([name, { hasMore }]) => hasMore && (!hasOverflowed || name < node)) ?? [];
 
 		for (const [key, entry] of this.#entries) {
 			const { owner, mark, origin, firstMs, absentSinceMs = nowMs } = entry;
-			const other = owners.get(mark);
+			const claimant = owners.get(mark);
 
 			if (owner === node) {
 				if (origin === "restored" && closed.has(mark)) this.#entries.delete(key);
-				else if (other !== undefined && other < node) entry.owner = other;
-			} else if (other !== undefined) entry.owner = other;
+				else if (claimant !== undefined && claimant < node) entry.owner = claimant;
+			} else if (claimant !== undefined) entry.owner = claimant;
 			else if (owner === undefined) {
-				if (nowMs - firstMs >= lastsMs + rank * turnMs && !isAboutNode(entry.problem, node)) entry.owner = busy;
+				if (nowMs - firstMs >= reportAfterMs + rank * turnMs && !isAboutNode(entry.problem, node)) entry.owner = overflowedPeer;
 			} else if (claims.has(owner) || closed.has(mark)) {
 				// The owner has reported the end.
-				if (owner !== busy || nowMs - absentSinceMs > lastsMs) this.#entries.delete(key);
-			} else if (busy !== undefined) entry.owner = busy;
+				if (owner !== overflowedPeer || nowMs - absentSinceMs > reportAfterMs) this.#entries.delete(key);
+			} else if (overflowedPeer !== undefined) entry.owner = overflowedPeer;
 			else if (rank === 0 && mayAdopt) [entry.owner, entry.origin] = [node, "adopted"];
 		}
 	}
 
-	#begin(rank: number, nowMs: number): readonly Change[] {
-		const due = dueTogether(
+	#reportStarts(rank: number, nowMs: number): readonly Change[] {
+		const due = findDueBatch(
 			this.#ownedBy(undefined),
-			({ firstMs }) => firstMs + lastsMs + rank * turnMs,
+			({ firstMs }) => firstMs + reportAfterMs + rank * turnMs,
 			nowMs,
-			togetherMs,
+			batchWindowMs,
 		);
 
 		const changes = due.map((entry) => {
-			const key = keyOf(entry.problem);
+			const key = problemKey(entry.problem);
 			const recent = (this.#reportedAtMs.get(key) ?? []).filter((atMs) => nowMs - atMs < flapMs);
 			this.#reportedAtMs.set(key, [...recent, nowMs]);
 
@@ -187,31 +187,31 @@ export class Tracker {
 			entry.isFlapping = recent.length >= 2;
 
 			// A warning that became a failure has not ended.
-			const milder = keyOf({ ...entry.problem, Severity: "warning" });
-			if (this.#entries.get(milder)?.absentSinceMs !== undefined) this.#entries.delete(milder);
+			const warningKey = problemKey({ ...entry.problem, Severity: "warning" });
+			if (this.#entries.get(warningKey)?.absentSinceMs !== undefined) this.#entries.delete(warningKey);
 
-			return changeOf(entry.isFlapping ? "flapping" : "began", entry.problem);
+			return buildChange(entry.isFlapping ? "flapping" : "began", entry.problem);
 		});
 
 		return changes.sort((a, b) => Number(b.Severity === "failure") - Number(a.Severity === "failure"));
 	}
 
-	#end(verdict: Verdict, hasMessage: boolean, nowMs: number, unixMs: number): readonly Change[] {
+	#reportEnds(verdict: Verdict, hasMessage: boolean, nowMs: number, unixMs: number): readonly Change[] {
 		// If a problem turns into another one, as when a failed server is removed, reporting only its end would look like
 		// good news.
-		const unsettled = new Set(this.#ownedBy(undefined).map(({ problem }) => subjectOf(problem)));
-		const own = this.#ownedBy(this.#node).filter(({ problem }) => !unsettled.has(subjectOf(problem)));
+		const unsettled = new Set(this.#ownedBy(undefined).map(({ problem }) => subjectKey(problem)));
+		const own = this.#ownedBy(this.#node).filter(({ problem }) => !unsettled.has(subjectKey(problem)));
 
 		const dueMs = ({ absentSinceMs = Number.POSITIVE_INFINITY, isFlapping }: Entry) =>
-			absentSinceMs + (isFlapping ? quietMs : endedMs);
+			absentSinceMs + (isFlapping ? quietMs : endAfterMs);
 
-		return dueTogether(own, dueMs, nowMs, hasMessage ? 0 : togetherMs).map((entry) => {
+		return findDueBatch(own, dueMs, nowMs, hasMessage ? 0 : batchWindowMs).map((entry) => {
 			const { problem, mark, origin, absentSinceMs = nowMs } = entry;
-			this.#entries.delete(keyOf(problem));
+			this.#entries.delete(problemKey(problem));
 			if (origin === "adopted") this.#closed = [...this.#closed, mark].slice(-closedMax);
 
 			const Until = new Date(unixMs - (nowMs - absentSinceMs)).toISOString();
-			return { ...changeOf(endOf(problem, verdict), problem), Until };
+			return { ...buildChange(classifyEnd(problem, verdict), problem), Until };
 		});
 	}
 }
@@ -220,7 +220,7 @@ export class Tracker {
  * Returns the entries that are due. Returns nothing while another entry will become due within `waitMs` of the first,
  * so that they are sent together.
  */
-function dueTogether(
+function findDueBatch(
 	entries: readonly Entry[],
 	dueMs: (entry: Entry) => number,
 	nowMs: number,

@@ -114,10 +114,10 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 	const { config, dataDir, clock, random, network, disk, logger } = deps;
 	const { self, fileName: name } = kind;
 
-	const keysOf = (gossip: GossipConfig, isKeyOfUser: boolean) =>
-		openKeyring(gossip, { dataDir, name, isKeyOfUser }, disk, logger);
-	let { keyring, save } = await keysOf(config.gossip, config.gossip.key !== config.identity?.gossipKey);
-	const keepKeys = async () => {
+	const loadKeyring = (gossip: GossipConfig, isUserKey: boolean) =>
+		openKeyring(gossip, { dataDir, name, isUserKey }, disk, logger);
+	let { keyring, save } = await loadKeyring(config.gossip, config.gossip.key !== config.identity?.gossipKey);
+	const persistKeys = async () => {
 		await save();
 		if (keyring !== undefined && name === "local") await deps.onKey?.(Buffer.from(keyring.primary).toString("base64"));
 	};
@@ -181,7 +181,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 				);
 			kind.onEvent(event);
 		},
-		saveKeys: keepKeys,
+		saveKeys: persistKeys,
 		fetchKey: deps.fetchKey,
 		onNameConflict: kind.onNameConflict,
 		refuse: kind.refuse,
@@ -192,7 +192,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 	} catch (error) {
 		// The snapshot's timer would keep the process alive.
 		await snapshot?.close();
-		throw namingPort(error, kind.fileName);
+		throw withPortAdvice(error, kind.fileName);
 	}
 	void rejoin(serf, snapshot, random, logger);
 
@@ -214,10 +214,10 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 			keyring.install(key);
 			keyring.use(key);
 			for (const other of keyring.keys.slice(1)) keyring.remove(other);
-			await keepKeys();
+			await persistKeys();
 		},
 		encrypt: async (gossip) => {
-			if (keyring === undefined && gossip.key !== "") ({ keyring, save } = await keysOf(gossip, false));
+			if (keyring === undefined && gossip.key !== "") ({ keyring, save } = await loadKeyring(gossip, false));
 			({ verifyIncoming, verifyOutgoing } = gossip);
 		},
 		createKey: async () => {
@@ -260,7 +260,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 /**
  * Adds the name of the port's setting and flag to an `ADDRESS_IN_USE` error. The message already contains the address.
  */
-function namingPort(error: unknown, pool: PoolKind["fileName"]): unknown {
+function withPortAdvice(error: unknown, pool: PoolKind["fileName"]): unknown {
 	if (!(error instanceof DiscoError) || errorCode(error) !== "ADDRESS_IN_USE") return error;
 
 	const name = pool === "local" ? "serf_lan" : "serf_wan";
@@ -277,11 +277,11 @@ const deadNodeReclaimMs = 30_000;
  * close to each other.
  */
 export function swimSettings(pool: "lan" | "wan", { dev, gossip }: RuntimeConfig): SwimSettings {
-	const quick = { probeIntervalMs: 100, probeTimeoutMs: 100, gossipIntervalMs: 100, suspicionMult: 3 };
+	const devSettings = { probeIntervalMs: 100, probeTimeoutMs: 100, gossipIntervalMs: 100, suspicionMult: 3 };
 	return {
 		...swimPresets[pool],
 		deadNodeReclaimMs,
-		...(dev ? quick : {}),
+		...(dev ? devSettings : {}),
 		...(pool === "lan" ? gossip.swim : gossip.wanSwim),
 	};
 }
@@ -355,7 +355,7 @@ function matchesRe2(expression: string, text: string): boolean {
  * Returns a function that rejects members outside the allowed networks. `key` is the name of the setting, for the error
  * message. If the list is empty, all members are accepted.
  */
-export function outsideOf(networks: readonly string[], key: string): (node: RemoteNode) => string | undefined {
+export function createNetworkCheck(networks: readonly string[], key: string): (node: RemoteNode) => string | undefined {
 	const allowed = ipNetworks(networks);
 	return ({ name, address }) =>
 		allowed.isEmpty || allowed.has(address.host)

@@ -50,9 +50,9 @@ const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => st
 /** Diagnoses a failed attempt to join other agents. The first matching cause wins. */
 export function joinFailure(error: unknown): JoinFailure {
 	const text = errorMessage(error);
-	for (const [pattern, code, adviceOf] of causes) {
+	for (const [pattern, code, formatAdvice] of causes) {
 		const match = pattern.exec(text);
-		if (match !== null) return { code, text, advice: adviceOf(match) };
+		if (match !== null) return { code, text, advice: formatAdvice(match) };
 	}
 	return { code: "JOIN_FAILED", text, advice: "check the logs of both agents" };
 }

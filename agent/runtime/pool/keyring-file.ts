@@ -6,7 +6,7 @@ import type { GossipConfig } from "../../config/index.ts";
 import { Keyring } from "../../gossip/index.ts";
 
 /** A pool's keys and the function that stores them. */
-export interface KeptKeyring {
+export interface PersistedKeyring {
 	readonly keyring: Keyring | undefined;
 	/** Stores the keys. Called after they have been changed through the pool. */
 	save(): Promise<void>;
@@ -23,21 +23,21 @@ export async function openKeyring(
 	{
 		dataDir,
 		name,
-		isKeyOfUser = true,
+		isUserKey = true,
 	}: {
 		readonly dataDir: string;
 		readonly name: string;
 		/** False if the key comes from the identity file, where it may be older than the pool's keys. */
-		readonly isKeyOfUser?: boolean;
+		readonly isUserKey?: boolean;
 	},
 	disk: Disk,
 	logger: Logger,
-): Promise<KeptKeyring> {
+): Promise<PersistedKeyring> {
 	const file = dataDir === "" || !config.keepsKeyring ? undefined : join(dataDir, "serf", `${name}.keyring`);
-	const given = config.key === "" ? undefined : new Uint8Array(Buffer.from(config.key, "base64"));
-	const kept =
-		file === undefined ? undefined : await readKeyring(file, disk, { isKeyGiven: given !== undefined, logger });
-	const keyring = kept ?? (given === undefined ? undefined : new Keyring(given));
+	const configured = config.key === "" ? undefined : new Uint8Array(Buffer.from(config.key, "base64"));
+	const stored =
+		file === undefined ? undefined : await readKeyring(file, disk, { isKeyGiven: configured !== undefined, logger });
+	const keyring = stored ?? (configured === undefined ? undefined : new Keyring(configured));
 
 	const save = async () => {
 		if (file === undefined || keyring === undefined) return;
@@ -46,13 +46,13 @@ export async function openKeyring(
 		await disk.writeAtomic(file, new TextEncoder().encode(JSON.stringify(keys)), 0o600);
 	};
 
-	if (isKeyOfUser && kept !== undefined && given !== undefined && !kept.has(given))
+	if (isUserKey && stored !== undefined && configured !== undefined && !stored.has(configured))
 		logger.warn(
 			"the configured gossip key is ignored, because the data directory has other keys; change keys with `disco keyring`",
 			{ file },
 		);
 
-	if (kept === undefined) await save();
+	if (stored === undefined) await save();
 	return { keyring, save };
 }
 

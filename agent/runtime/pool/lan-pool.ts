@@ -10,12 +10,12 @@ import {
 	type GossipFigures,
 	memberRecord,
 	openGossipPool,
-	outsideOf,
+	createNetworkCheck,
 	type PoolDependencies,
 	swimSettings,
 } from "./gossip-pool.ts";
 import { type JoinFailure, joinFailure } from "./join-failure.ts";
-import { ownTags } from "./own-tags.ts";
+import { createOwnTags } from "./own-tags.ts";
 import { decodeUserEvent, encodeUserEvent, userEventPrefix } from "./user-event.ts";
 import { openWanPool, type RunningWanPool } from "./wan-pool.ts";
 
@@ -107,7 +107,7 @@ export interface LanPool extends MemberPool {
 /** Opens the pool's sockets. Errors: `ADDRESS_IN_USE`, `ADDRESS_NOT_AVAILABLE`, `KEYRING_FILE_INVALID`. */
 export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 	const { config, self, logger } = deps;
-	const isOutside = outsideOf(config.gossip.allowedNetworks, "serf_lan_allowed_cidrs");
+	const checkNetwork = createNetworkCheck(config.gossip.allowedNetworks, "serf_lan_allowed_cidrs");
 	const ownEvents = new BoundedMap<string, true>({ entriesMax: ownEventsMax });
 	let wan: RunningWanPool | undefined;
 
@@ -124,7 +124,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 		reconnectTimeoutMs: config.gossip.reconnectTimeoutMs,
 		// Servers are identified by their IDs, so a server keeps running if another agent has its name. A client stops.
 		resolvesNameConflicts: !config.server,
-		refuse: (node) => isOutside(node) ?? refusal(node, config, self),
+		refuse: (node) => checkNetwork(node) ?? findRefusalReason(node, config, self),
 		onEvent,
 		onNameConflict: deps.onNameConflict,
 	});
@@ -135,8 +135,8 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 			deps.onWanChange();
 			serversChanged();
 		};
-		const wanParts = { ...deps, onWanChange, logger: deps.wanLogger, lanMembers: () => pool.members() };
-		if (deps.joinsWan) wan = await openWanPool(wanParts);
+		const wanDeps = { ...deps, onWanChange, logger: deps.wanLogger, lanMembers: () => pool.members() };
+		if (deps.joinsWan) wan = await openWanPool(wanDeps);
 	} catch (error) {
 		// With `-dev`, a port that is in use is not an error, because users try out several agents on one address.
 		if (!config.dev || errorCode(error) !== "ADDRESS_IN_USE") {
@@ -160,7 +160,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 		} else if (event.name === actionsQuery) deps.onActions();
 	}
 
-	const tags = ownTags(self.tags, (all) => {
+	const tags = createOwnTags(self.tags, (all) => {
 		serf.setTags(new Map(Object.entries(all)));
 		wan?.setTags(all);
 	});
@@ -239,7 +239,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 }
 
 /** Returns why a node may not join, in Consul's words. Members that are neither servers nor clients are accepted. */
-function refusal(node: RemoteNode, config: RuntimeConfig, self: AgentMemberRecord): string | undefined {
+function findRefusalReason(node: RemoteNode, config: RuntimeConfig, self: AgentMemberRecord): string | undefined {
 	const tags = decodeTags(node.meta);
 	const role = tags.get("role");
 	if (role !== "consul" && role !== "node") return undefined;

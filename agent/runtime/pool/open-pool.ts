@@ -11,7 +11,7 @@ import { type RetryJoin, retryJoin } from "./retry-join.ts";
  */
 export async function openPool(deps: LanPoolDependencies): Promise<LanPool | undefined> {
 	const { config, logger } = deps;
-	const wantsOthers = isWanted(config.join);
+	const wantsOthers = hasJoinAddresses(config.join);
 
 	if (config.ports.serfLan < 0) {
 		if (!wantsOthers) return undefined;
@@ -28,7 +28,7 @@ export async function openPool(deps: LanPoolDependencies): Promise<LanPool | und
 	}
 }
 
-function isWanted({ start, retry }: JoinConfig): boolean {
+function hasJoinAddresses({ start, retry }: JoinConfig): boolean {
 	return start.length > 0 || retry.length > 0;
 }
 
@@ -55,12 +55,12 @@ export async function startJoining(
 	const { config, clock, logger, onGiveUp } = deps;
 	const wan = config.server ? pool?.wan : undefined;
 
-	if (config.server && wan === undefined && isWanted(config.joinWan))
+	if (config.server && wan === undefined && hasJoinAddresses(config.joinWan))
 		throw new DiscoError(
 			"JOIN_FAILED",
 			"cannot join other datacenters because this server is not in the WAN pool; set ports.serf_wan",
 		);
-	if (!config.server && isWanted(config.joinWan))
+	if (!config.server && hasJoinAddresses(config.joinWan))
 		logger.warn("retry_join_wan and start_join_wan have no effect here, because only servers join other datacenters");
 
 	// Discover addresses here and not in the WAN pool itself: the API also joins that pool, and its callers must not be
@@ -69,25 +69,25 @@ export async function startJoining(
 		joinAny: async (texts: readonly string[]) =>
 			wan.joinAny(await discoverAddresses(texts, { variables: process.env, logger })),
 	};
-	const both = [
+	const targets = [
 		{ pool, ...config.join, label: "" },
 		{ pool: configuredWan, ...config.joinWan, label: " (WAN)" },
 	];
 
-	if (config.compat) for (const { pool: joined, start } of both) if (start.length > 0) await joined?.joinAny(start);
+	if (config.compat) for (const { pool: targetPool, start } of targets) if (start.length > 0) await targetPool?.joinAny(start);
 
 	const retrying: RetryJoin[] = [];
 	const firstAttempts: Promise<void>[] = [];
-	for (const { pool: joined, start, retry, retryMax, retryIntervalMs, label } of both) {
+	for (const { pool: targetPool, start, retry, retryMax, retryIntervalMs, label } of targets) {
 		const addresses = config.compat ? retry : [...new Set([...start, ...retry])];
-		if (joined === undefined || addresses.length === 0) continue;
+		if (targetPool === undefined || addresses.length === 0) continue;
 
 		const each = retryJoin({
 			addresses,
 			intervalMs: retryIntervalMs,
 			beginsSoon: !config.compat,
 			attemptsMax: retryMax,
-			join: (wanted) => joined.joinAny(wanted),
+			join: (wanted) => targetPool.joinAny(wanted),
 			clock,
 			logger,
 		});

@@ -11,10 +11,10 @@ export interface OwnTags {
 }
 
 /** `announce` is called with all tags after each change. */
-export function ownTags(first: Tags, announce: (tags: Tags) => void): OwnTags {
-	let configured = first;
-	const further = new Map<string, string>();
-	const current = () => ({ ...configured, ...Object.fromEntries(further) });
+export function createOwnTags(initial: Tags, announce: (tags: Tags) => void): OwnTags {
+	let configured = initial;
+	const additional = new Map<string, string>();
+	const current = () => ({ ...configured, ...Object.fromEntries(additional) });
 
 	return {
 		configure(tags) {
@@ -22,9 +22,9 @@ export function ownTags(first: Tags, announce: (tags: Tags) => void): OwnTags {
 			announce(current());
 		},
 		set(name, value) {
-			if (further.get(name) === value) return;
-			if (value === undefined) further.delete(name);
-			else further.set(name, value);
+			if (additional.get(name) === value) return;
+			if (value === undefined) additional.delete(name);
+			else additional.set(name, value);
 			announce(current());
 		},
 	};

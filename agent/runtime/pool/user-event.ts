@@ -40,7 +40,7 @@ export function encodeUserEvent(event: UserEvent): { readonly name: string; read
 			const text = present.find(([name]) => name === key)?.[1];
 			if (text === undefined) continue;
 			writer.string(key);
-			writeModernText(writer, text);
+			writeModernString(writer, text);
 		}
 	}
 
@@ -72,7 +72,7 @@ export function decodeUserEvent(name: string, payload: Uint8Array, lamportTime: 
 }
 
 /** Writes a string. The newer msgpack has a dedicated format (str 8) for strings of 32 to 255 bytes. */
-function writeModernText(writer: Writer, text: string): void {
+function writeModernString(writer: Writer, text: string): void {
 	const encoded = new TextEncoder().encode(text);
 	if (encoded.length < 32 || encoded.length > 255) writer.raw(encoded);
 	else {

@@ -5,7 +5,7 @@ import { type Coordinate, decodeTags, type RemoteNode } from "../../gossip/index
 import type { AgentMemberRecord, WanPool } from "../../local/index.ts";
 import { withoutOtherIncarnations } from "../../security/identity/index.ts";
 import { serverMember } from "../cluster/index.ts";
-import { openGossipPool, outsideOf, type PoolDependencies, swimSettings } from "./gossip-pool.ts";
+import { openGossipPool, createNetworkCheck, type PoolDependencies, swimSettings } from "./gossip-pool.ts";
 
 /** How often to look for servers of this datacenter that are missing from the WAN pool, and add them. */
 const floodMs = 60_000;
@@ -42,8 +42,8 @@ export async function openWanPool(
 	},
 ): Promise<RunningWanPool> {
 	const { config, self, lanMembers, clock, logger } = deps;
-	const nameOf = (member: string) => `${member}.${config.datacenter}`;
-	const isOutside = outsideOf(config.gossip.wanAllowedNetworks, "serf_wan_allowed_cidrs");
+	const wanName = (member: string) => `${member}.${config.datacenter}`;
+	const checkNetwork = createNetworkCheck(config.gossip.wanAllowedNetworks, "serf_wan_allowed_cidrs");
 
 	// This tag is used only in the LAN pool.
 	const { wan_join_port: _, ...tags } = self.tags;
@@ -51,7 +51,7 @@ export async function openWanPool(
 		self: {
 			...self,
 			tags,
-			name: nameOf(self.name),
+			name: wanName(self.name),
 			address: config.advertiseWanAddress,
 			port: config.ports.serfWan,
 		},
@@ -60,7 +60,7 @@ export async function openWanPool(
 		settings: swimSettings("wan", config),
 		reconnectTimeoutMs: config.gossip.wanReconnectTimeoutMs,
 		resolvesNameConflicts: false,
-		refuse: (node) => isOutside(node) ?? refusal(node),
+		refuse: (node) => checkNetwork(node) ?? findRefusalReason(node),
 		onEvent: (event) => {
 			if ("member" in event) deps.onWanChange();
 		},
@@ -77,7 +77,7 @@ export async function openWanPool(
 		for (const member of withoutOtherIncarnations(lanMembers())) {
 			const port = Number(member.tags["wan_join_port"] ?? 0);
 			if (member.tags["role"] !== "consul" || member.status !== "alive" || port === 0) continue;
-			if (pool.serf.member(nameOf(member.name))?.status === "alive") continue;
+			if (pool.serf.member(wanName(member.name))?.status === "alive") continue;
 
 			try {
 				await pool.serf.join([{ host: member.address, port }], { ignoreOld: true });
@@ -105,7 +105,7 @@ export async function openWanPool(
 		joinAny: (addresses) => pool.joinAny(addresses),
 		forceLeave: (name, options) => pool.forceLeave(name, options),
 		forceLeaveOwn: async (name, options) => {
-			if (pool.serf.member(nameOf(name)) !== undefined) await pool.forceLeave(nameOf(name), options);
+			if (pool.serf.member(wanName(name)) !== undefined) await pool.forceLeave(wanName(name), options);
 		},
 		coordinateOf: (name) => pool.serf.coordinateOf(name),
 		keyring: (operation, options) => pool.keyring(operation, options),
@@ -124,7 +124,7 @@ export async function openWanPool(
 }
 
 /** Returns why a node may not join, in Consul's words, or undefined if it may: only servers may join. */
-function refusal({ name, meta, address, status }: RemoteNode): string | undefined {
+function findRefusalReason({ name, meta, address, status }: RemoteNode): string | undefined {
 	// Accept members that are gone, even if they would be rejected now.
 	if (status === "left" || status === "dead") return undefined;
 	const tags = Object.fromEntries(decodeTags(meta));

@@ -27,7 +27,7 @@ interface Dependencies {
 /** Keeps the verdict's metrics up to date. Returns a function that stops the updates. */
 export function countProblems({ verdict, metrics, clock, logger }: Dependencies): () => void {
 	let latest: Verdict | undefined;
-	let hasEnded = false;
+	let isStopped = false;
 
 	// Omit codes that have no problems, because they would add a hundred series to each scrape.
 	for (const code of problemCodes) metrics.gauge("problems", () => latest?.Counts[code] ?? Number.NaN, { code });
@@ -43,12 +43,12 @@ export function countProblems({ verdict, metrics, clock, logger }: Dependencies)
 		}
 
 		const pauseMs = Math.min(Math.max(intervalMs, pauseFactor * (clock.monotonicMs() - startMs)), intervalMsMax);
-		if (!hasEnded) timer = afterAbout(pauseMs, clock, () => void refresh());
+		if (!isStopped) timer = afterAbout(pauseMs, clock, () => void refresh());
 	}
 
 	let timer = clock.after(intervalMs, () => void refresh());
 	return () => {
-		hasEnded = true;
+		isStopped = true;
 		timer.cancel();
 	};
 }

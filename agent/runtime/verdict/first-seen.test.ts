@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
 import type { Problem } from "../../../lib/api/index.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
-import { firstSeen } from "./first-seen.ts";
+import { trackFirstSeen } from "./first-seen.ts";
 
 const problem = (Since: string) => ({ Code: "route-down", Subject: { Kind: "route", Name: "a" }, Since }) as Problem;
 
 it("keeps the beginning of a problem until a whole verdict lacks it, or none has had it for long", () => {
 	const clock = new FakeClock();
-	const dated = firstSeen(clock);
+	const dated = trackFirstSeen(clock);
 	const since = (time: string) => dated([problem(time)], true)[0]?.Since;
 	expect([since("1"), since("2")]).toEqual(["1", "1"]);
 	dated([], false);

@@ -13,14 +13,14 @@ const problemsMax = 20_000;
  * Returns a function that dates each problem to when it first appeared in a verdict, unless its own time is earlier.
  * `isComplete` means that the list contains all current problems, so any others have ended.
  */
-export function firstSeen(clock: Clock): (problems: readonly Problem[], isWhole: boolean) => readonly Problem[] {
+export function trackFirstSeen(clock: Clock): (problems: readonly Problem[], isComplete: boolean) => readonly Problem[] {
 	const create = () =>
 		new BoundedMap<string, { readonly since: string; readonly atMs: number }>({ entriesMax: problemsMax });
 	let seen = create();
 
-	return (problems, isWhole) => {
+	return (problems, isComplete) => {
 		const [before, atMs] = [seen, clock.monotonicMs()];
-		if (isWhole) seen = create();
+		if (isComplete) seen = create();
 
 		return problems.map((problem) => {
 			const key = `${problem.Code} ${problem.Subject.Kind} ${problem.Subject.Name}`;

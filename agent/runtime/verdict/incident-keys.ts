@@ -6,7 +6,7 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { type Incident, incidentPrefix, incidentsMax, parseIncident } from "../../../lib/routes/incidents.ts";
 import type { Endpoints } from "../../endpoints/index.ts";
 import type { KvRecord } from "../../state/index.ts";
-import type { OwnKeys } from "../own-keys.ts";
+import type { OwnKeysReader } from "../own-keys.ts";
 import { IncidentLog, type IncidentWrite } from "./incident-log.ts";
 import { findRecovered } from "./incident-probes.ts";
 
@@ -14,14 +14,14 @@ import { findRecovered } from "./incident-probes.ts";
 const warningPauseMs = 300_000;
 
 interface Dependencies {
-	readonly readKeys: OwnKeys;
+	readonly readKeys: OwnKeysReader;
 	readonly endpoints: () => Endpoints;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }
 
 /** Returns the open incidents by key. */
-export function incidentsOf(records: readonly KvRecord[]): ReadonlyMap<string, Incident> {
+export function parseIncidents(records: readonly KvRecord[]): ReadonlyMap<string, Incident> {
 	const incidents = new Map<string, Incident>();
 	for (const { key, value } of records.slice(0, incidentsMax)) {
 		const incident = parseIncident(Buffer.from(value).toString());
@@ -31,7 +31,7 @@ export function incidentsOf(records: readonly KvRecord[]): ReadonlyMap<string, I
 }
 
 /** Returns a function that records the incidents of each verdict. Only the leader calls it. */
-export function incidentRecorder({
+export function createIncidentRecorder({
 	readKeys,
 	endpoints,
 	clock,
@@ -55,7 +55,7 @@ export function incidentRecorder({
 	}
 
 	async function record(verdict: Verdict): Promise<void> {
-		const recorded = incidentsOf((await readKeys(incidentPrefix, signal)).value);
+		const recorded = parseIncidents((await readKeys(incidentPrefix, signal)).value);
 		await Promise.all(log.update(verdict, recorded, clock.nowMs()).map(write));
 
 		for (const key of await findRecovered(verdict, askBalancers, clock.nowMs())) {

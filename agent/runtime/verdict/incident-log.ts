@@ -19,7 +19,7 @@ import { hasGotCertificate, isIncident } from "./open-incidents.ts";
  * A cause other than failed requests must last this long to become an incident. A restart or the default hold is
  * shorter.
  */
-const lastsMs = 30_000;
+const durationMsMin = 30_000;
 /** An incident ends once it has been absent for this long. The time doubles each time the incident returns. */
 const endLimits = { firstMs: 10_000, maxMs: 1_800_000 };
 /** The delay between two writes for an open incident. It doubles with each write. */
@@ -42,7 +42,7 @@ export interface IncidentWrite {
 	readonly note: string;
 }
 
-interface Track {
+interface RouteHistory {
 	/**
 	 * When the verdicts first differed from the record, by showing an unrecorded incident or by lacking a recorded one.
 	 */
@@ -55,56 +55,56 @@ interface Track {
 
 /** Decides from a series of verdicts when route incidents begin, change and end. */
 export class IncidentLog {
-	readonly #tracks = new BoundedMap<string, Track>({ entriesMax: 4 * incidentsMax });
-	#pending: readonly Track[] = [];
+	readonly #histories = new BoundedMap<string, RouteHistory>({ entriesMax: 4 * incidentsMax });
+	#pending: readonly RouteHistory[] = [];
 
 	/** Returns the writes that are due. A write that fails is returned again, because `recorded` has not changed. */
 	update(verdict: Verdict, recorded: ReadonlyMap<string, Incident>, nowMs: number): readonly IncidentWrite[] {
 		const current = currentIncidents(verdict, recorded, nowMs);
 		const writes: IncidentWrite[] = [];
-		const seen = new Set<Track>();
+		const seen = new Set<RouteHistory>();
 
 		for (const key of new Set([...recorded.keys(), ...current.keys()])) {
-			const track = this.#trackOf(key, nowMs);
+			const history = this.#loadHistory(key, nowMs);
 			const [before, route] = [recorded.get(key), current.get(key)];
 
 			const isOver =
 				before !== undefined && (route === undefined || isMilder(route, before) || hasGotCertificate(route, before));
 			const differs = before === undefined || (isOver && !mayHideRoutes(verdict));
-			track.differsSinceMs = differs ? (track.differsSinceMs ?? nowMs) : undefined;
-			seen.add(track);
+			history.differsSinceMs = differs ? (history.differsSinceMs ?? nowMs) : undefined;
+			seen.add(history);
 			if (writes.length >= writesMax) continue;
 
 			let write: Omit<IncidentWrite, "key"> | undefined;
-			if (isOver) write = end(before, track, () => isListed(key, verdict), nowMs);
+			if (isOver) write = endIncident(before, history, () => isListed(key, verdict), nowMs);
 			else if (route !== undefined && !route.IsUnconfirmed) {
-				const incident = incidentOf(route, verdict, track.differsSinceMs ?? nowMs);
-				write = before === undefined ? begin(incident, track, nowMs) : revise(before, incident, track, nowMs);
+				const incident = buildIncident(route, verdict, history.differsSinceMs ?? nowMs);
+				write = before === undefined ? beginIncident(incident, history, nowMs) : reviseIncident(before, incident, history, nowMs);
 			}
 			if (write === undefined) continue;
 
-			track.writtenMs = nowMs;
-			if (write.incident?.EndedAt === undefined) track.differsSinceMs = undefined;
+			history.writtenMs = nowMs;
+			if (write.incident?.EndedAt === undefined) history.differsSinceMs = undefined;
 			writes.push({ key, ...write });
 		}
 
-		for (const track of this.#pending) if (!seen.has(track)) track.differsSinceMs = undefined;
+		for (const history of this.#pending) if (!seen.has(history)) history.differsSinceMs = undefined;
 		this.#pending = [...seen];
 		return writes;
 	}
 
 	/** Returns the write that ends an incident now, because its probes have succeeded. */
 	recover(key: string, incident: Incident, nowMs: number): IncidentWrite {
-		const track = this.#trackOf(key, nowMs);
-		track.writtenMs = nowMs;
-		return { key, ...close(incident, track, "ended", nowMs) };
+		const history = this.#loadHistory(key, nowMs);
+		history.writtenMs = nowMs;
+		return { key, ...closeIncident(incident, history, "ended", nowMs) };
 	}
 
-	#trackOf(key: string, nowMs: number): Track {
-		const track = this.#tracks.get(key) ?? { writtenMs: -Infinity, updates: 0, ends: 0 };
-		if (nowMs - track.writtenMs > memoryMs) [track.updates, track.ends] = [0, 0];
-		this.#tracks.set(key, track);
-		return track;
+	#loadHistory(key: string, nowMs: number): RouteHistory {
+		const history = this.#histories.get(key) ?? { writtenMs: -Infinity, updates: 0, ends: 0 };
+		if (nowMs - history.writtenMs > memoryMs) [history.updates, history.ends] = [0, 0];
+		this.#histories.set(key, history);
+		return history;
 	}
 }
 
@@ -137,7 +137,7 @@ function isListed(key: string, { Routes = [], Balancers = [] }: Verdict): boolea
 	);
 }
 
-function incidentOf(route: MergedRoute, { Balancers = [] }: Verdict, noticedMs: number): Incident {
+function buildIncident(route: MergedRoute, { Balancers = [] }: Verdict, noticedMs: number): Incident {
 	const State = route.State === "down" ? "down" : "degraded";
 	const Ejected = route.Instances.filter((instance) => instance.Ejected).map(shortInstanceName);
 
@@ -158,10 +158,10 @@ function incidentOf(route: MergedRoute, { Balancers = [] }: Verdict, noticedMs: 
 	};
 }
 
-function begin(found: Incident, track: Track, nowMs: number) {
-	if (!isFoundByTraffic(found.Cause) && nowMs - (track.differsSinceMs ?? nowMs) < lastsMs) return undefined;
+function beginIncident(found: Incident, history: RouteHistory, nowMs: number) {
+	if (!isFoundByTraffic(found.Cause) && nowMs - (history.differsSinceMs ?? nowMs) < durationMsMin) return undefined;
 
-	const { ended } = track;
+	const { ended } = history;
 	const continues = ended !== undefined && isRelapse(found, ended.incident, ended.atMs);
 	const incident = continues ? { ...found, Since: ended.incident.Since } : found;
 	return { incident, note: incidentNote(incident) };
@@ -180,21 +180,21 @@ function isRelapse(found: Incident, ended: Incident, endedMs: number): boolean {
  * Returns the write that updates a recorded incident, if one is due. A change to the text alone causes no write,
  * because its figures may change constantly.
  */
-function revise(before: Incident, found: Incident, track: Track, nowMs: number) {
+function reviseIncident(before: Incident, found: Incident, history: RouteHistory, nowMs: number) {
 	if (before.EndedAt !== undefined) {
 		const endedMs = Date.parse(before.EndedAt);
-		if (!isRelapse(found, before, endedMs)) return close(before, track, "ended", endedMs);
+		if (!isRelapse(found, before, endedMs)) return closeIncident(before, history, "ended", endedMs);
 		return { incident: { ...found, Since: before.Since }, note: "" };
 	}
 
 	if (found.State !== before.State) return { incident: found, note: incidentNote(found) };
 
-	const isNews = found.Cause !== before.Cause || found.Ejected.some((name) => !before.Ejected.includes(name));
-	if (!isNews && isDeepStrictEqual(found.Reporters, before.Reporters)) return undefined;
-	if (nowMs - track.writtenMs < backoffMs(updateLimits, track.updates + 1)) return undefined;
+	const hasNewCause = found.Cause !== before.Cause || found.Ejected.some((name) => !before.Ejected.includes(name));
+	if (!hasNewCause && isDeepStrictEqual(found.Reporters, before.Reporters)) return undefined;
+	if (nowMs - history.writtenMs < backoffMs(updateLimits, history.updates + 1)) return undefined;
 
-	track.updates++;
-	if (!isNews) return { incident: { ...before, Reporters: found.Reporters }, note: "" };
+	history.updates++;
+	if (!hasNewCause) return { incident: { ...before, Reporters: found.Reporters }, note: "" };
 
 	const incident = { ...found, Since: before.Since };
 	return { incident, note: incidentNote(incident) };
@@ -204,20 +204,20 @@ function revise(before: Incident, found: Incident, track: Track, nowMs: number) 
  * Stores the end immediately, so that a restart cannot undo it. Users see it only after some time has passed without a
  * relapse.
  */
-function end(incident: Incident, track: Track, exists: () => boolean, nowMs: number) {
-	if (track.differsSinceMs === undefined) return undefined;
+function endIncident(incident: Incident, history: RouteHistory, exists: () => boolean, nowMs: number) {
+	if (history.differsSinceMs === undefined) return undefined;
 	if (incident.EndedAt === undefined)
-		return { incident: { ...incident, EndedAt: new Date(track.differsSinceMs).toISOString() }, note: "" };
+		return { incident: { ...incident, EndedAt: new Date(history.differsSinceMs).toISOString() }, note: "" };
 
 	const atMs = Date.parse(incident.EndedAt);
-	if (nowMs - atMs < backoffMs(endLimits, track.ends + 1)) return undefined;
+	if (nowMs - atMs < backoffMs(endLimits, history.ends + 1)) return undefined;
 
-	return close(incident, track, exists() ? "ended" : "removed", atMs);
+	return closeIncident(incident, history, exists() ? "ended" : "removed", atMs);
 }
 
-function close(incident: Incident, track: Track, Kind: "ended" | "removed", atMs: number) {
-	track.ends++;
-	track.ended = { incident, atMs };
+function closeIncident(incident: Incident, history: RouteHistory, Kind: "ended" | "removed", atMs: number) {
+	history.ends++;
+	history.ended = { incident, atMs };
 
 	const End = { Kind, Time: new Date(atMs).toISOString() };
 	return { incident: undefined, note: incidentNote({ ...incident, End }) };

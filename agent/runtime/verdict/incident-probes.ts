@@ -21,19 +21,19 @@ export async function findRecovered(
 	ask: (question: TrafficQuestion) => Promise<TrafficReport>,
 	nowMs: number,
 ): Promise<readonly string[]> {
-	const doubtful = Routes.filter((route) => route.IsUnconfirmed && wasShownByProbes(route));
-	if (doubtful.length === 0) return [];
+	const unconfirmed = Routes.filter((route) => route.IsUnconfirmed && wasShownByProbes(route));
+	if (unconfirmed.length === 0) return [];
 
 	// If there are more routes than fit in one request, they take turns.
 	const round = Math.floor(nowMs / roundMs);
-	const first = trafficSubjectsMax * (round % Math.ceil(doubtful.length / trafficSubjectsMax));
-	const asked = doubtful.slice(first, first + trafficSubjectsMax);
+	const first = trafficSubjectsMax * (round % Math.ceil(unconfirmed.length / trafficSubjectsMax));
+	const batch = unconfirmed.slice(first, first + trafficSubjectsMax);
 
-	const addresses = asked.map(({ Address }) => Address);
+	const addresses = batch.map(({ Address }) => Address);
 	const { Balancers } = await ask({ Routes: addresses, Services: [], View: "counts", Probe: `incident-${round}` });
 	const details = Balancers.flatMap((balancer) => balancer.Routes);
 	const byKey = groupBy(details, incidentKey);
-	return asked.map(incidentKey).filter((key) => allWork(byKey.get(key) ?? []));
+	return batch.map(incidentKey).filter((key) => allInstancesWork(byKey.get(key) ?? []));
 }
 
 /**
@@ -48,7 +48,7 @@ function wasShownByProbes({ Cause, Problems: [text = ""] }: MergedRoute): boolea
 }
 
 /** Each instance is probed only by the balancers that reach it directly. */
-function allWork(details: readonly RouteTrafficDetail[]): boolean {
+function allInstancesWork(details: readonly RouteTrafficDetail[]): boolean {
 	const used = details.flatMap(({ Instances = [] }) => Instances).filter((each) => each.InRotation || each.Ejected);
 	const instances = [...groupBy(used, ({ Node, ID }) => `${Node} ${ID}`).values()];
 

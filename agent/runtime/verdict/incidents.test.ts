@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { RouteReport, Tool, Verdict } from "../../../lib/api/index.ts";
 import { healthy } from "../../../lib/api/verdict/testing/facts.ts";
-import { verdictOf } from "../../../lib/api/verdict/verdict.ts";
+import { buildVerdict } from "../../../lib/api/verdict/verdict.ts";
 import {
 	type Incident,
 	incidentKey,
@@ -55,7 +55,7 @@ function leader() {
 			const isMissed = (node: string) => missed.includes(node);
 			const routes = withIncidents(mergeRoutes(balancers), recorded, { balancers, isMissed, nowMs });
 			const Balancers = balancers.map((tool) => ({ ...tool, RoutesLeftOut: 0 }));
-			verdict = { ...verdictOf({ ...healthy, balancers, routes }, nowMs), Routes: routes, Balancers };
+			verdict = { ...buildVerdict({ ...healthy, balancers, routes }, nowMs), Routes: routes, Balancers };
 
 			for (const { key, incident, note } of log.update(verdict, recorded, nowMs)) {
 				if (incident === undefined) recorded.delete(key);

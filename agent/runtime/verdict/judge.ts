@@ -1,25 +1,25 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Tool } from "../../../lib/api/index.ts";
-import { isOnEtcd, type SelfBody, selfFacts, unexamined } from "../../../lib/api/verdict/agent-facts.ts";
+import { isOnEtcd, type SelfBody, selfFacts, emptyDoctorFacts } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
 import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
-import { diskOf } from "../../../lib/api/verdict/machine/disk.ts";
-import { processOf } from "../../../lib/api/verdict/machine/process.ts";
-import { verdictOf } from "../../../lib/api/verdict/verdict.ts";
+import { inspectDisk } from "../../../lib/api/verdict/machine/disk.ts";
+import { inspectProcess } from "../../../lib/api/verdict/machine/process.ts";
+import { buildVerdict } from "../../../lib/api/verdict/verdict.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { incidentPrefix } from "../../../lib/routes/incidents.ts";
-import { balancersOf, mergeRoutes, withCrashLoops } from "../../../lib/routes/index.ts";
+import { findBalancers, mergeRoutes, withCrashLoops } from "../../../lib/routes/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { ConsumerLog } from "../../datacenter/index.ts";
 import type { Leadership, ReadOptions } from "../../endpoints/index.ts";
-import { type Judge, memberStatusNumbers } from "../../http/index.ts";
+import { type ComputeVerdict, memberStatusNumbers } from "../../http/index.ts";
 import type { LocalAgent } from "../../local/index.ts";
 import { withReadableRoutes } from "../../security/authorization/index.ts";
 import { type Authorizer, allowAll } from "../../security/policy/index.ts";
-import type { OwnKeys } from "../own-keys.ts";
-import { firstSeen } from "./first-seen.ts";
+import type { OwnKeysReader } from "../own-keys.ts";
+import { trackFirstSeen } from "./first-seen.ts";
 import { withIncidents } from "./open-incidents.ts";
-import { certificateReader } from "./read-certificates.ts";
+import { createCertificateReader } from "./read-certificates.ts";
 import { readDatacenter } from "./read-datacenter.ts";
 
 interface JudgeDependencies {
@@ -28,10 +28,10 @@ interface JudgeDependencies {
 	readonly local: LocalAgent;
 	/** Undefined with `-compat`, where tools do not announce themselves. */
 	readonly consumers: ConsumerLog | undefined;
-	readonly certificates: Parameters<typeof certificateReader>[0]["own"];
+	readonly certificates: Parameters<typeof createCertificateReader>[0]["own"];
 	/** Present only on servers with a replicated log. */
 	readonly leadership: Leadership | undefined;
-	readonly readKeys: OwnKeys;
+	readonly readKeys: OwnKeysReader;
 	readonly notifyFailures: () => readonly string[];
 	readonly clock: Clock;
 }
@@ -59,11 +59,11 @@ const hiddenAgent = {
  * Returns a function that gathers the facts that this agent knows and a token may see, and computes the verdict from
  * them.
  */
-export function createJudge(deps: JudgeDependencies): Judge {
+export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 	const { config, local, consumers, clock } = deps;
 	const node = config.nodeName;
-	const readCertificates = certificateReader({ node, isServer: config.server, own: deps.certificates, clock });
-	const dated = firstSeen(clock);
+	const readCertificates = createCertificateReader({ node, isServer: config.server, own: deps.certificates, clock });
+	const withFirstSeen = trackFirstSeen(clock);
 
 	let startedMs = clock.monotonicMs();
 	// A new leader does not know about any tools until the agents have reported again.
@@ -84,8 +84,8 @@ export function createJudge(deps: JudgeDependencies): Judge {
 		const own = selfFacts(deps.self());
 		const dir = own.dataDir;
 		const [disk, running, certificates] = await Promise.all([
-			dir === "" ? undefined : diskOf(dir),
-			dir === "" ? undefined : processOf(dir),
+			dir === "" ? undefined : inspectDisk(dir),
+			dir === "" ? undefined : inspectProcess(dir),
 			readCertificates(members),
 		]);
 
@@ -98,11 +98,11 @@ export function createJudge(deps: JudgeDependencies): Judge {
 		token,
 		permissions,
 		mayReadAgent,
-		datacenter: given,
+		datacenter: requested,
 		clockAheadMs,
 		withRoutes = false,
 	}) => {
-		const datacenter = given || config.datacenter;
+		const datacenter = requested || config.datacenter;
 		const isRemote = datacenter !== config.datacenter;
 		const isAgentShown = mayReadAgent && !isRemote;
 
@@ -133,10 +133,10 @@ export function createJudge(deps: JudgeDependencies): Judge {
 
 		// The agent knows about its own tools immediately, even without a leader.
 		const own = isAgentShown ? (consumers?.tools() ?? []) : [];
-		const shown = own.map((tool) => withReadableRoutes(tool, (resource, name) => mayRead(permissions, resource, name)));
-		const hidesRoutes = shown.some((tool, at) => tool !== own[at]);
-		const tools: readonly Tool[] = [...shown, ...read.tools.filter(({ Node }) => !isAgentShown || Node !== node)];
-		const balancers = balancersOf(tools);
+		const visibleTools = own.map((tool) => withReadableRoutes(tool, (resource, name) => mayRead(permissions, resource, name)));
+		const hidesRoutes = visibleTools.some((tool, index) => tool !== own[index]);
+		const tools: readonly Tool[] = [...visibleTools, ...read.tools.filter(({ Node }) => !isAgentShown || Node !== node)];
+		const balancers = findBalancers(tools);
 
 		const startedAgoMs =
 			isRemote || consumers === undefined ? Number.POSITIVE_INFINITY : clock.monotonicMs() - startedMs;
@@ -148,7 +148,7 @@ export function createJudge(deps: JudgeDependencies): Judge {
 		const reported = withCrashLoops(mergedRoutes(balancers), tools);
 
 		const facts: Facts = {
-			...unexamined,
+			...emptyDoctorFacts,
 			...agent,
 			...read,
 			...(isRemote ? {} : { members }),
@@ -167,11 +167,11 @@ export function createJudge(deps: JudgeDependencies): Judge {
 			unchecked: [...agent.unchecked, ...read.unchecked],
 		};
 
-		const verdict = verdictOf(facts, clock.nowMs());
-		const isWhole = !facts.isFiltered && facts.leader !== "" && facts.unanswered.length === 0;
+		const verdict = buildVerdict(facts, clock.nowMs());
+		const isComplete = !facts.isFiltered && facts.leader !== "" && facts.unanswered.length === 0;
 		return {
 			...verdict,
-			Problems: isRemote ? verdict.Problems : dated(verdict.Problems, isWhole),
+			Problems: isRemote ? verdict.Problems : withFirstSeen(verdict.Problems, isComplete),
 			...(withRoutes && {
 				Routes: facts.routes,
 				Balancers: balancers.map(({ Host, RoutesLeftOut = 0, Node, StartedAt }) => ({

@@ -42,13 +42,13 @@ function withIncident(route: MergedRoute, incident: Incident, reporting: Reporti
 		return isEarlier ? { ...route, Since: incident.Since } : route;
 	}
 
-	const doubt = isIncident(route) ? undefined : findDoubt(route, incident, reporting);
-	if (doubt === undefined) return route;
+	const unconfirmed = isIncident(route) ? undefined : explainUnconfirmed(route, incident, reporting);
+	if (unconfirmed === undefined) return route;
 
 	return {
 		...route,
-		State: doubt.mayBeDown ? incident.State : "degraded",
-		Problems: [`${incident.Text}; ${doubt.text}`, ...route.Problems],
+		State: unconfirmed.mayBeDown ? incident.State : "degraded",
+		Problems: [`${incident.Text}; ${unconfirmed.text}`, ...route.Problems],
 		...(incident.Cause && { Cause: incident.Cause }),
 		Since: incident.Since,
 		IsUnconfirmed: true,
@@ -71,11 +71,11 @@ export function isIncident({ State, Cause, Balancers, Instances }: MergedRoute):
 }
 
 /** Returns why an incident may still be ongoing although no balancer reports it, or undefined if it has ended. */
-function findDoubt(route: MergedRoute, incident: Incident, { balancers, isMissed, nowMs }: Reporting) {
+function explainUnconfirmed(route: MergedRoute, incident: Incident, { balancers, isMissed, nowMs }: Reporting) {
 	const { Reporters, Cause, Since } = incident;
 	const nodes = Reporters.map(({ Node }) => Node);
 	const successors = balancers.filter(({ Node, Ready }) => Ready && nodes.includes(Node));
-	const who = `the balancer on ${nodes.join(", ")}`;
+	const reporterName = `the balancer on ${nodes.join(", ")}`;
 
 	// A balancer process that has seen the problem stops reporting it only after a success.
 	const isWithdrawn = successors.some(({ Node, StartedAt }) =>
@@ -86,14 +86,14 @@ function findDoubt(route: MergedRoute, incident: Incident, { balancers, isMissed
 	if (successors.length === 0) {
 		const isAwaited = nodes.some((node) => isMissed(node) || balancers.some(({ Node }) => Node === node));
 		const mayBeDown = isFoundByTraffic(Cause) && !hasRecovered(route, incident, Date.parse(Since));
-		return isAwaited || mayBeDown ? { text: `${who} has stopped reporting since then`, mayBeDown } : undefined;
+		return isAwaited || mayBeDown ? { text: `${reporterName} has stopped reporting since then`, mayBeDown } : undefined;
 	}
 
 	if (!isFoundByTraffic(Cause)) return undefined;
 	const restartMs = Math.max(...successors.map(({ StartedAt }) => Date.parse(StartedAt)));
 	if (nowMs - restartMs >= rediscoveryMs && hasRecovered(route, incident, restartMs)) return undefined;
 	return {
-		text: `${who} has restarted since then, and no request or probe has confirmed recovery yet`,
+		text: `${reporterName} has restarted since then, and no request or probe has confirmed recovery yet`,
 		mayBeDown: true,
 	};
 }

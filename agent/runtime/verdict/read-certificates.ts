@@ -1,9 +1,9 @@
-import { securedServers } from "../../../lib/api/verdict/agent-facts.ts";
+import { tlsServers } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
 import {
 	type CertificateFact,
-	certificateFact,
-	servedCertificate,
+	parseCertificateFact,
+	readServedCertificate,
 } from "../../../lib/api/verdict/machine/certificates.ts";
 import { certificateLeftMsMin } from "../../../lib/api/verdict/rules/machine-rules.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
@@ -11,8 +11,8 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 
 /** How long another server's certificate is cached. The shorter time applies if it may be about to be replaced. */
-const validKeptMs = 5 * 60_000;
-const doubtfulKeptMs = 3_000;
+const validCacheMs = 5 * 60_000;
+const shortCacheMs = 3_000;
 const serversMax = 64;
 
 interface Dependencies {
@@ -27,22 +27,22 @@ interface Dependencies {
  * Returns a function that reads this agent's certificates and those that the other servers present on their server
  * ports.
  */
-export function certificateReader({ node, isServer, own, clock }: Dependencies) {
-	const seen = new BoundedMap<string, { readonly found: Promise<CertificateFact | undefined>; untilMs: number }>({
+export function createCertificateReader({ node, isServer, own, clock }: Dependencies) {
+	const cache = new BoundedMap<string, { readonly found: Promise<CertificateFact | undefined>; untilMs: number }>({
 		entriesMax: serversMax,
 	});
 
-	function served(source: string, host: string, port: number): Promise<CertificateFact | undefined> {
-		const known = seen.get(source);
+	function fetchCertificate(source: string, host: string, port: number): Promise<CertificateFact | undefined> {
+		const known = cache.get(source);
 		if (known !== undefined && clock.monotonicMs() < known.untilMs) return known.found;
 
-		const found = servedCertificate(host, port, { source, isServerPort: true }).then((certificate) => {
-			if ((certificate?.notAfterMs ?? 0) - clock.nowMs() > certificateLeftMsMin) entry.untilMs += validKeptMs;
+		const found = readServedCertificate(host, port, { source, isServerPort: true }).then((certificate) => {
+			if ((certificate?.notAfterMs ?? 0) - clock.nowMs() > certificateLeftMsMin) entry.untilMs += validCacheMs;
 			return certificate;
 		});
 
-		const entry = { found, untilMs: clock.monotonicMs() + doubtfulKeptMs };
-		seen.set(source, entry);
+		const entry = { found, untilMs: clock.monotonicMs() + shortCacheMs };
+		cache.set(source, entry);
 		return found;
 	}
 
@@ -50,25 +50,25 @@ export function certificateReader({ node, isServer, own, clock }: Dependencies) 
 		const { rpc, https } = own();
 		const unchecked: string[] = [];
 
-		const ofServers = await Promise.all(
-			securedServers(members)
+		const serverCertificates = await Promise.all(
+			tlsServers(members)
 				.slice(0, serversMax)
 				.map(async ({ name, host, port }) => {
 					const source = `the certificate at ${hostPort(host, port)}`;
-					if (name === node && rpc !== undefined) return [{ ...certificateFact(source, rpc), isOfServer: true }];
+					if (name === node && rpc !== undefined) return [{ ...parseCertificateFact(source, rpc), isServerCertificate: true }];
 
-					const certificate = await served(source, host, port);
+					const certificate = await fetchCertificate(source, host, port);
 					if (certificate === undefined) unchecked.push(source);
 					return certificate ?? [];
 				}),
 		);
 
 		const certificates = [
-			...(https === undefined ? [] : [certificateFact(`the HTTPS certificate of ${node}`, https)]),
-			...ofServers.flat(),
+			...(https === undefined ? [] : [parseCertificateFact(`the HTTPS certificate of ${node}`, https)]),
+			...serverCertificates.flat(),
 			...(rpc === undefined || isServer
 				? []
-				: [certificateFact(`the certificate that ${node} presents to servers`, rpc)]),
+				: [parseCertificateFact(`the certificate that ${node} presents to servers`, rpc)]),
 		];
 		return { certificates, unchecked };
 	};

@@ -9,20 +9,20 @@ import {
 	deploymentKeysMax,
 	deploymentPrefix,
 	parseProgress,
-	projectOfKey,
+	parseDeploymentKey,
 } from "../../../lib/catalog/deployments.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { AutopilotHealth, Endpoints, ReadOptions, Result } from "../../endpoints/index.ts";
 import { memberStatusNumbers } from "../../http/index.ts";
 import type { CheckRecord, KvRecord } from "../../state/index.ts";
-import { incidentsOf } from "./incident-keys.ts";
+import { parseIncidents } from "./incident-keys.ts";
 
 /** Timeouts for the request for the leader's address, and for each request after it. */
 const leaderMsMax = 2_000;
 const responseMsMax = 5_000;
 
-interface Reading {
+interface ReadDatacenterOptions {
 	readonly endpoints: Endpoints;
 	readonly token: string;
 	/** Empty for the agent's own datacenter. */
@@ -41,58 +41,58 @@ interface Reading {
  * Queries the servers for the facts about a datacenter. A failed request is recorded as a fact too. Throws only if the
  * datacenter is a remote one and does not respond.
  */
-export async function readDatacenter(reading: Reading) {
-	const { endpoints, token, datacenter, clock } = reading;
+export async function readDatacenter(request: ReadDatacenterOptions) {
+	const { endpoints, token, datacenter, clock } = request;
 	const { operator, internal, consumers, health } = endpoints;
 
-	const asked = await attempt(endpoints.status.leader(datacenter || undefined), leaderMsMax, clock);
-	if (asked instanceof Error && datacenter !== "") throw asked;
-	const leader = asked instanceof Error ? "" : asked;
+	const leaderResult = await settleWithin(endpoints.status.leader(datacenter || undefined), leaderMsMax, clock);
+	if (leaderResult instanceof Error && datacenter !== "") throw leaderResult;
+	const leader = leaderResult instanceof Error ? "" : leaderResult;
 
-	const ended = new AbortController();
+	const cancellation = new AbortController();
 	const consistency = leader === "" ? "stale" : "default";
-	const options: ReadOptions = { datacenter, token, consistency, minIndex: 0, maxWaitMs: 0, signal: ended.signal };
+	const options: ReadOptions = { datacenter, token, consistency, minIndex: 0, maxWaitMs: 0, signal: cancellation.signal };
 	const noLeader = new DiscoError("NO_LEADER", "the cluster has no leader");
 	const read = <Value>(response: Promise<Value> | undefined) =>
-		response === undefined ? noLeader : attempt(response, responseMsMax, clock);
+		response === undefined ? noLeader : settleWithin(response, responseMsMax, clock);
 
 	// If a client agent cannot reach any server, skip these requests, because each of them would wait for one.
-	const any = asked instanceof Error ? undefined : options;
-	const ofLeader = leader === "" ? undefined : options;
+	const anyServer = leaderResult instanceof Error ? undefined : options;
+	const leaderOnly = leader === "" ? undefined : options;
 	const [configuration, autopilot, summaries, critical, warning, tools, deployKeys, incidentKeys] = await Promise.all([
-		read(any && operator?.raftConfiguration(any)),
-		read(ofLeader && operator?.autopilotHealth(ofLeader)),
-		read(any && internal?.serviceSummaries(any)),
-		read(any && health.state("critical", any)),
-		read(any && health.state("warning", any)),
-		read(ofLeader && consumers?.tools(ofLeader)),
-		read(any && endpoints.kv.list(deploymentPrefix, any)),
-		read(any && reading.readIncidents?.(any)),
-	]).finally(() => ended.abort());
+		read(anyServer && operator?.raftConfiguration(anyServer)),
+		read(leaderOnly && operator?.autopilotHealth(leaderOnly)),
+		read(anyServer && internal?.serviceSummaries(anyServer)),
+		read(anyServer && health.state("critical", anyServer)),
+		read(anyServer && health.state("warning", anyServer)),
+		read(leaderOnly && consumers?.tools(leaderOnly)),
+		read(anyServer && endpoints.kv.list(deploymentPrefix, anyServer)),
+		read(anyServer && request.readIncidents?.(anyServer)),
+	]).finally(() => cancellation.abort());
 
 	const unanswered: Facts["unanswered"][number][] = [];
-	const noted = <Value>(response: Result<Value> | Error, code: ProblemCode, subject: string) => {
+	const recordFailure = <Value>(response: Result<Value> | Error, code: ProblemCode, subject: string) => {
 		if (!(response instanceof Error)) return response;
 		unanswered.push({ code, subject, error: response.message });
 		return undefined;
 	};
 
-	const services = noted(summaries, "services-unknown", "the list of services");
-	const failing = noted(critical, "services-unknown", "the critical checks");
-	const warned = noted(warning, "services-unknown", "the checks with warnings");
+	const services = recordFailure(summaries, "services-unknown", "the list of services");
+	const failing = recordFailure(critical, "services-unknown", "the critical checks");
+	const warned = recordFailure(warning, "services-unknown", "the checks with warnings");
 
 	// Consul servers do not track tools, which is not an error.
 	const isUnsupported = errorCode(tools) === "CONSUMERS_UNKNOWN";
-	const announced = isUnsupported ? undefined : noted(tools, "routes-unknown", "the tools and their routes");
+	const announced = isUnsupported ? undefined : recordFailure(tools, "routes-unknown", "the tools and their routes");
 
 	// A client agent's token may lack permission to read the incidents. The leader keeps them open regardless.
 	const isDenied = ["PERMISSION_DENIED", "ACL_NOT_FOUND"].some((code) => code === errorCode(incidentKeys));
 	const hasBalancer = announced?.value.some(({ Routes }) => Routes !== undefined) === true;
-	const needsIncidents = hasBalancer && !isDenied && reading.readIncidents !== undefined;
-	const incidents = needsIncidents ? noted(incidentKeys, "routes-unknown", "the incidents of routes") : incidentKeys;
+	const needsIncidents = hasBalancer && !isDenied && request.readIncidents !== undefined;
+	const incidents = needsIncidents ? recordFailure(incidentKeys, "routes-unknown", "the incidents of routes") : incidentKeys;
 
-	const judged = autopilot instanceof Error ? [] : autopilot.servers;
-	const members = datacenter === "" ? reading.members : judged.map(memberOf);
+	const autopilotServers = autopilot instanceof Error ? [] : autopilot.servers;
+	const members = datacenter === "" ? request.members : autopilotServers.map(toMemberFact);
 
 	return {
 		leader,
@@ -107,7 +107,7 @@ export async function readDatacenter(reading: Reading) {
 							Address: address,
 							Voter: voter,
 						})),
-						judged.map(({ id, healthy, leader: leads, lastIndex }) => ({
+						autopilotServers.map(({ id, healthy, leader: leads, lastIndex }) => ({
 							ID: id,
 							Healthy: healthy,
 							Leader: leads,
@@ -116,13 +116,13 @@ export async function readDatacenter(reading: Reading) {
 						members,
 					),
 		serversError: configuration instanceof Error ? configuration.message : undefined,
-		lostServers: autopilot instanceof Error ? { error: autopilot.message } : lostServersOf(autopilot),
+		lostServers: autopilot instanceof Error ? { error: autopilot.message } : toLostServerFacts(autopilot),
 		summaries: services?.value,
 		unhealthy: await inSlices(firstChecks([failing?.value ?? [], warned?.value ?? []]), clock),
 		tools: announced?.value ?? [],
 		// Most tokens that can read the status cannot read keys, and that must not turn the status into "unknown".
 		deployments: idleDeployments(deployKeys instanceof Error ? [] : deployKeys.value),
-		incidents: incidentsOf(incidents === undefined || incidents instanceof Error ? [] : incidents.value),
+		incidents: parseIncidents(incidents === undefined || incidents instanceof Error ? [] : incidents.value),
 		knowsAllTools: announced !== undefined && announced.filteredByAcls !== true,
 		isFiltered: [services, failing, warned, announced].some((response) => response?.filteredByAcls === true),
 		unanswered,
@@ -134,7 +134,7 @@ export async function readDatacenter(reading: Reading) {
 function idleDeployments(records: readonly KvRecord[]): ReadonlyMap<string, DeploymentProgress> {
 	const idle = new Map<string, DeploymentProgress>();
 	for (const { key, value, session } of records.slice(0, deploymentKeysMax)) {
-		const project = projectOfKey(key, "lock");
+		const project = parseDeploymentKey(key, "lock");
 		if (project === undefined || session) continue;
 
 		const progress = parseProgress(Buffer.from(value).toString());
@@ -144,7 +144,7 @@ function idleDeployments(records: readonly KvRecord[]): ReadonlyMap<string, Depl
 }
 
 /** Resolves with the result, or with the error if the request fails or times out. */
-function attempt<Value>(response: Promise<Value>, limitMs: number, clock: Clock): Promise<Value | Error> {
+function settleWithin<Value>(response: Promise<Value>, limitMs: number, clock: Clock): Promise<Value | Error> {
 	return new Promise((resolve) => {
 		const timer = clock.after(limitMs, () =>
 			resolve(new DiscoError("CALL_TIMEOUT", `no response within ${limitMs / 1_000} s`)),
@@ -159,12 +159,12 @@ function attempt<Value>(response: Promise<Value>, limitMs: number, clock: Clock)
  * Builds a gossip member from a server's autopilot entry. In a remote datacenter, the servers are the only known
  * members.
  */
-function memberOf({ id, node, address, serfStatus }: AutopilotHealth["servers"][number]): MemberFact {
+function toMemberFact({ id, node, address, serfStatus }: AutopilotHealth["servers"][number]): MemberFact {
 	const status = Object.entries(memberStatusNumbers).find(([name]) => name === serfStatus)?.[1] ?? 0;
 	return { Name: node, Addr: address, Port: 0, Tags: { role: "consul", id }, Status: status };
 }
 
-function lostServersOf({ lostServers = [] }: AutopilotHealth): Facts["lostServers"] {
+function toLostServerFacts({ lostServers = [] }: AutopilotHealth): Facts["lostServers"] {
 	return lostServers.map(({ id, name, address, removedMs, services, instanceCount }) => ({
 		ID: id,
 		Name: name,

@@ -1,9 +1,9 @@
 /** Tokens, policies, roles and logins, and the guard that applies them to the endpoints. */
 
-export { createDnsElsewhere, tokenElsewhere } from "./acl/dns-elsewhere.ts";
+export { createRemoteDnsToken, remoteTokenMapper } from "./acl/dns-elsewhere.ts";
 export { generatedPolicies } from "./acl/expanded.ts";
 export type { AclSettings, ResetFile } from "./acl/family.ts";
-export { hashingPolicies } from "./acl/hashed-policies.ts";
+export { withPolicyHashes } from "./acl/hashed-policies.ts";
 export { aclEndpoints } from "./acl/index.ts";
 export type { SelectorFilter } from "./acl/login/claims.ts";
 export { withReadableRoutes } from "./guard/consumer-rules.ts";
@@ -12,5 +12,5 @@ export { requireEvent } from "./guard/gossip-rules.ts";
 export { guardEndpoints, guardEvents } from "./guard/guard-endpoints.ts";
 export { observeServerPermissions, orAnonymous } from "./guard/observed-permissions.ts";
 export type { MethodName } from "./guard/rule.ts";
-export { createServerPermissions, type PermissionsElsewhere } from "./guard/server-permissions.ts";
+export { createServerPermissions, type RemotePermissions } from "./guard/server-permissions.ts";
 export { switchEndpoints } from "./guard/switched-endpoints.ts";

@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import type { AclEndpoints, AclReference, AclToken, AclTokenInput } from "../../endpoints/index.ts";
 import { isIdentityName, nodeIdentityRules } from "../policy/index.ts";
 
-const own = { datacenter: "", token: "" };
+const localWrite = { datacenter: "", token: "" };
 
 /** The ACL tokens that an agent receives when it is admitted. */
 export interface AgentAclTokens {
@@ -29,15 +29,15 @@ export async function createAgentTokens(acl: AclEndpoints, node: string, datacen
 	const dns = [{ template: "builtin/dns", name: "", datacenters: [] }];
 
 	return {
-		agent: await acl.setToken({ ...input, description: `Agent of node ${node}`, ...grants }, true, own),
-		dns: await acl.setToken({ ...input, description: `DNS of node ${node}`, templatedPolicies: dns }, true, own),
+		agent: await acl.setToken({ ...input, description: `Agent of node ${node}`, ...grants }, true, localWrite),
+		dns: await acl.setToken({ ...input, description: `DNS of node ${node}`, templatedPolicies: dns }, true, localWrite),
 	};
 }
 
 /** Deletes an agent's tokens, ignoring those that an operator has already deleted. */
 export async function deleteTokens(acl: AclEndpoints, accessorIds: readonly string[]): Promise<void> {
 	for (const id of accessorIds) {
-		await acl.deleteToken(id, own).catch((error: unknown) => {
+		await acl.deleteToken(id, localWrite).catch((error: unknown) => {
 			if (!(error instanceof DiscoError) || error.code !== "ACL_NOT_FOUND") throw error;
 		});
 	}
@@ -59,14 +59,14 @@ export async function nodeGrants(
 /** Finds or creates a policy that is equivalent to a node identity. All of the node's tokens share it. */
 async function nodePolicy(acl: AclEndpoints, node: string): Promise<AclReference> {
 	const name = `disco-node-${createHash("sha256").update(node).digest("hex").slice(0, 16)}`;
-	const read = { ...own, consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
+	const read = { ...localWrite, consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 	const known = (await acl.policy({ name }, read)).value;
 	if (known !== undefined) return { id: known.id };
 
 	const description = `Agent of node ${node}`;
 	const { id } = await acl.setPolicy(
 		{ id: "", name, description, rules: nodeIdentityRules(node), datacenters: [] },
-		own,
+		localWrite,
 	);
 	return { id };
 }

@@ -11,9 +11,9 @@ import {
 	type WriteOptions,
 } from "../../endpoints/index.ts";
 import type { CaRecord, EnrollmentRecord } from "../../state/index.ts";
-import { caId, issuerOf } from "../identity/index.ts";
-import { refuseServerNames } from "./agent-names.ts";
-import { certifyConsul, trustDomainOf } from "./consul-clients.ts";
+import { caId, unsealSigner } from "../identity/index.ts";
+import { rejectServerNames } from "./agent-names.ts";
+import { certifyConsul, clusterTrustDomain } from "./consul-clients.ts";
 import type { EnrollmentSettings } from "./enrollment.ts";
 
 const rootDays = 3650;
@@ -38,7 +38,7 @@ interface Issuer {
  */
 export function caEndpoints(
 	server: Server,
-	parts: {
+	deps: {
 		readonly clock: Clock;
 		readonly random: Random;
 		readonly datacenter: string;
@@ -49,10 +49,10 @@ export function caEndpoints(
 		readonly enrollment: () => EnrollmentSettings | undefined;
 	},
 ): CaEndpoints {
-	const { clock, random, datacenter, domain, pool, enrollment } = parts;
+	const { clock, random, datacenter, domain, pool, enrollment } = deps;
 	const { store } = server;
 
-	async function existing(options: WriteOptions): Promise<CaRecord> {
+	async function ensureCa(options: WriteOptions): Promise<CaRecord> {
 		const known = store.authority().value;
 		if (known !== undefined) return known;
 
@@ -75,16 +75,16 @@ export function caEndpoints(
 		return created;
 	}
 
-	async function issuer(options: WriteOptions): Promise<Issuer> {
+	async function currentIssuer(options: WriteOptions): Promise<Issuer> {
 		const cluster = store.enrollment.get().value;
 		const settings = enrollment();
 		if (cluster !== undefined && settings !== undefined) {
 			const { signer, modifyIndex } = cluster;
-			const ca = issuerOf(signer, settings.signerAccess());
-			return { trustDomain: trustDomainOf(cluster), ca, chain: signer.chain.join(""), modifyIndex };
+			const ca = unsealSigner(signer, settings.signerAccess());
+			return { trustDomain: clusterTrustDomain(cluster), ca, chain: signer.chain.join(""), modifyIndex };
 		}
 
-		const ca = await existing(options);
+		const ca = await ensureCa(options);
 		return { trustDomain: ca.trustDomain, ca, chain: "", modifyIndex: ca.modifyIndex };
 	}
 
@@ -98,12 +98,12 @@ export function caEndpoints(
 
 	return {
 		async roots(options) {
-			if (store.enrollment.get().value === undefined) await existing(options);
+			if (store.enrollment.get().value === undefined) await ensureCa(options);
 			return server.read(options, (watchSet) => {
 				const cluster = store.enrollment.get(watchSet);
-				if (cluster.value !== undefined) return { index: cluster.index, value: rootsOfCluster(cluster.value) };
+				if (cluster.value !== undefined) return { index: cluster.index, value: clusterRoots(cluster.value) };
 				const { index, value } = store.authority(watchSet);
-				return { index, value: value === undefined ? undefined : rootsOf(value) };
+				return { index, value: value === undefined ? undefined : storedCaRoots(value) };
 			});
 		},
 
@@ -111,11 +111,11 @@ export function caEndpoints(
 			await server.admit(options);
 			if (publicKey.length > publicKeyLengthMax) throw invalidKey();
 
-			const by = await issuer(options);
-			const uri = `spiffe://${by.trustDomain}/ns/default/dc/${datacenter}/svc/${encodeURIComponent(service)}`;
+			const issuer = await currentIssuer(options);
+			const uri = `spiffe://${issuer.trustDomain}/ns/default/dc/${datacenter}/svc/${encodeURIComponent(service)}`;
 			// A common name has at most 64 characters.
 			const subject = { commonName: `${service.slice(0, 48)}.svc`, uris: [uri] };
-			return { uri, certificate: sign(by, publicKey, subject), index: by.modifyIndex };
+			return { uri, certificate: sign(issuer, publicKey, subject), index: issuer.modifyIndex };
 		},
 
 		async signAgent({ node, publicKey, dnsNames, ipAddresses }, options) {
@@ -127,15 +127,15 @@ export function caEndpoints(
 			if (record !== undefined && settings !== undefined) {
 				// The names that the agent requests cannot be verified, so its certificate contains only those derived from its
 				// node name.
-				const own = { settings, record, datacenter, clock, random };
-				return { ...(await certifyConsul(server, own, { node, publicKey }, options)), index: record.modifyIndex };
+				const context = { settings, record, datacenter, clock, random };
+				return { ...(await certifyConsul(server, context, { node, publicKey }, options)), index: record.modifyIndex };
 			}
 
-			refuseServerNames(dnsNames, domain);
-			const by = await issuer(options);
-			const uri = `spiffe://${by.trustDomain}/agent/client/dc/${datacenter}/id/${encodeURIComponent(node)}`;
+			rejectServerNames(dnsNames, domain);
+			const issuer = await currentIssuer(options);
+			const uri = `spiffe://${issuer.trustDomain}/agent/client/dc/${datacenter}/id/${encodeURIComponent(node)}`;
 			const subject = { commonName: `${node.slice(0, 50)} client`, uris: [uri], dnsNames, ipAddresses };
-			return { uri, certificate: sign(by, publicKey, subject), index: by.modifyIndex };
+			return { uri, certificate: sign(issuer, publicKey, subject), index: issuer.modifyIndex };
 		},
 	};
 }
@@ -149,14 +149,14 @@ function cached<Key extends CaRecord | EnrollmentRecord>(record: Key, make: (rec
 	return roots;
 }
 
-function rootsOf(given: CaRecord): CaRoots {
+function storedCaRoots(given: CaRecord): CaRoots {
 	return cached(given, ({ privateKey: _, trustDomain, ...root }) => ({
 		trustDomain,
 		roots: [{ ...root, signingKeyId: signingKeyId(root.certificate) }],
 	}));
 }
 
-function rootsOfCluster(given: EnrollmentRecord): CaRoots {
+function clusterRoots(given: EnrollmentRecord): CaRoots {
 	return cached(given, (record) => {
 		const { authorities, signer, createIndex, modifyIndex } = record;
 		const signerId = caId(signer.certificate);
@@ -164,7 +164,7 @@ function rootsOfCluster(given: EnrollmentRecord): CaRoots {
 		const ordered = authorities.toSorted((a, b) => Number(b === active) - Number(a === active));
 
 		return {
-			trustDomain: trustDomainOf(record),
+			trustDomain: clusterTrustDomain(record),
 			roots: ordered.map((certificate) => ({
 				certificate,
 				// The signer may be an intermediate CA.

@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
 import { createCa, createKeyPair, createSigningRequest } from "../../../lib/x509/index.ts";
 import { read, startServer, write } from "../../datacenter/testing/test-server.ts";
-import { signFor } from "../../rpc/forward/families/signing-requests.ts";
+import { signConsulCsr } from "../../rpc/forward/families/signing-requests.ts";
 import { aclTestSettings, startAclServer } from "../authorization/acl/testing/acl-server.ts";
 import { createSealKey, seal } from "../identity/index.ts";
 
@@ -41,7 +41,7 @@ async function startSecureServer() {
 
 it("signs certificates of Consul's agents, with the trust domain and the names that they ask for", async () => {
 	const { authority } = (await startServer()).endpoints;
-	const signed = await signFor(authority, requestFor([agentUri("K 1")]), write);
+	const signed = await signConsulCsr(authority, requestFor([agentUri("K 1")]), write);
 	expect(signed).toMatchObject({ Agent: "K 1", Service: "" });
 	const certificate = new X509Certificate(signed.CertPEM);
 	const { value } = await authority.roots(read);
@@ -49,7 +49,7 @@ it("signs certificates of Consul's agents, with the trust domain and the names t
 		`DNS:localhost, URI:spiffe://${value?.trustDomain}/agent/client/dc/dc1/id/K%201, IP Address:127.0.0.1, IP Address:10.0.0.9`,
 	);
 	expect(certificate.verify(new X509Certificate(value?.roots[0]?.certificate ?? "").publicKey)).toBe(true);
-	const service = await signFor(authority, requestFor(["spiffe://x.consul/ns/default/dc/dc1/svc/web"]), write);
+	const service = await signConsulCsr(authority, requestFor(["spiffe://x.consul/ns/default/dc/dc1/svc/web"]), write);
 	expect(service).toMatchObject({
 		Agent: "",
 		Service: "web",
@@ -67,12 +67,12 @@ it.each([
 	[[agentUri("k1")], "s*.dc1.consul", "reserved for servers"],
 ])("refuses a request for %j and %s", async (uris, name, why) => {
 	const { authority } = (await startServer()).endpoints;
-	await expect(signFor(authority, requestFor(uris, [name]), write)).rejects.toThrow(why);
+	await expect(signConsulCsr(authority, requestFor(uris, [name]), write)).rejects.toThrow(why);
 });
 
 it("uses the cluster's agent CA if there is one, and only names derived from the node", async () => {
 	const { authority, members, root } = await startSecureServer();
-	const signed = await signFor(authority, requestFor([agentUri("k1")], ["bank.example.com"]), write);
+	const signed = await signConsulCsr(authority, requestFor([agentUri("k1")], ["bank.example.com"]), write);
 	const certificate = new X509Certificate(signed.CertPEM);
 	expect(certificate.verify(root.publicKey)).toBe(true);
 	expect(["client.dc1.consul", "k1.node.dc1.consul"].map((name) => certificate.checkHost(name))).not.toContain(
@@ -98,10 +98,10 @@ it("admits Consul's agents for a year, again with the same tokens, until they ar
 	const again = await members.admitConsul({ node: "k1", publicKey: "" }, write);
 	expect([again.tokens, again.certificate]).toEqual([first.tokens, ""]);
 	await members.remove("k1", write);
-	await expect(signFor(authority, requestFor([agentUri("k1")]), write)).rejects.toThrow("was removed from the cluster");
+	await expect(signConsulCsr(authority, requestFor([agentUri("k1")]), write)).rejects.toThrow("was removed from the cluster");
 	const next = await members.admitConsul({ node: "k1", publicKey: "" }, write);
 	expect(next.tokens).not.toEqual(first.tokens);
-	expect(await signFor(authority, requestFor([agentUri("k1")]), write)).toMatchObject({ Agent: "k1" });
+	expect(await signConsulCsr(authority, requestFor([agentUri("k1")]), write)).toMatchObject({ Agent: "k1" });
 	await expect(members.admitConsul({ node: "K1", publicKey }, write)).rejects.toThrow("lowercase letters");
 	const tokens = store.acl.tokens.list().value.length;
 	await expect(members.admitConsul({ node: "k2", publicKey: "x" }, write)).rejects.toThrow(

@@ -4,17 +4,17 @@ import { DiscoError } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { AclEndpoints, ConsulAgent, Server, WriteOptions } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentContent, EnrollmentRecord } from "../../state/index.ts";
-import { type Admission, caId, certificateOf, nodeNameInvalid, type SignerAccess } from "../identity/index.ts";
+import { type Admission, caId, signAgentCertificate, invalidNodeNameMessage, type SignerAccess } from "../identity/index.ts";
 import { isIdentityName } from "../policy/index.ts";
 import { type AgentAclTokens, createAgentTokens, deleteTokens } from "./agent-acl-tokens.ts";
-import { hashOfKey } from "./join-permission.ts";
+import { hashPublicKey } from "./join-permission.ts";
 
 const dayMs = 86_400_000;
 const agentsMax = 50_000;
 /** Validity in days of a certificate for an agent that cannot renew it. */
-const yearDays = 365;
+const staticCertificateDays = 365;
 /** Validity in days of an `auto_encrypt` certificate, as in Consul. Agents renew it themselves. */
-const renewedDays = 3;
+const autoEncryptDays = 3;
 
 /** The settings with which a server admits agents. */
 export interface AdmissionSettings {
@@ -48,22 +48,22 @@ export async function admitConsul(
 ): Promise<Admission> {
 	const { settings, acl, record, datacenter, logger } = deps;
 	// When an open cluster is secured, its nodes keep their names.
-	if (record.stage === undefined && !isIdentityName(node)) throw refused(nodeNameInvalid(node));
+	if (record.stage === undefined && !isIdentityName(node)) throw refused(invalidNodeNameMessage(node));
 
-	const previous = admissionOf(server, node);
-	const present = await presentTokens(acl, previous);
-	const tokens = present ?? (await createAgentTokens(acl, node, datacenter));
+	const previous = findConsulAdmission(server, node);
+	const existing = await existingTokens(acl, previous);
+	const tokens = existing ?? (await createAgentTokens(acl, node, datacenter));
 	const accessorIds = [tokens.agent.accessorId, tokens.dns.accessorId];
 
-	const days = publicKey === "" ? renewedDays : yearDays;
+	const days = publicKey === "" ? autoEncryptDays : staticCertificateDays;
 	const agent = { node, publicKey, days, previous, accessorIds };
 	const { certificate } = await certify(server, deps, agent, options).catch(async (error: unknown) => {
-		if (present === undefined) await deleteTokens(acl, accessorIds);
+		if (existing === undefined) await deleteTokens(acl, accessorIds);
 		throw error;
 	});
 
 	// One of the previous tokens may remain if an operator deleted only the other.
-	if (present === undefined) await deleteTokens(acl, previous?.accessorIds ?? []);
+	if (existing === undefined) await deleteTokens(acl, previous?.accessorIds ?? []);
 	logger.info("admitted an agent", { node, kind: "client", program: "Consul" });
 
 	return {
@@ -91,7 +91,7 @@ export async function certifyConsul(
 	options: WriteOptions,
 ): Promise<{ readonly certificate: string; readonly uri: string }> {
 	const { node } = agent;
-	const previous = admissionOf(server, node);
+	const previous = findConsulAdmission(server, node);
 	const wasRemoved = server.store.enrollment.admissions().some((each) => each.node === node);
 	if (previous === undefined && wasRemoved)
 		throw refused(
@@ -101,7 +101,7 @@ export async function certifyConsul(
 	return certify(
 		server,
 		deps,
-		{ ...agent, days: renewedDays, previous, accessorIds: previous?.accessorIds ?? [] },
+		{ ...agent, days: autoEncryptDays, previous, accessorIds: previous?.accessorIds ?? [] },
 		options,
 	);
 }
@@ -110,7 +110,7 @@ export async function certifyConsul(
  * Returns the record of the Consul agent with this name, or undefined if the name is free. Fails if the name belongs to
  * an agent that is not a Consul agent.
  */
-function admissionOf({ store }: Server, node: string): AdmissionRecord | undefined {
+function findConsulAdmission({ store }: Server, node: string): AdmissionRecord | undefined {
 	const found = store.enrollment.admissions().find((each) => each.node === node && !each.isRemoved);
 	if (found === undefined || found.isConsul === true) return found;
 	throw refused(`another agent has the name "${node}"; choose a different name, or run: disco cluster remove ${node}`);
@@ -130,14 +130,14 @@ async function certify(
 	const { node, publicKey, days, previous, accessorIds } = agent;
 	if (previous === undefined) requireRoom(server);
 
-	const keyHash = publicKey === "" ? "" : hashOfKey(publicKey);
+	const keyHash = publicKey === "" ? "" : hashPublicKey(publicKey);
 	const nowMs = clock.nowMs();
 	const nodeId = previous?.nodeId ?? uuid(random);
-	const uri = `spiffe://${trustDomainOf(record)}/agent/client/dc/${datacenter}/id/${encodeURIComponent(node)}`;
+	const uri = `spiffe://${clusterTrustDomain(record)}/agent/client/dc/${datacenter}/id/${encodeURIComponent(node)}`;
 	const certificate =
 		publicKey === ""
 			? ""
-			: certificateOf(
+			: signAgentCertificate(
 					record,
 					{ node, nodeId, kind: "client", datacenter, publicKey, nowMs, days, uris: [uri] },
 					settings.signerAccess(),
@@ -171,7 +171,7 @@ export function requireRoom({ store }: Server): void {
 }
 
 /** Returns the agent's tokens, or undefined if one of them was deleted. */
-async function presentTokens(
+async function existingTokens(
 	acl: AclEndpoints,
 	previous: AdmissionRecord | undefined,
 ): Promise<AgentAclTokens | undefined> {
@@ -182,7 +182,7 @@ async function presentTokens(
 }
 
 /** Returns the trust domain, which is the host in the URIs of the cluster's certificates. */
-export function trustDomainOf({
+export function clusterTrustDomain({
 	trustDomain,
 	authorities,
 }: Pick<EnrollmentContent, "trustDomain" | "authorities">): string {

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import type { AclEndpoints, AclTokenInput, EnrollmentEndpoints } from "../../endpoints/index.ts";
 import type { AgentKind } from "../../state/index.ts";
-import { createDnsElsewhere } from "../authorization/index.ts";
+import { createRemoteDnsToken } from "../authorization/index.ts";
 import {
 	type Admission,
 	type Applicant,
@@ -17,7 +17,7 @@ import { createToolTokens } from "./tool-tokens.ts";
 export type WanAddresses = Pick<PrimaryDatacenter, "join" | "servers">;
 
 /** A server's connections to the other datacenters of its cluster. */
-export interface EnrollmentElsewhere {
+export interface DatacenterLinks {
 	/** Returns this datacenter's WAN addresses. They are empty if its servers are not in the WAN pool. */
 	readonly own: () => WanAddresses;
 	/** Returns undefined in the primary datacenter. */
@@ -46,7 +46,7 @@ export interface CreatedTokens {
 
 /** The policy template of the token that a datacenter uses to replicate from the primary. */
 export const replicationTemplate = "disco/replication";
-const own = { datacenter: "", token: "" };
+const localWrite = { datacenter: "", token: "" };
 
 /**
  * Returns the node name under which a new datacenter is recorded. Fails with `JOIN_TOKEN_INVALID` and the reason if the
@@ -54,14 +54,14 @@ const own = { datacenter: "", token: "" };
  */
 export function newDatacenterEntry(
 	name: string,
-	here: EnrollmentElsewhere & {
+	local: DatacenterLinks & {
 		readonly datacenter: string;
 		readonly uses: number;
 		readonly isTaken: (node: string) => boolean;
 	},
 ): string {
-	const { datacenter, uses, isTaken } = here;
-	const primary = here.primary()?.datacenter.datacenter;
+	const { datacenter, uses, isTaken } = local;
+	const primary = local.primary()?.datacenter.datacenter;
 	const node = datacenterEntry(name);
 
 	if (!/^[a-z0-9_-]{1,63}$/.test(name))
@@ -79,7 +79,7 @@ export function newDatacenterEntry(
 		throw invalid(
 			"a datacenter's join token can be used only once; its other agents join with tokens created in that datacenter",
 		);
-	if (here.own().join.length === 0)
+	if (local.own().join.length === 0)
 		throw invalid("this server does not connect to other datacenters; set ports.serf_wan");
 
 	return node;
@@ -98,13 +98,13 @@ export async function createTokens(
 	if (kind === "datacenter") return createReplicationToken(node, acl);
 
 	const { agent, dns } = await createAgentTokens(acl, node, datacenter);
-	const ofTools = [...(await createToolTokens(acl, node, hasBalancer))];
+	const toolTokens = [...(await createToolTokens(acl, node, hasBalancer))];
 	return {
-		accessorIds: [agent.accessorId, dns.accessorId, ...ofTools.map(([, { accessorId }]) => accessorId)],
+		accessorIds: [agent.accessorId, dns.accessorId, ...toolTokens.map(([, { accessorId }]) => accessorId)],
 		secrets: {
 			agent: agent.secretId,
 			dns: dns.secretId,
-			...Object.fromEntries(ofTools.map(([tool, { secretId }]) => [tool, secretId])),
+			...Object.fromEntries(toolTokens.map(([tool, { secretId }]) => [tool, secretId])),
 		},
 	};
 }
@@ -127,8 +127,8 @@ async function createReplicationToken(node: string, acl: AclEndpoints): Promise<
 		local: false,
 	};
 
-	const { accessorId, secretId } = await acl.setToken(input, true, own);
-	await createDnsElsewhere(acl);
+	const { accessorId, secretId } = await acl.setToken(input, true, localWrite);
+	await createRemoteDnsToken(acl);
 	return { accessorIds: [accessorId], secrets: { agent: "", dns: "", replication: secretId } };
 }
 
@@ -148,10 +148,10 @@ export function datacenterAdmission(
  */
 export function primaryAdmission(
 	kind: AgentKind,
-	elsewhere: EnrollmentElsewhere,
+	links: DatacenterLinks,
 	tokens: CreatedTokens | undefined,
 ): Pick<Admission, "primary" | "tokens"> {
-	const found = elsewhere.primary();
+	const found = links.primary();
 	const secrets = tokens === undefined ? {} : { tokens: tokens.secrets };
 	if (found === undefined) return secrets;
 

@@ -9,7 +9,7 @@ import type { ServerPool } from "../../endpoints/server-pool.ts";
 import { aclTestSettings, startAclServer, token } from "../authorization/acl/testing/acl-server.ts";
 import { addressProof, createAgentKey, createSealKey, decodeJoinToken, seal } from "../identity/index.ts";
 import { globalManagement } from "../policy/index.ts";
-import type { EnrollmentElsewhere } from "./datacenter.ts";
+import type { DatacenterLinks } from "./datacenter.ts";
 
 const sealKey = createSealKey();
 const id = (number: number) => `00000000-0000-4000-8000-${String(number).padStart(12, "0")}`;
@@ -25,7 +25,7 @@ function proof(privateKey: KeyObject) {
 }
 
 /** The primary datacenter of the clusters that are started. */
-let primary: ReturnType<EnrollmentElsewhere["primary"]>;
+let primary: ReturnType<DatacenterLinks["primary"]>;
 
 /** Starts the first server of a cluster. */
 async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock = new FakeClock(), routesKey?: string) {

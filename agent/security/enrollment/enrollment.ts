@@ -15,22 +15,22 @@ import {
 	type Admission,
 	type CertifiedAgent,
 	caId,
-	caKeyOf,
-	certificateOf,
-	datacenterCertificateOf,
+	toCaKey,
+	signAgentCertificate,
+	signDatacenterCertificate,
 	datacenterEntry,
 	datacenterOfEntry,
 	provenAddresses,
 	routesKeyId,
 	type SignerAccess,
-	sealKeyOf,
+	unlockSealKey,
 	unsealRoutesKey,
 } from "../identity/index.ts";
 import { deleteTokens } from "./agent-acl-tokens.ts";
 import { type AdmissionSettings, admitConsul, requireRoom } from "./consul-clients.ts";
-import { createTokens, datacenterAdmission, type EnrollmentElsewhere, primaryAdmission } from "./datacenter.ts";
+import { createTokens, datacenterAdmission, type DatacenterLinks, primaryAdmission } from "./datacenter.ts";
 import { createFollowers } from "./follow.ts";
-import { hashOfKey, permitJoin } from "./join-permission.ts";
+import { hashPublicKey, permitJoin } from "./join-permission.ts";
 import { joinTokenEndpoints } from "./join-tokens.ts";
 import { followPrimary } from "./primary.ts";
 import { agentUnknown, goneAgents, removeAgent } from "./remove-agent.ts";
@@ -48,7 +48,7 @@ export interface EnrollmentSettings extends AdmissionSettings {
 	readonly createGossipKey: () => Promise<Uint8Array>;
 	/** Returns this server's gossip key with the given reference. */
 	readonly gossipKeyWithReference: (reference: Uint8Array) => Uint8Array | undefined;
-	readonly elsewhere: EnrollmentElsewhere;
+	readonly elsewhere: DatacenterLinks;
 	/** See `Identity.routesKey`. */
 	readonly routesKey?: string | undefined;
 	/** See `Identity.incarnation`. */
@@ -56,9 +56,9 @@ export interface EnrollmentSettings extends AdmissionSettings {
 }
 
 /** The data format that introduced the command for deleting agent records. */
-const forgettingFormat = 4;
+const forgetCommandFormat = 4;
 /** Options for writes that the leader initiates itself. */
-const own: WriteOptions = { datacenter: "", token: "" };
+const localWrite: WriteOptions = { datacenter: "", token: "" };
 
 interface Dependencies {
 	readonly settings: EnrollmentSettings | undefined;
@@ -130,7 +130,7 @@ async function removeNode(server: Server, deps: Dependencies, node: string): Pro
 	await removeAgent(node, {
 		admissions: server.store.enrollment.admissions(),
 		pool: deps.pool,
-		markRemoved: (found) => server.write(own, enrollment({ kind: "update", admission: { ...found, isRemoved: true } })),
+		markRemoved: (found) => server.write(localWrite, enrollmentCommand({ kind: "update", admission: { ...found, isRemoved: true } })),
 	});
 	for (const each of server.store.enrollment.admissions())
 		if (each.node === node && each.isRemoved && deps.acl !== undefined) await deleteTokens(deps.acl, each.accessorIds);
@@ -150,11 +150,11 @@ async function openCluster(server: Server, deps: Dependencies, options: WriteOpt
 }
 
 /** Deletes the records and tokens of agents that can never rejoin. */
-async function forgetGone(server: Server, deps: Dependencies, acl: AclEndpoints, options: WriteOptions): Promise<void> {
+async function forgetGoneAgents(server: Server, deps: Dependencies, acl: AclEndpoints, options: WriteOptions): Promise<void> {
 	const gone = goneAgents(server.store.enrollment.admissions(), deps.clock.nowMs());
-	if (gone.length === 0 || (deps.pool?.dataFormat?.() ?? forgettingFormat) < forgettingFormat) return;
+	if (gone.length === 0 || (deps.pool?.dataFormat?.() ?? forgetCommandFormat) < forgetCommandFormat) return;
 	for (const { accessorIds } of gone) await deleteTokens(acl, accessorIds);
-	await server.write(options, enrollment({ kind: "forget", nodeIds: gone.map(({ nodeId }) => nodeId) }));
+	await server.write(options, enrollmentCommand({ kind: "forget", nodeIds: gone.map(({ nodeId }) => nodeId) }));
 }
 
 /** Admits a new agent, or renews the certificate of one that was admitted before. */
@@ -166,47 +166,47 @@ async function admit(
 ): Promise<Admission> {
 	const { datacenter, rotation, clock, logger } = deps;
 	const { settings, acl, record } = await openCluster(server, deps, options);
-	if (applicant.agentToken === "") await forgetGone(server, deps, acl, options);
-	const used = await permitJoin(applicant, { table: server.store.enrollment, acl, nowMs: clock.nowMs() });
-	if (used !== undefined) requireRoom(server);
+	if (applicant.agentToken === "") await forgetGoneAgents(server, deps, acl, options);
+	const consumedToken = await permitJoin(applicant, { table: server.store.enrollment, acl, nowMs: clock.nowMs() });
+	if (consumedToken !== undefined) requireRoom(server);
 
 	const previous = server.store.enrollment.admission(applicant.nodeId);
-	const kind = used?.kind ?? previous?.kind ?? "client";
+	const kind = consumedToken?.kind ?? previous?.kind ?? "client";
 	const isRenewal = applicant.agentToken !== "";
 	const access = settings.signerAccess();
-	const addresses = provenAddresses(applicant, sealKeyOf(record.signer, access));
+	const addresses = provenAddresses(applicant, unlockSealKey(record.signer, access));
 
 	const routesKey = unsealRoutesKey(record.routesKey, access) ?? settings.routesKey;
 	const isRotated = routesKey !== undefined && routesKeyId(routesKey) === record.routesKey?.id;
 	// `consumedToken` is undefined if the agent is retrying, and the token may have been revoked since.
-	const shown = server.store.enrollment.token(applicant.tokenId);
-	const hasBalancer = routesKey !== undefined && shown !== undefined && !shown.noBalancer;
+	const presentedToken = server.store.enrollment.token(applicant.tokenId);
+	const hasBalancer = routesKey !== undefined && presentedToken !== undefined && !presentedToken.noBalancer;
 	const tokens = isRenewal ? undefined : await createTokens(acl, applicant.node, { kind, datacenter, hasBalancer });
-	const old = previous?.accessorIds ?? [];
+	const previousAccessorIds = previous?.accessorIds ?? [];
 
 	const nowMs = clock.nowMs();
-	const certificate = signed(record, { ...applicant, kind, datacenter, nowMs, addresses }, access);
+	const certificate = issueCertificate(record, { ...applicant, kind, datacenter, nowMs, addresses }, access);
 	const admission: AdmissionRecord = {
 		nodeId: applicant.nodeId,
 		node: applicant.node,
 		kind,
-		keyHash: hashOfKey(applicant.publicKey),
-		tokenId: used?.id ?? previous?.tokenId ?? "",
+		keyHash: hashPublicKey(applicant.publicKey),
+		tokenId: consumedToken?.id ?? previous?.tokenId ?? "",
 		admittedMs: previous?.admittedMs ?? nowMs,
 		expiresMs: Date.parse(new X509Certificate(certificate).validTo),
 		signerId: caId(record.signer.certificate),
 		...(kind === "server" ? { publicKey: applicant.publicKey } : {}),
-		accessorIds: tokens?.accessorIds ?? old,
+		accessorIds: tokens?.accessorIds ?? previousAccessorIds,
 		isRemoved: false,
 	};
 
-	const change = { kind: "admit", admission, usedToken: used?.id ?? "" } as const;
-	if (!(await server.write(options, enrollment(change)))) {
+	const change = { kind: "admit", admission, usedToken: consumedToken?.id ?? "" } as const;
+	if (!(await server.write(options, enrollmentCommand(change)))) {
 		await deleteTokens(acl, admission.accessorIds);
 		throw refused("another agent used the join token or the name at the same time; try again");
 	}
 
-	if (!isRenewal) await deleteTokens(acl, old);
+	if (!isRenewal) await deleteTokens(acl, previousAccessorIds);
 	if (!isRenewal && kind === "server") await rotation.share(admission, record.signer);
 	logger.info(isRenewal ? "renewed an agent's certificate" : "admitted an agent", {
 		node: applicant.node,
@@ -230,7 +230,7 @@ async function admit(
 		...(record.stage === undefined ? {} : { stage: record.stage }),
 		...(settings.incarnation === undefined ? {} : { incarnation: settings.incarnation }),
 		...((hasBalancer && !isRenewal) || (isRotated && runsBalancer(admission, server)) ? { routesKey } : {}),
-		...(kind === "server" && !isRenewal ? { authorityKey: caKeyOf(record.signer, access) } : {}),
+		...(kind === "server" && !isRenewal ? { authorityKey: toCaKey(record.signer, access) } : {}),
 	};
 }
 
@@ -260,24 +260,24 @@ function gossipKeyEndpoints(
 			if (primary === undefined)
 				throw new DiscoError("GOSSIP_KEY_UNKNOWN", "the leader does not have this gossip key; replace the key again");
 			// The key may have been created in the primary datacenter, which identifies this datacenter by its entry name.
-			const there = { datacenter: primary.datacenter.datacenter, token: primary.token };
-			return primary.enrollment().gossipKey(datacenterEntry(deps.datacenter), reference, there);
+			const primaryOptions = { datacenter: primary.datacenter.datacenter, token: primary.token };
+			return primary.enrollment().gossipKey(datacenterEntry(deps.datacenter), reference, primaryOptions);
 		},
 	};
 }
 
 /** Issues the certificate for an agent, or for a datacenter's CA. */
-function signed(
+function issueCertificate(
 	record: EnrollmentRecord,
 	agent: Omit<CertifiedAgent, "kind"> & { readonly kind: AgentKind },
 	access: SignerAccess,
 ): string {
 	const { kind, node, nodeId: id, publicKey, nowMs } = agent;
-	if (kind !== "datacenter") return certificateOf(record, { ...agent, kind }, access);
-	return datacenterCertificateOf(record, { datacenter: datacenterOfEntry(node), id, publicKey, nowMs }, access);
+	if (kind !== "datacenter") return signAgentCertificate(record, { ...agent, kind }, access);
+	return signDatacenterCertificate(record, { datacenter: datacenterOfEntry(node), id, publicKey, nowMs }, access);
 }
 
-function enrollment(change: EnrollmentChange) {
+function enrollmentCommand(change: EnrollmentChange) {
 	return { kind: "enrollment", change } as const;
 }
 

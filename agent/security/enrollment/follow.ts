@@ -10,7 +10,7 @@ const pauseMsMax = 30_000;
 const spreadMsEach = 10;
 
 /** Returns the length of the window over which the cluster's agents renew their certificates. */
-export function renewalMsOf({ store }: Server): number {
+export function renewalWindowMs({ store }: Server): number {
 	return store.enrollment.admissions().length * spreadMsEach;
 }
 
@@ -33,31 +33,31 @@ export interface Followers {
  */
 export function createFollowers(
 	server: Server,
-	parts: {
+	deps: {
 		readonly clock: Clock;
 		readonly leadership: Leadership | undefined;
 	},
 ): Followers {
-	const { clock, leadership } = parts;
+	const { clock, leadership } = deps;
 	const known = new Map<string, { report: FollowReport; calls: number; endedMs: number }>();
 	/** Functions that abort the waiting calls. */
 	const waiting = new Set<(error: DiscoError) => void>();
 	let last: { readonly record: EnrollmentRecord; readonly result: FollowResult } | undefined;
 
-	leadership?.observe((leads) => {
-		if (leads) return;
+	leadership?.observe((isLeader) => {
+		if (isLeader) return;
 		known.clear();
 		const error = new DiscoError("NO_LEADER", "this server is no longer the leader", { retryable: true });
-		for (const end of waiting) end(error);
+		for (const abort of waiting) abort(error);
 	});
 
-	function answerOf(record: EnrollmentRecord): FollowResult {
+	function buildResult(record: EnrollmentRecord): FollowResult {
 		if (last?.record === record) return last.result;
 
 		const result = Object.freeze({
 			authorities: record.authorities,
 			signerId: caId(record.signer.certificate),
-			spreadMs: renewalMsOf(server),
+			spreadMs: renewalWindowMs(server),
 			...(record.routesKey === undefined ? {} : { routesKeyId: record.routesKey.id }),
 			...(record.stage === undefined ? {} : { stage: record.stage }),
 		});
@@ -78,20 +78,20 @@ export function createFollowers(
 			follower.calls++;
 			known.set(report.nodeId, follower);
 
-			let end: (error: DiscoError) => void = () => {};
+			let abort: (error: DiscoError) => void = () => {};
 			try {
 				return await new Promise((resolve, reject) => {
-					end = reject;
-					waiting.add(end);
+					abort = reject;
+					waiting.add(abort);
 					const result = server.read(options, (watchSet) => {
 						const { index, value: record } = enrollment.get(watchSet);
 						if (record === undefined) throw new DiscoError("MEMBERSHIP_OFF", "the cluster has no CA");
-						return { index, value: answerOf(record) };
+						return { index, value: buildResult(record) };
 					});
 					result.then(resolve, reject);
 				});
 			} finally {
-				waiting.delete(end);
+				waiting.delete(abort);
 				follower.calls--;
 				follower.endedMs = clock.monotonicMs();
 			}

@@ -2,8 +2,8 @@
 
 export { deleteTokens, nodeGrants } from "./agent-acl-tokens.ts";
 export { caEndpoints } from "./ca.ts";
-export { trustDomainOf } from "./consul-clients.ts";
-export type { EnrollmentElsewhere, WanAddresses } from "./datacenter.ts";
+export { clusterTrustDomain } from "./consul-clients.ts";
+export type { DatacenterLinks, WanAddresses } from "./datacenter.ts";
 export { type EnrollmentSettings, enrollmentEndpoints } from "./enrollment.ts";
 export type { PoolAgent } from "./stages.ts";
 export { toolTokenInput } from "./tool-tokens.ts";

@@ -1,12 +1,12 @@
 import { timingSafeEqual } from "node:crypto";
-import { duration } from "../../../lib/api/verdict/duration.ts";
+import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { AclEndpoints } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentTable, JoinTokenRecord } from "../../state/index.ts";
-import { type BoundJoinRequest, caId, clockHint, isSigned, nodeNameInvalid } from "../identity/index.ts";
+import { type BoundJoinRequest, caId, clockHint, isSigned, invalidNodeNameMessage } from "../identity/index.ts";
 import { isIdentityName } from "../policy/index.ts";
 import { replicationTemplate } from "./datacenter.ts";
-import { hashOf } from "./join-tokens.ts";
+import { hashJoinSecret } from "./join-tokens.ts";
 
 /** The certificates of removed agents are recognized by their node ID, so it must be a UUID. */
 const nodeIdPattern = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
@@ -27,7 +27,7 @@ export async function permitJoin(
 	const known = table.admission(nodeId);
 	// A datacenter's token has every permission, so its CA is allowed to present a new key.
 	const hasOwnKey =
-		known?.keyHash === hashOfKey(publicKey) || (known?.kind === "datacenter" && applicant.agentToken !== "");
+		known?.keyHash === hashPublicKey(publicKey) || (known?.kind === "datacenter" && applicant.agentToken !== "");
 	const isSameAgent = known !== undefined && !known.isRemoved && hasOwnKey;
 
 	if (applicant.agentToken !== "") {
@@ -41,18 +41,18 @@ export async function permitJoin(
 
 	const token = table.token(applicant.tokenId);
 	const advice = (kind: string) => `create another one on a server: disco cluster token create ${kind}`;
-	if (token === undefined || !isSecret(applicant.secret, token))
+	if (token === undefined || !matchesSecret(applicant.secret, token))
 		throw refused(`the join token is unknown or was revoked; ${advice("client")}`);
 	if (token.expiresMs <= nowMs) {
 		const hint = clockHint(applicant.clockMs, nowMs);
-		throw refused(`the join token expired ${duration(nowMs - token.expiresMs)} ago${hint}; ${advice(token.kind)}`);
+		throw refused(`the join token expired ${describeDuration(nowMs - token.expiresMs)} ago${hint}; ${advice(token.kind)}`);
 	}
 	if (token.node !== "" && token.node !== node) throw refused(`the join token is valid only for node "${token.node}"`);
 
 	if (!nodeIdPattern.test(nodeId)) throw refused(`the node ID "${nodeId}" is not a UUID`);
 	// When an open cluster is secured, its nodes keep their names.
 	const keepsName = token.kind === "datacenter" || table.get().value?.stage !== undefined;
-	if (!keepsName && !isIdentityName(node)) throw refused(nodeNameInvalid(node));
+	if (!keepsName && !isIdentityName(node)) throw refused(invalidNodeNameMessage(node));
 	if (known !== undefined && !isSameAgent)
 		throw refused(
 			`another agent has or had the node ID ${nodeId}; start with an empty data directory and without -node-id`,
@@ -83,12 +83,12 @@ async function isOwnToken(token: string, known: AdmissionRecord | undefined, acl
 	return known.accessorIds.includes(found.accessorId) || (known.kind === "datacenter" && isReplication);
 }
 
-function isSecret(given: string, { secretHash }: JoinTokenRecord): boolean {
-	return timingSafeEqual(Buffer.from(hashOf(Buffer.from(given, "base64"))), Buffer.from(secretHash));
+function matchesSecret(given: string, { secretHash }: JoinTokenRecord): boolean {
+	return timingSafeEqual(Buffer.from(hashJoinSecret(Buffer.from(given, "base64"))), Buffer.from(secretHash));
 }
 
 /** Returns the hash of a public key (PEM) as in `AdmissionRecord.keyHash`. Fails with `JOIN_REFUSED`. */
-export function hashOfKey(publicKey: string): string {
+export function hashPublicKey(publicKey: string): string {
 	try {
 		return caId(publicKey);
 	} catch {

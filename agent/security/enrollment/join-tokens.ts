@@ -1,11 +1,11 @@
 import { createHash, randomBytes } from "node:crypto";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { EnrollmentEndpoints, Server, ShownJoinToken, WriteOptions } from "../../endpoints/index.ts";
+import type { EnrollmentEndpoints, Server, RedactedJoinToken, WriteOptions } from "../../endpoints/index.ts";
 import type { EnrollmentRecord } from "../../state/index.ts";
-import { caHash, encodeJoinToken, nodeNameInvalid } from "../identity/index.ts";
+import { caHash, encodeJoinToken, invalidNodeNameMessage } from "../identity/index.ts";
 import { isIdentityName } from "../policy/index.ts";
-import { type EnrollmentElsewhere, newDatacenterEntry } from "./datacenter.ts";
+import { type DatacenterLinks, newDatacenterEntry } from "./datacenter.ts";
 
 const dayMs = 86_400_000;
 /** Maximum lifetime and number of uses of a join token. */
@@ -15,21 +15,21 @@ const tokensMax = 1_000;
 /** Maximum number of server addresses in a join token. */
 const addressesMax = 3;
 
-interface Open {
-	readonly settings: { readonly servers: () => readonly string[]; readonly elsewhere: EnrollmentElsewhere };
+interface ClusterState {
+	readonly settings: { readonly servers: () => readonly string[]; readonly elsewhere: DatacenterLinks };
 	readonly record: EnrollmentRecord;
 }
 
 /** Returns the endpoints that manage join tokens. `open` fails if this server cannot admit agents. */
 export function joinTokenEndpoints(
 	server: Server,
-	parts: {
-		readonly open: (options: WriteOptions) => Promise<Open>;
+	deps: {
+		readonly open: (options: WriteOptions) => Promise<ClusterState>;
 		readonly datacenter: string;
 		readonly clock: Clock;
 	},
 ): Pick<EnrollmentEndpoints, "createToken" | "tokens" | "deleteToken"> {
-	const { open, datacenter, clock } = parts;
+	const { open, datacenter, clock } = deps;
 	const table = () => server.store.enrollment;
 
 	return {
@@ -51,7 +51,7 @@ export function joinTokenEndpoints(
 				: name;
 			// No agent could use a token for an invalid name, except in a cluster that used to be open.
 			if (!isDatacenter && name !== "" && record.stage === undefined && !isIdentityName(name))
-				throw invalid(nodeNameInvalid(name));
+				throw invalid(invalidNodeNameMessage(name));
 
 			const nowMs = clock.nowMs();
 			// Delete the tokens that expired more than a day ago.
@@ -67,7 +67,7 @@ export function joinTokenEndpoints(
 			const token = {
 				id,
 				kind,
-				secretHash: hashOf(secret),
+				secretHash: hashJoinSecret(secret),
 				node,
 				createdMs: nowMs,
 				expiresMs: nowMs + ttlMs,
@@ -93,7 +93,7 @@ export function joinTokenEndpoints(
 			await open(options);
 			return table()
 				.tokens()
-				.map(({ secretHash: _, ...token }): ShownJoinToken => token);
+				.map(({ secretHash: _, ...token }): RedactedJoinToken => token);
 		},
 
 		async deleteToken(id, options) {
@@ -108,7 +108,7 @@ export function joinTokenEndpoints(
 }
 
 /** Returns the SHA-256 hash of the bytes in hexadecimal. */
-export function hashOf(bytes: Uint8Array): string {
+export function hashJoinSecret(bytes: Uint8Array): string {
 	return createHash("sha256").update(bytes).digest("hex");
 }
 

@@ -8,14 +8,14 @@ import {
 	caId,
 	createAgentKey,
 	datacenterEntry,
-	datacenterIdOf,
+	parseDatacenterId,
 	datacenterSigner,
 	sealFor,
-	signerIdOf,
+	findSignerId,
 } from "../identity/index.ts";
 import type { PrimaryConnection } from "./datacenter.ts";
 import type { Followers } from "./follow.ts";
-import { needOf } from "./rotation.ts";
+import { pendingAgentNeed } from "./rotation.ts";
 
 /** Time that a new leader needs to learn which agents are reachable. */
 const settleMs = 10_000;
@@ -25,14 +25,14 @@ const waitMs = 300_000;
  * How long a call waits while this datacenter's agents are still catching up with a change. It doubles with each call,
  * because an agent can be offline for months.
  */
-const movingWait = { firstMs: 1_000, maxMs: 30_000 };
+const catchUpWait = { firstMs: 1_000, maxMs: 30_000 };
 const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
 /**
  * Number of consecutive failures after which a single warning is logged. The primary datacenter may be unavailable for
  * days.
  */
-const failuresQuiet = 8;
-const own: WriteOptions = { datacenter: "", token: "" };
+const failuresBeforeWarning = 8;
+const localWrite: WriteOptions = { datacenter: "", token: "" };
 
 /**
  * Tracks the primary datacenter's CAs while this server is the leader. When the primary switches to a new CA, this
@@ -41,7 +41,7 @@ const own: WriteOptions = { datacenter: "", token: "" };
  */
 export function followPrimary(
 	server: Server,
-	parts: {
+	deps: {
 		/** Returns undefined in the primary datacenter. */
 		readonly primary: () => PrimaryConnection | undefined;
 		readonly datacenter: string;
@@ -51,16 +51,16 @@ export function followPrimary(
 		readonly logger: Logger;
 	},
 ): void {
-	const { primary, datacenter, followers, leadership, clock, logger } = parts;
+	const { primary, datacenter, followers, leadership, clock, logger } = deps;
 	const table = () => server.store.enrollment;
 	const node = datacenterEntry(datacenter);
-	let ending: AbortController | undefined;
+	let cancellation: AbortController | undefined;
 
 	/**
 	 * Reports which CAs the whole datacenter trusts. Once all agents have certificates from this datacenter's current CA,
 	 * it also reports which CA signed that one.
 	 */
-	function reportOf(record: EnrollmentRecord): FollowReport {
+	function buildReport(record: EnrollmentRecord): FollowReport {
 		const known = followers.all();
 		const agents = table()
 			.admissions()
@@ -74,22 +74,22 @@ export function followPrimary(
 
 		const renewing = { ...record, rotation: { startedMs: 0, isUrgent: false } };
 		const isRenewed = agents.every(
-			(each) => needOf(renewing, each, known.get(each.nodeId), clock.nowMs()) === undefined,
+			(each) => pendingAgentNeed(renewing, each, known.get(each.nodeId), clock.nowMs()) === undefined,
 		);
 
 		return {
-			nodeId: datacenterIdOf(record.signer.certificate),
+			nodeId: parseDatacenterId(record.signer.certificate),
 			node,
 			publicKey: "",
 			trusts: record.authorities.map(caId).filter(isTrusted),
-			signerId: isRenewed ? issuerIdOf(record) : "",
+			signerId: isRenewed ? findIssuerId(record) : "",
 		};
 	}
 
 	/** Creates a new CA for this datacenter, signed by the primary datacenter's current CA. */
-	async function renewed(record: EnrollmentRecord, { renew }: PrimaryConnection): Promise<Partial<EnrollmentContent>> {
+	async function renewCa(record: EnrollmentRecord, { renew }: PrimaryConnection): Promise<Partial<EnrollmentContent>> {
 		const privateKey = createAgentKey();
-		const applicant = { node, nodeId: datacenterIdOf(record.signer.certificate), privateKey };
+		const applicant = { node, nodeId: parseDatacenterId(record.signer.certificate), privateKey };
 		const { certificate, authorities } = await renew(applicant, record.authorities);
 
 		const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
@@ -106,16 +106,16 @@ export function followPrimary(
 		const { modifyIndex: index, createIndex: _, ...content } = record;
 		const { authorities, signerId } = result;
 
-		const isOfOther = signerId !== issuerIdOf(record);
-		if (!isOfOther && authorities.join() === record.authorities.join()) return;
+		const hasNewSigner = signerId !== findIssuerId(record);
+		if (!hasNewSigner && authorities.join() === record.authorities.join()) return;
 
-		const change = isOfOther ? await renewed(record, connection) : { authorities };
+		const change = hasNewSigner ? await renewCa(record, connection) : { authorities };
 		const set = { kind: "set", content: { ...content, ...change }, index } as const;
-		if (!(await server.write(own, { kind: "enrollment", change: set })))
+		if (!(await server.write(localWrite, { kind: "enrollment", change: set })))
 			throw new DiscoError("MEMBERSHIP_CHANGED", "another change was made at the same time");
 
 		logger.info(
-			isOfOther
+			hasNewSigner
 				? "the primary datacenter signed a new CA for this datacenter"
 				: "the primary datacenter's CAs have changed",
 		);
@@ -124,7 +124,7 @@ export function followPrimary(
 	async function run(signal: AbortSignal): Promise<void> {
 		let index = 0;
 		let failures = 0;
-		let movingRounds = 1;
+		let catchUpRounds = 1;
 
 		await pause(settleMs, clock, signal);
 		while (!signal.aborted) {
@@ -132,19 +132,19 @@ export function followPrimary(
 				const record = table().get().value;
 				const connection = primary();
 				if (record !== undefined && connection !== undefined) {
-					const report = reportOf(record);
-					const isMoving = report.signerId === "" || report.trusts.length < record.authorities.length;
+					const report = buildReport(record);
+					const isCatchingUp = report.signerId === "" || report.trusts.length < record.authorities.length;
 
 					const {
 						datacenter: { datacenter: name },
 						token,
 					} = connection;
 					const options = { datacenter: name, token, consistency: "default", minIndex: index, signal } as const;
-					const maxWaitMs = isMoving ? backoffMs(movingWait, movingRounds) : waitMs;
+					const maxWaitMs = isCatchingUp ? backoffMs(catchUpWait, catchUpRounds) : waitMs;
 					const result = await connection.enrollment().follow(report, { ...options, maxWaitMs });
 
 					await adopt(record, result.value, connection);
-					movingRounds = isMoving && result.index === index ? movingRounds + 1 : 1;
+					catchUpRounds = isCatchingUp && result.index === index ? catchUpRounds + 1 : 1;
 					index = result.index < index ? 0 : result.index;
 					failures = 0;
 					continue;
@@ -153,7 +153,7 @@ export function followPrimary(
 				if (signal.aborted) return;
 				index = 0;
 				failures++;
-				const level = failures === failuresQuiet ? "warn" : "debug";
+				const level = failures === failuresBeforeWarning ? "warn" : "debug";
 				logger[level]("failed to sync with the primary datacenter's CAs; retrying", {
 					error: errorMessage(error),
 				});
@@ -163,10 +163,10 @@ export function followPrimary(
 	}
 
 	function begin(): void {
-		ending?.abort();
+		cancellation?.abort();
 		if (leadership?.leads() === false || primary() === undefined) return;
-		ending = new AbortController();
-		void run(ending.signal);
+		cancellation = new AbortController();
+		void run(cancellation.signal);
 	}
 
 	leadership?.observe(begin);
@@ -174,6 +174,6 @@ export function followPrimary(
 }
 
 /** Returns the `caId` of the key that signed this datacenter's CA. */
-function issuerIdOf({ signer, authorities }: EnrollmentRecord): string {
-	return signerIdOf({ certificate: signer.chain.join(""), authorities });
+function findIssuerId({ signer, authorities }: EnrollmentRecord): string {
+	return findSignerId({ certificate: signer.chain.join(""), authorities });
 }

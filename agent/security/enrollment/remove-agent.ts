@@ -18,13 +18,13 @@ const removedMsMin = 30 * dayMs;
  */
 export async function removeAgent(
 	node: string,
-	parts: {
+	deps: {
 		readonly admissions: readonly AdmissionRecord[];
 		readonly pool: ServerPool | undefined;
 		readonly markRemoved: (found: AdmissionRecord) => Promise<unknown>;
 	},
 ): Promise<void> {
-	const { admissions, pool, markRemoved } = parts;
+	const { admissions, pool, markRemoved } = deps;
 	const named = admissions.filter((each) => each.node === node);
 	const found = named.find(({ isRemoved }) => !isRemoved) ?? named.at(-1);
 	if (found === undefined) throw agentUnknown(node);
@@ -60,8 +60,8 @@ export function agentUnknown(node: string): DiscoError {
  * offline for too long.
  */
 export function goneAgents(admissions: readonly AdmissionRecord[], nowMs: number): readonly AdmissionRecord[] {
-	const present = admissions.filter(({ isRemoved }) => !isRemoved);
+	const active = admissions.filter(({ isRemoved }) => !isRemoved);
 	// If most agents seem to have expired, this server's clock is probably wrong.
-	if (present.filter(({ expiresMs }) => expiresMs < nowMs).length * 2 > present.length) return [];
+	if (active.filter(({ expiresMs }) => expiresMs < nowMs).length * 2 > active.length) return [];
 	return admissions.filter(({ isRemoved, expiresMs }) => expiresMs < nowMs - (isRemoved ? removedMsMin : absentMsMax));
 }

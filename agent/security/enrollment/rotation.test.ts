@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
 import { write } from "../../datacenter/testing/test-server.ts";
-import { needOf } from "./rotation.ts";
-import { idOf, join, pass, startCluster } from "./testing/secure-cluster.ts";
+import { pendingAgentNeed } from "./rotation.ts";
+import { testNodeId, join, advanceWithAgents, startCluster } from "./testing/secure-cluster.ts";
 
 const dayMs = 86_400_000;
 const fail = (): never => {
@@ -13,7 +13,7 @@ it("replaces the CA step by step, and keeps the old one for an agent that is una
 	const { enrollment, clock, first, previous } = await startCluster();
 	const present = [first, await join(enrollment, clock, { number: 2, kind: "client" })];
 	const away = await join(enrollment, clock, { number: 3, kind: "client" });
-	await pass(clock, 60_000, present);
+	await advanceWithAgents(clock, 60_000, present);
 	const begun = await enrollment.rotateAuthority(false, write);
 	expect(begun).toMatchObject({ step: "trust", signerId: previous, isUrgent: false });
 	expect(begun.waiting.map(({ node, need }) => [node, need])).toEqual([
@@ -25,14 +25,14 @@ it("replaces the CA step by step, and keeps the old one for an agent that is una
 	// Nothing happens while a connected agent does not trust the new CA.
 	await clock.advanceAsync(20_000);
 	expect((await enrollment.authority(write)).step).toBe("trust");
-	await pass(clock, 30_000, present);
+	await advanceWithAgents(clock, 30_000, present);
 	const renewed = await enrollment.authority(write);
 	expect(renewed).toMatchObject({ step: "renew", waiting: [{ node: "n3", need: "certificate", isReachable: false }] });
 	expect(renewed.signerId).not.toBe(previous);
 	expect(present.map((each) => each.signerId())).toEqual([renewed.signerId, renewed.signerId]);
-	await pass(clock, 30_000, [...present, away]);
+	await advanceWithAgents(clock, 30_000, [...present, away]);
 	expect(await enrollment.authority(write)).toMatchObject({ step: "none", waiting: [] });
-	await pass(clock, 5_000, [...present, away]);
+	await advanceWithAgents(clock, 5_000, [...present, away]);
 	expect(away.trusts()).toEqual([renewed.signerId]);
 });
 
@@ -40,12 +40,12 @@ it("does not need the old CA for an agent whose certificate has expired", async 
 	const { enrollment, clock, store, first } = await startCluster();
 	await join(enrollment, clock, { number: 2, kind: "client" });
 	await enrollment.rotateAuthority(false, write);
-	await pass(clock, 20_000, [first]);
+	await advanceWithAgents(clock, 20_000, [first]);
 	const record = store.enrollment.get().value;
-	const away = store.enrollment.admission(idOf(2));
+	const away = store.enrollment.admission(testNodeId(2));
 	if (record === undefined || away === undefined) throw new Error("both exist");
-	expect(needOf(record, away, undefined, away.expiresMs - 1)).toBe("certificate");
-	expect(needOf(record, away, undefined, away.expiresMs)).toBeUndefined();
+	expect(pendingAgentNeed(record, away, undefined, away.expiresMs - 1)).toBe("certificate");
+	expect(pendingAgentNeed(record, away, undefined, away.expiresMs)).toBeUndefined();
 });
 
 it("removes agents that are away, and all join tokens, after a theft", async () => {
@@ -54,10 +54,10 @@ it("removes agents that are away, and all join tokens, after a theft", async () 
 	await enrollment.createToken({ kind: "client", ttlMs: dayMs, uses: 1, node: "" }, write);
 	// This supersedes a rotation that is in progress, because the old CA signed the new one.
 	await enrollment.rotateAuthority(false, write);
-	await pass(clock, 20_000, [first]);
+	await advanceWithAgents(clock, 20_000, [first]);
 	const { isUrgent } = await enrollment.rotateAuthority(true, write);
 	expect([isUrgent, await enrollment.tokens(write)]).toEqual([true, []]);
-	await pass(clock, 60_000, [first]);
+	await advanceWithAgents(clock, 60_000, [first]);
 	expect((await enrollment.authority(write)).step).toBe("none");
 	expect(first.trusts()).toHaveLength(1);
 	const revoked = store.enrollment.get().value?.revoked;
@@ -75,12 +75,12 @@ it("does not remove agents that have not reached a new leader yet", async () => 
 	const leadership = { leads: () => true, observe: (each: (leads: boolean) => void) => void observers.push(each) };
 	const { enrollment, clock, first } = await startCluster({}, leadership);
 	const late = await join(enrollment, clock, { number: 2, kind: "client" });
-	await pass(clock, 60_000, [first, late]);
+	await advanceWithAgents(clock, 60_000, [first, late]);
 	await enrollment.rotateAuthority(true, write);
 	for (const leads of [false, true]) for (const each of observers) each(leads);
-	await pass(clock, 40_000, [first]);
+	await advanceWithAgents(clock, 40_000, [first]);
 	expect(await enrollment.authority(write)).toMatchObject({ step: "renew", waiting: [{ node: "n2" }] });
-	await pass(clock, 30_000, [first, late]);
+	await advanceWithAgents(clock, 30_000, [first, late]);
 	expect((await enrollment.authority(write)).step).toBe("none");
 	expect((await enrollment.agents(write)).filter(({ isRemoved }) => isRemoved)).toEqual([]);
 });
@@ -90,7 +90,7 @@ it("never revokes the name of the signing CA", async () => {
 	await enrollment.rotateAuthority(false, write);
 	// Rotate again without advancing the clock.
 	await enrollment.rotateAuthority(true, write);
-	await pass(clock, 60_000, [first]);
+	await advanceWithAgents(clock, 60_000, [first]);
 	const { signer, revoked } = store.enrollment.get().value ?? {};
 	expect(revoked).toEqual(["CN=disco dc1"]);
 	expect(revoked).not.toContain(new X509Certificate(signer?.certificate ?? "").subject);
@@ -109,8 +109,8 @@ it("lets a server sign with a new CA that became active while the server was bei
 		return store.enrollment.admission(id);
 	};
 	const second = await join(enrollment, clock, { number: 2, kind: "server" });
-	expect(Object.keys(store.enrollment.get().value?.signer.sealKeys ?? {})).toEqual([idOf(1), idOf(2)]);
-	await pass(clock, 60_000, [first, second]);
+	expect(Object.keys(store.enrollment.get().value?.signer.sealKeys ?? {})).toEqual([testNodeId(1), testNodeId(2)]);
+	await advanceWithAgents(clock, 60_000, [first, second]);
 	expect((await enrollment.authority(write)).step).toBe("none");
 });
 
@@ -118,9 +118,9 @@ it("lets a server that joined before the new CA became active sign with it", asy
 	const { enrollment, clock, store, first } = await startCluster();
 	await enrollment.rotateAuthority(false, write);
 	const second = await join(enrollment, clock, { number: 2, kind: "server" });
-	await pass(clock, 60_000, [first, second]);
+	await advanceWithAgents(clock, 60_000, [first, second]);
 	const { signer } = store.enrollment.get().value ?? {};
-	expect(Object.keys(signer?.sealKeys ?? {})).toEqual([idOf(1), idOf(2)]);
+	expect(Object.keys(signer?.sealKeys ?? {})).toEqual([testNodeId(1), testNodeId(2)]);
 	const certificate = new X509Certificate(signer?.certificate ?? "");
 	expect(certificate.subject).toMatch(/^CN=disco dc1 \d{4}-/);
 });
@@ -129,14 +129,14 @@ it("continues with the next leader, which first waits for the reports of the age
 	let observers: ((leads: boolean) => void)[] = [];
 	const leadership = { leads: () => true, observe: (each: (leads: boolean) => void) => void observers.push(each) };
 	const { enrollment, clock, first } = await startCluster({}, leadership);
-	await pass(clock, 20_000, [first]);
+	await advanceWithAgents(clock, 20_000, [first]);
 	await enrollment.rotateAuthority(false, write);
 	for (const each of observers) each(false);
 	for (const each of observers) each(true);
 	observers = [];
 	await clock.advanceAsync(5_000);
 	expect((await enrollment.authority(write)).step).toBe("trust");
-	await pass(clock, 40_000, [first]);
+	await advanceWithAgents(clock, 40_000, [first]);
 	expect((await enrollment.authority(write)).step).toBe("none");
 });
 

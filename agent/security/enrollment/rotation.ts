@@ -12,9 +12,9 @@ import {
 	type WriteOptions,
 } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentContent, EnrollmentRecord, SignerContent } from "../../state/index.ts";
-import { caId, createSigner, type SignerAccess, sealFor, sealKeyOf } from "../identity/index.ts";
-import { trustDomainOf } from "./consul-clients.ts";
-import { type Follower, type Followers, renewalMsOf } from "./follow.ts";
+import { caId, createSigner, type SignerAccess, sealFor, unlockSealKey } from "../identity/index.ts";
+import { clusterTrustDomain } from "./consul-clients.ts";
+import { type Follower, type Followers, renewalWindowMs } from "./follow.ts";
 
 /** Time that a new leader needs to learn which agents are reachable. */
 const settleMs = 10_000;
@@ -35,19 +35,19 @@ const urgentRenewMs = 180_000;
  */
 const pauseMsMin = 500;
 const pauseMsMax = 30_000;
-const pausePart = 20;
+const pauseAgeDivisor = 20;
 /**
  * Maximum number of revoked CAs to remember. Old ones can be forgotten, because their connections were closed when they
  * were revoked.
  */
 const revokedMax = 8;
-const own: WriteOptions = { datacenter: "", token: "" };
+const localWrite: WriteOptions = { datacenter: "", token: "" };
 
 /**
  * Returns what an agent must still do before the old CA can be removed, or undefined if it is ready. Unreachable agents
  * do not have to trust the new CA first, because the old one has signed it.
  */
-export function needOf(
+export function pendingAgentNeed(
 	{ signer, rotation }: EnrollmentContent,
 	admission: AdmissionRecord,
 	follower: Follower | undefined,
@@ -124,21 +124,21 @@ interface RotationDependencies {
 export function caRotation(server: Server, deps: RotationDependencies) {
 	const { leadership, clock, logger } = deps;
 	const table = () => server.store.enrollment;
-	const leads = () => leadership?.leads() !== false;
-	let leadsSinceMs = clock.monotonicMs();
+	const isLeader = () => leadership?.leads() !== false;
+	let leaderSinceMs = clock.monotonicMs();
 	let timer: Timer | undefined;
 
 	/** Polls the agents' progress while a rotation is under way. */
 	function watch(): void {
 		timer?.cancel();
 		const startedMs = table().get().value?.rotation?.startedMs;
-		if (startedMs === undefined || !leads()) return;
+		if (startedMs === undefined || !isLeader()) return;
 
-		const pauseMs = Math.min(Math.max((clock.nowMs() - startedMs) / pausePart, pauseMsMin), pauseMsMax);
+		const pauseMs = Math.min(Math.max((clock.nowMs() - startedMs) / pauseAgeDivisor, pauseMsMin), pauseMsMax);
 		timer = clock.after(pauseMs, () => {
 			const record = table().get().value;
-			if (record === undefined || !leads()) return;
-			step(server, deps, record, leadsSinceMs)
+			if (record === undefined || !isLeader()) return;
+			step(server, deps, record, leaderSinceMs)
 				.catch((error: unknown) =>
 					logger.warn("failed to rotate the cluster's CA; retrying", { error: errorMessage(error) }),
 				)
@@ -147,7 +147,7 @@ export function caRotation(server: Server, deps: RotationDependencies) {
 	}
 
 	leadership?.observe((isLeading) => {
-		leadsSinceMs = clock.monotonicMs();
+		leaderSinceMs = clock.monotonicMs();
 		if (isLeading) watch();
 	});
 	server.store.observe({ restored: watch });
@@ -163,20 +163,20 @@ export function caRotation(server: Server, deps: RotationDependencies) {
 }
 
 /** Writes a change to the enrollment record. Returns false if the record has changed since it was read. */
-export function replace(
+export function updateEnrollment(
 	server: Server,
 	{ modifyIndex, ...record }: EnrollmentRecord,
 	change: Partial<EnrollmentContent>,
 ): Promise<boolean> {
 	const content = { ...record, ...change };
-	return server.write(own, { kind: "enrollment", change: { kind: "set", content, index: modifyIndex } });
+	return server.write(localWrite, { kind: "enrollment", change: { kind: "set", content, index: modifyIndex } });
 }
 
-function needs(server: Server, { followers, clock }: RotationDependencies, record: EnrollmentRecord) {
+function pendingAgents(server: Server, { followers, clock }: RotationDependencies, record: EnrollmentRecord) {
 	const known = followers.all();
 	return server.store.enrollment.admissions().flatMap((admission) => {
 		const follower = known.get(admission.nodeId);
-		const need = needOf(record, admission, follower, clock.nowMs());
+		const need = pendingAgentNeed(record, admission, follower, clock.nowMs());
 		return need === undefined ? [] : [{ admission, need, isReachable: follower?.isReachable === true }];
 	});
 }
@@ -186,27 +186,27 @@ async function step(
 	server: Server,
 	deps: RotationDependencies,
 	record: EnrollmentRecord,
-	leadsSinceMs: number,
+	leaderSinceMs: number,
 ): Promise<void> {
 	const { signerAccess, removeAgent, clock, logger } = deps;
 	const { rotation } = record;
-	if (rotation === undefined || clock.monotonicMs() < leadsSinceMs + settleMs) return;
+	if (rotation === undefined || clock.monotonicMs() < leaderSinceMs + settleMs) return;
 
 	const { next, ...rest } = rotation;
 	const ageMs = clock.nowMs() - rotation.startedMs;
-	const waiting = needs(server, deps, record);
+	const waiting = pendingAgents(server, deps, record);
 
 	if (next !== undefined) {
 		if (waiting.length > 0 && !(rotation.isUrgent && ageMs > urgentTrustMs)) return;
 		// Throws if this server would be unable to sign with the new CA.
-		sealKeyOf(next, signerAccess());
-		if (await replace(server, record, { signer: next, rotation: rest }))
+		unlockSealKey(next, signerAccess());
+		if (await updateEnrollment(server, record, { signer: next, rotation: rest }))
 			logger.info("a new CA now signs the cluster's certificates");
 		return;
 	}
 
-	const isSettled = clock.monotonicMs() >= leadsSinceMs + removalSettleMs;
-	const isLate = ageMs > urgentRenewMs + renewalMsOf(server);
+	const isSettled = clock.monotonicMs() >= leaderSinceMs + removalSettleMs;
+	const isLate = ageMs > urgentRenewMs + renewalWindowMs(server);
 	const isOver = rotation.isUrgent && isSettled && (isLate || !waiting.some(mayStillRenew));
 	if (waiting.length > 0 && !isOver) return;
 
@@ -221,7 +221,7 @@ async function step(
 	};
 
 	const change = { kind: "set", content } as const;
-	if (await server.write(own, { kind: "enrollment", change: { ...change, index: record.modifyIndex } }))
+	if (await server.write(localWrite, { kind: "enrollment", change: { ...change, index: record.modifyIndex } }))
 		logger.info("removed the cluster's old CA", { "agents-removed": waiting.length });
 }
 
@@ -235,8 +235,8 @@ async function share(
 	{ nodeId, publicKey = "" }: AdmissionRecord,
 	known: SignerContent,
 ): Promise<void> {
-	const shared = (signer: SignerContent): SignerContent => {
-		const sealKey = sealFor(publicKey, sealKeyOf(signer, signerAccess()));
+	const withSealKey = (signer: SignerContent): SignerContent => {
+		const sealKey = sealFor(publicKey, unlockSealKey(signer, signerAccess()));
 		return { ...signer, sealKeys: { ...signer.sealKeys, [nodeId]: sealKey } };
 	};
 
@@ -245,14 +245,14 @@ async function share(
 		if (record === undefined) return;
 
 		const { signer, rotation } = record;
-		const isOther = signer.sealedKey !== known.sealedKey;
-		if (!isOther && rotation?.next === undefined) return;
+		const hasNewSigner = signer.sealedKey !== known.sealedKey;
+		if (!hasNewSigner && rotation?.next === undefined) return;
 
 		const change = {
-			...(isOther ? { signer: shared(signer) } : {}),
-			...(rotation?.next === undefined ? {} : { rotation: { ...rotation, next: shared(rotation.next) } }),
+			...(hasNewSigner ? { signer: withSealKey(signer) } : {}),
+			...(rotation?.next === undefined ? {} : { rotation: { ...rotation, next: withSealKey(rotation.next) } }),
 		};
-		if (await replace(server, record, change)) return;
+		if (await updateEnrollment(server, record, change)) return;
 	}
 }
 
@@ -286,16 +286,16 @@ async function begin(
 	if (isUrgent) {
 		// Existing join tokens identify the old CA, with which a thief could impersonate a server.
 		for (const { id } of server.store.enrollment.tokens())
-			await server.write(own, { kind: "enrollment", change: { kind: "token-delete", id } });
+			await server.write(localWrite, { kind: "enrollment", change: { kind: "token-delete", id } });
 	}
 
 	const trusted = authorities.filter((each) => each !== rotation?.next?.certificate);
 	const change = {
 		authorities: [next.certificate, ...trusted],
-		trustDomain: trustDomainOf(record),
+		trustDomain: clusterTrustDomain(record),
 		rotation: { startedMs: nowMs, isUrgent, next },
 	};
-	if (!(await replace(server, record, change)))
+	if (!(await updateEnrollment(server, record, change)))
 		throw new DiscoError("ROTATION_REFUSED", "another change was made at the same time; try again", {
 			retryable: true,
 		});
@@ -313,7 +313,7 @@ function status(server: Server, deps: RotationDependencies, record: EnrollmentRe
 		step: rotation === undefined ? "none" : activeStep,
 		startedMs: rotation?.startedMs ?? 0,
 		isUrgent: rotation?.isUrgent === true,
-		waiting: needs(server, deps, record).map(({ admission, need, isReachable }) => ({
+		waiting: pendingAgents(server, deps, record).map(({ admission, need, isReachable }) => ({
 			node: admission.node,
 			need,
 			isReachable,

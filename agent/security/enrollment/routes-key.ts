@@ -3,7 +3,7 @@ import type { Server } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentRecord } from "../../state/index.ts";
 import { routesKeyAbility, routesKeyId, sealFor } from "../identity/index.ts";
 import type { Followers } from "./follow.ts";
-import { replace, serverKeys } from "./rotation.ts";
+import { updateEnrollment, serverKeys } from "./rotation.ts";
 import { isToolToken } from "./tool-tokens.ts";
 
 /**
@@ -29,7 +29,7 @@ export async function replaceRoutesKey(
 	const publicKeys = Object.entries(serverKeys(admissions, known, false));
 	const sealed = Object.fromEntries(publicKeys.map(([nodeId, publicKey]) => [nodeId, sealFor(publicKey, key)]));
 
-	const isStored = await replace(server, record, { routesKey: { id: routesKeyId(key), sealed } });
+	const isStored = await updateEnrollment(server, record, { routesKey: { id: routesKeyId(key), sealed } });
 	if (!isStored) throw refused("another change was made at the same time; try again");
 }
 

@@ -45,7 +45,7 @@ const namesMax = 10;
  */
 const countedMsMin = 6 * 60_000;
 
-interface Open {
+interface ClusterState {
 	readonly settings: {
 		readonly agents: () => readonly PoolAgent[];
 		readonly withoutKey: () => Promise<ReadonlySet<string>>;
@@ -64,7 +64,7 @@ export function stageEndpoints(
 		clock,
 		logger,
 	}: {
-		readonly open: (options: WriteOptions) => Promise<Open>;
+		readonly open: (options: WriteOptions) => Promise<ClusterState>;
 		readonly followers: Pick<Followers, "all">;
 		readonly pool: ServerPool | undefined;
 		readonly leadership: Leadership | undefined;
@@ -78,8 +78,8 @@ export function stageEndpoints(
 		stageSinceMs = clock.monotonicMs();
 	});
 
-	async function report({ settings, record }: Open): Promise<StageReport> {
-		const stage = stageOf(record);
+	async function report({ settings, record }: ClusterState): Promise<StageReport> {
+		const stage = requireStage(record);
 		const { enrollment } = server.store;
 		const reports = followers.all();
 		const plain = new Set([...reports.values()].flatMap(({ report: { plainPeers = [] } }) => plainPeers));
@@ -123,8 +123,8 @@ export function stageEndpoints(
 			const unready = before.agents.filter(({ lacks }) => lacks !== "");
 			// Going back is always safe, except that agents can stop using TLS only once the servers accept plaintext
 			// traffic.
-			const waits = direction === "next" || before.stage === "used";
-			if (waits && !isForced && unready.length > 0) throw refused(notReady(unready, stage));
+			const needsReadyAgents = direction === "next" || before.stage === "used";
+			if (needsReadyAgents && !isForced && unready.length > 0) throw refused(notReadyMessage(unready, stage));
 			if (stage === "enforced" && !isForced) requireCounted(clock.monotonicMs() - stageSinceMs);
 			requireDataFormat(pool, 4, "securing an open cluster");
 
@@ -150,7 +150,7 @@ function requireCounted(countedMs: number): void {
 	);
 }
 
-function stageOf({ stage }: EnrollmentRecord): ClusterStage {
+function requireStage({ stage }: EnrollmentRecord): ClusterStage {
 	if (stage !== undefined) return stage;
 	throw new DiscoError("STAGE_NONE", "this cluster was secure from the start; disco cluster status shows its agents");
 }
@@ -167,7 +167,7 @@ export function readiness(
 	if (stage === "offered" && !isServer) return { lacks: "" };
 
 	if (!isAlive) return { lacks: "it is not reachable; start it, or remove it with disco force-leave" };
-	if (!isDisco) return { lacks: consulLacks(stage, { hasKey, isPlain }) };
+	if (!isDisco) return { lacks: consulAgentProblem(stage, { hasKey, isPlain }) };
 
 	if (admission === undefined || admission.isRemoved) {
 		const kind = isServer ? "server" : "client";
@@ -183,14 +183,14 @@ export function readiness(
 }
 
 /** Consul agents report nothing, but the pool knows their keys and the servers know their connections. */
-function consulLacks(stage: ClusterStage, { hasKey, isPlain }: Pick<AgentFacts, "hasKey" | "isPlain">): string {
+function consulAgentProblem(stage: ClusterStage, { hasKey, isPlain }: Pick<AgentFacts, "hasKey" | "isPlain">): string {
 	const advice =
 		"it is a Consul agent; generate its configuration with disco cluster token create -consul, and restart it";
 	if (stage === "joined" && !hasKey) return `it does not have the gossip key: ${advice}`;
 	return stage === "used" && isPlain ? `it connects without TLS: ${advice}` : "";
 }
 
-function notReady(agents: StageReport["agents"], stage: ClusterStage): string {
+function notReadyMessage(agents: StageReport["agents"], stage: ClusterStage): string {
 	const named = agents.slice(0, namesMax).map(({ node, lacks }) => `\n  ${node}: ${lacks}`);
 	const more = agents.length > namesMax ? `\n  and ${agents.length - namesMax} more` : "";
 	return `some agents are not ready for stage "${stage}":${named.join("")}${more}`;

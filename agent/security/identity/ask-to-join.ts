@@ -1,9 +1,9 @@
 import { createHash, createPublicKey, generateKeyPairSync, type KeyObject, sign, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { type ConnectionOptions, connect, type DetailedPeerCertificate, type TLSSocket } from "node:tls";
-import { duration } from "../../../lib/api/verdict/duration.ts";
+import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { publicKeyOf } from "../../../lib/x509/index.ts";
+import { exportPublicKey } from "../../../lib/x509/index.ts";
 import type { JoinToken } from "./join-token.ts";
 import {
 	type Admission,
@@ -19,10 +19,10 @@ const attemptMsMax = 10_000;
 /** Errors mention a clock difference only if it is larger than this. */
 const clockDifferenceMsMax = 60_000;
 /** Error codes that a wrong clock can cause. */
-const clockFaults: ReadonlySet<string> = new Set(["CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID"]);
+const clockErrorCodes: ReadonlySet<string> = new Set(["CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID"]);
 
 /** Error codes for a certificate from an untrusted CA. */
-const foreignFaults: ReadonlySet<string> = new Set([
+const untrustedCaCodes: ReadonlySet<string> = new Set([
 	"SELF_SIGNED_CERT_IN_CHAIN",
 	"DEPTH_ZERO_SELF_SIGNED_CERT",
 	"CERT_SIGNATURE_FAILURE",
@@ -59,9 +59,9 @@ export function caHash(certificate: string): Uint8Array {
  */
 export function askToJoin(token: JoinToken, applicant: Applicant): Promise<Admission> {
 	const credentials = { tokenId: token.id, secret: Buffer.from(token.secret).toString("base64"), agentToken: "" };
-	return askServers(token.servers, async (address) => {
+	return tryServers(token.servers, async (address) => {
 		const ca = await findCa(address, token);
-		return ask(address, { ...token, authorities: [ca] }, applicant, credentials);
+		return requestAdmission(address, { ...token, authorities: [ca] }, applicant, credentials);
 	});
 }
 
@@ -75,11 +75,11 @@ export function askToRenew(
 	applicant: Applicant,
 	agentToken: string,
 ): Promise<Admission> {
-	return askServers(servers, async (address) => {
+	return tryServers(servers, async (address) => {
 		try {
-			return await ask(address, cluster, applicant, { tokenId: "", secret: "", agentToken });
+			return await requestAdmission(address, cluster, applicant, { tokenId: "", secret: "", agentToken });
 		} catch (error) {
-			if (!foreignFaults.has(errorCode(error) ?? "")) throw error;
+			if (!untrustedCaCodes.has(errorCode(error) ?? "")) throw error;
 			throw new Error(
 				"the CA was replaced after a key theft while this agent was offline, or the server belongs to another cluster; join again with a new token and an empty data directory",
 			);
@@ -87,24 +87,24 @@ export function askToRenew(
 	});
 }
 
-async function askServers(
+async function tryServers(
 	servers: readonly string[],
-	askOne: (address: string) => Promise<Admission>,
+	tryServer: (address: string) => Promise<Admission>,
 ): Promise<Admission> {
 	/** The addresses that failed, grouped by error message. */
-	const faults = new Map<string, readonly string[]>();
+	const failures = new Map<string, readonly string[]>();
 	for (const address of servers) {
 		try {
-			return await askOne(address);
+			return await tryServer(address);
 		} catch (error) {
 			// A rejection is final, because the other servers would decide the same.
 			if (error instanceof DiscoError && error.code === "JOIN_REFUSED") throw error;
 			const why = errorMessage(error);
-			faults.set(why, [...(faults.get(why) ?? []), address]);
+			failures.set(why, [...(failures.get(why) ?? []), address]);
 		}
 	}
 
-	const text = [...faults].map(([why, addresses]) => `${addresses.join(", ")}: ${why}`).join("; ");
+	const text = [...failures].map(([why, addresses]) => `${addresses.join(", ")}: ${why}`).join("; ");
 	throw new DiscoError("JOIN_FAILED", `no server admitted this agent: ${text}`, { retryable: true });
 }
 
@@ -113,19 +113,19 @@ async function askServers(
  * identifies.
  */
 async function findCa(address: string, token: JoinToken): Promise<string> {
-	const socket = await open(address, { rejectUnauthorized: false });
-	const shown = chainOf(socket.getPeerCertificate(true));
+	const socket = await connectTls(address, { rejectUnauthorized: false });
+	const presented = collectChain(socket.getPeerCertificate(true));
 	socket.end();
 
 	const wanted = Buffer.from(token.authorityHash);
-	const ca = shown.find((certificate) => wanted.equals(caHash(certificate.toString())));
+	const ca = presented.find((certificate) => wanted.equals(caHash(certificate.toString())));
 	if (ca === undefined)
 		throw new Error("it does not belong to the cluster of this token (it has a different CA); nothing was sent");
 
-	const sinceMs = Date.parse(ca.validFrom) - Date.now();
-	if (sinceMs > 0)
+	const behindMs = Date.parse(ca.validFrom) - Date.now();
+	if (behindMs > 0)
 		throw new Error(
-			`this machine's clock is at least ${duration(sinceMs)} behind the servers'; correct it and try again`,
+			`this machine's clock is at least ${describeDuration(behindMs)} behind the servers'; correct it and try again`,
 		);
 	return ca.toString();
 }
@@ -137,13 +137,13 @@ export interface Cluster {
 	readonly domain: string;
 }
 
-async function ask(
+async function requestAdmission(
 	address: string,
 	{ authorities, datacenter, domain }: Cluster,
 	applicant: Applicant,
 	credentials: Pick<JoinRequest, "tokenId" | "secret" | "agentToken">,
 ): Promise<Admission> {
-	const socket = await open(address, {
+	const socket = await connectTls(address, {
 		ca: [...authorities],
 		// The CA in a join token may be known only from a certificate that a previous CA has signed.
 		allowPartialTrustChain: true,
@@ -153,7 +153,7 @@ async function ask(
 	});
 
 	const binding = socket.exportKeyingMaterial(bindingBytes, bindingLabel, Buffer.alloc(0));
-	const publicKey = publicKeyOf(applicant.privateKey);
+	const publicKey = exportPublicKey(applicant.privateKey);
 	const request: JoinRequest = {
 		...credentials,
 		nodeId: applicant.nodeId,
@@ -164,7 +164,7 @@ async function ask(
 	};
 
 	socket.write(`${JSON.stringify(request)}\n`);
-	const { error, mayChange, admission } = answerOf(await textOf(socket));
+	const { error, mayChange, admission } = parseResponse(await readResponse(socket));
 	if (admission === undefined) throw mayChange === true ? new Error(error) : new DiscoError("JOIN_REFUSED", error);
 
 	const certificate = new X509Certificate(admission.certificate);
@@ -173,12 +173,12 @@ async function ask(
 	const aheadMs = Date.parse(certificate.validFrom) - Date.now();
 	if (aheadMs > 0)
 		throw new Error(
-			`its clock is at least ${duration(aheadMs)} ahead of this machine's, so the new certificate is not valid yet; correct the clocks and try again`,
+			`its clock is at least ${describeDuration(aheadMs)} ahead of this machine's, so the new certificate is not valid yet; correct the clocks and try again`,
 		);
 	return admission;
 }
 
-function answerOf(text: string): JoinResponse {
+function parseResponse(text: string): JoinResponse {
 	try {
 		return JSON.parse(text) as JoinResponse;
 	} catch {
@@ -187,7 +187,7 @@ function answerOf(text: string): JoinResponse {
 	}
 }
 
-async function open(address: string, options: ConnectionOptions): Promise<TLSSocket> {
+async function connectTls(address: string, options: ConnectionOptions): Promise<TLSSocket> {
 	const { hostname, port } = new URL(`tcp://${address}`);
 	const socket = connect({
 		host: hostname.replace(/^\[|\]$/g, ""),
@@ -208,7 +208,7 @@ async function open(address: string, options: ConnectionOptions): Promise<TLSSoc
 			throw new Error(`it did not respond within ${attemptMsMax / 1_000} s; ${unreachableAdvice(port)}`);
 		if (unreachableCodes.has(errorCode(error) ?? ""))
 			throw new Error(`${errorMessage(error)}; ${unreachableAdvice(port)}`);
-		throw clockFaults.has(errorCode(error) ?? "")
+		throw clockErrorCodes.has(errorCode(error) ?? "")
 			? new Error(
 					`${errorMessage(error)} according to this machine's clock (${new Date().toISOString()}); is the clock correct?`,
 				)
@@ -229,15 +229,15 @@ function unreachableAdvice(port: string): string {
 	);
 }
 
-async function textOf(socket: TLSSocket): Promise<string> {
+async function readResponse(socket: TLSSocket): Promise<string> {
 	const timer = setTimeout(() => socket.destroy(new Error("it did not respond")), attemptMsMax);
-	const pieces: Buffer[] = [];
+	const chunks: Buffer[] = [];
 	let sizeBytes = 0;
 
 	try {
-		for await (const piece of socket) {
-			pieces.push(piece as Buffer);
-			sizeBytes += (piece as Buffer).length;
+		for await (const chunk of socket) {
+			chunks.push(chunk as Buffer);
+			sizeBytes += (chunk as Buffer).length;
 			if (sizeBytes > responseBytesMax) throw new Error("its response is too long");
 		}
 	} finally {
@@ -245,11 +245,11 @@ async function textOf(socket: TLSSocket): Promise<string> {
 	}
 
 	if (sizeBytes === 0) throw new Error("it closed the connection without responding");
-	return Buffer.concat(pieces).toString();
+	return Buffer.concat(chunks).toString();
 }
 
 /** Returns the certificates of a chain, starting with the leaf. Stops at a self-signed one, which is its own issuer. */
-function chainOf(leaf: DetailedPeerCertificate): readonly X509Certificate[] {
+function collectChain(leaf: DetailedPeerCertificate): readonly X509Certificate[] {
 	const chain: X509Certificate[] = [];
 	const seen = new Set<DetailedPeerCertificate>();
 	for (let each: DetailedPeerCertificate | undefined = leaf; each?.raw !== undefined && !seen.has(each); ) {
@@ -264,5 +264,5 @@ function chainOf(leaf: DetailedPeerCertificate): readonly X509Certificate[] {
 export function clockHint(theirsMs: number, oursMs: number): string {
 	const differenceMs = Math.abs(theirsMs - oursMs);
 	if (theirsMs === 0 || differenceMs <= clockDifferenceMsMax) return "";
-	return ` (the clocks differ by ${duration(differenceMs)})`;
+	return ` (the clocks differ by ${describeDuration(differenceMs)})`;
 }

@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
 import type { Identity } from "./identity.ts";
 import { createSealKey, seal } from "./seal.ts";
-import { caKeyOf, certificateOf, type Signer } from "./signer.ts";
+import { toCaKey, signAgentCertificate, type Signer } from "./signer.ts";
 
 /** The first server of a datacenter. */
 export interface FirstServer
@@ -47,7 +47,7 @@ export function firstIdentity({ signer, addresses, nowMs, replication, ...shared
 		...shared,
 		join: [],
 		servers: [],
-		certificate: certificateOf({ signer, domain }, agent, access),
+		certificate: signAgentCertificate({ signer, domain }, agent, access),
 		privateKey,
 		tokens: {
 			agent: randomUUID(),
@@ -57,7 +57,7 @@ export function firstIdentity({ signer, addresses, nowMs, replication, ...shared
 			...(shared.routesKey === undefined ? {} : { balancer: randomUUID() }),
 			...(replication === undefined ? {} : { replication }),
 		},
-		authorityKey: caKeyOf(signer, access),
+		authorityKey: toCaKey(signer, access),
 	};
 }
 

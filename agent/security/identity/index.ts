@@ -1,7 +1,7 @@
 /** Joining a cluster created by `disco cluster init`, and the identity that each of its agents stores. */
 
 export {
-	incarnationOf,
+	readIncarnation,
 	incarnationTag,
 	incarnationTags,
 	type TaggedMember,
@@ -16,7 +16,7 @@ export {
 	createAgentKey,
 } from "./ask-to-join.ts";
 export { type FirstServer, firstIdentity, type GivenCa, givenSigner } from "./first-identity.ts";
-export { type Allegiance, followIncarnations, type IncarnationFollower } from "./follow-incarnations.ts";
+export { type IncarnationChoice, followIncarnations, type IncarnationFollower } from "./follow-incarnations.ts";
 export {
 	type CaKey,
 	changeIdentity,
@@ -51,24 +51,24 @@ export {
 	provenAddresses,
 	requestBytesMax,
 } from "./messages.ts";
-export { datacenterEntry, datacenterOfEntry, nodeNameInvalid } from "./names.ts";
-export { forgetNewAgent, keptNewAgent } from "./new-agent.ts";
+export { datacenterEntry, datacenterOfEntry, invalidNodeNameMessage } from "./names.ts";
+export { forgetNewAgent, loadOrCreateNewAgent } from "./new-agent.ts";
 export { routesKeyAbility, routesKeyId, unsealRoutesKey } from "./routes-key.ts";
 export { createSealKey, seal, sealFor } from "./seal.ts";
 export {
 	type CertifiedAgent,
 	caId,
-	caKeyOf,
-	certificateOf,
+	toCaKey,
+	signAgentCertificate,
 	createSigner,
-	datacenterCertificateOf,
-	datacenterIdOf,
+	signDatacenterCertificate,
+	parseDatacenterId,
 	datacenterSigner,
-	issuerOf,
+	unsealSigner,
 	ownSigner,
 	type Signer,
 	type SignerAccess,
-	sealKeyOf,
+	unlockSealKey,
 	signerAccess,
-	signerIdOf,
+	findSignerId,
 } from "./signer.ts";

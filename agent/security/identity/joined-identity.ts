@@ -4,13 +4,13 @@ import type { NewAgent } from "./new-agent.ts";
 
 /** Returns the identity of an agent that was admitted. */
 export function joinedIdentity(node: string, { nodeId, privateKey }: NewAgent, admission: Admission): Identity {
-	const { tokens, authorityKey, kind, ...parts } = admission;
+	const { tokens, authorityKey, kind, ...rest } = admission;
 	return {
 		format: 1,
 		kind: kind === "server" ? kind : "client",
 		node,
 		nodeId,
-		...parts,
+		...rest,
 		privateKey: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
 		tokens: tokens ?? { agent: "", dns: "" },
 		...(authorityKey === undefined ? {} : { authorityKey }),

@@ -91,16 +91,16 @@ const requestFields = {
 };
 const requestBody = objectOf(requestFields);
 const boundRequestBody = objectOf({ ...requestFields, binding: text, from: text, fromProof: text });
-const absent = { tokenId: "", secret: "", agentToken: "", nodeId: "", node: "", publicKey: "", signature: "" };
+const emptyFields = { tokenId: "", secret: "", agentToken: "", nodeId: "", node: "", publicKey: "", signature: "" };
 
 /** Decodes a request; absent fields are empty. Fails with `JSON_INVALID` or `JSON_FIELD_INVALID`. */
 export function decodeJoinRequest(line: string): JoinRequest {
-	return { ...absent, clockMs: 0, ...decodeBody(line, requestBody) };
+	return { ...emptyFields, clockMs: 0, ...decodeBody(line, requestBody) };
 }
 
 /** Like `decodeJoinRequest`, for a request that a server has forwarded. */
 export function decodeBoundJoinRequest(line: string): BoundJoinRequest {
-	return { ...absent, binding: "", clockMs: 0, ...decodeBody(line, boundRequestBody) };
+	return { ...emptyFields, binding: "", clockMs: 0, ...decodeBody(line, boundRequestBody) };
 }
 
 /**
@@ -135,6 +135,6 @@ export function addressProof(
  */
 export function provenAddresses(request: BoundJoinRequest, sealKey: string): readonly string[] {
 	const { from = "", fromProof = "" } = request;
-	const [given, right] = [Buffer.from(fromProof), Buffer.from(addressProof(request, sealKey))];
-	return isIP(from) !== 0 && given.length === right.length && timingSafeEqual(given, right) ? [from] : [];
+	const [given, expected] = [Buffer.from(fromProof), Buffer.from(addressProof(request, sealKey))];
+	return isIP(from) !== 0 && given.length === expected.length && timingSafeEqual(given, expected) ? [from] : [];
 }

@@ -15,6 +15,6 @@ export function datacenterOfEntry(node: string): string {
  * Returns the error message for an invalid node name. An agent's token has a node identity, which allows only certain
  * characters.
  */
-export function nodeNameInvalid(node: string): string {
+export function invalidNodeNameMessage(node: string): string {
 	return `the node name "${node}" contains characters other than lowercase letters, digits, - and _; choose a different name with -node`;
 }

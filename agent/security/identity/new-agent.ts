@@ -25,14 +25,14 @@ function newAgentPath(dataDir: string, kind: keyof typeof fileNames): string {
  * killed before it has stored the response, it retries with the same key, and the servers recognize it even though its
  * join token is used up.
  */
-export async function keptNewAgent(
+export async function loadOrCreateNewAgent(
 	dataDir: string,
 	nodeId: string,
 	kind: keyof typeof fileNames = "agent",
 ): Promise<NewAgent> {
 	const path = newAgentPath(dataDir, kind);
-	const kept = await readNewAgent(path);
-	if (kept !== undefined && (nodeId === "" || nodeId === kept.nodeId)) return kept;
+	const stored = await readNewAgent(path);
+	if (stored !== undefined && (nodeId === "" || nodeId === stored.nodeId)) return stored;
 
 	const agent = { nodeId: nodeId || randomUUID(), privateKey: createAgentKey() };
 	const privateKey = agent.privateKey.export({ type: "pkcs8", format: "pem" });

@@ -45,25 +45,25 @@ export function unseal(sealed: string, key: string): string {
  * derived by ECDH from an ephemeral key pair and the agent's key.
  */
 export function sealFor(publicKey: string, text: string): string {
-	const own = generateKeyPairSync("ec", { namedCurve: "P-256" });
-	const shown = own.publicKey.export({ type: "spki", format: "der" });
-	const key = agreedKey(own.privateKey, createPublicKey(publicKey), shown);
-	return `${shown.toString("base64")}.${seal(text, key)}`;
+	const ephemeral = generateKeyPairSync("ec", { namedCurve: "P-256" });
+	const ephemeralPublicKey = ephemeral.publicKey.export({ type: "spki", format: "der" });
+	const key = deriveSharedKey(ephemeral.privateKey, createPublicKey(publicKey), ephemeralPublicKey);
+	return `${ephemeralPublicKey.toString("base64")}.${seal(text, key)}`;
 }
 
 /** Decrypts the output of `sealFor` with the agent's private key (PEM). Fails with `SEAL_BROKEN`. */
 export function unsealOwn(sealed: string, privateKey: string): string {
-	const [shown = "", text = ""] = sealed.split(".");
-	const bytes = Buffer.from(shown, "base64");
+	const [ephemeralPublicKey = "", text = ""] = sealed.split(".");
+	const bytes = Buffer.from(ephemeralPublicKey, "base64");
 	try {
 		const theirs = createPublicKey({ key: bytes, type: "spki", format: "der" });
-		return unseal(text, agreedKey(createPrivateKey(privateKey), theirs, bytes));
+		return unseal(text, deriveSharedKey(createPrivateKey(privateKey), theirs, bytes));
 	} catch (error) {
 		throw broken(error);
 	}
 }
 
-function agreedKey(privateKey: KeyObject, publicKey: KeyObject, salt: Uint8Array): string {
+function deriveSharedKey(privateKey: KeyObject, publicKey: KeyObject, salt: Uint8Array): string {
 	const secret = diffieHellman({ privateKey, publicKey });
 	return Buffer.from(hkdfSync("sha256", secret, salt, "disco seal", 32)).toString("base64");
 }

@@ -7,9 +7,9 @@ import type { Identity } from "./identity.ts";
 import { sealFor, unsealOwn } from "./seal.ts";
 import {
 	caId,
-	certificateOf,
+	signAgentCertificate,
 	createSigner,
-	datacenterCertificateOf,
+	signDatacenterCertificate,
 	datacenterSigner,
 	ownSigner,
 	type Signer,
@@ -32,7 +32,7 @@ function certified(signer: Signer, { datacenter = "dc1", own = access } = {}) {
 		publicKey: publicOf(server),
 		nowMs,
 	} as const;
-	return { cert: certificateOf({ signer, domain: "consul" }, agent, own), key: server };
+	return { cert: signAgentCertificate({ signer, domain: "consul" }, agent, own), key: server };
 }
 
 /** Returns whether both sides of a connection accept a signer's certificates if they trust only this CA. */
@@ -75,7 +75,7 @@ it("lets another datacenter's CA sign for that datacenter only", async () => {
 	const root = createSigner("second", { nowMs, servers, previous: { signer: first, access } });
 	const key = pemOf();
 	const ca = { datacenter: "dc2", id: "00000000-0000-4000-8000-000000000001", publicKey: publicOf(key), nowMs };
-	const certificates = datacenterCertificateOf({ signer: root, domain: "consul" }, ca, access);
+	const certificates = signDatacenterCertificate({ signer: root, domain: "consul" }, ca, access);
 	const { sealKey, ...signer } = datacenterSigner(certificates, key);
 	const own = { ...access, sealKey };
 	for (const { certificate } of [first, root])
@@ -96,7 +96,7 @@ it("gives the key only to servers for which it was encrypted, or that have the s
 		publicKey: publicOf(server),
 		nowMs,
 	} as const;
-	const sign = (own: SignerAccess) => certificateOf({ signer, domain: "consul" }, agent, own);
+	const sign = (own: SignerAccess) => signAgentCertificate({ signer, domain: "consul" }, agent, own);
 	expect(() => sign(other)).toThrow(/cannot decrypt the key/);
 	expect(() => sign({ ...other, nodeId: "id-1" })).toThrow(/cannot decrypt the key/);
 	expect(sign({ ...other, sealKey })).toContain("BEGIN CERTIFICATE");

@@ -60,11 +60,11 @@ export function caId(certificate: string): string {
  * Caches each signer's seal key with the credentials that unlocked it, because thousands of agents may renew their
  * certificates at the same time.
  */
-const opened = new WeakMap<Signer, SignerAccess & { readonly found: string }>();
+const sealKeyCache = new WeakMap<Signer, SignerAccess & { readonly found: string }>();
 
 /** Returns the seal key of a signer. Fails with `SEAL_BROKEN` if this server does not have it. */
-export function sealKeyOf(signer: Signer, { nodeId, privateKey, sealKey }: SignerAccess): string {
-	const last = opened.get(signer);
+export function unlockSealKey(signer: Signer, { nodeId, privateKey, sealKey }: SignerAccess): string {
+	const last = sealKeyCache.get(signer);
 	if (last?.nodeId === nodeId && last.privateKey === privateKey && last.sealKey === sealKey) return last.found;
 
 	const { sealedKey, sealKeys } = signer;
@@ -72,14 +72,14 @@ export function sealKeyOf(signer: Signer, { nodeId, privateKey, sealKey }: Signe
 	const found = given === undefined ? sealKey : unsealOwn(given, privateKey);
 	unseal(sealedKey, found);
 
-	opened.set(signer, { nodeId, privateKey, sealKey, found });
+	sealKeyCache.set(signer, { nodeId, privateKey, sealKey, found });
 	return found;
 }
 
 /** Returns the signer's data in the form that a server's identity file stores. Fails with `SEAL_BROKEN`. */
-export function caKeyOf(signer: Signer, access: SignerAccess): CaKey {
+export function toCaKey(signer: Signer, access: SignerAccess): CaKey {
 	const { certificate, chain, sealedKey } = signer;
-	return { sealed: sealedKey, sealKey: sealKeyOf(signer, access), certificate, chain };
+	return { sealed: sealedKey, sealKey: unlockSealKey(signer, access), certificate, chain };
 }
 
 /** Returns the signer that is stored in a server's identity, or undefined on a client. */
@@ -93,7 +93,7 @@ export function ownSigner({ authorities, authorityKey }: Identity): Signer | und
  * Returns the `caId` of the key that signed the identity's certificate, or an empty string if the identity does not
  * contain that key.
  */
-export function signerIdOf({ certificate, authorities }: Pick<Identity, "certificate" | "authorities">): string {
+export function findSignerId({ certificate, authorities }: Pick<Identity, "certificate" | "authorities">): string {
 	const [own = "", ...chain] = certificate.match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----\n?/g) ?? [];
 	const leaf = new X509Certificate(own);
 	const found = [...chain, ...authorities].find((each) => leaf.verify(createPublicKey(each)));
@@ -110,14 +110,14 @@ export function signerAccess({ nodeId, privateKey, authorityKey }: Identity): Si
  */
 export function createSigner(
 	commonName: string,
-	parts: {
+	options: {
 		readonly nowMs: number;
 		/** Public keys (PEM) of the servers by node ID. */
 		readonly servers: Readonly<Record<string, string>>;
 		readonly previous?: { readonly signer: Signer; readonly access: SignerAccess };
 	},
 ): Signer & { readonly sealKey: string } {
-	const { nowMs, servers, previous } = parts;
+	const { nowMs, servers, previous } = options;
 
 	const fromMs = nowMs - slowClockMsMax;
 	const { certificate, privateKey } = createCa({ commonName }, { days: caDays, nowMs: fromMs });
@@ -146,7 +146,7 @@ function chainFrom(
 			nowMs: next.nowMs,
 			authority: { permittedDomains: [] },
 		},
-		createPrivateKey(unseal(signer.sealedKey, sealKeyOf(signer, access))),
+		createPrivateKey(unseal(signer.sealedKey, unlockSealKey(signer, access))),
 	);
 
 	const previous = signer.chain.length === 0 ? [signer.certificate] : signer.chain;
@@ -164,7 +164,7 @@ export function datacenterSigner(certificates: string, privateKey: string): Sign
 }
 
 /** Extracts the ID of a datacenter's record from the name of its CA. Returns an empty string for any other CA. */
-export function datacenterIdOf(certificate: string): string {
+export function parseDatacenterId(certificate: string): string {
 	return /^CN=disco \S+ ([\da-f-]{36})$/im.exec(new X509Certificate(certificate).subject)?.[1] ?? "";
 }
 
@@ -172,7 +172,7 @@ export function datacenterIdOf(certificate: string): string {
  * Signs another datacenter's CA, which can then sign certificates for that datacenter only. Returns its certificate in
  * PEM format followed by the signer's `chain`, as `datacenterSigner` expects. Fails with `SEAL_BROKEN`.
  */
-export function datacenterCertificateOf(
+export function signDatacenterCertificate(
 	{ signer, domain }: { readonly signer: Signer; readonly domain: string },
 	ca: {
 		readonly datacenter: string;
@@ -192,7 +192,7 @@ export function datacenterCertificateOf(
 		// Every agent's certificate also contains `localhost`, for programs on the same machine.
 		permittedDomains: [`${datacenter}.${domain}`, "localhost"],
 	};
-	return signCa(issuerOf(signer, access), request) + signer.chain.join("");
+	return signCa(unsealSigner(signer, access), request) + signer.chain.join("");
 }
 
 /** An agent for which a certificate is signed. */
@@ -213,15 +213,15 @@ export interface CertifiedAgent {
 }
 
 /** Returns a signer's certificate and its decrypted key. Fails with `SEAL_BROKEN`. */
-export function issuerOf(signer: Signer, access: SignerAccess): Ca {
-	return { certificate: signer.certificate, privateKey: unseal(signer.sealedKey, sealKeyOf(signer, access)) };
+export function unsealSigner(signer: Signer, access: SignerAccess): Ca {
+	return { certificate: signer.certificate, privateKey: unseal(signer.sealedKey, unlockSealKey(signer, access)) };
 }
 
 /**
  * Signs an agent's certificate. Returns it in PEM format followed by the signer's `chain`, which together make up
  * `Identity.certificate`. This is the only function that signs agent certificates. Fails with `SEAL_BROKEN`.
  */
-export function certificateOf(
+export function signAgentCertificate(
 	{ signer, domain }: { readonly signer: Signer; readonly domain: string },
 	agent: CertifiedAgent,
 	access: SignerAccess,
@@ -243,5 +243,5 @@ export function certificateOf(
 	};
 
 	const validity = { days, nowMs: nowMs - slowClockMsMax };
-	return signCertificate(issuerOf(signer, access), { publicKey, subject, ...validity }) + signer.chain.join("");
+	return signCertificate(unsealSigner(signer, access), { publicKey, subject, ...validity }) + signer.chain.join("");
 }

@@ -17,7 +17,7 @@ export const globalManagement: BuiltinPolicy = {
 	id: "00000000-0000-0000-0000-000000000001",
 	name: "global-management",
 	description: "Builtin Policy that grants unlimited access",
-	rules: everything("write"),
+	rules: rulesForAllResources("write"),
 };
 
 /** Exists since Consul 1.16. */
@@ -25,7 +25,7 @@ export const globalReadOnly: BuiltinPolicy = {
 	id: "00000000-0000-0000-0000-000000000002",
 	name: "builtin/global-read-only",
 	description: "Builtin Policy that grants unlimited read-only access to all components",
-	rules: everything("read"),
+	rules: rulesForAllResources("read"),
 };
 
 /** Returns whether a policy may have this name. One slash is allowed, as in the names of built-in policies. */
@@ -38,7 +38,7 @@ export function isRoleName(name: string): boolean {
 }
 
 /** Returns rules that grant `level` on all resources, in the order and format in which servers return them. */
-function everything(level: "read" | "write"): string {
+function rulesForAllResources(level: "read" | "write"): string {
 	const resources = [
 		"acl",
 		"agent",

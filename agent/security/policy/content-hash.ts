@@ -55,7 +55,7 @@ const policiesPerStep = 16;
 function policyHashInSteps(policy: HashedPolicy): Steps<Uint8Array> {
 	const steps =
 		policyHashes.get(policy) ??
-		sharedSteps(blake2b256InSteps(bytesOf([policy.name, policy.description, policy.rules, ...policy.datacenters])));
+		sharedSteps(blake2b256InSteps(concatToBytes([policy.name, policy.description, policy.rules, ...policy.datacenters])));
 	policyHashes.set(policy, steps);
 	return steps();
 }
@@ -65,13 +65,13 @@ const policyHashes = new WeakMap<HashedPolicy, () => Steps<Uint8Array>>();
 
 /** Works like `policyHash`, for a role. */
 export function roleHash(role: HashedRole): Uint8Array {
-	return hashOf([role.name, role.description, ...role.policies, ...identityTexts(role)]);
+	return hashStrings([role.name, role.description, ...role.policies, ...identityTexts(role)]);
 }
 
 /** Works like `policyHash`, for a token. The hash does not cover the secret. */
 export function tokenHash(token: HashedToken): Uint8Array {
 	const scope = token.local ? "local" : "global";
-	return hashOf([token.description, scope, ...token.policies, ...token.roles, ...identityTexts(token)]);
+	return hashStrings([token.description, scope, ...token.policies, ...token.roles, ...identityTexts(token)]);
 }
 
 function identityTexts(grants: HashedGrants): readonly string[] {
@@ -82,10 +82,10 @@ function identityTexts(grants: HashedGrants): readonly string[] {
 	];
 }
 
-function hashOf(texts: readonly string[]): Uint8Array {
-	return blake2b256(bytesOf(texts));
+function hashStrings(texts: readonly string[]): Uint8Array {
+	return blake2b256(concatToBytes(texts));
 }
 
-function bytesOf(texts: readonly string[]): Uint8Array {
+function concatToBytes(texts: readonly string[]): Uint8Array {
 	return new TextEncoder().encode(texts.join(""));
 }

@@ -1,5 +1,5 @@
 import type { Permission } from "./authorizer.ts";
-import { defaultAllows, includes, type Permissions } from "./permissions.ts";
+import { defaultAllows, levelGrants, type Permissions } from "./permissions.ts";
 import { type Rule, type RuleWords, wholeResources } from "./rule.ts";
 import type { Decision } from "./rule-table.ts";
 
@@ -38,7 +38,7 @@ export function explain(permissions: Permissions, permission: Permission, name: 
 	const needed = allowed ? [] : [{ wanted: { resource, match, name, level } as const, present: decision }];
 
 	const narrow = allowed ? undefined : permissions.findNarrow(resource, name);
-	const tooNarrow = narrow !== undefined && includes(narrow.level, access) ? narrow.rules[0] : undefined;
+	const tooNarrow = narrow !== undefined && levelGrants(narrow.level, access) ? narrow.rules[0] : undefined;
 	return { allowed, ...decidedBy(decision), ...remedy(needed), tooNarrow };
 }
 
@@ -47,7 +47,7 @@ export function explainTree(permissions: Permissions, prefix: string): Explanati
 	const { base, weaker } = permissions.findTree(prefix);
 	const tree: RuleWords = { resource: "key", match: "prefix", name: prefix, level: "write" };
 	const isCovered =
-		base === undefined ? defaultAllows(permissions.defaultPolicy, "key") : includes(base.level, "write");
+		base === undefined ? defaultAllows(permissions.defaultPolicy, "key") : levelGrants(base.level, "write");
 
 	const within = weaker.filter((decision) => decision !== base);
 	const needed = [

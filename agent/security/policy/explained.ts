@@ -37,7 +37,7 @@ export function hasName(permission: Need["permission"]): boolean {
  * Explains whether the policies satisfy the needs. The result has the fields of the API response and of
  * `disco acl explain -format=json`.
  */
-export function explainedNeeds(policies: readonly Policy[], defaultPolicy: DefaultPolicy, needs: readonly NamedNeed[]) {
+export function explainNeeds(policies: readonly Policy[], defaultPolicy: DefaultPolicy, needs: readonly NamedNeed[]) {
 	const permissions = compilePermissions(policies, defaultPolicy);
 	const explained = needs.map((need) => {
 		const { allowed, decided, overruled, blocking, missing, tooNarrow } = explainNeed(permissions, need);

@@ -11,9 +11,9 @@ export {
 } from "./builtin.ts";
 export { hashPolicies, policyHash, roleHash, tokenHash } from "./content-hash.ts";
 export { type Explanation, explain, explainTree, type Overruled } from "./explain.ts";
-export { explainedNeeds, hasName, type NamedNeed, nameOfPermission, permissionNames } from "./explained.ts";
+export { explainNeeds, hasName, type NamedNeed, nameOfPermission, permissionNames } from "./explained.ts";
 export { type Granted, grantedPolicies } from "./granted-policies.ts";
-export { observer } from "./observed-permissions.ts";
+export { createPermissionsObserver } from "./observed-permissions.ts";
 export { parsePolicy, readPolicy } from "./parse-policy.ts";
 export { compileInSteps, compilePermissions, type DefaultPolicy, type Permissions } from "./permissions.ts";
 export { PermissionsCache } from "./permissions-cache.ts";

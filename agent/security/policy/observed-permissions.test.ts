@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { observer } from "./observed-permissions.ts";
+import { createPermissionsObserver } from "./observed-permissions.ts";
 import { parsePolicy } from "./parse-policy.ts";
 import { compilePermissions } from "./permissions.ts";
 import { UseLog } from "./use-log.ts";
@@ -9,7 +9,7 @@ const read = (resource: "key" | "acl") => ({ resource, access: "read" }) as cons
 it("counts refusals and allows them, except those about access control", () => {
 	const uses = new UseLog();
 	const permissions = compilePermissions([parsePolicy('key_prefix "a/" { policy = "write" }', "a")], "deny");
-	const counted = observer(uses, true)({ accessorId: "id", permissions }).permissions;
+	const counted = createPermissionsObserver(uses, true)({ accessorId: "id", permissions }).permissions;
 	expect(counted.allows(read("key"), "a/1")).toBe(true);
 	expect(uses.list()).toEqual([]);
 	expect(counted.allows(read("key"), "b")).toBe(true);
@@ -22,7 +22,7 @@ it("counts refusals and allows them, except those about access control", () => {
 
 it("without counting, denies what the permissions deny", () => {
 	const uses = new UseLog();
-	const found = observer(uses)({ accessorId: "id", permissions: compilePermissions([], "deny") });
+	const found = createPermissionsObserver(uses)({ accessorId: "id", permissions: compilePermissions([], "deny") });
 	expect(found.permissions.allows(read("key"), "b")).toBe(false);
 	expect(uses.list()).toEqual([]);
 });
@@ -30,7 +30,7 @@ it("without counting, denies what the permissions deny", () => {
 it("counts for each address, also lists that all of them may read", () => {
 	let address = "10.0.0.1";
 	const uses = new UseLog(() => address);
-	const observe = observer(uses, true);
+	const observe = createPermissionsObserver(uses, true);
 	const found = { accessorId: "id", permissions: compilePermissions([], "deny") };
 	const { permissions } = observe(found);
 	permissions.allows(read("key"), "a");
@@ -57,7 +57,7 @@ it("counts for each address, also lists that all of them may read", () => {
 it("records a use again after a minute, even if the response was shared", () => {
 	let nowMs = 0;
 	const uses = new UseLog(undefined, () => nowMs);
-	const observe = observer(uses, true);
+	const observe = createPermissionsObserver(uses, true);
 	const found = { accessorId: "id", permissions: compilePermissions([], "deny") };
 	const { permissions } = observe(found);
 	permissions.allows(read("key"), "a");

@@ -13,8 +13,8 @@ import type { UseLog } from "./use-log.ts";
  *
  * With `countsOnly`, denials are also recorded and then allowed, except for the `acl` resource.
  */
-export function observer(uses: UseLog, countsOnly = false): <Found extends TokenPermissions>(found: Found) => Found {
-	const Kind = countsOnly ? CountedPermissions : ObservedPermissions;
+export function createPermissionsObserver(uses: UseLog, countsOnly = false): <Found extends TokenPermissions>(found: Found) => Found {
+	const Wrapper = countsOnly ? CountedPermissions : ObservedPermissions;
 	let cache = new WeakMap<TokenPermissions, Map<string, TokenPermissions>>();
 	let byToken = new WeakMap<Authorizer, Map<string, Authorizer>>();
 	let { minute } = uses;
@@ -28,8 +28,8 @@ export function observer(uses: UseLog, countsOnly = false): <Found extends Token
 
 		// Each client address needs its own wrapper too, because a list is filtered only once per permissions object.
 		const { address } = uses;
-		const present = cache.get(found)?.get(address);
-		if (present !== undefined) return present as Found;
+		const cached = cache.get(found)?.get(address);
+		if (cached !== undefined) return cached as Found;
 
 		const { permissions, accessorId } = found;
 		if (!isExplainable(permissions)) return found;
@@ -37,10 +37,10 @@ export function observer(uses: UseLog, countsOnly = false): <Found extends Token
 		const observed = byToken.get(permissions) ?? new Map<string, Authorizer>();
 		byToken.set(permissions, observed);
 		const key = `${accessorId} ${address}`;
-		const own = observed.get(key) ?? new Kind(permissions, accessorId, uses);
-		observed.set(key, own);
+		const wrapper = observed.get(key) ?? new Wrapper(permissions, accessorId, uses);
+		observed.set(key, wrapper);
 
-		const result = { ...found, permissions: own };
+		const result = { ...found, permissions: wrapper };
 		cache.set(found, (cache.get(found) ?? new Map()).set(address, result));
 		return result;
 	};

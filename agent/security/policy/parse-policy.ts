@@ -16,8 +16,8 @@ import { type Level, namedResources, type Policy, type Rule, wholeResources } fr
  * Resources that are accepted because policies from clusters with a service mesh contain them. disco has nothing for
  * them to protect.
  */
-const withoutEffect: readonly string[] = ["mesh", "peering"];
-const wholeKeys: readonly string[] = [...wholeResources, ...withoutEffect];
+const ignoredResources: readonly string[] = ["mesh", "peering"];
+const wholeKeys: readonly string[] = [...wholeResources, ...ignoredResources];
 const knownKeys: readonly string[] = [
 	...namedResources,
 	...namedResources.map((each) => `${each}_prefix`),
@@ -25,11 +25,11 @@ const knownKeys: readonly string[] = [
 ];
 
 /** Maximum number of problems that one error lists. */
-const faultsMax = 20;
+const errorsMax = 20;
 /** Maximum number of warnings for a policy. */
 const warningsMax = 100;
 /** Number of entries, blocks and strings to process between yields. */
-const perStep = 512;
+const itemsPerStep = 512;
 
 /**
  * Parses a policy's rules, in HCL or JSON. Unknown resources are accepted with a warning, because Consul accepts them
@@ -49,7 +49,7 @@ export function* readPolicy(text: string, name: string): Steps<Policy> {
 
 	if (reader.errors.length > 0) {
 		const { errors } = reader;
-		const lines = errors.length > faultsMax ? [...errors.slice(0, faultsMax), "and more"] : errors;
+		const lines = errors.length > errorsMax ? [...errors.slice(0, errorsMax), "and more"] : errors;
 		throw new DiscoError("CONFIG_VALUE_INVALID", lines.join("\n"));
 	}
 
@@ -76,14 +76,14 @@ class RuleReader {
 			const resource = namedResources.find((each) => key === each || key === `${each}_prefix`);
 			if (resource !== undefined) yield* this.#readNamed(entry, resource, key === resource ? "exact" : "prefix");
 			else if (wholeKeys.includes(key)) wholes.push(entry);
-			else this.#unknown(entry, "resource", knownKeys);
+			else this.#warnUnknown(entry, "resource", knownKeys);
 		}
 
-		for (const key of wholeKeys) this.#readWhole(lastOf(wholes, key, this.#replaced), key);
+		for (const key of wholeKeys) this.#readWhole(findLastEntry(wholes, key, this.#warnOverridden), key);
 	}
 
 	#isPauseDue(): boolean {
-		return ++this.#count % perStep === 0;
+		return ++this.#count % itemsPerStep === 0;
 	}
 
 	/** Reads a rule without a name, such as `operator = "read"`. An empty string is the same as no rule. */
@@ -91,7 +91,7 @@ class RuleReader {
 		if (entry === undefined || entry.value.kind === "null") return;
 		if (entry.value.kind === "string" && entry.value.value === "") return;
 
-		const level = this.#level(entry.value, key, false);
+		const level = this.#readLevel(entry.value, key, false);
 		const resource = wholeResources.find((each) => each === key);
 		if (level === undefined || resource === undefined) return;
 		this.rules.push({ resource, match: "whole", name: "", level, policy: this.#policy, line: entry.at.line });
@@ -108,7 +108,7 @@ class RuleReader {
 		for (const object of objects) {
 			if (this.#isPauseDue()) yield;
 			if (object.kind !== "object") {
-				this.#fault(at, `${key} needs a name and a block, as in ${key} "web" { policy = "read" }`);
+				this.#error(at, `${key} needs a name and a block, as in ${key} "web" { policy = "read" }`);
 				continue;
 			}
 			for (const entry of object.entries) yield* this.#readBlocks(entry, key, resource, match);
@@ -123,14 +123,14 @@ class RuleReader {
 		if (value.kind === "string" && name.toLowerCase() === "policy") {
 			// `key_prefix { policy = "read" }` has no name, and Consul reads it as a rule for the name "policy".
 			this.#warn(at, `${key} has no name, so the rule is for the name "${name}"; use ${key} "NAME" { ... }`);
-			this.#add(this.#level(value, path, resource === "key"), { resource, match, name, at });
+			this.#add(this.#readLevel(value, path, resource === "key"), { resource, match, name, at });
 			return;
 		}
 
 		for (const block of value.kind === "list" ? value.items : [value]) {
 			if (this.#isPauseDue()) yield;
 			if (block.kind === "object") yield* this.#readBlock(block, path, { resource, match, name, at });
-			else this.#fault(at, `${path} needs a block, as in ${path} { policy = "read" }`);
+			else this.#error(at, `${path} needs a block, as in ${path} { policy = "read" }`);
 		}
 	}
 
@@ -138,17 +138,17 @@ class RuleReader {
 		const fields = rule.resource === "service" ? ["policy", "intentions"] : ["policy"];
 		for (const entry of block.entries) {
 			if (this.#isPauseDue()) yield;
-			if (!fields.includes(entry.key.toLowerCase())) this.#unknown(entry, `field in ${path}:`, fields);
+			if (!fields.includes(entry.key.toLowerCase())) this.#warnUnknown(entry, `field in ${path}:`, fields);
 		}
 
-		const policy = lastOf(block.entries, "policy", this.#replaced);
+		const policy = findLastEntry(block.entries, "policy", this.#warnOverridden);
 		if (policy === undefined || policy.value.kind === "null") {
-			this.#fault(rule.at, `${path} has no policy; use ${path} { policy = "read" }`);
-		} else this.#add(this.#level(policy.value, path, rule.resource === "key"), rule);
+			this.#error(rule.at, `${path} has no policy; use ${path} { policy = "read" }`);
+		} else this.#add(this.#readLevel(policy.value, path, rule.resource === "key"), rule);
 
-		const intentions = rule.resource === "service" ? lastOf(block.entries, "intentions", this.#replaced) : undefined;
+		const intentions = rule.resource === "service" ? findLastEntry(block.entries, "intentions", this.#warnOverridden) : undefined;
 		const isSet = intentions?.value.kind !== "string" || intentions.value.value !== "";
-		if (intentions !== undefined && isSet) this.#level(intentions.value, `intentions of ${path}`, false);
+		if (intentions !== undefined && isSet) this.#readLevel(intentions.value, `intentions of ${path}`, false);
 	}
 
 	#add(level: Level | undefined, { resource, match, name, at }: RulePlace): void {
@@ -157,35 +157,35 @@ class RuleReader {
 	}
 
 	/** Reads a level case-insensitively, as Consul does. */
-	#level(node: ConfigNode, path: string, hasList: boolean): Level | undefined {
+	#readLevel(node: ConfigNode, path: string, hasList: boolean): Level | undefined {
 		const level = node.kind === "string" ? node.value.toLowerCase() : undefined;
 		if (level === "deny" || level === "read" || level === "write" || (hasList && level === "list")) return level;
 
 		const found = describeNode(node);
 		const expected = hasList ? "deny, read, list or write" : "deny, read or write";
-		this.#fault(node.at, `${path}: ${found} is not ${expected}`);
+		this.#error(node.at, `${path}: ${found} is not ${expected}`);
 		return undefined;
 	}
 
-	#unknown(entry: ConfigEntry, kind: string, known: readonly string[]): void {
+	#warnUnknown(entry: ConfigEntry, kind: string, known: readonly string[]): void {
 		// People write comments in JSON as {"//": "..."}.
 		if (entry.key === "//" || this.warnings.length >= warningsMax) return;
 
-		const meant = nearest(entry.key.toLowerCase(), known);
-		const advice = meant === undefined ? "" : `; did you mean ${meant}?`;
+		const suggestion = nearest(entry.key.toLowerCase(), known);
+		const advice = suggestion === undefined ? "" : `; did you mean ${suggestion}?`;
 		this.#warn(entry.at, `unknown ${kind} ${quoteShort(entry.key)} has no effect${advice}`);
 	}
 
-	readonly #replaced = (entry: ConfigEntry, last: ConfigEntry) => {
+	readonly #warnOverridden = (entry: ConfigEntry, last: ConfigEntry) => {
 		this.#warn(entry.at, `${entry.key} is set again in line ${last.at.line}, and only the last one counts`);
 	};
 
-	#fault(at: Position, text: string): void {
-		if (this.errors.length <= faultsMax) this.errors.push(`${place(at)}: ${text}`);
+	#error(at: Position, text: string): void {
+		if (this.errors.length <= errorsMax) this.errors.push(`${formatPosition(at)}: ${text}`);
 	}
 
 	#warn(at: Position, text: string): void {
-		if (this.warnings.length < warningsMax) this.warnings.push(`${place(at)}: ${text}`);
+		if (this.warnings.length < warningsMax) this.warnings.push(`${formatPosition(at)}: ${text}`);
 	}
 }
 
@@ -198,18 +198,18 @@ function describeNode(node: ConfigNode): string {
 
 type RulePlace = Pick<Rule, "resource" | "match" | "name"> & { readonly at: Position };
 
-function place({ file, line, column }: Position): string {
+function formatPosition({ file, line, column }: Position): string {
 	return `${file}:${line}:${column}`;
 }
 
 /** Returns the last entry with this key, and reports each earlier one. */
-function lastOf(
+function findLastEntry(
 	entries: readonly ConfigEntry[],
 	key: string,
-	replaced: (entry: ConfigEntry, last: ConfigEntry) => void,
+	onOverridden: (entry: ConfigEntry, last: ConfigEntry) => void,
 ): ConfigEntry | undefined {
 	const same = entries.filter((entry) => entry.key.toLowerCase() === key);
 	const last = same.at(-1);
-	if (last !== undefined) for (const entry of same.slice(0, -1)) replaced(entry, last);
+	if (last !== undefined) for (const entry of same.slice(0, -1)) onOverridden(entry, last);
 	return last;
 }

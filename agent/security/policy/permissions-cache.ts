@@ -39,7 +39,7 @@ export class PermissionsCache {
 	/** Works like `permissionsOf`, in steps. Concurrent callers that need the same policy parse it only once. */
 	permissionsInSteps(granted: Granted): Steps<Permissions> {
 		// The order of policies does not affect any decision.
-		const texts = new Map(grantedPolicies(granted, this.#datacenter).map((text) => [keyOf(text), text]));
+		const texts = new Map(grantedPolicies(granted, this.#datacenter).map((text) => [cacheKey(text), text]));
 		const keys = [...texts.keys()].sort();
 		return cached(this.#permissions, JSON.stringify(keys), () => this.#compile(keys, texts));
 	}
@@ -68,6 +68,6 @@ function cached<Value>(
 /** Number of small policies to parse between yields. */
 const policiesPerStep = 16;
 
-function keyOf({ name, rules }: PolicyText): string {
+function cacheKey({ name, rules }: PolicyText): string {
 	return JSON.stringify([name, rules]);
 }

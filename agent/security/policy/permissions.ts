@@ -59,7 +59,7 @@ export function defaultAllows(defaultPolicy: DefaultPolicy, resource: Resource):
 }
 
 /** Returns whether a rule's level grants the requested access. */
-export function includes(level: Level, access: Access): boolean {
+export function levelGrants(level: Level, access: Access): boolean {
 	return strengths[level] >= strengths[access];
 }
 
@@ -74,12 +74,12 @@ class CompiledPermissions implements Permissions {
 
 	allows({ resource, access }: Permission, name: string): boolean {
 		const decision = this.find(resource, name);
-		return decision === undefined ? defaultAllows(this.defaultPolicy, resource) : includes(decision.level, access);
+		return decision === undefined ? defaultAllows(this.defaultPolicy, resource) : levelGrants(decision.level, access);
 	}
 
 	allowsTree(prefix: string): boolean {
 		const { base, weaker } = this.findTree(prefix);
-		const covered = base === undefined ? defaultAllows(this.defaultPolicy, "key") : includes(base.level, "write");
+		const covered = base === undefined ? defaultAllows(this.defaultPolicy, "key") : levelGrants(base.level, "write");
 		return covered && weaker.length === 0;
 	}
 
@@ -87,7 +87,7 @@ class CompiledPermissions implements Permissions {
 		const table = this.#tables[resource];
 		return (
 			(table.longestPrefix("") !== undefined || defaultAllows(this.defaultPolicy, resource)) &&
-			table.within("").every(({ level }) => includes(level, access))
+			table.within("").every(({ level }) => levelGrants(level, access))
 		);
 	}
 
@@ -101,7 +101,7 @@ class CompiledPermissions implements Permissions {
 
 	findTree(prefix: string): TreeDecisions {
 		const table = this.#tables.key;
-		const weaker = table.within(prefix).filter(({ level }) => !includes(level, "write"));
+		const weaker = table.within(prefix).filter(({ level }) => !levelGrants(level, "write"));
 		return { base: table.longestPrefix(prefix), weaker };
 	}
 }

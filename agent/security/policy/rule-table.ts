@@ -37,12 +37,12 @@ export class RuleTable {
 		const table = new RuleTable(yield* sortedInSteps([...prefixes.keys()]));
 		for (const name of table.#prefixes) {
 			// All shorter prefixes of this one are sorted before it.
-			table.#decisions.push(merged(prefixes.get(name) ?? [], table.longestPrefix(name)));
+			table.#decisions.push(mergeRules(prefixes.get(name) ?? [], table.longestPrefix(name)));
 			if (++count % rulesPerStep === 0) yield;
 		}
 
 		for (const [name, same] of exact) {
-			table.#exact.set(name, merged(same, table.longestPrefix(name)));
+			table.#exact.set(name, mergeRules(same, table.longestPrefix(name)));
 			if (++count % rulesPerStep === 0) yield;
 		}
 
@@ -109,7 +109,7 @@ export class RuleTable {
 	}
 }
 
-function merged(rules: readonly Rule[], wider: Decision | undefined): Decision {
+function mergeRules(rules: readonly Rule[], wider: Decision | undefined): Decision {
 	const ordered = [...rules].sort((a, b) => precedence.indexOf(a.level) - precedence.indexOf(b.level));
 	const [first, ...others] = ordered as [Rule, ...Rule[]];
 	return { name: first.name, level: first.level, rules: [first, ...others], wider };

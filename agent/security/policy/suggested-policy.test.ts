@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Permission } from "./authorizer.ts";
 import { permissionNames } from "./explained.ts";
-import { observer } from "./observed-permissions.ts";
+import { createPermissionsObserver } from "./observed-permissions.ts";
 import { parsePolicy } from "./parse-policy.ts";
 import { compilePermissions } from "./permissions.ts";
 import { ruleText } from "./rule.ts";
@@ -74,7 +74,7 @@ describe("the suggested policy", () => {
 it("notes only what the default policy alone allows, for each token", () => {
 	const permissions = compilePermissions([parsePolicy('key_prefix "a/" { policy = "read" }', "")], "allow");
 	const log = new UseLog();
-	const observe = observer(log);
+	const observe = createPermissionsObserver(log);
 	const first = { accessorId: "1", permissions };
 	const { permissions: observed } = observe(first);
 	expect(observe(first).permissions).toBe(observed);

@@ -17,8 +17,8 @@ const accesses: readonly Access[] = ["write", "list", "read"];
 export function suggestedPolicy(uses: readonly Omit<PermissionUse, "ages">[]): readonly RuleWords[] {
 	const rules: RuleWords[] = [];
 	for (const access of accesses) {
-		for (const { permission: word, names, hasMore } of uses) {
-			const permission = permissionNames.get(word);
+		for (const { permission: permissionName, names, hasMore } of uses) {
+			const permission = permissionNames.get(permissionName);
 			// Deleting a tree requires write permission on everything in it.
 			const [resource, wanted] =
 				permission === "tree" ? (["key", "write"] as const) : [permission?.resource, permission?.access];
@@ -33,15 +33,15 @@ export function suggestedPolicy(uses: readonly Omit<PermissionUse, "ages">[]): r
 			const covering =
 				permission === "tree"
 					? names.map((name) => ({ match: "prefix", name }) as const)
-					: generalised(resource, access, missing, hasMore);
-			rules.push(...covering.map((place) => ({ resource, ...place, level: access })));
+					: generalize(resource, access, missing, hasMore);
+			rules.push(...covering.map((scope) => ({ resource, ...scope, level: access })));
 		}
 	}
 
-	return withoutRepeated(rules);
+	return deduplicate(rules);
 }
 
-interface Place {
+interface Scope {
 	readonly match: "exact" | "prefix";
 	readonly name: string;
 }
@@ -53,11 +53,11 @@ function isCovered(rules: readonly RuleWords[], resource: Resource, name: string
 	);
 }
 
-function generalised(resource: Resource, access: Access, names: readonly string[], hasMore: boolean): readonly Place[] {
+function generalize(resource: Resource, access: Access, names: readonly string[], hasMore: boolean): readonly Scope[] {
 	if (names.length === 0) return [];
 	const everything = [{ match: "prefix", name: "" }] as const;
 	if (hasMore || (resource === "node" && access === "read")) return everything;
-	if (resource === "key") return dirs(names);
+	if (resource === "key") return collapseToDirs(names);
 	return names.length > exactMax ? everything : names.map((name) => ({ match: "exact", name }));
 }
 
@@ -65,14 +65,14 @@ function generalised(resource: Resource, access: Access, names: readonly string[
  * Replaces keys with their directory, and directories with their parent, as long as a directory contains at least
  * `dirMin` of them.
  */
-function dirs(keys: readonly string[]): readonly Place[] {
-	let places: readonly Place[] = keys.map((name) => ({ match: "exact", name }));
+function collapseToDirs(keys: readonly string[]): readonly Scope[] {
+	let scopes: readonly Scope[] = keys.map((name) => ({ match: "exact", name }));
 	for (;;) {
 		const counts = new Map<string, number>();
-		for (const { name } of places) counts.set(parent(name), (counts.get(parent(name)) ?? 0) + 1);
+		for (const { name } of scopes) counts.set(parent(name), (counts.get(parent(name)) ?? 0) + 1);
 		const [full] = [...counts].filter(([dir, count]) => dir !== "" && count >= dirMin).map(([dir]) => dir);
-		if (full === undefined) return places;
-		places = [...places.filter(({ name }) => !name.startsWith(full)), { match: "prefix", name: full }];
+		if (full === undefined) return scopes;
+		scopes = [...scopes.filter(({ name }) => !name.startsWith(full)), { match: "prefix", name: full }];
 	}
 }
 
@@ -81,7 +81,7 @@ function parent(name: string): string {
 	return name.slice(0, name.lastIndexOf("/", name.length - 2) + 1);
 }
 
-function withoutRepeated(rules: readonly RuleWords[]): readonly RuleWords[] {
+function deduplicate(rules: readonly RuleWords[]): readonly RuleWords[] {
 	const unique = new Map<string, RuleWords>();
 	for (const rule of rules) {
 		const key = JSON.stringify([rule.resource, rule.match, rule.name]);

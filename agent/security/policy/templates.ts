@@ -84,10 +84,10 @@ export const policyTemplates: readonly PolicyTemplate[] = [
 ];
 
 function template(name: string, about: string, rules: readonly RuleWords[]): PolicyTemplate {
-	return { name, about, needsName: false, rules: () => textOf(rules) };
+	return { name, about, needsName: false, rules: () => formatRules(rules) };
 }
 
-function textOf(rules: readonly RuleWords[]): string {
+function formatRules(rules: readonly RuleWords[]): string {
 	return rules.map((rule) => `${ruleText(rule)}\n`).join("");
 }
 

@@ -73,10 +73,10 @@ export class UseLog {
 	/** Adds the uses that another agent has observed. */
 	merge(seen: readonly TokenUses[]): void {
 		const nowMs = this.#nowMs();
-		for (const { uses, ...by } of seen) {
+		for (const { uses, ...origin } of seen) {
 			for (const { permission, names, hasMore, ages } of uses) {
-				for (const [at, name] of names.entries()) this.#add(by, permission, name, nowMs - (ages[at] ?? 0) * 1_000);
-				const use = this.#tokens.get(keyOf(by))?.permissions.get(permission);
+				for (const [at, name] of names.entries()) this.#add(origin, permission, name, nowMs - (ages[at] ?? 0) * 1_000);
+				const use = this.#tokens.get(entryKey(origin))?.permissions.get(permission);
 				if (hasMore && use !== undefined) use.hasMore = true;
 			}
 		}
@@ -97,7 +97,7 @@ export class UseLog {
 	}
 
 	#add({ accessorId, address }: Omit<Entry, "permissions">, permission: string, name: string, lastMs: number): void {
-		const key = keyOf({ accessorId, address });
+		const key = entryKey({ accessorId, address });
 		let entry = this.#tokens.get(key);
 		if (entry === undefined) {
 			if (this.#tokens.size >= tokensMax) return;
@@ -113,9 +113,9 @@ export class UseLog {
 		}
 
 		const { names } = use;
-		const before = names.get(name);
-		if (before !== undefined) {
-			if (before >= lastMs) return;
+		const previousMs = names.get(name);
+		if (previousMs !== undefined) {
+			if (previousMs >= lastMs) return;
 			names.delete(name);
 			names.set(name, lastMs);
 			return;
@@ -135,6 +135,6 @@ export class UseLog {
 	}
 }
 
-function keyOf({ accessorId, address }: Omit<Entry, "permissions">): string {
+function entryKey({ accessorId, address }: Omit<Entry, "permissions">): string {
 	return `${accessorId} ${address}`;
 }

@@ -5,14 +5,14 @@ import type { AclSettings } from "../../security/authorization/acl/family.ts";
 import type { ServerPermissions } from "../../security/authorization/guard/found-permissions.ts";
 import { guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
 import { createServerPermissions } from "../../security/authorization/guard/server-permissions.ts";
-import { type AskedServer, type AskedWorld, Client, notLeading } from "./clients.ts";
-import type { Guest, StartedServer } from "./guests.ts";
-import { comparable } from "./judge-stores.ts";
-import { type Period, RightHistory } from "./right-history.ts";
+import { type TargetServer, type ClientWorld, Client, notLeaderError } from "./clients.ts";
+import type { Workload, StartedServer } from "./guests.ts";
+import { toCanonicalJson } from "./judge-stores.ts";
+import { type Period, PermissionHistory } from "./right-history.ts";
 
-const management = "11111111-1111-4111-8111-111111111111";
-const byAdmin = { datacenter: "", token: management };
-const adminReads: ReadOptions = { ...byAdmin, consistency: "consistent", minIndex: 0, maxWaitMs: 0 };
+const managementToken = "11111111-1111-4111-8111-111111111111";
+const adminWrites = { datacenter: "", token: managementToken };
+const adminReads: ReadOptions = { ...adminWrites, consistency: "consistent", minIndex: 0, maxWaitMs: 0 };
 const noIdentities = { serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
 const userCount = 2;
 const triesMax = 30;
@@ -21,7 +21,7 @@ const waitMs = 700;
 const settings: AclSettings = {
 	defaultPolicy: "deny",
 	downPolicy: "extend-cache",
-	initialManagement: management,
+	initialManagement: managementToken,
 	hasReadOnlyPolicy: true,
 	resetFile: { read: async () => 0, remove: async () => undefined },
 	selectorFilter: () => () => true,
@@ -29,14 +29,14 @@ const settings: AclSettings = {
 
 /** Bugs that a test can plant in access control, to check that the simulation finds them. */
 export interface AccessSabotage {
-	readonly permissions?: (permissions: ServerPermissions, parts: StartedServer) => ServerPermissions;
+	readonly permissions?: (permissions: ServerPermissions, startedServer: StartedServer) => ServerPermissions;
 	/** Makes a new leader check permissions before it has applied the previous leader's changes. */
 	readonly trustsNewLeaders?: boolean;
 	/** Called when the administrator learns that a permission was revoked. */
 	readonly onRevoked?: () => void;
 }
 
-type Guarded = Required<Pick<Endpoints, "kv" | "txn" | "acl">>;
+type GuardedEndpoints = Required<Pick<Endpoints, "kv" | "txn" | "acl">>;
 
 /**
  * A token that may read and write the keys under `acl/NAME/`. A single ACL record determines whether it currently has
@@ -53,7 +53,7 @@ class Account {
 	readonly secretId: string;
 	policyId = "";
 	roleId = "";
-	readonly history = new RightHistory();
+	readonly history = new PermissionHistory();
 
 	constructor(kind: Account["kind"], number: number) {
 		this.name = kind;
@@ -69,36 +69,36 @@ class Account {
 
 const granted = "granted";
 const revoked = "revoked";
-type Right = typeof granted | typeof revoked;
+type PermissionState = typeof granted | typeof revoked;
 
 /**
  * A request that needs the account's permission. Resolves with whether it was allowed, or, for an allowed blocking
  * query, with the time of the decision if that is known.
  */
-type Use = (
-	endpoints: Guarded,
+type GuardedRequest = (
+	endpoints: GuardedEndpoints,
 	account: Account,
-	server: AskedServer,
+	server: TargetServer,
 ) => Promise<boolean | { readonly decided: Period | undefined }>;
 
 /**
  * Creates a workload that grants and revokes permissions through policies, roles and tokens while other clients use
  * them. No request may be allowed before its permission was granted, or after the revocation was acknowledged.
  */
-export function accessGuest(world: AskedWorld, sabotage: AccessSabotage = {}): Guest {
-	return new Access(world, sabotage);
+export function accessWorkload(world: ClientWorld, sabotage: AccessSabotage = {}): Workload {
+	return new AccessWorkload(world, sabotage);
 }
 
-class Access implements Guest {
+class AccessWorkload implements Workload {
 	readonly acl = settings;
-	readonly #world: AskedWorld;
+	readonly #world: ClientWorld;
 	readonly #sabotage: AccessSabotage;
-	readonly #guarded = new WeakMap<AskedServer, Guarded>();
-	readonly #accounts = (["policy", "links", "role", "token"] as const).map((kind, at) => new Account(kind, at + 1));
+	readonly #guarded = new WeakMap<TargetServer, GuardedEndpoints>();
+	readonly #accounts = (["policy", "links", "role", "token"] as const).map((kind, index) => new Account(kind, index + 1));
 	readonly #ready = new Set<Account>();
 	#valueCount = 0;
-	readonly #stores = new Map<AskedServer, StartedServer["store"]>();
-	readonly #uses: readonly Use[] = [
+	readonly #stores = new Map<TargetServer, StartedServer["store"]>();
+	readonly #requests: readonly GuardedRequest[] = [
 		({ kv }, { key, secretId }) =>
 			kv.write({ operation: "set", key, value: this.#newValue(), flags: 0n }, { datacenter: "", token: secretId }),
 		async ({ kv }, { key, secretId }) => {
@@ -119,59 +119,59 @@ class Access implements Guest {
 
 			// A deposed leader may serve reads from its stale state for a while.
 			const nowMs = this.#world.clock.monotonicMs();
-			return { decided: this.#isOnlyLeader(server) ? { beganMs: nowMs, endedMs: nowMs } : undefined };
+			return { decided: this.#isLatestLeader(server) ? { beganMs: nowMs, endedMs: nowMs } : undefined };
 		},
 	];
 
-	constructor(world: AskedWorld, sabotage: AccessSabotage) {
+	constructor(world: ClientWorld, sabotage: AccessSabotage) {
 		this.#world = world;
 		this.#sabotage = sabotage;
 	}
 
-	readonly started = (parts: StartedServer & { readonly endpoints: Endpoints }): void => {
-		const { store, clock, endpoints, leadership, log, server } = parts;
-		const found = createServerPermissions({
+	readonly started = (startedServer: StartedServer & { readonly endpoints: Endpoints }): void => {
+		const { store, clock, endpoints, leadership, log, server } = startedServer;
+		const realPermissions = createServerPermissions({
 			tables: () => store.acl,
 			hash: String,
 			datacenter: "dc1",
 			defaultPolicy: "deny",
 			clock,
 		});
-		const permissions = this.#sabotage.permissions?.(found, parts) ?? found;
+		const permissions = this.#sabotage.permissions?.(realPermissions, startedServer) ?? realPermissions;
 
 		const guard = { permissions, datacenter: "dc1", state: store, filters: responseFilters, keyListPolicy: false };
-		const guarded = guardEndpoints(endpoints, guard) as Guarded;
+		const guarded = guardEndpoints(endpoints, guard) as GuardedEndpoints;
 		this.#stores.set(server, store);
 
 		// Mirrors `rpc/forward/route.ts`, which forwards the request if this server is not the leader.
-		const checked = () => {
+		const leaderEndpoints = () => {
 			const isNew = this.#sabotage.trustsNewLeaders === true && log.state().role === "leader";
-			if (!(isNew || leadership.leads())) throw notLeading();
+			if (!(isNew || leadership.leads())) throw notLeaderError();
 			return guarded;
 		};
 
 		this.#guarded.set(server, {
 			get kv() {
-				return checked().kv;
+				return leaderEndpoints().kv;
 			},
 			get txn() {
-				return checked().txn;
+				return leaderEndpoints().txn;
 			},
 			get acl() {
-				return checked().acl;
+				return leaderEndpoints().acl;
 			},
 		});
 	};
 
-	readonly work = async (ends: () => boolean): Promise<void> => {
-		const users = Array.from({ length: userCount }, (_, at) => this.#use(new Client(this.#world, `user${at}`), ends));
-		await Promise.all([this.#administrate(new Client(this.#world, "admin"), ends), ...users]);
+	readonly work = async (shouldStop: () => boolean): Promise<void> => {
+		const users = Array.from({ length: userCount }, (_, index) => this.#sendRequests(new Client(this.#world, `user${index}`), shouldStop));
+		await Promise.all([this.#runAdmin(new Client(this.#world, "admin"), shouldStop), ...users]);
 	};
 
 	readonly judge = async (): Promise<void> => {
 		const { invariants } = this.#world;
 		const tables = [...this.#stores.values()].map(({ acl }) =>
-			comparable([acl.tokens.list().value, acl.policies.list().value, acl.roles.list().value]),
+			toCanonicalJson([acl.tokens.list().value, acl.policies.list().value, acl.roles.list().value]),
 		);
 		if (new Set(tables).size > 1) invariants.broken("access: the servers have different policies, roles or tokens");
 
@@ -179,16 +179,16 @@ class Access implements Guest {
 		for (const account of this.#accounts) {
 			if (!this.#ready.has(account)) continue;
 
-			for (const right of [granted, revoked] as const) {
-				for (let tries = 0; !(await this.#change(client, account, right)); tries++) {
+			for (const state of [granted, revoked] as const) {
+				for (let tries = 0; !(await this.#change(client, account, state)); tries++) {
 					if (tries < 50) continue;
-					invariants.broken(`access: the permission of ${account.name} could not be ${right}`);
+					invariants.broken(`access: the permission of ${account.name} could not be ${state}`);
 					return;
 				}
 
-				for (const use of this.#uses) {
-					const isAllowed = await this.#tryUse(client, account, use);
-					if (isAllowed === undefined || isAllowed === (right === granted)) continue;
+				for (const request of this.#requests) {
+					const isAllowed = await this.#tryRequest(client, account, request);
+					if (isAllowed === undefined || isAllowed === (state === granted)) continue;
 					invariants.broken(
 						`access: ${account.name} was ${isAllowed === true ? "allowed without" : "denied despite having"} permission`,
 					);
@@ -205,35 +205,35 @@ class Access implements Guest {
 	}
 
 	/** Returns whether this server is up and no other leader has been elected since it was. */
-	#isOnlyLeader(server: AskedServer): boolean {
+	#isLatestLeader(server: TargetServer): boolean {
 		return this.#world.invariants.lastLeader === server.id && server.isUp;
 	}
 
-	async #administrate(client: Client, ends: () => boolean): Promise<void> {
+	async #runAdmin(client: Client, shouldStop: () => boolean): Promise<void> {
 		for (const account of this.#accounts) {
-			while (!(ends() || (await this.#create(client, account)))) await this.#world.sleep(200);
+			while (!(shouldStop() || (await this.#create(client, account)))) await this.#world.sleep(200);
 			this.#ready.add(account);
 		}
 
-		while (!ends()) {
+		while (!shouldStop()) {
 			await this.#world.sleep(this.#world.between(100, 1_500));
 			const account = this.#world.pick(this.#accounts);
 			// The outcome of the last change may be unknown, so pick the new state at random, even if it is the same as
 			// before.
-			const right = this.#world.pick([granted, revoked] as const);
-			if (!(await this.#change(client, account, right)) || right === granted) continue;
+			const state = this.#world.pick([granted, revoked] as const);
+			if (!(await this.#change(client, account, state)) || state === granted) continue;
 
 			this.#sabotage.onRevoked?.();
-			if (this.#world.chance(0.2)) void this.#insist(account);
+			if (this.#world.chance(0.2)) void this.#retryRevoked(account);
 		}
 	}
 
 	/** Keeps trying to use a revoked permission, including while a new leader is being elected. */
-	async #insist(account: Account): Promise<void> {
+	async #retryRevoked(account: Account): Promise<void> {
 		const client = new Client(this.#world, "retrying");
-		const [write] = this.#uses;
+		const [write] = this.#requests;
 		for (let tries = 0; tries < triesMax && write !== undefined; tries++) {
-			await this.#tryUse(client, account, write);
+			await this.#tryRequest(client, account, write);
 			await this.#world.sleep(this.#world.between(20, 150));
 		}
 	}
@@ -245,19 +245,19 @@ class Access implements Guest {
 
 		try {
 			await client.ask(async () => {
-				const { acl, kv } = this.#at(client);
-				await kv.write({ operation: "set", key, value: this.#newValue(), flags: 0n }, byAdmin);
+				const { acl, kv } = this.#endpointsFor(client);
+				await kv.write({ operation: "set", key, value: this.#newValue(), flags: 0n }, adminWrites);
 				account.policyId = (await acl.policy({ name }, adminReads)).value?.id ?? "";
-				account.policyId = (await acl.setPolicy(policyOf(account, granted), byAdmin)).id;
+				account.policyId = (await acl.setPolicy(buildPolicy(account, granted), adminWrites)).id;
 
 				if (kind !== "role") return;
 				account.roleId = (await acl.role({ name }, adminReads)).value?.id ?? "";
-				account.roleId = (await acl.setRole(roleOf(account, granted), byAdmin)).id;
+				account.roleId = (await acl.setRole(buildRole(account, granted), adminWrites)).id;
 			});
 
 			const isNew =
-				(await client.ask(async () => this.#at(client).acl.token(account.accessorId, adminReads))).value === undefined;
-			if (isNew) await client.ask(async () => this.#at(client).acl.setToken(tokenOf(account, granted), true, byAdmin));
+				(await client.ask(async () => this.#endpointsFor(client).acl.token(account.accessorId, adminReads))).value === undefined;
+			if (isNew) await client.ask(async () => this.#endpointsFor(client).acl.setToken(buildToken(account, granted), true, adminWrites));
 
 			account.history.changed(granted, { beganMs: invokedMs, endedMs: this.#world.clock.monotonicMs() });
 			return true;
@@ -268,36 +268,36 @@ class Access implements Guest {
 	}
 
 	/** Grants or revokes the permission with a single command. Returns whether the change was acknowledged. */
-	async #change(client: Client, account: Account, right: Right): Promise<boolean> {
+	async #change(client: Client, account: Account, state: PermissionState): Promise<boolean> {
 		const { clock } = this.#world;
 		const invokedMs = clock.monotonicMs();
 
 		try {
-			const refusal = await client.ask(async () => changeRight(this.#at(client), account, right));
-			this.#world.trace(`${account.name} ${right}${refusal === undefined ? "" : `: ${refusal}`}`);
-			if (refusal === undefined) account.history.changed(right, { beganMs: invokedMs, endedMs: clock.monotonicMs() });
-			return refusal === undefined || refusal.includes("already in use");
+			const rejection = await client.ask(async () => changePermission(this.#endpointsFor(client), account, state));
+			this.#world.trace(`${account.name} ${state}${rejection === undefined ? "" : `: ${rejection}`}`);
+			if (rejection === undefined) account.history.changed(state, { beganMs: invokedMs, endedMs: clock.monotonicMs() });
+			return rejection === undefined || rejection.includes("already in use");
 		} catch {
-			account.history.changed(right, { beganMs: invokedMs, endedMs: undefined });
+			account.history.changed(state, { beganMs: invokedMs, endedMs: undefined });
 			return false;
 		}
 	}
 
-	async #use(client: Client, ends: () => boolean): Promise<void> {
-		while (!ends()) {
+	async #sendRequests(client: Client, shouldStop: () => boolean): Promise<void> {
+		while (!shouldStop()) {
 			await this.#world.sleep(this.#world.between(50, 600));
 			const account = this.#world.pick(this.#accounts);
-			if (this.#ready.has(account)) await this.#tryUse(client, account, this.#world.pick(this.#uses));
+			if (this.#ready.has(account)) await this.#tryRequest(client, account, this.#world.pick(this.#requests));
 		}
 	}
 
 	/** Returns whether the request was allowed, or undefined if the outcome is unknown. */
-	async #tryUse(client: Client, account: Account, use: Use): Promise<boolean | undefined> {
+	async #tryRequest(client: Client, account: Account, request: GuardedRequest): Promise<boolean | undefined> {
 		const { clock } = this.#world;
 		const invokedMs = clock.monotonicMs();
 
 		try {
-			const allowed = await client.ask(async () => notDenied(use(this.#at(client), account, client.server)));
+			const allowed = await client.ask(async () => falseIfDenied(request(this.#endpointsFor(client), account, client.server)));
 			if (allowed === false) return false;
 
 			const period: Period | undefined =
@@ -309,15 +309,15 @@ class Access implements Guest {
 		}
 	}
 
-	#at({ server }: Client): Guarded {
+	#endpointsFor({ server }: Client): GuardedEndpoints {
 		const guarded = this.#guarded.get(server);
-		if (guarded === undefined) throw notLeading();
+		if (guarded === undefined) throw notLeaderError();
 		return guarded;
 	}
 }
 
 /** Resolves with the response, or with false if the request was denied. */
-async function notDenied<Value>(response: Promise<Value>): Promise<Value | false> {
+async function falseIfDenied<Value>(response: Promise<Value>): Promise<Value | false> {
 	try {
 		return await response;
 	} catch (error) {
@@ -326,17 +326,17 @@ async function notDenied<Value>(response: Promise<Value>): Promise<Value | false
 	}
 }
 
-function policyOf({ name, policyId: id }: Account, right: Right) {
-	const rules = right === granted ? `key_prefix "acl/${name}/" { policy = "write" }` : "";
+function buildPolicy({ name, policyId: id }: Account, state: PermissionState) {
+	const rules = state === granted ? `key_prefix "acl/${name}/" { policy = "write" }` : "";
 	return { id, name, description: "", rules, datacenters: [] };
 }
 
-function roleOf({ name, roleId: id }: Account, right: Right) {
-	return { id, name, description: "", policies: right === granted ? [{ name }] : [], ...noIdentities };
+function buildRole({ name, roleId: id }: Account, state: PermissionState) {
+	return { id, name, description: "", policies: state === granted ? [{ name }] : [], ...noIdentities };
 }
 
-function tokenOf({ kind, name, accessorId, secretId }: Account, right: Right): AclTokenInput {
-	const links = right === granted ? [{ name }] : [];
+function buildToken({ kind, name, accessorId, secretId }: Account, state: PermissionState): AclTokenInput {
+	const links = state === granted ? [{ name }] : [];
 	const [policies, roles] = kind === "role" ? [[], links] : [links, []];
 	return { accessorId, secretId, name: "", description: "", local: false, policies, roles, ...noIdentities };
 }
@@ -345,15 +345,15 @@ function tokenOf({ kind, name, accessorId, secretId }: Account, right: Right): A
  * Grants or revokes the permission. Returns the error message if the change was rejected without taking effect, and
  * undefined on success.
  */
-async function changeRight({ acl }: Guarded, account: Account, right: Right): Promise<string | undefined> {
+async function changePermission({ acl }: GuardedEndpoints, account: Account, state: PermissionState): Promise<string | undefined> {
 	const { kind, accessorId } = account;
 
 	try {
-		if (kind === "policy") await acl.setPolicy(policyOf(account, right), byAdmin);
-		else if (kind === "role") await acl.setRole(roleOf(account, right), byAdmin);
-		else if (kind === "links") await acl.setToken(tokenOf(account, right), false, byAdmin);
-		else if (right === revoked) await acl.deleteToken(accessorId, byAdmin);
-		else await acl.setToken(tokenOf(account, right), true, byAdmin);
+		if (kind === "policy") await acl.setPolicy(buildPolicy(account, state), adminWrites);
+		else if (kind === "role") await acl.setRole(buildRole(account, state), adminWrites);
+		else if (kind === "links") await acl.setToken(buildToken(account, state), false, adminWrites);
+		else if (state === revoked) await acl.deleteToken(accessorId, adminWrites);
+		else await acl.setToken(buildToken(account, state), true, adminWrites);
 		return undefined;
 	} catch (error) {
 		const text = errorMessage(error);

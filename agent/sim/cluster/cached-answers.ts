@@ -1,6 +1,6 @@
 import { type Endpoints, openToAll } from "../../endpoints/index.ts";
-import { type AskedServer, type AskedWorld, Client, KeyHistories, keyClient } from "./clients.ts";
-import type { Guest, StartedServer } from "./guests.ts";
+import { type TargetServer, type ClientWorld, Client, KeyHistories, runKeyClient } from "./clients.ts";
+import type { Workload, StartedServer } from "./guests.ts";
 import { type CacheSabotage, HttpApi } from "./http-api.ts";
 
 const dir = "/v1/kv/cached/";
@@ -9,23 +9,23 @@ const readerCount = 3;
 /** Maximum number of consecutive reads of one URL. A response is cached once its request is repeated. */
 const readsMax = 8;
 /** Number of connections that send the same blocking query. */
-const togetherMax = 6;
+const concurrentQueriesMax = 6;
 const waitMs = 400;
 const timeoutMs = 3_000;
 /**
  * A leader that has lost contact with its followers keeps serving default-mode reads for the 500 ms of its lease. The
  * rest is a safety margin.
  */
-const outdatedMsMax = 750;
+const staleMsMax = 750;
 
-interface Served {
+interface ServerApi {
 	readonly api: HttpApi;
 	readonly store: StartedServer["store"];
 	/** The highest index seen in the responses for each URL, and the one before it. */
 	readonly seen: Map<string, { readonly last: number; readonly previous: number }>;
 }
 
-interface Question {
+interface ReadRequest {
 	readonly url: string;
 	/** If not 0, the request blocks until the result is newer than this index. */
 	readonly index: number;
@@ -38,75 +38,75 @@ interface Question {
  * - A server never returns an older response after it has returned a newer one.
  * - A deposed leader soon stops serving cached data that has since changed.
  */
-export function cachedResponsesGuest(
-	world: AskedWorld,
+export function cachedResponsesWorkload(
+	world: ClientWorld,
 	sabotage: CacheSabotage = {},
-): Guest & { readonly cacheHits: number } {
-	return new CachedResponses(world, sabotage);
+): Workload & { readonly cacheHits: number } {
+	return new CachedResponsesWorkload(world, sabotage);
 }
 
-class CachedResponses implements Guest {
-	readonly #world: AskedWorld;
+class CachedResponsesWorkload implements Workload {
+	readonly #world: ClientWorld;
 	readonly #sabotage: CacheSabotage;
-	readonly #served = new WeakMap<AskedServer, Served>();
+	readonly #serverApis = new WeakMap<TargetServer, ServerApi>();
 	/** For each URL, the responses whose index was higher than all earlier ones. */
 	readonly #seen = new Map<string, { readonly atMs: number; readonly index: number }[]>();
 	/** Number of responses that came from a cache. */
 	cacheHits = 0;
 
-	constructor(world: AskedWorld, sabotage: CacheSabotage) {
+	constructor(world: ClientWorld, sabotage: CacheSabotage) {
 		this.#world = world;
 		this.#sabotage = sabotage;
 	}
 
-	readonly started = (parts: StartedServer & { readonly endpoints: Endpoints }): void => {
-		const endpoints = openToAll(parts.endpoints);
-		const api = new HttpApi(this.#world, { ...parts, endpoints, permissions: undefined, sabotage: this.#sabotage });
-		this.#served.set(parts.server, { api, store: parts.store, seen: new Map() });
+	readonly started = (startedServer: StartedServer & { readonly endpoints: Endpoints }): void => {
+		const endpoints = openToAll(startedServer.endpoints);
+		const api = new HttpApi(this.#world, { ...startedServer, endpoints, permissions: undefined, sabotage: this.#sabotage });
+		this.#serverApis.set(startedServer.server, { api, store: startedServer.store, seen: new Map() });
 	};
 
-	readonly work = async (ends: () => boolean): Promise<void> => {
+	readonly work = async (shouldStop: () => boolean): Promise<void> => {
 		const histories = new KeyHistories();
-		const writers = ["e1", "e2"].map((name) => keyClient(new Client(this.#world, name), histories, keys, ends));
-		const readers = Array.from({ length: readerCount }, () => this.#read(ends));
+		const writers = ["e1", "e2"].map((name) => runKeyClient(new Client(this.#world, name), histories, keys, shouldStop));
+		const readers = Array.from({ length: readerCount }, () => this.#read(shouldStop));
 		await Promise.all([...writers, ...readers]);
 	};
 
-	async #read(ends: () => boolean): Promise<void> {
+	async #read(shouldStop: () => boolean): Promise<void> {
 		const world = this.#world;
-		while (!ends()) {
+		while (!shouldStop()) {
 			await world.sleep(world.between(50, 400));
 
 			const server = world.chance(0.4) ? this.#leader : world.pick(world.servers);
-			const served = server?.isUp === true ? this.#served.get(server) : undefined;
-			if (server === undefined || served === undefined) continue;
+			const serverApi = server?.isUp === true ? this.#serverApis.get(server) : undefined;
+			if (server === undefined || serverApi === undefined) continue;
 
 			const key = world.pick(keys);
 			const url = world.pick([`/v1/kv/${key}`, `/v1/kv/${key}`, `${dir}?recurse`, `${dir}?keys`]);
 			if (world.chance(0.3)) {
-				await this.#waitTogether(server, served, key);
+				await this.#waitTogether(server, serverApi, key);
 				continue;
 			}
 
 			for (let count = world.between(1, readsMax); count > 0 && server.isUp; count--) {
-				const { last = 0, previous = 0 } = served.seen.get(url) ?? {};
+				const { last = 0, previous = 0 } = serverApi.seen.get(url) ?? {};
 				const index = world.chance(0.2) ? world.pick([last, previous]) : 0;
-				await this.#readOnce(server, served, { url, index });
+				await this.#readOnce(server, serverApi, { url, index });
 				await world.sleep(world.between(1, 60));
 			}
 		}
 	}
 
 	/** Sends the same blocking query on several connections while other clients already see newer responses. */
-	async #waitTogether(server: AskedServer, served: Served, key: string): Promise<void> {
+	async #waitTogether(server: TargetServer, serverApi: ServerApi, key: string): Promise<void> {
 		const world = this.#world;
 		const url = `/v1/kv/${key}`;
-		const index = served.seen.get(url)?.previous ?? 0;
+		const index = serverApi.seen.get(url)?.previous ?? 0;
 
 		const responses: Promise<void>[] = [];
-		for (let count = 0; count < togetherMax && server.isUp; count++) {
-			await this.#readOnce(server, served, { url, index: 0 });
-			responses.push(this.#readOnce(server, served, { url, index }));
+		for (let count = 0; count < concurrentQueriesMax && server.isUp; count++) {
+			await this.#readOnce(server, serverApi, { url, index: 0 });
+			responses.push(this.#readOnce(server, serverApi, { url, index }));
 			await world.sleep(world.between(1, 40));
 		}
 
@@ -114,8 +114,8 @@ class CachedResponses implements Guest {
 	}
 
 	/** Checks that no server had returned a newer response long before this request was sent. */
-	#judgeAge(
-		server: AskedServer,
+	#checkStaleness(
+		server: TargetServer,
 		url: string,
 		{ index, invokedMs }: { readonly index: number; readonly invokedMs: number },
 	): void {
@@ -123,30 +123,30 @@ class CachedResponses implements Guest {
 		const seen = this.#seen.get(url) ?? [];
 		this.#seen.set(url, seen);
 
-		const settled = seen.findLast(({ atMs }) => atMs < invokedMs - outdatedMsMax)?.index ?? 0;
-		if (index < settled)
+		const indexMin = seen.findLast(({ atMs }) => atMs < invokedMs - staleMsMax)?.index ?? 0;
+		if (index < indexMin)
 			invariants.broken(
-				`cached responses: ${server.id} returned index ${index} for ${url} after clients had seen ${settled}`,
+				`cached responses: ${server.id} returned index ${index} for ${url} after clients had seen ${indexMin}`,
 			);
 
 		if (index > (seen.at(-1)?.index ?? 0)) seen.push({ atMs: clock.monotonicMs(), index });
 	}
 
-	get #leader(): AskedServer | undefined {
+	get #leader(): TargetServer | undefined {
 		const { servers, invariants } = this.#world;
 		return servers.find(({ id }) => id === invariants.lastLeader);
 	}
 
-	async #readOnce(server: AskedServer, { api, store, seen }: Served, { url, index }: Question): Promise<void> {
+	async #readOnce(server: TargetServer, { api, store, seen }: ServerApi, { url, index }: ReadRequest): Promise<void> {
 		const world = this.#world;
 		const { last: seenBefore } = seen.get(url) ?? { last: 0 };
 		const invokedMs = world.clock.monotonicMs();
 
-		const waits = index > 0;
+		const isBlocking = index > 0;
 		const query = `${url.includes("?") ? "&" : "?"}index=${index}&wait=${waitMs}ms`;
-		const isSameLife = () => this.#served.get(server)?.api === api;
-		const response = isSameLife() ? await api.read(waits ? url + query : url, timeoutMs) : undefined;
-		if (response === undefined || !isSameLife() || (response.status !== 200 && response.status !== 404)) return;
+		const isSameBoot = () => this.#serverApis.get(server)?.api === api;
+		const response = isSameBoot() ? await api.read(isBlocking ? url + query : url, timeoutMs) : undefined;
+		if (response === undefined || !isSameBoot() || (response.status !== 200 && response.status !== 404)) return;
 
 		if (response.index < seenBefore)
 			world.invariants.broken(
@@ -157,7 +157,7 @@ class CachedResponses implements Guest {
 
 		const isFromLeader = world.invariants.lastLeader === server.id;
 		// Check only the latest leader, because a deposed leader that was stalled may serve stale data for longer.
-		if (isFromLeader) this.#judgeAge(server, url, { index: response.index, invokedMs });
+		if (isFromLeader) this.#checkStaleness(server, url, { index: response.index, invokedMs });
 
 		if (!response.isCached) return;
 		this.cacheHits++;

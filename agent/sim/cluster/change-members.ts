@@ -9,8 +9,8 @@ import type { SimulatedServer } from "./server.ts";
  * leaving server does.
  */
 export function mustStay(world: Cluster, id: string): boolean {
-	const { beginnerCount, serverCount } = world.options;
-	return (beginnerCount ?? serverCount) !== serverCount && world.leader?.peer.id === id;
+	const { initialServerCount, serverCount } = world.options;
+	return (initialServerCount ?? serverCount) !== serverCount && world.leader?.peer.id === id;
 }
 
 export function isCatchingUp(world: Cluster, id: string): boolean {

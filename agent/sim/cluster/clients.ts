@@ -8,13 +8,13 @@ const requestTimeoutMs = 1_000;
 /** Pause before another server is tried. */
 const retryMs = 100;
 export const write = { datacenter: "", token: "" };
-const current = { ...write, minIndex: 0, maxWaitMs: 0 } as const;
-const text = new TextEncoder();
+const nonBlockingRead = { ...write, minIndex: 0, maxWaitMs: 0 } as const;
+const encoder = new TextEncoder();
 
 export type Endpoints = Required<Pick<ServerEndpoints, "kv" | "txn" | "session" | "catalog">>;
 
 /** A server as its clients see it. */
-export interface AskedServer {
+export interface TargetServer {
 	readonly id: string;
 	readonly isUp: boolean;
 	/** A clock whose timers run only while the server runs. */
@@ -32,48 +32,48 @@ export interface AskedServer {
 }
 
 /** The world as clients see it. Its servers may keep their log in Raft or in etcd. */
-export interface AskedWorld extends World {
-	readonly servers: readonly AskedServer[];
+export interface ClientWorld extends World {
+	readonly servers: readonly TargetServer[];
 	/** Whether reads without `?consistent` must also return the latest data. */
 	readonly trustsLeader?: boolean;
 	/** Until this time, such reads may be stale, because a leader may still trust a lease that was revoked. */
 	readonly revokedUntilMs?: number;
 }
 
-const down = new DiscoError("NO_LEADER", "the server is down");
+const serverDownError = new DiscoError("NO_LEADER", "the server is down");
 
 /** Returns the error that a server reports when it is not the leader. The client then tries another server. */
-export function notLeading(): DiscoError {
+export function notLeaderError(): DiscoError {
 	return new DiscoError("NO_LEADER", "the server is not the leader");
 }
 
 /** Error codes that mean the request was not executed, so the client can safely send it to another server. */
-const refusals = new Set(["NO_LEADER", "LOG_BUSY", "LOG_UNAVAILABLE", "LEADERSHIP_TRANSFERRING", "LOG_CLOSED"]);
+const rejectionCodes = new Set(["NO_LEADER", "LOG_BUSY", "LOG_UNAVAILABLE", "LEADERSHIP_TRANSFERRING", "LOG_CLOSED"]);
 
 /** The request may or may not have taken effect. */
-class Unanswered extends Error {}
+class UnknownOutcomeError extends Error {}
 
 /**
  * A client of the cluster. It sticks to one server until that server rejects a request or fails, then picks another.
  */
 export class Client {
-	readonly world: AskedWorld;
+	readonly world: ClientWorld;
 	readonly name: string;
-	server: AskedServer;
+	server: TargetServer;
 
-	constructor(world: AskedWorld, name: string) {
+	constructor(world: ClientWorld, name: string) {
 		this.world = world;
 		this.name = name;
 		this.server = world.pick(world.servers);
 	}
 
 	/** Retries the request until a server accepts it. Throws `UnknownOutcomeError` if the outcome is unknown. */
-	async ask<Value>(act: (endpoints: Endpoints) => Promise<Value>, triesMax = 20): Promise<Value> {
+	async ask<Value>(request: (endpoints: Endpoints) => Promise<Value>, triesMax = 20): Promise<Value> {
 		for (let tries = 0; tries < triesMax; tries++) {
 			try {
-				return await this.#askOnce(act);
+				return await this.#askOnce(request);
 			} catch (error) {
-				if (!refusals.has(errorCode(error) ?? "")) {
+				if (!rejectionCodes.has(errorCode(error) ?? "")) {
 					// A server that does not respond may be partitioned, so switch to another server half of the time.
 					if (this.world.chance(0.5)) this.server = this.world.pick(this.world.servers);
 					throw error;
@@ -84,25 +84,25 @@ export class Client {
 			await this.world.sleep(retryMs);
 		}
 
-		throw new NotDone("no leader accepted the request after repeated attempts");
+		throw new NotExecutedError("no leader accepted the request after repeated attempts");
 	}
 
-	#askOnce<Value>(act: (endpoints: Endpoints) => Promise<Value>): Promise<Value> {
+	#askOnce<Value>(request: (endpoints: Endpoints) => Promise<Value>): Promise<Value> {
 		const { world, server } = this;
 		return new Promise((resolve, reject) => {
-			const timeout = world.clock.after(requestTimeoutMs, () => reject(new Unanswered("the request timed out")));
+			const timeout = world.clock.after(requestTimeoutMs, () => reject(new UnknownOutcomeError("the request timed out")));
 
-			const refused = () => {
+			const rejectAsDown = () => {
 				timeout.cancel();
-				reject(down);
+				reject(serverDownError);
 			};
 
 			if (!server.isUp) {
-				refused();
+				rejectAsDown();
 				return;
 			}
 
-			const back = (settle: () => void) =>
+			const respond = (settle: () => void) =>
 				void world.clock.after(world.between(0, 3), () => {
 					timeout.cancel();
 					settle();
@@ -110,10 +110,10 @@ export class Client {
 
 			server.gatedClock.after(world.between(0, 3), () => {
 				const { endpoints } = server;
-				if (endpoints === undefined || !server.isUp) return back(refused);
-				act(endpoints).then(
-					(value) => back(() => resolve(value)),
-					(error) => back(() => reject(isRefusal(error) ? error : new Unanswered(String(error)))),
+				if (endpoints === undefined || !server.isUp) return respond(rejectAsDown);
+				request(endpoints).then(
+					(value) => respond(() => resolve(value)),
+					(error) => respond(() => reject(isRejection(error) ? error : new UnknownOutcomeError(String(error)))),
 				);
 			});
 		});
@@ -121,10 +121,10 @@ export class Client {
 }
 
 /** No server accepted the request, so it had no effect. */
-class NotDone extends Error {}
+class NotExecutedError extends Error {}
 
-function isRefusal(error: unknown): boolean {
-	return refusals.has(errorCode(error) ?? "");
+function isRejection(error: unknown): boolean {
+	return rejectionCodes.has(errorCode(error) ?? "");
 }
 
 /** The history of each key. Each is checked separately, because linearizability is local (Herlihy & Wing). */
@@ -145,37 +145,37 @@ export class KeyHistories {
 }
 
 /** Runs random operations on the keys, one at a time and with pauses in between, until `shouldStop` returns true. */
-export async function keyClient(
+export async function runKeyClient(
 	client: Client,
 	histories: KeyHistories,
 	keys: readonly string[],
-	ends: () => boolean,
+	shouldStop: () => boolean,
 ): Promise<void> {
 	const { world, name } = client;
 	const seen = new Map<string, { readonly value: string | undefined; readonly index: number }>();
 
-	for (let count = 1; !ends(); count++) {
+	for (let count = 1; !shouldStop(); count++) {
 		await world.sleep(world.between(20, 600));
 
 		const key = world.pick(keys);
 		const value = `${name}.${count}`;
-		const dice = world.random.next();
+		const roll = world.random.next();
 		const known = seen.get(key);
 
-		if (dice < 0.4) seen.set(key, (await readKey(client, histories, key)) ?? { value: undefined, index: 0 });
-		else if (dice < 0.7 || known === undefined)
-			await change(client, histories, key, { kind: "write", value }, (endpoints) =>
-				endpoints.kv.write({ operation: "set", key, value: text.encode(value), flags: 0n }, write),
+		if (roll < 0.4) seen.set(key, (await readKey(client, histories, key)) ?? { value: undefined, index: 0 });
+		else if (roll < 0.7 || known === undefined)
+			await writeKey(client, histories, key, { kind: "write", value }, (endpoints) =>
+				endpoints.kv.write({ operation: "set", key, value: encoder.encode(value), flags: 0n }, write),
 			);
-		else if (dice < 0.75)
-			await change(client, histories, key, { kind: "write", value: undefined }, (endpoints) =>
+		else if (roll < 0.75)
+			await writeKey(client, histories, key, { kind: "write", value: undefined }, (endpoints) =>
 				endpoints.kv.write({ operation: "delete", key }, write),
 			);
 		else {
 			const { value: expected, index } = known;
 			seen.delete(key);
-			await change(client, histories, key, { kind: "cas", expected, value, success: undefined }, (endpoints) =>
-				endpoints.kv.write({ operation: "cas", key, value: text.encode(value), flags: 0n, index }, write),
+			await writeKey(client, histories, key, { kind: "cas", expected, value, success: undefined }, (endpoints) =>
+				endpoints.kv.write({ operation: "cas", key, value: encoder.encode(value), flags: 0n, index }, write),
 			);
 		}
 	}
@@ -194,7 +194,7 @@ export async function readKey(
 
 	try {
 		const { value: record } = await client.ask(
-			(endpoints) => endpoints.kv.get(key, { ...current, consistency }),
+			(endpoints) => endpoints.kv.get(key, { ...nonBlockingRead, consistency }),
 			triesMax,
 		);
 
@@ -210,24 +210,24 @@ export async function readKey(
 	}
 }
 
-async function change(
+async function writeKey(
 	client: Client,
 	histories: KeyHistories,
 	key: string,
 	operation: Exclude<RegisterOperation, { kind: "read" }>,
-	act: (endpoints: Endpoints) => Promise<boolean>,
+	request: (endpoints: Endpoints) => Promise<boolean>,
 ): Promise<void> {
 	const { world, name } = client;
 	const invokedMs = world.clock.monotonicMs();
 
 	try {
-		const success = await client.ask(act);
+		const success = await client.ask(request);
 		const returnedMs = world.clock.monotonicMs();
 		const known = operation.kind === "cas" ? { ...operation, success } : operation;
 		histories.add(key, { client: name, operation: known, invokedMs, returnedMs });
 		world.trace(`${name} ${operation.kind} ${key} ${operation.value} ${success}`);
 	} catch (error) {
-		if (error instanceof NotDone) return;
+		if (error instanceof NotExecutedError) return;
 		const unknown = operation.kind === "cas" ? { ...operation, success: undefined } : operation;
 		histories.add(key, { client: name, operation: unknown, invokedMs, returnedMs: Number.POSITIVE_INFINITY });
 	}

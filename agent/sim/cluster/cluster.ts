@@ -7,12 +7,12 @@ export class Cluster extends World {
 
 	constructor(options: WorldOptions) {
 		super(options);
-		const ids = Array.from({ length: options.serverCount }, (_, at) => at + 1);
-		const members = ids.map((at) => ({ id: `s${at}`, address: `10.0.0.${at}:8300` }));
-		const beginners = members.slice(0, options.beginnerCount);
+		const ids = Array.from({ length: options.serverCount }, (_, index) => index + 1);
+		const members = ids.map((index) => ({ id: `s${index}`, address: `10.0.0.${index}:8300` }));
+		const initialMembers = members.slice(0, options.initialServerCount);
 
-		this.servers = members.map((self) => new SimulatedServer(this, self, beginners));
-		for (const server of this.servers) this.inhabitants.set(server.peer.address, server);
+		this.servers = members.map((self) => new SimulatedServer(this, self, initialMembers));
+		for (const server of this.servers) this.networkNodes.set(server.peer.address, server);
 	}
 
 	get leader(): SimulatedServer | undefined {

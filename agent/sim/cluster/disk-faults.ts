@@ -6,7 +6,7 @@ import type { SimulatedServer } from "./server.ts";
 const freeBytesMax = 600;
 
 /** Damages a file on a server's disk, and often restarts the server afterwards, so that it has to read the file. */
-export async function damage(world: Cluster, server: SimulatedServer): Promise<void> {
+export async function damageFile(world: Cluster, server: SimulatedServer): Promise<void> {
 	if (!mayDamage(world)) return;
 	const crashes = world.chance(0.7);
 	if (crashes) server.crash();
@@ -20,7 +20,7 @@ export async function damage(world: Cluster, server: SimulatedServer): Promise<v
 export async function fillDisks(world: Cluster, servers: readonly SimulatedServer[]): Promise<void> {
 	for (const server of servers) server.fillDisk(world.between(0, freeBytesMax));
 	await world.sleep(world.between(500, 8_000));
-	for (const server of servers) server.emptyDisk();
+	for (const server of servers) server.removeDiskLimit();
 }
 
 /**
@@ -42,7 +42,7 @@ export async function replaceDisk(world: Cluster, server: SimulatedServer): Prom
 	if (server.isInRepair) return;
 
 	server.isInRepair = true;
-	await removeForCertain(world, server.peer.id);
+	await removeUntilCommitted(world, server.peer.id);
 	server.replaceDisk({ keepsId: true });
 	server.boot();
 	server.isInRepair = false;
@@ -59,18 +59,18 @@ export async function loseData(world: Cluster, server: SimulatedServer): Promise
 
 	const keepsId = world.options.seed % 2 === 0;
 	server.isInRepair = true;
-	const previous = server.peer.id;
+	const previousId = server.peer.id;
 	server.replaceDisk({ keepsId });
 	server.boot();
 
-	if (keepsId) while (server.isCatchingUp && !isRemoved(world, previous)) await world.sleep(100);
-	else await removeForCertain(world, previous);
+	if (keepsId) while (server.isCatchingUp && !isRemoved(world, previousId)) await world.sleep(100);
+	else await removeUntilCommitted(world, previousId);
 
 	server.isInRepair = false;
 	await changeAtLeader(world, { kind: "add-voter", ...server.peer });
 }
 
-async function removeForCertain(world: Cluster, id: string): Promise<void> {
+async function removeUntilCommitted(world: Cluster, id: string): Promise<void> {
 	while (!isRemoved(world, id)) {
 		await changeAtLeader(world, { kind: "remove", id });
 		await world.sleep(world.between(50, 300));

@@ -1,6 +1,6 @@
 import { changeAtLeader } from "./change-members.ts";
 import type { Cluster } from "./cluster.ts";
-import { damage, fillDisks, loseData, replaceDisk } from "./disk-faults.ts";
+import { damageFile, fillDisks, loseData, replaceDisk } from "./disk-faults.ts";
 import type { SimulatedServer } from "./server.ts";
 
 const badWeather = { delayMsMin: 1, delayMsMax: 400, lossRate: 0.1, duplicateRate: 0 };
@@ -9,7 +9,7 @@ const badWeather = { delayMsMin: 1, delayMsMax: 400, lossRate: 0.1, duplicateRat
 const clockJumpsMs = [-86_400_000, -60_000, -1_000, 1_000, 60_000, 86_400_000] as const;
 
 /** The faults to inject, with their relative weights. Each fault ends on its own or when `clearFaults` is called. */
-const deeds: readonly (readonly [weight: number, deed: (world: Cluster) => Promise<void> | void])[] = [
+const weightedFaults: readonly (readonly [weight: number, deed: (world: Cluster) => Promise<void> | void])[] = [
 	[6, (world) => restart(world, [world.pick(world.servers)])],
 	[4, (world) => (world.leader === undefined ? undefined : restart(world, [world.leader]))],
 	// Restart a quorum, or all servers. Acknowledged writes must survive both.
@@ -17,33 +17,33 @@ const deeds: readonly (readonly [weight: number, deed: (world: Cluster) => Promi
 	[1, (world) => restart(world, world.servers)],
 	[4, (world) => pause(world, world.pick(world.servers))],
 	[3, (world) => (world.leader === undefined ? undefined : pause(world, world.leader))],
-	[5, (world) => separate(world, some(world))],
-	[4, (world) => (world.leader === undefined ? undefined : separate(world, [world.leader]))],
-	[2, (world) => oneWay(world)],
-	[2, (world) => storm(world)],
-	[2, (world) => slowDisk(world, world.pick(world.servers))],
+	[5, (world) => partition(world, pickSomeServers(world))],
+	[4, (world) => (world.leader === undefined ? undefined : partition(world, [world.leader]))],
+	[2, (world) => blockOneWay(world)],
+	[2, (world) => degradeNetwork(world)],
+	[2, (world) => slowDownDisk(world, world.pick(world.servers))],
 	[2, (world) => world.pick(world.servers).breakDisk(world.pick(["append", "sync", "write"] as const))],
-	[3, (world) => damage(world, world.pick(world.servers))],
+	[3, (world) => damageFile(world, world.pick(world.servers))],
 	[1, (world) => loseData(world, world.pick(world.servers))],
-	[2, (world) => fillDisks(world, some(world))],
+	[2, (world) => fillDisks(world, pickSomeServers(world))],
 	[1, (world) => fillDisks(world, world.servers)],
 	[2, (world) => world.pick(world.servers).jumpClock(world.pick(clockJumpsMs))],
-	[2, (world) => transfer(world)],
+	[2, (world) => transferLeadership(world)],
 	[2, (world) => demoteAndPromote(world)],
 	[2, (world) => removeAndAdd(world)],
 ];
 
 /** Injects a random fault every few seconds until `shouldStop` returns true. */
-export async function mischief(world: Cluster, ends: () => boolean): Promise<void> {
-	const total = deeds.reduce((sum, [weight]) => sum + weight, 0);
-	while (!ends()) {
+export async function injectFaults(world: Cluster, shouldStop: () => boolean): Promise<void> {
+	const total = weightedFaults.reduce((sum, [weight]) => sum + weight, 0);
+	while (!shouldStop()) {
 		await world.sleep(world.between(300, 3_500));
-		if (ends()) return;
+		if (shouldStop()) return;
 
-		let dice = world.random.next() * total;
-		const chosen = deeds.find(([weight]) => {
-			dice -= weight;
-			return dice < 0;
+		let roll = world.random.next() * total;
+		const chosen = weightedFaults.find(([weight]) => {
+			roll -= weight;
+			return roll < 0;
 		});
 
 		void chosen?.[1](world);
@@ -61,12 +61,12 @@ function repairSome(world: Cluster): void {
 }
 
 /** Ends all faults and starts all servers. */
-export function calm(world: Cluster): void {
+export function clearFaults(world: Cluster): void {
 	world.weather.heal();
-	world.improveWeather();
+	world.resetWeather();
 
 	for (const server of world.servers) {
-		server.mendDisk();
+		server.clearDiskFaults();
 		if (server.isPaused) server.resume();
 
 		if (server.refusesToStart) {
@@ -79,7 +79,7 @@ export function calm(world: Cluster): void {
 	}
 }
 
-function some(world: Cluster): SimulatedServer[] {
+function pickSomeServers(world: Cluster): SimulatedServer[] {
 	const chosen = world.servers.filter(() => world.chance(0.5));
 	return chosen.length === 0 ? [world.pick(world.servers)] : chosen;
 }
@@ -99,33 +99,33 @@ async function pause(world: Cluster, server: SimulatedServer): Promise<void> {
 	if (server.isPaused) server.resume();
 }
 
-async function separate(world: Cluster, servers: readonly SimulatedServer[]): Promise<void> {
+async function partition(world: Cluster, servers: readonly SimulatedServer[]): Promise<void> {
 	world.trace(`cut off: ${servers.map(({ id }) => id).join(" ")}`);
 	world.weather.cutOff(...servers.map(({ id }) => id));
 	await world.sleep(world.between(500, 7_000));
 	world.weather.heal();
 }
 
-async function oneWay(world: Cluster): Promise<void> {
+async function blockOneWay(world: Cluster): Promise<void> {
 	const from = world.pick(world.servers);
-	for (const to of some(world)) if (to !== from) world.weather.block(from.id, to.id);
+	for (const to of pickSomeServers(world)) if (to !== from) world.weather.block(from.id, to.id);
 	await world.sleep(world.between(500, 5_000));
 	world.weather.heal();
 }
 
-async function storm(world: Cluster): Promise<void> {
+async function degradeNetwork(world: Cluster): Promise<void> {
 	world.weather.change(badWeather);
 	await world.sleep(world.between(1_000, 6_000));
-	world.improveWeather();
+	world.resetWeather();
 }
 
-async function slowDisk(world: Cluster, server: SimulatedServer): Promise<void> {
+async function slowDownDisk(world: Cluster, server: SimulatedServer): Promise<void> {
 	server.diskDelayMsMax = world.pick([50, 300, 1_500]);
 	await world.sleep(world.between(1_000, 8_000));
 	server.diskDelayMsMax = 4;
 }
 
-async function transfer(world: Cluster): Promise<void> {
+async function transferLeadership(world: Cluster): Promise<void> {
 	await world.leader?.log?.transferLeadership().catch(() => undefined);
 }
 

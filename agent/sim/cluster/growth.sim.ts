@@ -13,9 +13,9 @@ function voterIds(world: Cluster): string[] {
 }
 
 /** Grows the cluster from one server to three and five, and shrinks it again to any one of them, repeatedly. */
-async function growAndShrink(world: Cluster, sizes: Set<number>, ends: () => boolean): Promise<void> {
+async function growAndShrink(world: Cluster, sizes: Set<number>, shouldStop: () => boolean): Promise<void> {
 	for (const wanted of [1, 3, 5, 1, 3, 1]) {
-		for (let tries = 0; tries < 30 && !ends() && voterIds(world).length !== wanted; tries++) {
+		for (let tries = 0; tries < 30 && !shouldStop() && voterIds(world).length !== wanted; tries++) {
 			const voters = voterIds(world);
 			if (voters.length > 0) sizes.add(voters.length);
 			const others = world.servers.filter(({ id }) => !voters.includes(id));
@@ -31,7 +31,7 @@ async function growAndShrink(world: Cluster, sizes: Set<number>, ends: () => boo
 				await changeAtLeader(world, { kind: "add-voter", id, address });
 			}
 		}
-		if (ends()) return;
+		if (shouldStop()) return;
 		await world.sleep(world.between(0, 4_000));
 		const reached = voterIds(world).length;
 		if (reached > 0) sizes.add(reached);
@@ -48,10 +48,10 @@ it("one server grows to five and shrinks to one under faults, and nothing is los
 		const sizes = new Set<number>();
 		const result = await runCluster({
 			seed,
-			beginnerCount: 1,
-			alongside: (world, ends) => growAndShrink(world, sizes, ends),
+			initialServerCount: 1,
+			alongside: (world, shouldStop) => growAndShrink(world, sizes, shouldStop),
 		});
-		expect(result.breach, `seed ${seed}; SIM_SEED=${seed} npx vitest run --project unit growth`).toBeUndefined();
+		expect(result.violation, `seed ${seed}; SIM_SEED=${seed} npx vitest run --project unit growth`).toBeUndefined();
 		sums.seeds++;
 		sums.elections += result.elections;
 		sums.acknowledgedWrites += result.acknowledgedWrites;

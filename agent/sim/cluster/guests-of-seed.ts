@@ -1,23 +1,23 @@
-import { accessGuest } from "./access.ts";
-import { cachedResponsesGuest } from "./cached-answers.ts";
+import { accessWorkload } from "./access.ts";
+import { cachedResponsesWorkload } from "./cached-answers.ts";
 import type { Cluster } from "./cluster.ts";
-import type { MakeGuest } from "./guests.ts";
-import { memberChangesGuest } from "./member-changes.ts";
-import { transfersGuest } from "./transfers.ts";
+import type { WorkloadFactory } from "./guests.ts";
+import { memberChangesWorkload } from "./member-changes.ts";
+import { transfersWorkload } from "./transfers.ts";
 
 /** Workloads that work with any log engine. Most of them make a run about 50% slower, so each seed uses at most one. */
-const guests: readonly MakeGuest[] = [
-	(world) => accessGuest(world),
-	(world) => cachedResponsesGuest(world),
-	(world) => transfersGuest(world),
+const workloads: readonly WorkloadFactory[] = [
+	(world) => accessWorkload(world),
+	(world) => cachedResponsesWorkload(world),
+	(world) => transfersWorkload(world),
 ];
 
 /** Returns the additional workloads for a seed when the servers keep their log in etcd. */
-export function guestsOnEtcd(seed: number): readonly MakeGuest[] {
-	return guests.slice(seed % (guests.length + 1)).slice(0, 1);
+export function pickEtcdWorkloads(seed: number): readonly WorkloadFactory[] {
+	return workloads.slice(seed % (workloads.length + 1)).slice(0, 1);
 }
 
 /** Returns the additional workloads for a seed when the servers use Raft. */
-export function guestsOf(seed: number): readonly MakeGuest<Cluster>[] {
-	return seed % 3 === 0 ? [...guestsOnEtcd(seed), memberChangesGuest] : guestsOnEtcd(seed);
+export function pickRaftWorkloads(seed: number): readonly WorkloadFactory<Cluster>[] {
+	return seed % 3 === 0 ? [...pickEtcdWorkloads(seed), memberChangesWorkload] : pickEtcdWorkloads(seed);
 }

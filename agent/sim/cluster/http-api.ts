@@ -6,7 +6,7 @@ import { QuickConnection, type QuickDependencies } from "../../http/quick/quick-
 import { createDispatcher, createQuickTake } from "../../http/server/listener.ts";
 import { createOpenRequests } from "../../http/server/open-requests.ts";
 import type { ServerPermissions } from "../../security/authorization/guard/found-permissions.ts";
-import type { AskedWorld } from "./clients.ts";
+import type { ClientWorld } from "./clients.ts";
 import type { StartedServer } from "./guests.ts";
 import { type HttpResponse, SimulatedSocket } from "./simulated-socket.ts";
 
@@ -14,7 +14,7 @@ import { type HttpResponse, SimulatedSocket } from "./simulated-socket.ts";
 export interface CacheSabotage {
 	readonly versions?: Partial<Pick<Versions, "changesNow">>;
 	/** Delay before a change invalidates the responses that depend on it. */
-	readonly countsAfterMs?: number;
+	readonly invalidationDelayMs?: number;
 }
 
 /** A response, and whether it came from the cache instead of the server's state. */
@@ -32,7 +32,7 @@ const waits = { waitDefaultMs: 300_000, waitMaxMs: 600_000 };
 /**
  * Stub callbacks for connections that are never handed over to node:http. No request is rejected because of overload.
  */
-const connectionEnds: Omit<QuickDependencies, "take"> = {
+const connectionStubs: Omit<QuickDependencies, "take"> = {
 	handOver: () => undefined,
 	gone: () => undefined,
 	headEnd: SimulatedSocket.headEnd,
@@ -47,15 +47,15 @@ interface HttpApiDependencies extends StartedServer {
 
 /** The HTTP API of a simulated server. It uses the agent's real cache; only the sockets are simulated. */
 export class HttpApi {
-	readonly #world: AskedWorld;
+	readonly #world: ClientWorld;
 	readonly #take: Take;
 	readonly #cache: ReadCache;
 
-	constructor(world: AskedWorld, parts: HttpApiDependencies) {
+	constructor(world: ClientWorld, deps: HttpApiDependencies) {
 		this.#world = world;
-		const { clock, sabotage } = parts;
-		const versions = Object.assign(new Versions(sabotagedStore(parts)), sabotage.versions);
-		const options = optionsOf(parts);
+		const { clock, sabotage } = deps;
+		const versions = Object.assign(new Versions(sabotagedStore(deps)), sabotage.versions);
+		const options = buildServerOptions(deps);
 		options.cache.onLeadership(() => versions.rulesChanged());
 
 		// `Turns` needs the event loop, which the simulation does not use.
@@ -63,13 +63,13 @@ export class HttpApi {
 			new Promise<void>((resolve) => {
 				clock.after(world.between(0, world.chance(0.5) ? turnMsMax.busy : turnMsMax.idle), resolve);
 			});
-		this.#take = createQuickTake(options, { ...dispatcherOf(options), turns: { next } });
+		this.#take = createQuickTake(options, { ...createSimulatedDispatcher(options), turns: { next } });
 
 		this.#cache = createReadCache({
 			take: this.#take,
 			versions,
-			mayShare: options.cache.mayAnswer,
-			timerOf: () => () => undefined,
+			mayShare: options.cache.mayServeReads,
+			findDurationRecorder: () => () => undefined,
 			waits,
 			clock,
 			random: () => world.random.next(),
@@ -81,7 +81,7 @@ export class HttpApi {
 		let isCached = false;
 		const socket = new SimulatedSocket();
 		new QuickConnection(socket.socket, {
-			...connectionEnds,
+			...connectionStubs,
 			take: this.#cache.take,
 			repeat: (question, connection) => {
 				isCached = this.#cache.repeat?.(question, connection) === true;
@@ -95,9 +95,9 @@ export class HttpApi {
 				socket.emit("close");
 				resolve(undefined);
 			});
-			socket.onResponse = (given) => {
+			socket.onResponse = (received) => {
 				timer.cancel();
-				resolve(given);
+				resolve(received);
 			};
 			socket.request(url, "");
 		});
@@ -108,7 +108,7 @@ export class HttpApi {
 	/** Reads directly from the state, bypassing the cache. */
 	readState(url: string): Promise<HttpResponse | undefined> {
 		const socket = new SimulatedSocket();
-		new QuickConnection(socket.socket, { ...connectionEnds, take: this.#take });
+		new QuickConnection(socket.socket, { ...connectionStubs, take: this.#take });
 		return new Promise((resolve) => {
 			socket.onResponse = resolve;
 			socket.request(url, "");
@@ -116,23 +116,23 @@ export class HttpApi {
 	}
 }
 
-function sabotagedStore({ store, clock, sabotage: { countsAfterMs } }: HttpApiDependencies): CacheOptions["store"] {
-	if (countsAfterMs === undefined) return store;
+function sabotagedStore({ store, clock, sabotage: { invalidationDelayMs } }: HttpApiDependencies): CacheOptions["store"] {
+	if (invalidationDelayMs === undefined) return store;
 	return {
 		get changes() {
 			return store.changes;
 		},
-		listen: (listener) => store.listen((...change) => void clock.after(countsAfterMs, () => listener?.(...change))),
+		listen: (listener) => store.listen((...change) => void clock.after(invalidationDelayMs, () => listener?.(...change))),
 	};
 }
 
 type OptionsWithCache = HttpServerOptions & { readonly cache: CacheOptions };
 
-function dispatcherOf(options: HttpServerOptions): ReturnType<typeof createDispatcher> {
+function createSimulatedDispatcher(options: HttpServerOptions): ReturnType<typeof createDispatcher> {
 	return createDispatcher(options, createOpenRequests(), () => ({ rpc: undefined, https: undefined }));
 }
 
-function optionsOf({
+function buildServerOptions({
 	endpoints,
 	permissions,
 	store,
@@ -152,16 +152,16 @@ function optionsOf({
 		leave: async () => undefined,
 		cache: {
 			store,
-			mayAnswer: () => log.state().knownLeader && log.state().isLeaseOver !== true && leadership.leads(),
+			mayServeReads: () => log.state().knownLeader && log.state().isLeaseOver !== true && leadership.leads(),
 			onLeadership: (changed) => leadership.observe(changed),
-			hasLastingPermissions: (token) => permissions === undefined || isLasting(permissions, token),
+			hasLastingPermissions: (token) => permissions === undefined || neverExpires(permissions, token),
 		},
 		logger: silentLogger,
 		clock,
 	};
 }
 
-function isLasting(permissions: ServerPermissions, token: string): boolean {
+function neverExpires(permissions: ServerPermissions, token: string): boolean {
 	try {
 		const found = permissions.permissionsOf(token);
 		return !(found instanceof Promise) && found.expiresMs === Number.POSITIVE_INFINITY;

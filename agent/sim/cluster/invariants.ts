@@ -10,7 +10,7 @@ export class Invariants {
 	/** The first command that any server applied at each log index. */
 	readonly #applied = new Map<number, Uint8Array>();
 	readonly #sessionEnds = new Map<string, number>();
-	breach: string | undefined;
+	violation: string | undefined;
 	/** Number of elections won so far. */
 	electionCount = 0;
 
@@ -19,9 +19,9 @@ export class Invariants {
 	}
 
 	/** Reports a violated invariant. Only the first violation is kept. */
-	broken(what: string): void {
-		this.breach ??= what;
-		this.#trace(`BROKEN ${what}`);
+	broken(description: string): void {
+		this.violation ??= description;
+		this.#trace(`BROKEN ${description}`);
 	}
 
 	/** Checks election safety: a term has at most one leader. */

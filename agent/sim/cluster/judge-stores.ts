@@ -3,21 +3,21 @@ import type { StateStore } from "../../state/index.ts";
 import type { World } from "./world.ts";
 
 /** Checks that the state machines of all servers are equal. */
-export function judgeStores(
+export function checkStoresEqual(
 	world: World & { readonly servers: readonly { readonly store: StateStore | undefined }[] },
 ): void {
-	const snapshots = world.servers.map(({ store }) => comparable(store && withoutPause(store.kvList("")).value));
-	const sessions = world.servers.map(({ store }) => comparable(store?.sessions().value));
-	for (const all of [snapshots, sessions])
-		if (new Set(all).size > 1) world.invariants.broken("state machines differ after everything was applied");
+	const snapshots = world.servers.map(({ store }) => toCanonicalJson(store && withoutPause(store.kvList("")).value));
+	const sessions = world.servers.map(({ store }) => toCanonicalJson(store?.sessions().value));
+	for (const serialized of [snapshots, sessions])
+		if (new Set(serialized).size > 1) world.invariants.broken("state machines differ after everything was applied");
 }
 
 /** Serializes records so that equal records produce the same text, regardless of field order. */
-export function comparable(records: unknown): string {
-	return JSON.stringify(records, plain) ?? "";
+export function toCanonicalJson(records: unknown): string {
+	return JSON.stringify(records, canonicalize) ?? "";
 }
 
-function plain(_: string, value: unknown): unknown {
+function canonicalize(_: string, value: unknown): unknown {
 	if (typeof value === "bigint") return `${value}n`;
 	if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
 	return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));

@@ -37,7 +37,7 @@ it("writes go on soon after the leader's power is cut", { timeout: 600_000 }, as
 	process.stdout.write(
 		`${killCount} leaders killed, writes waited (ms): least ${at(0)}, half ${at(0.5)}, 9 of 10 ${at(0.9)}, 99 of 100 ${at(0.99)}, most ${at(1)}\n`,
 	);
-	expect(world.invariants.breach).toBeUndefined();
+	expect(world.invariants.violation).toBeUndefined();
 	// The times are simulated, so they are the same on every machine.
 	expect(at(0.5)).toBeLessThan(medianMsMax);
 });

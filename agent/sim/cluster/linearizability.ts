@@ -43,7 +43,7 @@ const stepsMax = 5_000_000;
  * (Herlihy & Wing 1990). Uses the search algorithm of Wing & Gong with Lowe's cache of visited states.
  */
 export function isLinearizable(history: readonly TimedOperation[]): boolean {
-	const head = linked(history);
+	const head = buildEventList(history);
 	const tried = new Set<string>();
 	const linearized = new Set<number>();
 	const stack: { readonly event: Event; readonly value: string | undefined }[] = [];
@@ -58,7 +58,7 @@ export function isLinearizable(history: readonly TimedOperation[]): boolean {
 			const after = apply(event.operation, value);
 			if (after !== undefined) {
 				linearized.add(event.id);
-				const key = keyOf(linearized, after.value);
+				const key = cacheKey(linearized, after.value);
 				if (!tried.has(key)) {
 					tried.add(key);
 					stack.push({ event, value });
@@ -110,22 +110,22 @@ function apply(
  * order of invocation, so the set is mostly a contiguous prefix. The key holds the length of that prefix and lists only
  * the IDs beyond it.
  */
-function keyOf(linearized: ReadonlySet<number>, value: string | undefined): string {
-	let through = 0;
-	while (linearized.has(through)) through++;
+function cacheKey(linearized: ReadonlySet<number>, value: string | undefined): string {
+	let prefixLength = 0;
+	while (linearized.has(prefixLength)) prefixLength++;
 
 	const beyond: number[] = [];
-	for (const id of linearized) if (id > through) beyond.push(id);
+	for (const id of linearized) if (id > prefixLength) beyond.push(id);
 	beyond.sort((a, b) => a - b);
 
-	return `${through} ${beyond.join(",")} ${value ?? ""}`;
+	return `${prefixLength} ${beyond.join(",")} ${value ?? ""}`;
 }
 
 /** Builds a doubly linked list of all invocation and return events in time order, and returns its sentinel head. */
-function linked(history: readonly TimedOperation[]): Event {
+function buildEventList(history: readonly TimedOperation[]): Event {
 	const timed: { readonly atMs: number; readonly isReturn: boolean; readonly event: Event }[] = [];
-	const byBegin = [...history].sort((a, b) => a.invokedMs - b.invokedMs);
-	for (const [id, { operation, invokedMs, returnedMs }] of byBegin.entries()) {
+	const byInvocation = [...history].sort((a, b) => a.invokedMs - b.invokedMs);
+	for (const [id, { operation, invokedMs, returnedMs }] of byInvocation.entries()) {
 		const returned: Event = { operation, id, returned: undefined, previous: undefined, next: undefined };
 		const invoked: Event = { operation, id, returned, previous: undefined, next: undefined };
 		timed.push({ atMs: invokedMs, isReturn: false, event: invoked });
@@ -135,8 +135,8 @@ function linked(history: readonly TimedOperation[]): Event {
 	// At equal times, invocations come before returns. This makes the operations concurrent, which allows more orderings.
 	timed.sort((a, b) => a.atMs - b.atMs || Number(a.isReturn) - Number(b.isReturn));
 
-	const nobody: RegisterOperation = { kind: "write", value: undefined };
-	const head: Event = { operation: nobody, id: -1, returned: undefined, previous: undefined, next: undefined };
+	const placeholder: RegisterOperation = { kind: "write", value: undefined };
+	const head: Event = { operation: placeholder, id: -1, returned: undefined, previous: undefined, next: undefined };
 	let last = head;
 	for (const { event } of timed) {
 		last.next = event;

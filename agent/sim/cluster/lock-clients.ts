@@ -1,4 +1,4 @@
-import { type AskedServer, type AskedWorld, type Client, write } from "./clients.ts";
+import { type TargetServer, type ClientWorld, type Client, write } from "./clients.ts";
 import { clockErrorMax } from "./world.ts";
 
 const ttlMs = 10_000;
@@ -15,10 +15,10 @@ interface Hold {
 
 /** Records who acquired the lock, and checks that two clients never believe they hold it at the same time. */
 export class LockHistory {
-	readonly #world: AskedWorld;
+	readonly #world: ClientWorld;
 	readonly #holds: Hold[] = [];
 
-	constructor(world: AskedWorld) {
+	constructor(world: ClientWorld) {
 		this.#world = world;
 	}
 
@@ -27,7 +27,7 @@ export class LockHistory {
 	}
 
 	/** Checks and records a granted lock. `requestedMs` is when the client sent the request. */
-	granted(hold: Hold, askedMs: number, by: AskedServer): void {
+	granted(hold: Hold, requestedMs: number, server: TargetServer): void {
 		const { invariants } = this.#world;
 		for (const other of this.#holds)
 			if (other.untilMs > hold.fromMs && other.session !== hold.session)
@@ -37,8 +37,8 @@ export class LockHistory {
 
 		// Servers keep lock-delays in memory, so a server that started after the session ended does not enforce the delay.
 		for (const { session } of this.#holds) {
-			const endMs = by.sessionEndMs === undefined ? invariants.sessionEndMs(session) : by.sessionEndMs(session);
-			if (endMs === undefined || askedMs <= endMs || by.stateSinceMs >= endMs) continue;
+			const endMs = server.sessionEndMs === undefined ? invariants.sessionEndMs(session) : server.sessionEndMs(session);
+			if (endMs === undefined || requestedMs <= endMs || server.stateSinceMs >= endMs) continue;
 			if (hold.fromMs < endMs + lockDelayMs * (1 - clockErrorMax))
 				invariants.broken(
 					`lock-delay: ${hold.client} acquired the lock ${hold.fromMs - endMs} ms after session ${session} ended`,
@@ -54,19 +54,19 @@ export class LockHistory {
  * Repeatedly creates a session, acquires the lock, holds it for a while, and ends the session in one of several ways,
  * until `shouldStop` returns true.
  */
-export async function lockClient(client: Client, history: LockHistory, ends: () => boolean): Promise<void> {
+export async function runLockClient(client: Client, history: LockHistory, shouldStop: () => boolean): Promise<void> {
 	const { world, name } = client;
-	while (!ends()) {
+	while (!shouldStop()) {
 		await world.sleep(world.between(50, 500));
 		try {
-			await oneSession(client, history, ends);
+			await runSession(client, history, shouldStop);
 		} catch {
 			world.trace(`${name} gives up its session`);
 		}
 	}
 }
 
-async function oneSession(client: Client, history: LockHistory, ends: () => boolean): Promise<void> {
+async function runSession(client: Client, history: LockHistory, shouldStop: () => boolean): Promise<void> {
 	const { world, name } = client;
 	const value = new TextEncoder().encode(name);
 	let renewedMs = world.clock.monotonicMs();
@@ -80,20 +80,20 @@ async function oneSession(client: Client, history: LockHistory, ends: () => bool
 	let hold: Hold | undefined;
 	const beganMs = world.clock.monotonicMs();
 	const leaveMs = beganMs + world.between(1_000, 12_000);
-	while (!ends() && world.clock.monotonicMs() < leaveMs) {
-		const askedMs = world.clock.monotonicMs();
-		if (askedMs - renewedMs >= renewEveryMs) {
-			const found = await client.ask((endpoints) => endpoints.session.renew(session, write));
-			if (found === undefined) return;
-			renewedMs = askedMs;
+	while (!shouldStop() && world.clock.monotonicMs() < leaveMs) {
+		const requestedMs = world.clock.monotonicMs();
+		if (requestedMs - renewedMs >= renewEveryMs) {
+			const renewed = await client.ask((endpoints) => endpoints.session.renew(session, write));
+			if (renewed === undefined) return;
+			renewedMs = requestedMs;
 			if (hold !== undefined) hold.untilMs = renewedMs + ttlMs;
 		} else if (hold === undefined) {
-			const got = await client.ask((endpoints) =>
+			const isAcquired = await client.ask((endpoints) =>
 				endpoints.kv.write({ operation: "lock", key: "lock", value, flags: 0n, session }, write),
 			);
-			if (got) {
+			if (isAcquired) {
 				hold = { client: name, session, fromMs: world.clock.monotonicMs(), untilMs: renewedMs + ttlMs };
-				history.granted(hold, askedMs, client.server);
+				history.granted(hold, requestedMs, client.server);
 			}
 		}
 

@@ -1,8 +1,8 @@
 import { changeAtLeader, restoreConfiguration } from "./change-members.ts";
 import type { Cluster } from "./cluster.ts";
-import { calm } from "./fault-injection.ts";
-import type { Guest } from "./guests.ts";
-import { leaderOf } from "./schedules.ts";
+import { clearFaults } from "./fault-injection.ts";
+import type { Workload } from "./guests.ts";
+import { waitForLeader } from "./schedules.ts";
 
 /** With fewer voters than this, servers are only added, never removed. */
 const votersMin = 4;
@@ -11,10 +11,10 @@ const votersMin = 4;
  * Creates a workload that keeps changing the cluster's membership, sometimes through a deposed leader that does not yet
  * know about its successor.
  */
-export function memberChangesGuest(world: Cluster): Guest {
+export function memberChangesWorkload(world: Cluster): Workload {
 	return {
-		async work(ends) {
-			while (!ends()) {
+		async work(shouldStop) {
+			while (!shouldStop()) {
 				await world.sleep(world.between(100, 2_500));
 
 				const { id, address } = world.pick(world.servers).peer;
@@ -35,17 +35,17 @@ export function memberChangesGuest(world: Cluster): Guest {
  * the two changes do not overlap, so the second change must wait until the new leader has committed an entry in its own
  * term.
  */
-export async function rivalChanges(world: Cluster, ends: () => boolean): Promise<void> {
-	while (!ends()) {
+export async function competingMemberChanges(world: Cluster, shouldStop: () => boolean): Promise<void> {
+	while (!shouldStop()) {
 		await world.sleep(world.between(300, 1_000));
-		await round(world, ends);
-		calm(world);
+		await runRound(world, shouldStop);
+		clearFaults(world);
 		await restoreConfiguration(world);
 	}
 }
 
-async function round(world: Cluster, ends: () => boolean): Promise<void> {
-	const first = await leaderOf(world, ends);
+async function runRound(world: Cluster, shouldStop: () => boolean): Promise<void> {
+	const first = await waitForLeader(world, shouldStop);
 	const [added, ...others] = world.servers.filter((each) => each !== first);
 	if (first === undefined || added === undefined) return;
 
@@ -56,17 +56,17 @@ async function round(world: Cluster, ends: () => boolean): Promise<void> {
 	world.weather.cutOff(first.id, added.id);
 	first.log?.changeConfiguration({ kind: "add-voter", ...added.peer }).catch(() => undefined);
 
-	const second = await leaderOf(world, ends, others, (leader) => {
-		const lonely = others.find((each) => each !== leader);
-		if (lonely !== undefined) world.weather.block(leader.id, lonely.id);
+	const second = await waitForLeader(world, shouldStop, others, (leader) => {
+		const unreachable = others.find((each) => each !== leader);
+		if (unreachable !== undefined) world.weather.block(leader.id, unreachable.id);
 		leader.log?.changeConfiguration({ kind: "remove", id: first.peer.id }).catch(() => undefined);
 	});
 	if (second === undefined) return;
 	await world.sleep(world.between(300, 800));
 
-	const lonely = others.find((each) => each !== second);
+	const unreachable = others.find((each) => each !== second);
 	world.weather.heal();
-	world.weather.cutOff(...others.filter((each) => each !== lonely).map((each) => each.id));
-	await leaderOf(world, ends, [first, added, ...(lonely === undefined ? [] : [lonely])]);
+	world.weather.cutOff(...others.filter((each) => each !== unreachable).map((each) => each.id));
+	await waitForLeader(world, shouldStop, [first, added, ...(unreachable === undefined ? [] : [unreachable])]);
 	await world.sleep(world.between(300, 1_000));
 }

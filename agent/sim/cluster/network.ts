@@ -1,7 +1,7 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { RaftTransport } from "../../raft/index.ts";
-import type { Call, Inhabitant, World } from "./world.ts";
+import type { Call, NetworkNode, World } from "./world.ts";
 
 type Response = Awaited<ReturnType<RaftTransport["call"]>>;
 
@@ -16,63 +16,63 @@ const lateMsMax = 20_000;
  * arrive in order, and both sides notice a broken connection. If `world.isUnordered` is set, calls arrive in any order,
  * sometimes twice, and sometimes again much later.
  */
-export function simulatedTransport(world: World, from: Inhabitant, clock: Clock): RaftTransport {
+export function simulatedTransport(world: World, from: NetworkNode, clock: Clock): RaftTransport {
 	/** Arrival time of the last call in each lane. */
 	const arrivals = new Map<string, number>();
 
 	return {
 		call: (call, state) =>
 			new Promise((resolve, reject) => {
-				const to = world.inhabitants.get(call.to.address);
-				if (to === undefined) return reject(noResponse("no such server"));
+				const to = world.networkNodes.get(call.to.address);
+				if (to === undefined) return reject(connectionLostError("no such server"));
 
 				const life = to.life;
 				const timeoutMs = call.timeoutMs + (state === undefined ? 0 : state.sizeBytes / 100);
-				const timer = clock.after(timeoutMs, () => reject(noResponse("the call timed out")));
+				const timer = clock.after(timeoutMs, () => reject(connectionLostError("the call timed out")));
 
-				const response = (given: Response) => {
-					travel(world, { from: to.id, to: from.id }, arrivals, `${call.to.id} back ${laneOf(call)}`, clock, () => {
+				const sendReply = (reply: Response) => {
+					transmit(world, { from: to.id, to: from.id }, arrivals, `${call.to.id} back ${chooseLane(call)}`, clock, () => {
 						timer.cancel();
-						resolve(given);
+						resolve(reply);
 					});
 				};
 
-				const isOther = to.peer.id !== call.to.id && world.options.sabotage?.trustsAddresses !== true;
+				const isDifferentServer = to.peer.id !== call.to.id && world.options.sabotage?.trustsAddresses !== true;
 				// Most replies come from the intended server, so they need no sender ID and are not copied.
-				const named = (given: Response) => (isOther ? { ...given, from: to.peer.id } : given);
-				const broken = () => {
+				const withSender = (reply: Response) => (isDifferentServer ? { ...reply, from: to.peer.id } : reply);
+				const failConnection = () => {
 					timer.cancel();
-					reject(noResponse("the connection broke"));
+					reject(connectionLostError("the connection broke"));
 				};
 
 				const pieces = state === undefined ? undefined : [...state.pieces].map((piece) => piece.slice());
 				const deliver = () => {
-					if (to.life !== life || !to.isUp) return broken();
-					const chunks = pieces === undefined ? undefined : chunksOf(world, from, to, pieces);
-					to.handle(call.request, chunks).then((given) => response(named(given)), broken);
+					if (to.life !== life || !to.isUp) return failConnection();
+					const chunks = pieces === undefined ? undefined : streamChunks(world, from, to, pieces);
+					to.handle(call.request, chunks).then((reply) => sendReply(withSender(reply)), failConnection);
 				};
 
 				const path = { from: from.id, to: to.id };
-				travel(world, path, arrivals, `${call.to.id} ${laneOf(call)}`, to.gatedClock, deliver);
+				transmit(world, path, arrivals, `${call.to.id} ${chooseLane(call)}`, to.gatedClock, deliver);
 
 				if (!world.isUnordered || state !== undefined) return;
 				const deliverAgain = () => {
 					if (to.life === life && to.isUp) to.handle(call.request).catch(() => undefined);
 				};
-				if (world.chance(0.05)) travel(world, path, arrivals, "", to.gatedClock, deliverAgain);
+				if (world.chance(0.05)) transmit(world, path, arrivals, "", to.gatedClock, deliverAgain);
 				if (world.chance(0.02)) to.gatedClock.after(world.between(0, lateMsMax), deliverAgain);
 			}),
 	};
 }
 
 /** Returns the lane that a call travels in. Calls in the same lane stay in order, as on a single connection. */
-function laneOf({ request }: Call): string {
+function chooseLane({ request }: Call): string {
 	if (request.kind !== "append") return request.kind === "snapshot" ? "snapshot" : "votes";
 	return request.entries.length === 0 && request.commitIndex === 0 ? "heartbeats" : "entries";
 }
 
 /** Calls `arrive` after the network's delay. Keeps retrying while the path is partitioned. */
-function travel(
+function transmit(
 	world: World,
 	path: { readonly from: string; readonly to: string },
 	arrivals: Map<string, number>,
@@ -82,7 +82,7 @@ function travel(
 ): void {
 	const delayMs = world.weather.stream(path.from, path.to);
 	if (delayMs === undefined) {
-		clock.after(retryMs, () => travel(world, path, arrivals, lane, clock, arrive));
+		clock.after(retryMs, () => transmit(world, path, arrivals, lane, clock, arrive));
 		return;
 	}
 
@@ -96,22 +96,22 @@ function travel(
 	clock.after(atMs - nowMs, arrive);
 }
 
-async function* chunksOf(
+async function* streamChunks(
 	world: World,
-	from: Inhabitant,
-	to: Inhabitant,
+	from: NetworkNode,
+	to: NetworkNode,
 	pieces: readonly Uint8Array[],
 ): AsyncGenerator<Uint8Array> {
 	const { life } = from;
 	for (const piece of pieces)
-		for (let at = 0; at < piece.length; at += chunkBytes) {
+		for (let offset = 0; offset < piece.length; offset += chunkBytes) {
 			await world.sleep(1);
 			if (from.life !== life || world.weather.stream(from.id, to.id) === undefined)
-				throw noResponse("the connection broke");
-			yield piece.subarray(at, at + chunkBytes);
+				throw connectionLostError("the connection broke");
+			yield piece.subarray(offset, offset + chunkBytes);
 		}
 }
 
-function noResponse(why: string): DiscoError {
-	return new DiscoError("CONNECTION_LOST", why, { retryable: true });
+function connectionLostError(reason: string): DiscoError {
+	return new DiscoError("CONNECTION_LOST", reason, { retryable: true });
 }

@@ -8,7 +8,7 @@ it("the same seed is the same run", async () => {
 	const hashes = new Set<string>();
 	for (const seed of seeds) {
 		const first = await runSeed(seed);
-		expect(first.breach, `seed ${seed}`).toBeUndefined();
+		expect(first.violation, `seed ${seed}`).toBeUndefined();
 		expect(first.events).toBeGreaterThan(100);
 		expect(await runSeed(seed)).toEqual(first);
 		hashes.add(first.hash);

@@ -27,7 +27,7 @@ const bugs: readonly {
 	},
 	{
 		name: "term and vote are not stored (figure 2, persistent state)",
-		sabotage: { disk: (disk) => ({ ...forwarded(disk), writeAtomic: forgetful(disk) }) },
+		sabotage: { disk: (disk) => ({ ...forwarded(disk), writeAtomic: ignoreLaterVotes(disk) }) },
 		found: /election safety|no entry from a later term/,
 	},
 	{
@@ -42,7 +42,7 @@ const bugs: readonly {
 		sabotage: {
 			disk: (disk, clock) => ({
 				...forwarded(disk),
-				openAppend: async (path) => impatient(await disk.openAppend(path), clock),
+				openAppend: async (path) => withEarlySync(await disk.openAppend(path), clock),
 			}),
 		},
 		found: /state machine safety|linearizability|log matching|does not start/,
@@ -50,12 +50,12 @@ const bugs: readonly {
 	},
 	{
 		name: "damaged disks: checksums are ignored",
-		sabotage: { disk: (disk) => ({ ...forwarded(disk), read: credulous(disk) }) },
+		sabotage: { disk: (disk) => ({ ...forwarded(disk), read: ignoreChecksums(disk) }) },
 		found: /state machine safety|invariant broken|does not start|log matching|linearizability/,
 	},
 	{
 		name: "damaged disks: a server starts without the damaged entries and the ones after them",
-		sabotage: { disk: (disk) => ({ ...forwarded(disk), read: forgiving(disk) }) },
+		sabotage: { disk: (disk) => ({ ...forwarded(disk), read: stopAtBadChecksum(disk) }) },
 		found: /state machine safety|linearizability|log matching/,
 		run: { faults: damagedLastWrites },
 	},
@@ -75,7 +75,7 @@ const bugs: readonly {
 	{
 		name: "full disks: the part of a write that was still stored stays in the log",
 		sabotage: {
-			disk: (disk) => ({ ...forwarded(disk), openAppend: async (path) => uncut(await disk.openAppend(path)) }),
+			disk: (disk) => ({ ...forwarded(disk), openAppend: async (path) => withoutTruncation(await disk.openAppend(path)) }),
 		},
 		found: /does not start/,
 		firstSeed: 2,
@@ -128,10 +128,10 @@ const seedsMax = 60;
 describe("the simulator finds", () => {
 	it.each(bugs)("$name", { timeout: 600_000 }, async ({ name, sabotage, found, run, firstSeed = 1 }) => {
 		for (let seed = firstSeed; seed < firstSeed + seedsMax; seed++) {
-			const { breach } = await runCluster({ seed, sabotage, ...run });
-			if (breach === undefined) continue;
-			process.stdout.write(`planted: ${name}: seed ${seed}: ${breach}\n`);
-			expect(breach).toMatch(found);
+			const { violation } = await runCluster({ seed, sabotage, ...run });
+			if (violation === undefined) continue;
+			process.stdout.write(`planted: ${name}: seed ${seed}: ${violation}\n`);
+			expect(violation).toMatch(found);
 			return;
 		}
 		expect.fail(`not found in ${seedsMax} seeds`);
@@ -154,7 +154,7 @@ function forwarded(disk: Disk): Disk {
  * Performs only the first write to the `vote` file and ignores later ones. The first is needed because a server does
  * not start without the file.
  */
-function forgetful(disk: Disk): Disk["writeAtomic"] {
+function ignoreLaterVotes(disk: Disk): Disk["writeAtomic"] {
 	return async (path, content) => {
 		if (!path.endsWith("/vote") || (await disk.read(path)) === undefined) await disk.writeAtomic(path, content);
 	};
@@ -185,7 +185,7 @@ function unsynced(file: AppendFile): AppendFile {
 }
 
 /** A file that reports a sync as successful after a delay, even if the disk is still busy. */
-function impatient(file: AppendFile, clock: Clock): AppendFile {
+function withEarlySync(file: AppendFile, clock: Clock): AppendFile {
 	const timeout = () => new Promise<void>((resolve) => clock.after(100, resolve));
 	return {
 		...unsynced(file),
@@ -216,7 +216,7 @@ function wallClock(clock: Clock): Clock {
 }
 
 /** A file that ignores truncation. */
-function uncut(file: AppendFile): AppendFile {
+function withoutTruncation(file: AppendFile): AppendFile {
 	return {
 		...unsynced(file),
 		get sizeBytes() {
@@ -232,16 +232,16 @@ const segmentHeaderBytes = 28;
 const entryHeaderBytes = 29;
 
 /** Reads log segments with recomputed checksums, so that any data looks valid. */
-function credulous(disk: Disk): Disk["read"] {
-	return reading(disk, (bytes, { begin, end, checksum }) => {
+function ignoreChecksums(disk: Disk): Disk["read"] {
+	return readWithVisitor(disk, (bytes, { begin, end, checksum }) => {
 		new DataView(bytes.buffer, bytes.byteOffset).setUint32(begin, checksum);
 		return end;
 	});
 }
 
 /** Reads log segments only up to the first checksum mismatch. */
-function forgiving(disk: Disk): Disk["read"] {
-	return reading(disk, (bytes, { begin, end, checksum }) => {
+function stopAtBadChecksum(disk: Disk): Disk["read"] {
+	return readWithVisitor(disk, (bytes, { begin, end, checksum }) => {
 		return new DataView(bytes.buffer, bytes.byteOffset).getUint32(begin) === checksum ? end : undefined;
 	});
 }
@@ -257,7 +257,7 @@ interface RawEntry {
  * Calls `visit` for each entry of a segment. `visit` returns the offset of the next entry, or undefined to truncate the
  * segment before this entry.
  */
-function reading(disk: Disk, visit: (bytes: Uint8Array, entry: RawEntry) => number | undefined): Disk["read"] {
+function readWithVisitor(disk: Disk, visit: (bytes: Uint8Array, entry: RawEntry) => number | undefined): Disk["read"] {
 	return async (path) => {
 		const bytes = await disk.read(path);
 		if (bytes === undefined || !path.includes("/log-") || bytes.length < segmentHeaderBytes) return bytes;

@@ -2,14 +2,14 @@ import { describe, expect, it } from "vitest";
 import { raftRules } from "../../raft/index.ts";
 import type { ServerPermissions } from "../../security/authorization/guard/found-permissions.ts";
 import type { StateStore } from "../../state/index.ts";
-import { accessGuest } from "./access.ts";
-import { cachedResponsesGuest } from "./cached-answers.ts";
+import { accessWorkload } from "./access.ts";
+import { cachedResponsesWorkload } from "./cached-answers.ts";
 import type { Cluster } from "./cluster.ts";
-import { calm } from "./fault-injection.ts";
+import { clearFaults } from "./fault-injection.ts";
 import type { StartedServer } from "./guests.ts";
-import { rivalChanges } from "./member-changes.ts";
+import { competingMemberChanges } from "./member-changes.ts";
 import { runCluster } from "./run.ts";
-import { transfersGuest } from "./transfers.ts";
+import { transfersWorkload } from "./transfers.ts";
 
 /**
  * Bugs outside the log, planted one at a time. If the simulator did not find them, its other results would prove
@@ -24,13 +24,13 @@ const bugs: readonly {
 }[] = [
 	{
 		name: "access control keeps using old permissions for two seconds after they change",
-		run: { guests: [(world) => accessGuest(world, { permissions: rememberPermissions })] },
+		run: { workloads: [(world) => accessWorkload(world, { permissions: rememberPermissions })] },
 		found: /^access: .* was allowed without permission/,
 	},
 	{
 		name: "a new leader checks permissions before it has applied the previous leader's changes",
 		run: {
-			guests: [(world) => accessGuest(world, { trustsNewLeaders: true, onRevoked: () => void replaceLeader(world) })],
+			workloads: [(world) => accessWorkload(world, { trustsNewLeaders: true, onRevoked: () => void replaceLeader(world) })],
 			faults: async () => undefined,
 		},
 		found: /^access: .* was allowed without permission/,
@@ -39,9 +39,9 @@ const bugs: readonly {
 	{
 		name: "the permissions of a blocking query are only checked before it waits",
 		run: {
-			guests: [
+			workloads: [
 				(world) =>
-					accessGuest(world, {
+					accessWorkload(world, {
 						permissions: (permissions) => ({
 							...permissions,
 							isCurrent: () => true,
@@ -56,22 +56,22 @@ const bugs: readonly {
 	{
 		name: "a change invalidates cached responses only after the write was acknowledged",
 		firstSeed: 2,
-		run: { guests: [(world) => cachedResponsesGuest(world, { countsAfterMs: 5 })] },
+		run: { workloads: [(world) => cachedResponsesWorkload(world, { invalidationDelayMs: 5 })] },
 		found: /^cached responses: /,
 	},
 	{
 		name: "a client gets the response to a shared blocking query although it has seen a newer one",
-		run: { guests: [(world) => cachedResponsesGuest(world, { versions: { changesNow: () => 0 } })] },
+		run: { workloads: [(world) => cachedResponsesWorkload(world, { versions: { changesNow: () => 0 } })] },
 		found: /^cached responses: .* went back/,
 	},
 	{
 		name: "a transaction keeps its first changes if a later one fails",
-		run: { guests: [(world) => transfersGuest(world, { store: executePartly })] },
+		run: { workloads: [(world) => transfersWorkload(world, { store: executePartly })] },
 		found: /^transactions: the sum/,
 	},
 	{
 		name: "a new leader changes the members before it has committed an entry (correction of thesis §4.1)",
-		run: { faults: rivalChanges, sabotage: { rules: { ...raftRules, mayChangeMembers: () => true } } },
+		run: { faults: competingMemberChanges, sabotage: { rules: { ...raftRules, mayChangeMembers: () => true } } },
 		found: /state machine safety|election safety/,
 		// About one seed in 20 finds it, and this is the first one that does.
 		firstSeed: 26,
@@ -83,10 +83,10 @@ const seedsMax = 60;
 describe("the simulator finds that", () => {
 	it.each(bugs)("$name", { timeout: 600_000 }, async ({ name, run, found, firstSeed = 1 }) => {
 		for (let seed = firstSeed; seed < firstSeed + seedsMax; seed++) {
-			const { breach } = await runCluster({ seed, ...run });
-			if (breach === undefined) continue;
-			process.stdout.write(`planted: ${name}: seed ${seed}: ${breach}\n`);
-			expect(breach).toMatch(found);
+			const { violation } = await runCluster({ seed, ...run });
+			if (violation === undefined) continue;
+			process.stdout.write(`planted: ${name}: seed ${seed}: ${violation}\n`);
+			expect(violation).toMatch(found);
 			return;
 		}
 		expect.fail(`not found in ${seedsMax} seeds`);
@@ -128,5 +128,5 @@ async function replaceLeader(world: Cluster): Promise<void> {
 	world.weather.cutOff(world.leader.id);
 	for (const server of world.servers) server.diskDelayMsMax = 300;
 	await world.sleep(5_000);
-	calm(world);
+	clearFaults(world);
 }

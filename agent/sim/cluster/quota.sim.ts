@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import { errorCode } from "../../../lib/errors.ts";
-import { encodeCommand, StateQuota, sizeOfSnapshot, stateMachine } from "../../fsm/index.ts";
+import { encodeCommand, StateQuota, measureSnapshot, createStateMachine } from "../../fsm/index.ts";
 import { seedsTimeoutMs } from "../timeout.ts";
 import { Client, write } from "./clients.ts";
 import type { Cluster } from "./cluster.ts";
-import type { Guest } from "./guests.ts";
+import type { Workload } from "./guests.ts";
 import { runCluster } from "./run.ts";
 
 /** With seeds 8 and 243, writes reach a new leader before it has applied the entries of its predecessor. */
@@ -26,11 +26,11 @@ interface Counts {
  * Creates a workload that writes large keys from several clients until they are rejected, deletes them, and starts
  * over.
  */
-function fillingGuest(world: Cluster, counts: Counts, leaderBytes: number): Guest {
+function quotaWorkload(world: Cluster, counts: Counts, leaderBytes: number): Workload {
 	const refusedKeys = new Set<string>();
 	const stores = () => world.servers.flatMap(({ store, isUp }) => (isUp && store !== undefined ? [store] : []));
-	async function fill(client: Client, ends: () => boolean): Promise<void> {
-		for (let count = 0, wasRefused = false; !ends(); count++) {
+	async function fill(client: Client, shouldStop: () => boolean): Promise<void> {
+		for (let count = 0, wasRefused = false; !shouldStop(); count++) {
 			await world.sleep(world.between(0, 400));
 			const key = `${client.name}/${count}`;
 			const value = new Uint8Array(othersBytes);
@@ -64,16 +64,16 @@ function fillingGuest(world: Cluster, counts: Counts, leaderBytes: number): Gues
 				barrier: () => log.barrier(),
 				onFailed: (error) => world.trace(`quota: ${errorCode(error)}`),
 			}),
-		async work(ends) {
+		async work(shouldStop) {
 			const rules = [{ prefix: "fill", revisionsMax: 3 }];
 			await new Client(world, "rules").ask(async ({ kv }) => kv.keepHistory?.(rules, write)).catch(() => undefined);
-			await Promise.all(["fill1", "fill2", "fill3"].map((name) => fill(new Client(world, name), ends)));
+			await Promise.all(["fill1", "fill2", "fill3"].map((name) => fill(new Client(world, name), shouldStop)));
 		},
 		async judge() {
 			for (const store of stores()) {
 				if ([...refusedKeys].some((key) => store.storedKey(key) !== undefined))
 					world.invariants.broken("quota: a refused key was written");
-				const counted = await sizeOfSnapshot(stateMachine(store).snapshot());
+				const counted = await measureSnapshot(createStateMachine(store).snapshot());
 				if (counted !== store.sizeBytes)
 					world.invariants.broken(`quota: ${store.sizeBytes} bytes instead of ${counted}`);
 			}
@@ -82,18 +82,18 @@ function fillingGuest(world: Cluster, counts: Counts, leaderBytes: number): Gues
 }
 
 const run = (seed: number, counts: Counts, leaderBytes: number) =>
-	runCluster({ seed, serverCount: 3, faultsMs: 25_000, guests: [(world) => fillingGuest(world, counts, leaderBytes)] });
+	runCluster({ seed, serverCount: 3, faultsMs: 25_000, workloads: [(world) => quotaWorkload(world, counts, leaderBytes)] });
 
 it("no state exceeds the quota under faults, and deletes make room", { timeout: seedsTimeoutMs }, async () => {
 	const counts = { refused: 0, acceptedAfterRefusal: 0, forgotten: 0 };
 	for (const seed of seeds) {
 		await new Promise((resolve) => setImmediate(resolve));
-		expect((await run(seed, counts, quotaBytes)).breach, `seed ${seed}`).toBeUndefined();
+		expect((await run(seed, counts, quotaBytes)).violation, `seed ${seed}`).toBeUndefined();
 	}
 	for (const [name, count] of Object.entries(counts)) expect(count, name).toBeGreaterThan(seeds.length);
 });
 
 it("finds a leader that admits too much", async () => {
-	const { breach } = await run(1, { refused: 0, acceptedAfterRefusal: 0, forgotten: 0 }, 2 * quotaBytes);
-	expect(breach).toContain("quota: a state has");
+	const { violation } = await run(1, { refused: 0, acceptedAfterRefusal: 0, forgotten: 0 }, 2 * quotaBytes);
+	expect(violation).toContain("quota: a state has");
 });

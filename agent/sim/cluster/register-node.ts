@@ -1,7 +1,7 @@
-import { type AskedWorld, Client, write } from "./clients.ts";
+import { type ClientWorld, Client, write } from "./clients.ts";
 
 /** Registers the node that the lock clients' sessions belong to. Retries until it succeeds. */
-export async function registerNode(world: AskedWorld): Promise<void> {
+export async function registerNode(world: ClientWorld): Promise<void> {
 	const client = new Client(world, "registrar");
 	for (;;) {
 		try {

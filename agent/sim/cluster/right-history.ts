@@ -10,7 +10,7 @@ export interface Period {
 const lateMsMax = 20_000;
 
 /** Records when a permission was granted, revoked and used. */
-export class RightHistory {
+export class PermissionHistory {
 	readonly #changes = { granted: [] as Period[], revoked: [] as Period[] };
 	readonly #uses: Period[] = [];
 
@@ -19,12 +19,12 @@ export class RightHistory {
 	 * later or not at all.
 	 */
 	changed(
-		right: "granted" | "revoked",
+		state: "granted" | "revoked",
 		{ beganMs, endedMs }: Omit<Period, "endedMs"> & { readonly endedMs: number | undefined },
 	): void {
 		// An unacknowledged revocation proves nothing.
-		if (endedMs === undefined && right === "revoked") return;
-		this.#changes[right].push({ beganMs, endedMs: endedMs ?? beganMs + lateMsMax });
+		if (endedMs === undefined && state === "revoked") return;
+		this.#changes[state].push({ beganMs, endedMs: endedMs ?? beganMs + lateMsMax });
 	}
 
 	allowed(period: Period): void {

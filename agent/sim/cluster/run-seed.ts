@@ -1,4 +1,4 @@
-import { guestsOf } from "./guests-of-seed.ts";
+import { pickRaftWorkloads } from "./guests-of-seed.ts";
 import { type RunResult, runCluster } from "./run.ts";
 
 /**
@@ -6,5 +6,5 @@ import { type RunResult, runCluster } from "./run.ts";
  * always produces the same run.
  */
 export function runSeed(seed: number): Promise<RunResult> {
-	return runCluster({ seed, guests: guestsOf(seed) });
+	return runCluster({ seed, workloads: pickRaftWorkloads(seed) });
 }

@@ -1,12 +1,12 @@
 import { restoreConfiguration } from "./change-members.ts";
-import { Client, KeyHistories, keyClient, readKey } from "./clients.ts";
+import { Client, KeyHistories, runKeyClient, readKey } from "./clients.ts";
 import { Cluster } from "./cluster.ts";
 import { replaceDisk } from "./disk-faults.ts";
-import { calm, mischief } from "./fault-injection.ts";
-import type { MakeGuest } from "./guests.ts";
-import { judgeStores } from "./judge-stores.ts";
+import { clearFaults, injectFaults } from "./fault-injection.ts";
+import type { WorkloadFactory } from "./guests.ts";
+import { checkStoresEqual } from "./judge-stores.ts";
 import { isLinearizable } from "./linearizability.ts";
-import { LockHistory, lockClient } from "./lock-clients.ts";
+import { LockHistory, runLockClient } from "./lock-clients.ts";
 import { registerNode } from "./register-node.ts";
 import type { Sabotage } from "./world.ts";
 
@@ -18,7 +18,7 @@ const stepMs = 500;
 
 export interface RunResult {
 	/** The first violation, or undefined. */
-	readonly breach: string | undefined;
+	readonly violation: string | undefined;
 	readonly hash: string;
 	readonly simulatedMs: number;
 	readonly events: number;
@@ -37,58 +37,58 @@ export async function runCluster(options: {
 	readonly serverCount?: number;
 	readonly faultsMs?: number;
 	/** Same as in `WorldOptions`. */
-	readonly beginnerCount?: number;
+	readonly initialServerCount?: number;
 	/** Additional workloads. */
-	readonly guests?: readonly MakeGuest<Cluster>[];
+	readonly workloads?: readonly WorkloadFactory<Cluster>[];
 	/** Runs in parallel with clients and faults. */
-	readonly alongside?: (world: Cluster, ends: () => boolean) => Promise<void>;
+	readonly alongside?: (world: Cluster, shouldStop: () => boolean) => Promise<void>;
 	readonly sabotage?: Sabotage;
 	readonly appendEntriesMax?: number | undefined;
 	/** Injects faults until `shouldStop` returns true (default: random faults at random times). */
-	readonly faults?: (world: Cluster, ends: () => boolean) => Promise<void>;
+	readonly faults?: (world: Cluster, shouldStop: () => boolean) => Promise<void>;
 }): Promise<RunResult> {
 	// Do not collect stack traces. Those of rejected requests are never used, and cost more than the requests themselves.
 	Error.stackTraceLimit = 0;
 
-	const { seed, serverCount = 5, faultsMs = 60_000, beginnerCount = serverCount, alongside } = options;
-	const { guests = [], sabotage, appendEntriesMax, faults = mischief } = options;
+	const { seed, serverCount = 5, faultsMs = 60_000, initialServerCount = serverCount, alongside } = options;
+	const { workloads = [], sabotage, appendEntriesMax, faults = injectFaults } = options;
 	const world = new Cluster({
 		seed,
 		serverCount,
-		beginnerCount,
+		initialServerCount,
 		sabotage,
 		appendEntriesMax,
 	});
-	world.guests = guests.map((make) => make(world));
+	world.workloads = workloads.map((create) => create(world));
 
 	const histories = new KeyHistories();
 	const locks = new LockHistory(world);
-	let judged = false;
+	let isChecked = false;
 
 	// Run the clients while faults are injected.
 	void (async () => {
-		for (const [at, server] of world.servers.entries()) server.boot(at < beginnerCount);
+		for (const [index, server] of world.servers.entries()) server.boot(index < initialServerCount);
 		await registerNode(world);
 
-		const ends = () => world.clock.monotonicMs() >= faultsMs;
+		const shouldStop = () => world.clock.monotonicMs() >= faultsMs;
 		const work = [
-			...["a", "b", "c"].map((name) => keyClient(new Client(world, name), histories, keys, ends)),
-			...["d", "e", "f"].map((name) => lockClient(new Client(world, name), locks, ends)),
-			faults(world, ends),
-			...world.guests.map(({ work }) => work?.(ends)),
-			...(alongside === undefined ? [] : [alongside(world, ends)]),
+			...["a", "b", "c"].map((name) => runKeyClient(new Client(world, name), histories, keys, shouldStop)),
+			...["d", "e", "f"].map((name) => runLockClient(new Client(world, name), locks, shouldStop)),
+			faults(world, shouldStop),
+			...world.workloads.map(({ work }) => work?.(shouldStop)),
+			...(alongside === undefined ? [] : [alongside(world, shouldStop)]),
 		];
 		await Promise.all(work);
 	})();
 
-	const isBroken = () => world.invariants.breach !== undefined;
+	const isBroken = () => world.invariants.violation !== undefined;
 	while (world.clock.monotonicMs() < faultsMs && !isBroken()) await world.run(stepMs);
 
 	// Clear the faults, wait for the servers to converge, and check their state.
-	calm(world);
+	clearFaults(world);
 	void (async () => {
 		await world.sleep(3_000);
-		calm(world);
+		clearFaults(world);
 		await restoreConfiguration(world);
 
 		const reader = new Client(world, "r");
@@ -96,7 +96,7 @@ export async function runCluster(options: {
 			if ((await readKey(reader, histories, key, 100)) === undefined)
 				world.invariants.broken(`liveness: no response to a read of ${key}`);
 
-		while (!agreed(world)) {
+		while (!hasConverged(world)) {
 			// A running server can discover earlier disk damage at any time, and then fails its final restart.
 			for (const server of world.servers) if (server.refusesToStart) void replaceDisk(world, server);
 			// A removal that was requested during the faults can still succeed afterwards.
@@ -104,22 +104,22 @@ export async function runCluster(options: {
 			await world.sleep(200);
 		}
 
-		await judgeStates(world);
-		for (const { judge } of world.guests) await judge?.();
-		judged = true;
+		await checkStatesAndLogs(world);
+		for (const { judge } of world.workloads) await judge?.();
+		isChecked = true;
 	})();
 
-	for (let waitedMs = 0; waitedMs < settlingMs && !judged && !isBroken(); waitedMs += stepMs) await world.run(stepMs);
-	if (!judged && !isBroken())
+	for (let waitedMs = 0; waitedMs < settlingMs && !isChecked && !isBroken(); waitedMs += stepMs) await world.run(stepMs);
+	if (!isChecked && !isBroken())
 		world.invariants.broken(
-			`liveness: the servers did not converge within ${settlingMs} ms of the last fault: ${told(world)}`,
+			`liveness: the servers did not converge within ${settlingMs} ms of the last fault: ${describeServers(world)}`,
 		);
 
 	for (const [key, history] of histories.entries())
 		if (!isLinearizable(history)) world.invariants.broken(`linearizability: ${key}`);
 
 	return {
-		breach: world.invariants.breach,
+		violation: world.invariants.violation,
 		hash: world.traceHash(),
 		simulatedMs: world.clock.monotonicMs(),
 		events: world.eventCount,
@@ -130,7 +130,7 @@ export async function runCluster(options: {
 	};
 }
 
-function agreed(world: Cluster): boolean {
+function hasConverged(world: Cluster): boolean {
 	const states = world.servers.map(({ log }) => log?.state());
 	const [first] = states;
 	return (
@@ -142,8 +142,8 @@ function agreed(world: Cluster): boolean {
 }
 
 /** Checks that the state machines are equal, and that the remaining entries of the logs match. */
-async function judgeStates(world: Cluster): Promise<void> {
-	judgeStores(world);
+async function checkStatesAndLogs(world: Cluster): Promise<void> {
+	checkStoresEqual(world);
 
 	const last = world.servers[0]?.log?.state().lastIndex ?? 0;
 	for (let index = last; index > 0; index--) {
@@ -153,7 +153,7 @@ async function judgeStates(world: Cluster): Promise<void> {
 	}
 }
 
-function told(world: Cluster): string {
+function describeServers(world: Cluster): string {
 	return world.servers
 		.map(({ id, log, failedWith }) => {
 			const state = log?.state();

@@ -1,23 +1,23 @@
 import { expect, it } from "vitest";
 import { seedsTimeoutMs } from "../timeout.ts";
-import { rivalChanges } from "./member-changes.ts";
+import { competingMemberChanges } from "./member-changes.ts";
 import { runCluster } from "./run.ts";
 import { crashesOnSlowDisks, damagedLastWrites, figure8, lostData, restartedVoters } from "./schedules.ts";
 
 const seedCount = process.env["DISCO_EXPLORE"] === undefined ? 1 : 500;
 
-it.each([crashesOnSlowDisks, damagedLastWrites, figure8, lostData, restartedVoters, rivalChanges])(
+it.each([crashesOnSlowDisks, damagedLastWrites, figure8, lostData, restartedVoters, competingMemberChanges])(
 	"nothing is lost when %o repeats",
 	{ timeout: seedsTimeoutMs },
 	async (faults) => {
 		for (let seed = 1; seed <= seedCount; seed++) {
-			const { breach } = await runCluster({ seed, faults, appendEntriesMax: 1 });
-			expect(breach, `seed ${seed}`).toBeUndefined();
+			const { violation } = await runCluster({ seed, faults, appendEntriesMax: 1 });
+			expect(violation, `seed ${seed}`).toBeUndefined();
 		}
 	},
 );
 
 it("nothing is lost when servers lose their data and keep their IDs", { timeout: seedsTimeoutMs }, async () => {
-	const { breach } = await runCluster({ seed: 2, faults: lostData, appendEntriesMax: 1 });
-	expect(breach).toBeUndefined();
+	const { violation } = await runCluster({ seed: 2, faults: lostData, appendEntriesMax: 1 });
+	expect(violation).toBeUndefined();
 });

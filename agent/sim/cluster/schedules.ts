@@ -1,7 +1,7 @@
 import { write } from "./clients.ts";
 import type { Cluster } from "./cluster.ts";
 import { loseData } from "./disk-faults.ts";
-import { calm } from "./fault-injection.ts";
+import { clearFaults } from "./fault-injection.ts";
 import type { SimulatedServer } from "./server.ts";
 
 const value = new Uint8Array();
@@ -14,32 +14,32 @@ const oldEntries = 12;
  * to a quorum, and fails before they receive its new entry. The second leader may now overwrite the old entries, so
  * they must not count as committed.
  */
-export async function figure8(world: Cluster, ends: () => boolean): Promise<void> {
-	while (!ends()) {
+export async function figure8(world: Cluster, shouldStop: () => boolean): Promise<void> {
+	while (!shouldStop()) {
 		await world.sleep(world.between(500, 1_500));
-		await round(world, ends);
-		calm(world);
+		await runFigure8Round(world, shouldStop);
+		clearFaults(world);
 	}
 }
 
-async function round(world: Cluster, ends: () => boolean): Promise<void> {
-	const first = await leaderOf(world, ends);
+async function runFigure8Round(world: Cluster, shouldStop: () => boolean): Promise<void> {
+	const first = await waitForLeader(world, shouldStop);
 	if (first === undefined) return;
 	const [second, ...others] = world.servers.filter((each) => each !== first);
 	if (second === undefined) return;
 
 	// (a) The entries reach only one follower.
 	world.weather.cutOff(first.id, second.id);
-	for (let at = 0; at < oldEntries; at++)
+	for (let index = 0; index < oldEntries; index++)
 		void first.endpoints?.kv
-			.write({ operation: "set", key: `old${at}`, value, flags: 0n }, write)
+			.write({ operation: "set", key: `old${index}`, value, flags: 0n }, write)
 			.catch(() => undefined);
 	await world.sleep(world.between(100, 300));
 	first.crash();
 	second.crash();
 
 	// (b) The others elect a leader, whose first entry reaches no other server.
-	const other = await leaderOf(world, ends, others, (leader) => {
+	const other = await waitForLeader(world, shouldStop, others, (leader) => {
 		for (const each of others) if (each !== leader) world.weather.block(leader.id, each.id);
 	});
 	if (other === undefined) return;
@@ -50,15 +50,15 @@ async function round(world: Cluster, ends: () => boolean): Promise<void> {
 	world.weather.heal();
 	first.boot();
 	second.boot();
-	const again = await leaderOf(world, ends);
-	if (again === undefined) return;
+	const nextLeader = await waitForLeader(world, shouldStop);
+	if (nextLeader === undefined) return;
 	await world.sleep(world.between(1, 150));
 
 	// (d) Both fail, and the leader of (b) may be elected again.
 	first.crash();
 	second.crash();
 	other.boot();
-	await leaderOf(world, ends);
+	await waitForLeader(world, shouldStop);
 	await world.sleep(world.between(100, 1_000));
 }
 
@@ -66,16 +66,16 @@ async function round(world: Cluster, ends: () => boolean): Promise<void> {
  * Waits until one of the `candidates` is the leader, and calls `onElected` at that moment. Returns undefined if none is
  * elected within 10 s.
  */
-export async function leaderOf(
+export async function waitForLeader(
 	world: Cluster,
-	ends: () => boolean,
-	among: readonly SimulatedServer[] = world.servers,
-	elected: (leader: SimulatedServer) => void = () => undefined,
+	shouldStop: () => boolean,
+	candidates: readonly SimulatedServer[] = world.servers,
+	onElected: (leader: SimulatedServer) => void = () => undefined,
 ): Promise<SimulatedServer | undefined> {
-	for (let waitedMs = 0; waitedMs < 10_000 && !ends(); waitedMs++) {
-		const leader = among.find(({ leads }) => leads);
+	for (let waitedMs = 0; waitedMs < 10_000 && !shouldStop(); waitedMs++) {
+		const leader = candidates.find(({ leads }) => leads);
 		if (leader !== undefined) {
-			elected(leader);
+			onElected(leader);
 			return leader;
 		}
 		await world.sleep(1);
@@ -92,16 +92,16 @@ const electionMs = 4_000;
  * Restarts each server right after it has voted, on a slow network. The server then receives a second candidate's
  * request in the same term, and must remember its vote.
  */
-export async function restartedVoters(world: Cluster, ends: () => boolean): Promise<void> {
-	while (!ends()) {
-		await leaderOf(world, ends);
+export async function restartedVoters(world: Cluster, shouldStop: () => boolean): Promise<void> {
+	while (!shouldStop()) {
+		await waitForLeader(world, shouldStop);
 		await world.sleep(world.between(100, 500));
 
 		world.weather.change(slowWeather);
 		world.leader?.crash();
 
 		const terms = new Map(world.servers.map((server) => [server, server.log?.state().term ?? 0]));
-		for (let waitedMs = 0; waitedMs < electionMs && !ends(); waitedMs++) {
+		for (let waitedMs = 0; waitedMs < electionMs && !shouldStop(); waitedMs++) {
 			for (const server of world.servers) {
 				const { term = 0, role } = server.log?.state() ?? {};
 				if (term <= (terms.get(server) ?? 0)) continue;
@@ -111,7 +111,7 @@ export async function restartedVoters(world: Cluster, ends: () => boolean): Prom
 			await world.sleep(1);
 		}
 
-		calm(world);
+		clearFaults(world);
 	}
 }
 
@@ -126,10 +126,10 @@ async function restart(world: Cluster, server: SimulatedServer): Promise<void> {
  * that lack the write, while the others that have it are down. The write is lost unless the server notices that its
  * disk is damaged.
  */
-export async function damagedLastWrites(world: Cluster, ends: () => boolean): Promise<void> {
-	while (!ends()) {
+export async function damagedLastWrites(world: Cluster, shouldStop: () => boolean): Promise<void> {
+	while (!shouldStop()) {
 		await world.sleep(world.between(500, 1_500));
-		const first = await leaderOf(world, ends);
+		const first = await waitForLeader(world, shouldStop);
 		if (first === undefined) return;
 		const [second, third, ...others] = world.servers.filter((each) => each !== first);
 		if (second === undefined || third === undefined) return;
@@ -142,9 +142,9 @@ export async function damagedLastWrites(world: Cluster, ends: () => boolean): Pr
 
 		world.weather.heal();
 		third.boot();
-		await leaderOf(world, ends, [third, ...others]);
+		await waitForLeader(world, shouldStop, [third, ...others]);
 
-		calm(world);
+		clearFaults(world);
 		await world.sleep(3_000);
 	}
 }
@@ -154,10 +154,10 @@ export async function damagedLastWrites(world: Cluster, ends: () => boolean): Pr
  * address with the servers that lack the writes, while the others that have them are down. The writes are lost if its
  * vote counts as the old server's.
  */
-export async function lostData(world: Cluster, ends: () => boolean): Promise<void> {
-	while (!ends()) {
+export async function lostData(world: Cluster, shouldStop: () => boolean): Promise<void> {
+	while (!shouldStop()) {
 		await world.sleep(world.between(500, 1_500));
-		const first = await leaderOf(world, ends);
+		const first = await waitForLeader(world, shouldStop);
 		if (first === undefined) return;
 		const [second, third, ...others] = world.servers.filter((each) => each !== first);
 		if (second === undefined || third === undefined) return;
@@ -169,17 +169,17 @@ export async function lostData(world: Cluster, ends: () => boolean): Promise<voi
 		for (const server of [first, second]) server.crash();
 
 		world.weather.heal();
-		await leaderOf(world, ends, [third, ...others]);
+		await waitForLeader(world, shouldStop, [third, ...others]);
 
-		calm(world);
+		clearFaults(world);
 		await replaced;
 		await world.sleep(3_000);
 	}
 }
 
 /** Sets the leader's wall clock forward or back every few seconds. */
-export async function jumpingClocks(world: Cluster, ends: () => boolean): Promise<void> {
-	while (!ends()) {
+export async function jumpingClocks(world: Cluster, shouldStop: () => boolean): Promise<void> {
+	while (!shouldStop()) {
 		await world.sleep(world.between(500, 4_000));
 		world.leader?.jumpClock(world.pick([-3_600_000, 3_600_000]));
 	}
@@ -191,12 +191,12 @@ const slowDiskMs = 300;
  * Repeatedly cuts the leader's power while all disks are slow, so that servers stop in the middle of every kind of
  * write.
  */
-export async function crashesOnSlowDisks(world: Cluster, ends: () => boolean): Promise<void> {
-	while (!ends()) {
+export async function crashesOnSlowDisks(world: Cluster, shouldStop: () => boolean): Promise<void> {
+	while (!shouldStop()) {
 		for (const server of world.servers) server.diskDelayMsMax = slowDiskMs;
 		await world.sleep(world.between(300, 1_500));
 		world.leader?.crash();
 		await world.sleep(500);
-		calm(world);
+		clearFaults(world);
 	}
 }

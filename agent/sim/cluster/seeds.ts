@@ -9,27 +9,27 @@ const seedCount = process.env["DISCO_EXPLORE"] === undefined ? Number(process.en
  * run.
  */
 export async function runSeeds(first: 1 | 2): Promise<void> {
-	const sums = { seeds: 0, elections: 0, acknowledgedWrites: 0, lockGrants: 0, entries: 0 };
-	const begin = process.cpuUsage();
+	const totals = { seeds: 0, elections: 0, acknowledgedWrites: 0, lockGrants: 0, entries: 0 };
+	const cpuAtStart = process.cpuUsage();
 
 	for (let seed = first; seed <= seedCount; seed += 2) {
 		// Yield, so that the worker can report its progress to the test runner.
 		await new Promise((resolve) => setImmediate(resolve));
 		const result = await runSeed(seed);
-		expect(result.breach, `seed ${seed}; npm run sim -- seeds --seed ${seed} --trace`).toBeUndefined();
+		expect(result.violation, `seed ${seed}; npm run sim -- seeds --seed ${seed} --trace`).toBeUndefined();
 
-		sums.seeds++;
+		totals.seeds++;
 		for (const name of ["elections", "acknowledgedWrites", "lockGrants", "entries"] as const)
-			sums[name] += result[name];
+			totals[name] += result[name];
 	}
 
-	const { user, system } = process.cpuUsage(begin);
+	const { user, system } = process.cpuUsage(cpuAtStart);
 	process.stdout.write(
-		`clusters of 5 servers: ${JSON.stringify(sums)}, ${Math.round((user + system) / 1e6)} s of CPU time\n`,
+		`clusters of 5 servers: ${JSON.stringify(totals)}, ${Math.round((user + system) / 1e6)} s of CPU time\n`,
 	);
 
 	// Check that enough happened: a simulation without events would find no bugs.
-	expect(sums.elections).toBeGreaterThan(5 * sums.seeds);
-	expect(sums.acknowledgedWrites).toBeGreaterThan(50 * sums.seeds);
-	expect(sums.lockGrants).toBeGreaterThan(sums.seeds);
+	expect(totals.elections).toBeGreaterThan(5 * totals.seeds);
+	expect(totals.acknowledgedWrites).toBeGreaterThan(50 * totals.seeds);
+	expect(totals.lockGrants).toBeGreaterThan(totals.seeds);
 }

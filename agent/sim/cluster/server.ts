@@ -1,14 +1,14 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { FakeDisk } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { type CommandResult, stateMachine } from "../../fsm/index.ts";
+import { type CommandResult, createStateMachine } from "../../fsm/index.ts";
 import { type Peer, RaftLog, type RaftLogOptions, type ReplicatedLog, type StateMachine } from "../../raft/index.ts";
 import { StateStore } from "../../state/index.ts";
 import { Machine } from "../machine.ts";
 import type { Endpoints } from "./clients.ts";
 import { openEndpoints } from "./guests.ts";
 import { simulatedTransport } from "./network.ts";
-import { clockErrorMax, type Inhabitant, timings, type World } from "./world.ts";
+import { clockErrorMax, type NetworkNode, timings, type World } from "./world.ts";
 
 /** Error codes that a server reports when it finds damaged files at startup. */
 const damageCodes: ReadonlySet<string> = new Set(["LOG_CORRUPT", "LOG_FORMAT_UNKNOWN"]);
@@ -20,7 +20,7 @@ type Request = Parameters<RaftLog<CommandResult>["handle"]>[0];
 type Response = Awaited<ReturnType<RaftLog<CommandResult>["handle"]>>;
 
 /** A server of a simulated cluster. Its disk survives crashes. */
-export class SimulatedServer implements Inhabitant {
+export class SimulatedServer implements NetworkNode {
 	readonly id: string;
 	peer: Peer;
 	readonly #world: World;
@@ -97,7 +97,7 @@ export class SimulatedServer implements Inhabitant {
 	}
 
 	/** Starts the server. If `bootstraps` is true, it bootstraps the cluster. */
-	boot(first = false): void {
+	boot(bootstraps = false): void {
 		const world = this.#world;
 		this.life++;
 		this.#machine = new Machine({ clockRate: this.#clockRate });
@@ -107,7 +107,7 @@ export class SimulatedServer implements Inhabitant {
 		this.stateSinceMs = world.clock.monotonicMs();
 
 		world.trace(`${this.id} boots`);
-		void this.#start(first);
+		void this.#start(bootstraps);
 	}
 
 	/** Cuts the server's power. */
@@ -139,9 +139,9 @@ export class SimulatedServer implements Inhabitant {
 	/** Makes the next disk operation of this kind fail. The server then stops. */
 	breakDisk(kind: "append" | "sync" | "write"): void {
 		this.#world.trace(`${this.id} disk: the next ${kind} fails`);
-		this.#disk.plant((operation) => {
+		this.#disk.injectErrors((operation) => {
 			if (operation !== kind) return undefined;
-			this.#disk.plant(undefined);
+			this.#disk.injectErrors(undefined);
 			return new DiscoError("EIO", `${kind} failed`);
 		});
 	}
@@ -184,15 +184,15 @@ export class SimulatedServer implements Inhabitant {
 	}
 
 	/** Undoes `fillDisk`. */
-	emptyDisk(): void {
+	removeDiskLimit(): void {
 		this.#disk.sizeBytesMax = Number.POSITIVE_INFINITY;
 	}
 
 	/** Clears all disk faults except damaged files. */
-	mendDisk(): void {
+	clearDiskFaults(): void {
 		this.diskDelayMsMax = 4;
-		this.emptyDisk();
-		this.#disk.plant(undefined);
+		this.removeDiskLimit();
+		this.#disk.injectErrors(undefined);
 	}
 
 	async handle(request: Request, state?: AsyncIterable<Uint8Array>): Promise<Response> {
@@ -209,7 +209,7 @@ export class SimulatedServer implements Inhabitant {
 		return this.log.handle(obeysOldTerms && isOld ? { ...request, term } : request, state);
 	}
 
-	async #start(first: boolean): Promise<void> {
+	async #start(bootstraps: boolean): Promise<void> {
 		const world = this.#world;
 		const { life } = this;
 		const { sabotage } = world.options;
@@ -224,18 +224,18 @@ export class SimulatedServer implements Inhabitant {
 			disk: sabotage?.disk?.(this.#disk, clock) ?? this.#disk,
 			dir: "raft",
 			random: world.random,
-			machine: this.#watched(stateMachine(store)),
+			machine: this.#withInvariantChecks(createStateMachine(store)),
 			transport: simulatedTransport(world, this, clock),
 			timings: { ...timings, leaderLeaseTimeoutMs: sabotage?.leaderLeaseTimeoutMs ?? timings.leaderLeaseTimeoutMs },
 			snapshotAfterEntries: 60,
 			trailingEntries: 20,
 			...(sabotage?.rules === undefined ? {} : { rules: sabotage.rules }),
 			appendEntriesMax: world.options.appendEntriesMax,
-			onFailed: (error) => this.#failed(error),
+			onFailed: (error) => this.#onFailure(error),
 			onElected: (term) => world.invariants.leads(this.id, term),
-			onLeading: (now) => {
-				leads = now;
-				for (const observer of observers) observer(now);
+			onLeading: (isLeading) => {
+				leads = isLeading;
+				for (const observer of observers) observer(isLeading);
 			},
 		};
 		const log = new RaftLog<CommandResult>(options);
@@ -245,7 +245,7 @@ export class SimulatedServer implements Inhabitant {
 		try {
 			await log.start();
 		} catch (error) {
-			this.#failed(error as DiscoError);
+			this.#onFailure(error as DiscoError);
 			// A failed disk operation is an injected fault, but a corrupt log is a bug unless the simulation damaged the
 			// disk.
 			const { code } = error as DiscoError;
@@ -258,14 +258,14 @@ export class SimulatedServer implements Inhabitant {
 
 		// The server has now read and verified every file.
 		if (this.#damageCount === damageCount) this.hasDamage = false;
-		if (first) log.bootstrap({ servers: this.#members.map((member) => ({ ...member, voter: true })) });
+		if (bootstraps) log.bootstrap({ servers: this.#members.map((member) => ({ ...member, voter: true })) });
 
 		this.log = log;
 		this.store = store;
 		this.endpoints = openEndpoints(world, {
 			server: this,
 			store,
-			log: sabotage?.unverifiedReads === true ? unverified(log) : log,
+			log: sabotage?.unverifiedReads === true ? withUnverifiedReads(log) : log,
 			clock,
 			leaderAddress: () => log.cluster().leader?.address ?? "",
 			leadership: { leads: () => leads, observe: (observer) => void observers.push(observer) },
@@ -282,14 +282,14 @@ export class SimulatedServer implements Inhabitant {
 		});
 	}
 
-	#failed(error: DiscoError): void {
+	#onFailure(error: DiscoError): void {
 		this.failedWith = error;
 		// Only disk errors may stop a server.
 		if (error.message.includes("invariant broken")) this.#world.invariants.broken(`${this.id}: ${error.message}`);
 		this.#world.trace(`${this.id} stops: ${error.message}`);
 	}
 
-	#watched(machine: StateMachine<CommandResult>): StateMachine<CommandResult> {
+	#withInvariantChecks(machine: StateMachine<CommandResult>): StateMachine<CommandResult> {
 		return {
 			apply: (index, command) => {
 				this.#world.invariants.applied(this.id, index, command);
@@ -312,7 +312,7 @@ export class SimulatedServer implements Inhabitant {
 }
 
 /** Wraps a log so that it confirms its leadership without contacting the other servers. This is a planted bug. */
-function unverified<Result>(log: RaftLog<Result>): ReplicatedLog<Result> {
+function withUnverifiedReads<Result>(log: RaftLog<Result>): ReplicatedLog<Result> {
 	return {
 		start: () => log.start(),
 		propose: (command) => log.propose(command),

@@ -33,8 +33,8 @@ export class SimulatedSocket extends EventEmitter {
 
 	/** Sends a request to the server. */
 	request(url: string, token: string): void {
-		const secret = token === "" ? "" : `X-Consul-Token: ${token}\r\n`;
-		this.emit("data", Buffer.from(`GET ${url} HTTP/1.1\r\nHost: localhost\r\n${secret}\r\n`));
+		const tokenHeader = token === "" ? "" : `X-Consul-Token: ${token}\r\n`;
+		this.emit("data", Buffer.from(`GET ${url} HTTP/1.1\r\nHost: localhost\r\n${tokenHeader}\r\n`));
 	}
 
 	write(data: string | Uint8Array): boolean {

@@ -1,13 +1,13 @@
 import { withoutPause } from "../../../lib/async/steps.ts";
 import type { StateStore, TxnOperation } from "../../state/index.ts";
-import { type AskedWorld, Client, write } from "./clients.ts";
-import type { Guest } from "./guests.ts";
+import { type ClientWorld, Client, write } from "./clients.ts";
+import type { Workload } from "./guests.ts";
 
 const dir = "transfers/";
 const accounts = ["a", "b", "c", "d"].map((name) => dir + name);
-const initialSum = 100;
+const initialBalance = 100;
 /** An index that no record ever reaches. */
-const neverIndex = 2 ** 40;
+const unreachableIndex = 2 ** 40;
 const clientCount = 2;
 const reads = { ...write, consistency: "consistent", minIndex: 0, maxWaitMs: 0 } as const;
 
@@ -21,13 +21,13 @@ export interface TransferSabotage {
  * Creates a workload that moves amounts between keys in transactions, some of which fail at their last operation. The
  * total must stay the same on every server at all times.
  */
-export function transfersGuest(world: AskedWorld, sabotage: TransferSabotage = {}): Guest {
+export function transfersWorkload(world: ClientWorld, sabotage: TransferSabotage = {}): Workload {
 	const stores = new Map<string, StateStore>();
 	const judge = () => {
 		for (const [id, store] of stores) {
 			const { value } = withoutPause(store.kvList(dir));
-			const sum = value.reduce((total, record) => total + amountOf(record.value), 0);
-			if (value.length > 0 && sum !== accounts.length * initialSum)
+			const sum = value.reduce((total, record) => total + decodeAmount(record.value), 0);
+			if (value.length > 0 && sum !== accounts.length * initialBalance)
 				world.invariants.broken(`transactions: the sum at ${id} is ${sum}`);
 		}
 	};
@@ -37,10 +37,10 @@ export function transfersGuest(world: AskedWorld, sabotage: TransferSabotage = {
 			sabotage.store?.(store);
 			stores.set(server.id, store);
 		},
-		async work(ends) {
-			const clients = Array.from({ length: clientCount }, (_, at) => new Client(world, `transfers${at}`));
+		async work(shouldStop) {
+			const clients = Array.from({ length: clientCount }, (_, index) => new Client(world, `transfers${index}`));
 			const run = async (client: Client) => {
-				while (!ends()) {
+				while (!shouldStop()) {
 					await world.sleep(world.between(50, 800));
 					// If there is no response, the next attempt starts from the current balances.
 					await transfer(client).catch(() => undefined);
@@ -59,32 +59,32 @@ async function transfer(client: Client): Promise<void> {
 	const from = world.pick(accounts);
 	const to = world.pick(accounts.filter((each) => each !== from));
 	const amount = world.between(1, 20);
-	const isWrong = world.chance(0.3);
+	const shouldFail = world.chance(0.3);
 
 	const { value: records } = await client.ask((endpoints) => endpoints.kv.list(dir, reads));
 	const adjust = (key: string, change: number, usesWrongIndex: boolean) => {
-		const { value, modifyIndex } = records.find((record) => record.key === key) ?? { value: text(0), modifyIndex: 0 };
-		return cas(key, amountOf(value) + change, usesWrongIndex ? neverIndex : modifyIndex);
+		const { value, modifyIndex } = records.find((record) => record.key === key) ?? { value: encodeAmount(0), modifyIndex: 0 };
+		return casOperation(key, decodeAmount(value) + change, usesWrongIndex ? unreachableIndex : modifyIndex);
 	};
 	const operations =
 		records.length === 0
-			? accounts.map((key) => cas(key, initialSum, 0))
-			: [adjust(from, -amount, false), adjust(to, amount, isWrong)];
+			? accounts.map((key) => casOperation(key, initialBalance, 0))
+			: [adjust(from, -amount, false), adjust(to, amount, shouldFail)];
 
 	const { errors } = await client.ask((endpoints) => endpoints.txn.run(operations, reads));
 	world.trace(`${client.name} moves ${amount} from ${from} to ${to}: ${errors.length} errors`);
-	if (isWrong && records.length > 0 && errors.length === 0)
+	if (shouldFail && records.length > 0 && errors.length === 0)
 		world.invariants.broken("transactions: a transaction with a wrong index succeeded");
 }
 
-function cas(key: string, amount: number, index: number): TxnOperation {
-	return { kind: "kv", verb: "cas", key, value: text(amount), flags: 0n, index, session: "" };
+function casOperation(key: string, amount: number, index: number): TxnOperation {
+	return { kind: "kv", verb: "cas", key, value: encodeAmount(amount), flags: 0n, index, session: "" };
 }
 
-function text(amount: number): Uint8Array {
+function encodeAmount(amount: number): Uint8Array {
 	return new TextEncoder().encode(String(amount));
 }
 
-function amountOf(value: Uint8Array): number {
+function decodeAmount(value: Uint8Array): number {
 	return Number(new TextDecoder().decode(value));
 }

@@ -3,7 +3,7 @@ import type { Clock, Disk, Random } from "../../../lib/env/index.ts";
 import { between, FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import type { Peer, RaftTransport, Rules, Timings } from "../../raft/index.ts";
 import { type NetworkFaults, SimulatedWeather } from "../weather.ts";
-import type { Guest } from "./guests.ts";
+import type { Workload } from "./guests.ts";
 import { Invariants } from "./invariants.ts";
 
 /** Bugs that a test can plant in the code, to check that the simulation finds them. */
@@ -32,7 +32,7 @@ export interface WorldOptions {
 	readonly seed: number;
 	readonly serverCount: number;
 	/** Number of servers that form the cluster at the start; the others wait to be added (default: all). */
-	readonly beginnerCount?: number;
+	readonly initialServerCount?: number;
 	readonly sabotage?: Sabotage | undefined;
 	/** Maximum number of entries in one call between servers (default: the same as in real servers). */
 	readonly appendEntriesMax?: number | undefined;
@@ -55,7 +55,7 @@ export const clockErrorMax = 0.01;
 const goodWeather: NetworkFaults = { delayMsMin: 1, delayMsMax: 10, lossRate: 0.001, duplicateRate: 0 };
 
 /** The part of a server that the simulated network uses. */
-export interface Inhabitant {
+export interface NetworkNode {
 	/** Name of the machine. */
 	readonly id: string;
 	/** ID and address in the cluster. */
@@ -82,9 +82,9 @@ export class World {
 	readonly #trace = createHash("sha256");
 	eventCount = 0;
 	/** The servers, keyed by address. */
-	readonly inhabitants = new Map<string, Inhabitant>();
+	readonly networkNodes = new Map<string, NetworkNode>();
 	/** Must be set before the servers start. */
-	guests: readonly Guest[] = [];
+	workloads: readonly Workload[] = [];
 
 	constructor(options: WorldOptions) {
 		this.options = options;
@@ -108,7 +108,7 @@ export class World {
 		return item;
 	}
 
-	improveWeather(): void {
+	resetWeather(): void {
 		this.weather.change(goodWeather);
 	}
 
@@ -122,10 +122,10 @@ export class World {
 	/** Advances the simulated time. Promises that a timer's callback settles are handled before the next timer. */
 	async run(ms: number): Promise<void> {
 		const untilMs = this.clock.monotonicMs() + ms;
-		await settled();
+		await flushPromises();
 		while ((this.clock.nextDueMs ?? Number.POSITIVE_INFINITY) <= untilMs) {
 			this.clock.runNext();
-			await settled();
+			await flushPromises();
 		}
 		this.clock.advance(untilMs - this.clock.monotonicMs());
 	}
@@ -148,6 +148,6 @@ export class World {
  * Resolves after all pending promise callbacks have run. `nextTick` does this at a tenth of the cost of an event loop
  * turn.
  */
-function settled(): Promise<void> {
+function flushPromises(): Promise<void> {
 	return new Promise((resolve) => process.nextTick(resolve));
 }

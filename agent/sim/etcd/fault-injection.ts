@@ -4,38 +4,38 @@ import type { EtcdWorld } from "./world.ts";
 const badWeather = { delayMsMin: 1, delayMsMax: 400, lossRate: 0.1, duplicateRate: 0 };
 
 /** The faults to inject, with their relative weights. Each fault ends on its own or when `clearFaults` is called. */
-const deeds: readonly (readonly [weight: number, deed: (world: EtcdWorld) => Promise<void> | void])[] = [
+const weightedFaults: readonly (readonly [weight: number, deed: (world: EtcdWorld) => Promise<void> | void])[] = [
 	[5, (world) => restart(world, [world.pick(world.servers)])],
-	[4, (world) => restart(world, leaderOf(world))],
+	[4, (world) => restart(world, leaderAsList(world))],
 	[1, (world) => restart(world, world.servers)],
 	[4, (world) => pause(world, world.pick(world.servers))],
-	[3, (world) => Promise.all(leaderOf(world).map((server) => pause(world, server))).then(() => undefined)],
-	[4, (world) => separate(world, [world.pick(world.servers)])],
-	[4, (world) => separate(world, leaderOf(world))],
-	[1, (world) => separate(world, world.servers)],
+	[3, (world) => Promise.all(leaderAsList(world).map((server) => pause(world, server))).then(() => undefined)],
+	[4, (world) => partition(world, [world.pick(world.servers)])],
+	[4, (world) => partition(world, leaderAsList(world))],
+	[1, (world) => partition(world, world.servers)],
 	[2, (world) => restartEtcd(world)],
-	[3, (world) => deafen(world, leaderOf(world))],
-	[2, (world) => storm(world)],
-	[2, (world) => fill(world)],
+	[3, (world) => dropResponses(world, leaderAsList(world))],
+	[2, (world) => degradeNetwork(world)],
+	[2, (world) => fillEtcd(world)],
 	[2, (world) => world.etcd.compact()],
 	[2, (world) => world.etcd.endWatches()],
 	[2, (world) => revokeLeases(world)],
-	[3, (world) => slowEtcd(world)],
+	[3, (world) => slowDownEtcd(world)],
 	[2, (world) => loseEvents(world)],
-	[3, (world) => transfer(world)],
+	[3, (world) => transferLeadership(world)],
 ];
 
 /** Injects a random fault every few seconds until `shouldStop` returns true. */
-export async function mischief(world: EtcdWorld, ends: () => boolean): Promise<void> {
-	const total = deeds.reduce((sum, [weight]) => sum + weight, 0);
-	while (!ends()) {
+export async function injectFaults(world: EtcdWorld, shouldStop: () => boolean): Promise<void> {
+	const total = weightedFaults.reduce((sum, [weight]) => sum + weight, 0);
+	while (!shouldStop()) {
 		await world.sleep(world.between(300, 3_500));
-		if (ends()) return;
+		if (shouldStop()) return;
 
-		let dice = world.random.next() * total;
-		const chosen = deeds.find(([weight]) => {
-			dice -= weight;
-			return dice < 0;
+		let roll = world.random.next() * total;
+		const chosen = weightedFaults.find(([weight]) => {
+			roll -= weight;
+			return roll < 0;
 		});
 
 		void chosen?.[1](world);
@@ -43,9 +43,9 @@ export async function mischief(world: EtcdWorld, ends: () => boolean): Promise<v
 }
 
 /** Ends all faults and starts all servers. */
-export function calm(world: EtcdWorld): void {
+export function clearFaults(world: EtcdWorld): void {
 	world.weather.heal();
-	world.improveWeather();
+	world.resetWeather();
 
 	world.lateRate = 0;
 	world.etcdDelayMsMax = 0;
@@ -60,7 +60,7 @@ export function calm(world: EtcdWorld): void {
 	}
 }
 
-function leaderOf({ leader }: EtcdWorld): EtcdServer[] {
+function leaderAsList({ leader }: EtcdWorld): EtcdServer[] {
 	return leader === undefined ? [] : [leader];
 }
 
@@ -79,7 +79,7 @@ async function pause(world: EtcdWorld, server: EtcdServer): Promise<void> {
 	if (server.isPaused) server.resume();
 }
 
-async function separate(world: EtcdWorld, servers: readonly EtcdServer[]): Promise<void> {
+async function partition(world: EtcdWorld, servers: readonly EtcdServer[]): Promise<void> {
 	world.trace(`cut off from etcd: ${servers.map(({ id }) => id).join(" ")}`);
 	world.weather.cutOff(...servers.map(({ id }) => id));
 	await world.sleep(world.between(500, 7_000));
@@ -110,20 +110,20 @@ function revokeLeases(world: EtcdWorld): void {
 }
 
 /** Drops etcd's responses to these servers for a while. Their requests still arrive. */
-async function deafen(world: EtcdWorld, servers: readonly EtcdServer[]): Promise<void> {
+async function dropResponses(world: EtcdWorld, servers: readonly EtcdServer[]): Promise<void> {
 	for (const server of servers) server.isDeaf = true;
 	await world.sleep(world.between(200, 4_000));
 	for (const server of servers) server.isDeaf = false;
 }
 
-async function storm(world: EtcdWorld): Promise<void> {
+async function degradeNetwork(world: EtcdWorld): Promise<void> {
 	world.weather.change(badWeather);
 	await world.sleep(world.between(1_000, 6_000));
-	world.improveWeather();
+	world.resetWeather();
 }
 
 /** Makes etcd run out of space for a while. */
-async function fill(world: EtcdWorld): Promise<void> {
+async function fillEtcd(world: EtcdWorld): Promise<void> {
 	world.trace("etcd is out of space");
 	world.etcd.hasNoSpace = true;
 	await world.sleep(world.between(200, 3_000));
@@ -131,7 +131,7 @@ async function fill(world: EtcdWorld): Promise<void> {
 }
 
 /** Slows etcd down, often so much that calls miss their deadlines. */
-async function slowEtcd(world: EtcdWorld): Promise<void> {
+async function slowDownEtcd(world: EtcdWorld): Promise<void> {
 	world.etcdDelayMsMax = world.pick([300, 1_500, 5_000]);
 	world.trace(`etcd takes up to ${world.etcdDelayMsMax} ms`);
 	await world.sleep(world.between(1_000, 8_000));
@@ -145,7 +145,7 @@ async function loseEvents(world: EtcdWorld): Promise<void> {
 	world.etcd.losesEvents = false;
 }
 
-async function transfer(world: EtcdWorld): Promise<void> {
+async function transferLeadership(world: EtcdWorld): Promise<void> {
 	const target = world.chance(0.5) ? world.pick(world.servers).id : undefined;
 	await world.leader?.log?.transferLeadership(target).catch(() => undefined);
 }

@@ -9,8 +9,8 @@ const untilMs = 40_000;
  * Makes etcd lose a batch of the log, and restarts a follower that needs it. The follower must refuse to start rather
  * than skip the batch. After the leader's next snapshot, the batch is no longer needed.
  */
-export async function lostBatches(world: EtcdWorld, ends: () => boolean): Promise<void> {
-	while (!ends() && world.clock.monotonicMs() < untilMs) {
+export async function lostBatches(world: EtcdWorld, shouldStop: () => boolean): Promise<void> {
+	while (!shouldStop() && world.clock.monotonicMs() < untilMs) {
 		await world.sleep(world.between(1_000, 5_000));
 
 		const followers = world.servers.filter((server) => server.isUp && server !== world.leader);

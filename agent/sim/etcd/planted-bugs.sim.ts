@@ -47,10 +47,10 @@ const seedsMax = 100;
 describe("the simulator finds", () => {
 	it.each(bugs)("$name", { timeout: 600_000 }, async ({ name, sabotage, found, firstSeed }) => {
 		for (let seed = firstSeed; seed < firstSeed + seedsMax; seed++) {
-			const { breach } = await runOnEtcd({ seed, sabotage });
-			if (breach === undefined) continue;
-			process.stdout.write(`planted: ${name}: seed ${seed}: ${breach}\n`);
-			expect(breach).toMatch(found);
+			const { violation } = await runOnEtcd({ seed, sabotage });
+			if (violation === undefined) continue;
+			process.stdout.write(`planted: ${name}: seed ${seed}: ${violation}\n`);
+			expect(violation).toMatch(found);
 			return;
 		}
 		expect.fail(`not found in ${seedsMax} seeds`);

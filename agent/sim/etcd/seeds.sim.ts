@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { guestsOnEtcd } from "../cluster/guests-of-seed.ts";
+import { pickEtcdWorkloads } from "../cluster/guests-of-seed.ts";
 import { seedsTimeoutMs } from "../timeout.ts";
 import { lostBatches } from "./lost-batches.ts";
 import { runOnEtcd } from "./run.ts";
@@ -18,13 +18,13 @@ it("servers with their log in etcd lose nothing, apply nothing twice and agree",
 		// Yield, so that the worker can report its progress to the test runner.
 		await new Promise((resolve) => setImmediate(resolve));
 		if (seed % 1_000 === 0) process.stdout.write(`seed ${seed}\n`);
-		const guests = guestsOnEtcd(seed);
-		const result = await runOnEtcd({ seed, guests });
+		const workloads = pickEtcdWorkloads(seed);
+		const result = await runOnEtcd({ seed, workloads });
 		expect(
-			result.breach,
+			result.violation,
 			`seed ${seed}; SIM_SEED=${seed} npx vitest run --project unit agent/sim/etcd`,
 		).toBeUndefined();
-		if (seed === seeds[0]) expect(await runOnEtcd({ seed, guests })).toEqual(result);
+		if (seed === seeds[0]) expect(await runOnEtcd({ seed, workloads })).toEqual(result);
 		for (const name of ["elections", "acknowledgedWrites", "lockGrants", "entries"] as const)
 			sums[name] += result[name];
 	}
@@ -42,7 +42,7 @@ it("a server refuses to start without a batch that etcd has lost, and nothing is
 	timeout: seedsTimeoutMs,
 }, async () => {
 	for (let seed = 1; seed <= Math.ceil(seedCount / 10); seed++) {
-		const { breach } = await runOnEtcd({ seed, faults: lostBatches });
-		expect(breach, `seed ${seed}`).toBeUndefined();
+		const { violation } = await runOnEtcd({ seed, faults: lostBatches });
+		expect(violation, `seed ${seed}`).toBeUndefined();
 	}
 });

@@ -2,11 +2,11 @@ import type { Clock } from "../../../lib/env/index.ts";
 import type { DiscoError } from "../../../lib/errors.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { EtcdLog } from "../../etcd/index.ts";
-import type { Journey } from "../../etcd/testing/memory-etcd.ts";
-import { type CommandResult, decodeCommand, stateMachine } from "../../fsm/index.ts";
+import type { Latency } from "../../etcd/testing/memory-etcd.ts";
+import { type CommandResult, decodeCommand, createStateMachine } from "../../fsm/index.ts";
 import type { Peer, StateMachine } from "../../raft/index.ts";
 import { StateStore } from "../../state/index.ts";
-import type { AskedServer, Endpoints } from "../cluster/clients.ts";
+import type { TargetServer, Endpoints } from "../cluster/clients.ts";
 import { openEndpoints } from "../cluster/guests.ts";
 import { Machine } from "../machine.ts";
 import type { EtcdWorld } from "./world.ts";
@@ -15,17 +15,17 @@ export const leaseMs = 2_000;
 /** Delay before a server that failed to start is started again. */
 const restartMs = 1_000;
 /** Extra delay of a message that was lost and retransmitted. */
-const lostMs = 400;
+const retransmitMs = 400;
 
 /** A simulated server that has no disk and keeps its log in the simulated etcd. */
-export class EtcdServer implements AskedServer {
+export class EtcdServer implements TargetServer {
 	readonly id: string;
 	readonly #self: Peer;
 	readonly #world: EtcdWorld;
 	#machine = new Machine();
 	#clock: Clock;
 	/** Counts boots, so that a slow start can detect that the server has booted again since. */
-	#life = 0;
+	#bootCount = 0;
 	readonly #sessionEnds = new Map<string, number>();
 	log: EtcdLog<CommandResult> | undefined;
 	store: StateStore | undefined;
@@ -46,7 +46,7 @@ export class EtcdServer implements AskedServer {
 	}
 
 	get isOn(): boolean {
-		return this.#machine.isRunning && this.#life > 0;
+		return this.#machine.isRunning && this.#bootCount > 0;
 	}
 
 	get isPaused(): boolean {
@@ -67,7 +67,7 @@ export class EtcdServer implements AskedServer {
 
 	boot(): void {
 		const world = this.#world;
-		this.#life++;
+		this.#bootCount++;
 		this.#sessionEnds.clear();
 		this.#machine = new Machine();
 		this.#clock = this.#machine.clock(world.clock);
@@ -98,20 +98,20 @@ export class EtcdServer implements AskedServer {
 
 	async #start(): Promise<void> {
 		const world = this.#world;
-		const life = this.#life;
+		const bootCount = this.#bootCount;
 		const clock = this.#clock;
 		const store = new StateStore({ wakeSlices: (slice) => void clock.after(0, slice), hashSecret: String });
 		const observers: ((leads: boolean) => void)[] = [];
 
 		const log = new EtcdLog<CommandResult>({
 			self: this.#self,
-			client: world.sabotage(world.etcd.client(() => this.#journey(), clock)),
+			client: world.sabotage(world.etcd.client(() => this.#pickDelays(), clock)),
 			prefix: "disco/dc1/",
 			datacenter: "dc1",
 			leaseMs,
 			snapshotAfterEntries: 60,
 			trailingEntries: 20,
-			machine: this.#watched(stateMachine(store)),
+			machine: this.#withInvariantChecks(createStateMachine(store)),
 			clock,
 			random: world.random,
 			logger: silentLogger,
@@ -132,7 +132,7 @@ export class EtcdServer implements AskedServer {
 			else world.invariants.broken(`${this.id} does not start: ${message}`);
 			return;
 		}
-		if (this.#life !== life) return;
+		if (this.#bootCount !== bootCount) return;
 
 		this.store = store;
 		// The endpoints observe only what is applied from now on.
@@ -157,22 +157,22 @@ export class EtcdServer implements AskedServer {
 	}
 
 	/** Picks the network delays for one call to etcd. Some requests arrive only after the caller has given up. */
-	#journey(): Journey {
+	#pickDelays(): Latency {
 		const { weather } = this.#world;
-		const travel = () => {
+		const oneWayDelayMs = () => {
 			const delayMs = weather.stream(this.id, "etcd");
 			if (delayMs === undefined) return Number.POSITIVE_INFINITY;
 			if (this.#world.chance(this.#world.lateRate)) return this.#world.between(500, 6_000);
-			return delayMs + (this.#world.chance(weather.faults.lossRate) ? lostMs : 0);
+			return delayMs + (this.#world.chance(weather.faults.lossRate) ? retransmitMs : 0);
 		};
 
 		const { etcdDelayMsMax } = this.#world;
 		const workMs = etcdDelayMsMax === 0 ? 0 : this.#world.between(0, etcdDelayMsMax);
-		return { requestMs: travel() + workMs, answerMs: this.isDeaf ? Number.POSITIVE_INFINITY : travel() };
+		return { requestMs: oneWayDelayMs() + workMs, answerMs: this.isDeaf ? Number.POSITIVE_INFINITY : oneWayDelayMs() };
 	}
 
 	/** Wraps a state machine so that each applied command is checked against the invariants. */
-	#watched(machine: StateMachine<CommandResult>): StateMachine<CommandResult> {
+	#withInvariantChecks(machine: StateMachine<CommandResult>): StateMachine<CommandResult> {
 		const { invariants, written } = this.#world;
 		return {
 			apply: (index, command) => {
@@ -192,7 +192,7 @@ export class EtcdServer implements AskedServer {
 	}
 }
 
-/** Returns the value that a command writes to a key, if any. A `keyClient` writes each value only once. */
+/** Returns the value that a command writes to a key, if any. A `runKeyClient` writes each value only once. */
 function writtenValue(encoded: Uint8Array): string | undefined {
 	const command = decodeCommand(encoded);
 	if (command.kind !== "kv") return undefined;

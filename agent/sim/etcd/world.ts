@@ -1,11 +1,11 @@
 import type { EtcdClient } from "../../etcd/index.ts";
 import { MemoryEtcd } from "../../etcd/testing/memory-etcd.ts";
-import type { AskedWorld } from "../cluster/clients.ts";
+import type { ClientWorld } from "../cluster/clients.ts";
 import { World } from "../cluster/world.ts";
 import { EtcdServer } from "./server.ts";
 
 /** A simulated world in which the servers keep their log in etcd. */
-export class EtcdWorld extends World implements AskedWorld {
+export class EtcdWorld extends World implements ClientWorld {
 	readonly etcd = new MemoryEtcd(this.clock);
 	readonly servers: readonly EtcdServer[];
 	readonly sabotage: (client: EtcdClient) => EtcdClient;

@@ -1,10 +1,10 @@
 import { inSlices } from "../../../lib/async/in-slices.ts";
 import { collectInSteps } from "../../../lib/async/steps.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { snapshotRecordsOf } from "../../fsm/index.ts";
+import { decodeSnapshotRecords } from "../../fsm/index.ts";
 import type { SnapshotRecord } from "../../state/index.ts";
 import { decodeArchive, encodeArchive } from "../archive.ts";
-import { consulStateOf } from "./write-consul-state.ts";
+import { writeConsulState } from "./write-consul-state.ts";
 
 /** A snapshot that Consul can restore. */
 export interface ConsulArchive {
@@ -17,13 +17,13 @@ export interface ConsulArchive {
  * Converts a disco snapshot to a Consul snapshot. See `writeConsulState` for `beforeJoin`. Fails with
  * `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`.
  */
-export async function consulArchiveOf(
+export async function convertToConsulArchive(
 	archive: AsyncIterable<Uint8Array>,
 	{ nowMs, beforeJoin }: { readonly nowMs: number; readonly beforeJoin: boolean },
 ): Promise<ConsulArchive> {
 	const { meta, state } = await decodeArchive(archive);
 	const leftOut = new Map<SnapshotRecord["kind"], number>();
-	const converted = consulStateOf(snapshotRecordsOf(state), meta.Index, leftOut, { beforeJoin });
+	const converted = writeConsulState(decodeSnapshotRecords(state), meta.Index, leftOut, { beforeJoin });
 	const pieces = await inSlices(collectInSteps(converted), nodeClock);
 	return { archive: encodeArchive({ index: meta.Index, term: meta.Term, nowMs }, pieces), leftOut };
 }

@@ -99,7 +99,7 @@ function shownKey(key: KvRecord) {
 }
 
 /** Returns a state with these records, each given by its type number and encoded value. */
-function stateOf(...records: readonly (readonly [number, Uint8Array])[]): Uint8Array {
+function encodeState(...records: readonly (readonly [number, Uint8Array])[]): Uint8Array {
 	const parts = records.flatMap(([type, value]) => [Uint8Array.of(type), value]);
 	return Buffer.concat([encode(freeForm, { LastIndex: 50 }), ...parts]);
 }
@@ -115,7 +115,7 @@ describe("the state of a snapshot of Consul", () => {
 	it("may have policies, roles and tokens", () => {
 		const link = [{ id: "p", name: "" }];
 		const { records } = convert(
-			stateOf(
+			encodeState(
 				[19, encode(policyMsgpack, { ...policyMsgpack.zero, id: "p", name: "web", modifyIndex: 7 })],
 				[23, encode(roleMsgpack, { ...roleMsgpack.zero, id: "r", name: "r", policies: link })],
 				[17, encode(tokenMsgpack, { ...tokenMsgpack.zero, accessorId: "a", secretId: "s", policies: link })],
@@ -135,7 +135,7 @@ describe("the state of a snapshot of Consul", () => {
 	it("may have records that disco does not have, which are counted", () => {
 		const entry: Value = { Kind: "service-defaults" };
 		const { skipped } = convert(
-			stateOf([22, encode(freeForm, entry)], [22, encode(freeForm, entry)], [0x80 | 99, encode(freeForm, 1)]),
+			encodeState([22, encode(freeForm, entry)], [22, encode(freeForm, entry)], [0x80 | 99, encode(freeForm, 1)]),
 		);
 		expect([...skipped]).toEqual([
 			["ConfigEntry", 2],
@@ -148,12 +148,12 @@ describe("the state of a snapshot of Consul", () => {
 		const node = { ...old, Node: "n", Address: "10.0.0.1", Datacenter: "dc1" } as unknown as Value;
 		const index = (Key: string) => [16, encode(freeForm, { Key, Value: 20 })] as const;
 		const indexes = { kind: "service-index", value: { service: "web", index: 20 } };
-		const from110 = convert(stateOf([0, encode(freeForm, node)], index("service.web")));
+		const from110 = convert(encodeState([0, encode(freeForm, node)], index("service.web")));
 		expect(from110.records).toMatchObject([{ kind: "node", value: { node: "n" } }, {}, {}, indexes]);
 		const newer = { ...(node as object), PeerName: "", Locality: { Region: "r", Zone: "z" }, Later: [1] };
 		const resource = Buffer.from("bytes in another format");
 		const from121 = convert(
-			stateOf([0, encode(freeForm, newer)], index("peer.~:service.web"), [42, encode(freeForm, resource)]),
+			encodeState([0, encode(freeForm, newer)], index("peer.~:service.web"), [42, encode(freeForm, resource)]),
 		);
 		expect(from121.records).toMatchObject([{ kind: "node", value: { node: "n" } }, {}, {}, indexes]);
 		expect([...from121.skipped]).toEqual([["Resource", 1]]);

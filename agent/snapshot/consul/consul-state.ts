@@ -9,15 +9,15 @@ import {
 	authMethodMsgpack,
 	autopilotMsgpack,
 	bindingRuleMsgpack,
-	coordinateRecordsOf,
+	toCoordinateRecords,
 	coordinatesMsgpack,
 	keyMsgpack,
-	keyRecordOf,
+	toKvRecord,
 	policyMsgpack,
 	queryMsgpack,
 	roleMsgpack,
 	sessionMsgpack,
-	sessionRecordOf,
+	toSessionRecord,
 	tokenMsgpack,
 	withoutHash,
 } from "../../structs/index.ts";
@@ -27,33 +27,33 @@ import { IndexRows } from "./index-rows.ts";
 type ReadRecords = (reader: Reader) => readonly SnapshotRecord[];
 
 /** Returns a function that decodes one of Consul's records and converts it to disco's records. */
-function from<Value>(codec: Codec<Value>, recordsOf: (value: Value) => readonly SnapshotRecord[]): ReadRecords {
-	return (reader) => recordsOf(codec.read(reader));
+function recordReader<Value>(codec: Codec<Value>, toRecords: (value: Value) => readonly SnapshotRecord[]): ReadRecords {
+	return (reader) => toRecords(codec.read(reader));
 }
 
 /**
  * Readers for the records that disco can store, keyed by the type byte that precedes each record (Consul 1.10 to 1.21).
  */
 const readers: Readonly<Record<number, ReadRecords>> = {
-	0: from(registerRequest, catalogRecords),
-	2: from(keyMsgpack, (entry) => [{ kind: "kv", value: keyRecordOf(entry) }]),
-	3: from(sessionMsgpack, (message) => [{ kind: "session", value: sessionRecordOf(message) }]),
-	5: from(keyMsgpack, ({ key, modifyIndex }) => {
+	0: recordReader(registerRequest, catalogRecords),
+	2: recordReader(keyMsgpack, (entry) => [{ kind: "kv", value: toKvRecord(entry) }]),
+	3: recordReader(sessionMsgpack, (message) => [{ kind: "session", value: toSessionRecord(message) }]),
+	5: recordReader(keyMsgpack, ({ key, modifyIndex }) => {
 		return [{ kind: "tombstone", value: { key, index: modifyIndex } }];
 	}),
-	6: from(coordinatesMsgpack, (messages) =>
-		coordinateRecordsOf(messages).map((value) => ({ kind: "coordinate", value })),
+	6: recordReader(coordinatesMsgpack, (messages) =>
+		toCoordinateRecords(messages).map((value) => ({ kind: "coordinate", value })),
 	),
-	7: from(queryMsgpack, (value) => [{ kind: "query", value }]),
-	9: from(autopilotMsgpack, (value) => [{ kind: "autopilot", value }]),
-	17: from(tokenMsgpack, (token) => {
+	7: recordReader(queryMsgpack, (value) => [{ kind: "query", value }]),
+	9: recordReader(autopilotMsgpack, (value) => [{ kind: "autopilot", value }]),
+	17: recordReader(tokenMsgpack, (token) => {
 		// Tokens from before Consul 1.4 have no accessor ID.
 		return token.accessorId === "" ? [] : [{ kind: "acl-token", value: storedToken(token) }];
 	}),
-	19: from(policyMsgpack, (policy) => [{ kind: "acl-policy", value: withoutHash(policy) }]),
-	23: from(roleMsgpack, (role) => [{ kind: "acl-role", value: storedRole(role) }]),
-	25: from(bindingRuleMsgpack, (rule) => [{ kind: "acl-binding-rule", value: rule }]),
-	27: from(authMethodMsgpack, (method) => [{ kind: "acl-auth-method", value: method }]),
+	19: recordReader(policyMsgpack, (policy) => [{ kind: "acl-policy", value: withoutHash(policy) }]),
+	23: recordReader(roleMsgpack, (role) => [{ kind: "acl-role", value: storedRole(role) }]),
+	25: recordReader(bindingRuleMsgpack, (rule) => [{ kind: "acl-binding-rule", value: rule }]),
+	27: recordReader(authMethodMsgpack, (method) => [{ kind: "acl-auth-method", value: method }]),
 };
 
 const header = struct({ LastIndex: u64 });
@@ -96,22 +96,22 @@ export function* convertConsulState(
 			yield;
 		}
 
-		const number = reader.byte() & ~consulSkippable;
+		const recordType = reader.byte() & ~consulSkippable;
 		try {
-			const known = readers[number];
-			if (number === indexType) indexes.add(indexRow.read(reader));
-			else if (known === undefined) {
+			const readRecords = readers[recordType];
+			if (recordType === indexType) indexes.add(indexRow.read(reader));
+			else if (readRecords === undefined) {
 				yield* reader.skipInSteps();
-				counts.set(number, (counts.get(number) ?? 0) + 1);
+				counts.set(recordType, (counts.get(recordType) ?? 0) + 1);
 			} else {
-				for (const record of known(reader)) {
+				for (const record of readRecords(reader)) {
 					indexes.note(record);
 					add(record);
 					if (isPauseDue()) yield;
 				}
 			}
 		} catch (error) {
-			const name = nameOf(number);
+			const name = recordTypeName(recordType);
 			throw new DiscoError(
 				"SNAPSHOT_INVALID",
 				`the snapshot cannot be read: record ${name} at byte ${at}: ${errorMessage(error)}`,
@@ -119,7 +119,7 @@ export function* convertConsulState(
 		}
 	}
 
-	for (const [number, count] of counts) skipped.set(nameOf(number), (skipped.get(nameOf(number)) ?? 0) + count);
+	for (const [recordType, count] of counts) skipped.set(recordTypeName(recordType), (skipped.get(recordTypeName(recordType)) ?? 0) + count);
 
 	for (const record of indexes.records()) {
 		add(record);
@@ -138,6 +138,6 @@ export function* encodeConsulState(state: Uint8Array, skipped: Map<string, numbe
 	return [...pieces, encoder.end()];
 }
 
-function nameOf(type: number): string {
+function recordTypeName(type: number): string {
 	return consulRecordNames[type] ?? `type ${type}`;
 }

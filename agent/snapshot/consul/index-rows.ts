@@ -1,7 +1,7 @@
 import type { SnapshotRecord } from "../../state/index.ts";
 
 /** Since Consul 1.13, the rows of the local cluster have this prefix. */
-const localPeer = "peer.~:";
+const localPeerPrefix = "peer.~:";
 
 /**
  * Collects Consul's index rows, which hold the index of the last change to each table, node and service.
@@ -20,7 +20,7 @@ export class IndexRows {
 	}
 
 	add({ Key: key, Value: index }: { readonly Key: string; readonly Value: number }): void {
-		const name = (key.startsWith(localPeer) ? key.slice(localPeer.length) : key).toLowerCase();
+		const name = (key.startsWith(localPeerPrefix) ? key.slice(localPeerPrefix.length) : key).toLowerCase();
 		this.#rows.set(name, Math.max(index, this.#rows.get(name) ?? 0));
 	}
 
@@ -32,9 +32,9 @@ export class IndexRows {
 
 	/** Returns the indexes as records of disco's state. */
 	*records(): Generator<SnapshotRecord> {
-		const rowOf = (name: string) => this.#rows.get(name) ?? this.#lastIndex;
-		const checks = rowOf("checks");
-		const catalog = { nodes: rowOf("nodes"), services: rowOf("services"), checks, namedChecks: checks };
+		const rowIndex = (name: string) => this.#rows.get(name) ?? this.#lastIndex;
+		const checks = rowIndex("checks");
+		const catalog = { nodes: rowIndex("nodes"), services: rowIndex("services"), checks, namedChecks: checks };
 
 		yield {
 			kind: "indexes",
@@ -49,7 +49,7 @@ export class IndexRows {
 		};
 
 		for (const node of this.#nodes) {
-			yield { kind: "node-indexes", value: { node, services: rowOf(`node.${node}`), checks } };
+			yield { kind: "node-indexes", value: { node, services: rowIndex(`node.${node}`), checks } };
 		}
 
 		for (const [name, index] of this.#rows) {
@@ -59,11 +59,11 @@ export class IndexRows {
 
 		if (!this.#hasAcls) return;
 		const value = {
-			policies: rowOf("acl-policies"),
-			roles: rowOf("acl-roles"),
-			tokens: rowOf("acl-tokens"),
-			authMethods: rowOf("acl-auth-methods"),
-			bindingRules: rowOf("acl-binding-rules"),
+			policies: rowIndex("acl-policies"),
+			roles: rowIndex("acl-roles"),
+			tokens: rowIndex("acl-tokens"),
+			authMethods: rowIndex("acl-auth-methods"),
+			bindingRules: rowIndex("acl-binding-rules"),
 			bootstrap: this.#rows.get("acl-token-bootstrap") ?? 0,
 		};
 		yield { kind: "acl-indexes", value };
@@ -71,17 +71,17 @@ export class IndexRows {
 }
 
 /** Converts disco's index records to Consul's index rows. */
-export function* indexRowsOf(
+export function* toIndexRows(
 	records: readonly SnapshotRecord[],
 	nodes: ReadonlyMap<string, { readonly node: string }>,
 ): Generator<readonly [key: string, index: number]> {
 	for (const record of records) {
 		// An index of 0 means that nothing has changed yet, and Consul has no row for it.
-		for (const row of rowsOf(record, nodes)) if (row[1] > 0) yield row;
+		for (const row of rowsForRecord(record, nodes)) if (row[1] > 0) yield row;
 	}
 }
 
-function rowsOf(
+function rowsForRecord(
 	record: SnapshotRecord,
 	nodes: ReadonlyMap<string, { readonly node: string }>,
 ): readonly (readonly [string, number])[] {
@@ -127,6 +127,6 @@ function rowsOf(
 function forEveryVersion(name: string, index: number): readonly (readonly [string, number])[] {
 	return [
 		[name, index],
-		[localPeer + name, index],
+		[localPeerPrefix + name, index],
 	];
 }

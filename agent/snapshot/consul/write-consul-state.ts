@@ -21,7 +21,7 @@ import {
 	sessionMsgpack,
 	tokenMsgpack,
 } from "../../structs/index.ts";
-import { indexRowsOf } from "./index-rows.ts";
+import { toIndexRows } from "./index-rows.ts";
 
 const header = struct({ LastIndex: u64 });
 const indexRow = struct({ Key: string, Value: u64 });
@@ -46,7 +46,7 @@ const noBytes = new Uint8Array();
 const serverServiceId = "consul";
 const memberCheckId = "serfHealth";
 /** Kinds of records that Consul derives itself, or that only say when another record changed. */
-const derived: ReadonlySet<SnapshotRecord["kind"]> = new Set([
+const derivedKinds: ReadonlySet<SnapshotRecord["kind"]> = new Set([
 	"indexes",
 	"node-indexes",
 	"service-index",
@@ -61,7 +61,7 @@ const derived: ReadonlySet<SnapshotRecord["kind"]> = new Set([
  * that have this check but are not in its gossip pool, together with their sessions. Without the check, the nodes stay
  * until they join, and the check is then added again.
  */
-export function* consulStateOf(
+export function* writeConsulState(
 	records: Iterable<SnapshotRecord>,
 	lastIndex: number,
 	leftOut: Map<SnapshotRecord["kind"], number>,
@@ -82,7 +82,7 @@ export function* consulStateOf(
 	}
 
 	function register(node: NodeRecord, content: Partial<Parameters<typeof registerRequest.write>[1]>): void {
-		write(types.register, registerRequest, { ...registrationOf(node), ...content });
+		write(types.register, registerRequest, { ...nodeRegistration(node), ...content });
 	}
 
 	for (const record of records) {
@@ -91,8 +91,8 @@ export function* consulStateOf(
 			register(record.value, {});
 		} else if (record.kind === "service") services.push(record.value);
 		else if (record.kind === "check") checks.push(record.value);
-		else if (derived.has(record.kind)) indexes.push(record);
-		else if (!writeSingle(record as { kind: Kind; value: never }, write))
+		else if (derivedKinds.has(record.kind)) indexes.push(record);
+		else if (!writeStandalone(record as { kind: Kind; value: never }, write))
 			leftOut.set(record.kind, (leftOut.get(record.kind) ?? 0) + 1);
 		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
 	}
@@ -113,19 +113,19 @@ export function* consulStateOf(
 		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
 	}
 
-	for (const [Key, Value] of indexRowsOf(indexes, nodes)) write(types.index, indexRow, { Key, Value });
+	for (const [Key, Value] of toIndexRows(indexes, nodes)) write(types.index, indexRow, { Key, Value });
 	yield writer.finish();
 }
 
 type Write = <Value>(type: number, codec: Codec<Value>, value: Value) => void;
 
 type Kind = SnapshotRecord["kind"];
-type ValueOf<K extends Kind> = Extract<SnapshotRecord, { readonly kind: K }>["value"];
+type RecordValue<K extends Kind> = Extract<SnapshotRecord, { readonly kind: K }>["value"];
 
 /**
  * Writers for the records that do not depend on other records. Consul does not support the kinds that are missing here.
  */
-const writers: { readonly [K in Kind]?: (value: ValueOf<K>, write: Write) => void } = {
+const writers: { readonly [K in Kind]?: (value: RecordValue<K>, write: Write) => void } = {
 	kv: (value, write) => write(types.kv, keyMsgpack, value),
 	tombstone: ({ key, index }, write) => {
 		const entry = { key, flags: 0n, value: noBytes, lockIndex: 0, createIndex: 0, modifyIndex: index };
@@ -146,7 +146,7 @@ const writers: { readonly [K in Kind]?: (value: ValueOf<K>, write: Write) => voi
 };
 
 /** Writes a record that does not depend on other records. Returns false if Consul does not support its kind. */
-function writeSingle<K extends Kind>({ kind, value }: { kind: K; value: ValueOf<K> }, write: Write): boolean {
+function writeStandalone<K extends Kind>({ kind, value }: { kind: K; value: RecordValue<K> }, write: Write): boolean {
 	const writeValue = writers[kind];
 	writeValue?.(value, write);
 	return writeValue !== undefined;
@@ -161,7 +161,7 @@ function withLinks<Record extends AclRoleRecord | AclTokenRecord>(record: Record
 	return { ...record, policies: record.policies.map(linkTo) };
 }
 
-function registrationOf(node: NodeRecord) {
+function nodeRegistration(node: NodeRecord) {
 	return {
 		...registerRequest.zero,
 		Datacenter: node.datacenter,

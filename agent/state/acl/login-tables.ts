@@ -14,11 +14,11 @@ import type {
 /** Stores records under a single case-insensitive key, which never changes. */
 class KeyedTable<Content, Value extends Content & Indexed> {
 	protected readonly table: ListedTable<Value>;
-	readonly #keyOf: (content: Content) => string;
+	readonly #getKey: (content: Content) => string;
 
-	constructor(name: TableName, keyOf: (content: Content) => string, watches: Watches, journal: Journal) {
+	constructor(name: TableName, getKey: (content: Content) => string, watches: Watches, journal: Journal) {
 		this.table = new ListedTable(name, watches, journal);
-		this.#keyOf = keyOf;
+		this.#getKey = getKey;
 	}
 
 	get sizeBytes(): number {
@@ -36,7 +36,7 @@ class KeyedTable<Content, Value extends Content & Indexed> {
 
 	/** Creates or replaces a record. */
 	set(index: number, content: Content): void {
-		const previous = this.table.get(tableKey(this.#keyOf(content)));
+		const previous = this.table.get(tableKey(this.#getKey(content)));
 		this.load({ ...content, createIndex: previous?.createIndex ?? index, modifyIndex: index } as Value);
 		this.table.changed(index);
 	}
@@ -54,7 +54,7 @@ class KeyedTable<Content, Value extends Content & Indexed> {
 
 	/** Loads a snapshot record into a new table. */
 	load(record: Value): void {
-		this.table.put(tableKey(this.#keyOf(record)), record);
+		this.table.put(tableKey(this.#getKey(record)), record);
 	}
 
 	/** Sets the table's index at the end of a restore. */

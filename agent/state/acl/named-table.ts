@@ -56,8 +56,8 @@ export class AclNamedTable<Value extends Named> {
 		const { id, name } = content as unknown as Named;
 		const holder = this.#table.get(nameKey(name));
 		if (holder !== undefined && foldCase(holder.id) !== foldCase(id)) {
-			const text = `A ${this.#kind} with name "${name}" already exists`;
-			throw new DiscoError("ACL_NAME_TAKEN", text);
+			const message = `A ${this.#kind} with name "${name}" already exists`;
+			throw new DiscoError("ACL_NAME_TAKEN", message);
 		}
 
 		const previous = this.#byId(id);

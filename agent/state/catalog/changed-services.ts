@@ -7,7 +7,7 @@ import type { CatalogTables, ServiceIndex } from "./tables.ts";
 /**
  * Caches the entries of each service. They never go stale, because each change gives the service a new index record.
  */
-const known = new WeakMap<ServiceIndex, readonly ChangedService[]>();
+const entryCache = new WeakMap<ServiceIndex, readonly ChangedService[]>();
 
 /**
  * Returns the services that have changed since the index `since`. If any service has lost its last instance, it returns
@@ -20,8 +20,8 @@ export function* changedServices(tables: CatalogTables, since: number): Steps<Se
 	for (const each of tables.allServiceIndexes()) if (IsWhole || each.index > since) changed.push(each);
 
 	const services = yield* flatMapInSteps(changed, (each) => {
-		const entries = known.get(each) ?? entriesOf(tables.instances(each.service), each.index);
-		known.set(each, entries);
+		const entries = entryCache.get(each) ?? buildEntries(tables.instances(each.service), each.index);
+		entryCache.set(each, entries);
 		return entries;
 	});
 
@@ -29,7 +29,7 @@ export function* changedServices(tables: CatalogTables, since: number): Steps<Se
 }
 
 /** Returns one entry for each capitalization of the name, because ACL rules are case-sensitive. */
-function entriesOf(instances: readonly ServiceRecord[], Index: number): readonly ChangedService[] {
+function buildEntries(instances: readonly ServiceRecord[], Index: number): readonly ChangedService[] {
 	const HasRoutes = instances.some(({ meta }) => routeMetaKeys.some((key) => meta?.[key] !== undefined));
 	const HasTags = instances.some(({ tags }) => (tags?.length ?? 0) > 0);
 	const names = new Set(instances.map(({ service }) => service));

@@ -21,7 +21,7 @@ export interface InstanceTables {
 }
 
 /** Combines a service with its node and the checks that apply to it. */
-export function instanceOf(
+export function buildInstance(
 	{ nodes, nodeChecks, serviceChecks }: InstanceTables,
 	service: ServiceRecord,
 ): InstanceRecord {
@@ -31,9 +31,9 @@ export function instanceOf(
 	if (node === undefined)
 		throw new Error(`invariant broken: service ${service.id} refers to the missing node ${service.node}`);
 
-	const ofNode = nodeChecks.prefixed(nodeKey);
-	const ofService = serviceChecks.prefixed(compositeKey(name, foldCase(service.id)));
-	return Object.freeze({ node, service, checks: Object.freeze(ofNode.concat(ofService)) });
+	const checksOnNode = nodeChecks.prefixed(nodeKey);
+	const checksOnService = serviceChecks.prefixed(compositeKey(name, foldCase(service.id)));
+	return Object.freeze({ node, service, checks: Object.freeze(checksOnNode.concat(checksOnService)) });
 }
 
 /**
@@ -42,7 +42,7 @@ export function instanceOf(
  */
 export class LongInstanceLists {
 	readonly #tables: InstanceTables;
-	readonly #underWay = new Map<string, { readonly index: number; readonly list: () => Steps<InstanceRecord[]> }>();
+	readonly #inFlight = new Map<string, { readonly index: number; readonly list: () => Steps<InstanceRecord[]> }>();
 
 	constructor(tables: InstanceTables) {
 		this.#tables = tables;
@@ -59,17 +59,17 @@ export class LongInstanceLists {
 	 */
 	*read(name: string, index: number): Steps<InstanceRecord[] | undefined> {
 		const prefix = compositeKey(foldCase(name));
-		const isJoining = this.#underWay.has(prefix);
-		const underWay = this.#underWay.get(prefix) ?? { index, list: sharedSteps(this.#collect(prefix)) };
-		this.#underWay.set(prefix, underWay);
+		const isJoining = this.#inFlight.has(prefix);
+		const inFlight = this.#inFlight.get(prefix) ?? { index, list: sharedSteps(this.#collect(prefix)) };
+		this.#inFlight.set(prefix, inFlight);
 
 		try {
 			// One change can wake thousands of readers. Yield first, so that they do not all run a step in the same turn.
 			if (isJoining) yield;
-			const list = yield* underWay.list();
-			return underWay.index === index ? list : undefined;
+			const list = yield* inFlight.list();
+			return inFlight.index === index ? list : undefined;
 		} finally {
-			if (this.#underWay.get(prefix) === underWay) this.#underWay.delete(prefix);
+			if (this.#inFlight.get(prefix) === inFlight) this.#inFlight.delete(prefix);
 		}
 	}
 
@@ -87,7 +87,7 @@ export class LongInstanceLists {
 		do {
 			yield;
 			const range = { after, countMax: instancesPerStep };
-			after = copy.instances.visitSome(prefix, range, (service) => found.push(instanceOf(copy, service)));
+			after = copy.instances.visitSome(prefix, range, (service) => found.push(buildInstance(copy, service)));
 		} while (after !== undefined);
 		return found;
 	}

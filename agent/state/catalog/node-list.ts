@@ -30,7 +30,7 @@ export class NodeList {
 		return changed;
 	}
 
-	read({ index, count, indexes, names, getInfo: infoOf }: Source): readonly NodeInfoRecord[] {
+	read({ index, count, indexes, names, getInfo }: Source): readonly NodeInfoRecord[] {
 		if (index === this.#index) return this.#all;
 
 		const all: NodeInfoRecord[] = [];
@@ -38,7 +38,7 @@ export class NodeList {
 		for (const { node, services, checks } of indexes()) {
 			const isUnchanged = services <= this.#index && checks <= this.#index;
 			const at = isUnchanged ? this.#positions.get(node) : undefined;
-			const info = at === undefined ? infoOf(node) : this.#all[at];
+			const info = at === undefined ? getInfo(node) : this.#all[at];
 			if (info === undefined) continue;
 			all.push(info);
 			order.push(node);
@@ -51,7 +51,7 @@ export class NodeList {
 				this.#positions = new Map(order.map((node, at) => [node, at]));
 		} else {
 			// Some nodes have no index record, because they come from an older version's snapshot, so reload all nodes.
-			this.#all = Object.freeze(names().flatMap((node) => infoOf(node) ?? []));
+			this.#all = Object.freeze(names().flatMap((node) => getInfo(node) ?? []));
 			this.#positions = new Map();
 		}
 		return this.#all;

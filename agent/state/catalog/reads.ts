@@ -14,10 +14,10 @@ import type {
 	StringMap,
 	TaggedService,
 } from "../records.ts";
-import { followAll, type WatchSet } from "../watch-set.ts";
+import { markIndexAsShared, type WatchSet } from "../watch-set.ts";
 import type { Watches } from "../watches.ts";
 import { changedServices } from "./changed-services.ts";
-import { type InstanceTables, instanceOf, LongInstanceLists } from "./long-instance-lists.ts";
+import { type InstanceTables, buildInstance, LongInstanceLists } from "./long-instance-lists.ts";
 import { NodeList } from "./node-list.ts";
 import { ServiceLists } from "./service-lists.ts";
 import { ServiceTags } from "./service-tags.ts";
@@ -32,7 +32,7 @@ const checksPerStep = 2_048;
  * Up to this many failing checks are read from their own index in a single step, which is faster than scanning all
  * checks.
  */
-const failingAtOnceMax = 16_384;
+const failingInOneStepMax = 16_384;
 /** Lists are prepared in steps if more services or nodes than this have changed. */
 const preparedNamesMin = 64;
 /** With more services than this, finding the changed ones and building the result are separate steps. */
@@ -40,7 +40,7 @@ const namesPerStep = 2_048;
 /** Number of instances or checks that are prepared in one step, which takes about a millisecond. */
 const preparedPerStep = 512;
 
-const nothing: readonly never[] = Object.freeze([]);
+const emptyList: readonly never[] = Object.freeze([]);
 const noMeta: StringMap = Object.freeze({});
 
 /**
@@ -68,7 +68,7 @@ export class CatalogReads {
 
 	nodes(watchSet?: WatchSet, meta: StringMap = noMeta): QueryResult<readonly NodeRecord[]> {
 		watchSet?.addTable(this.#watches, "nodes");
-		return this.#list(`nodes ${metaKey(meta)}`, this.#tables.indexes.nodes, () =>
+		return this.#cachedList(`nodes ${metaKey(meta)}`, this.#tables.indexes.nodes, () =>
 			[...this.#tables.nodes()].filter((node) => hasMeta(node, meta)),
 		);
 	}
@@ -76,7 +76,7 @@ export class CatalogReads {
 	node(name: string, watchSet?: WatchSet): QueryResult<NodeRecord | undefined> {
 		watchSet?.add(this.#watches, "node", foldCase(name));
 		const node = this.#tables.node(name);
-		if (node === undefined) followAll(watchSet);
+		if (node === undefined) markIndexAsShared(watchSet);
 		return { index: node?.modifyIndex ?? atLeastOne(this.#tables.indexes.nodes), value: node };
 	}
 
@@ -95,41 +95,41 @@ export class CatalogReads {
 		const { services, nodes } = this.#tables.indexes;
 		const index = Object.keys(meta).length > 0 ? Math.max(services, nodes) : services;
 		return this.#cached(`services ${metaKey(meta)}`, index, () => {
-			const kept = this.#tagsFor(meta);
-			const value = kept.read();
-			this.#cache.set(tagsKey(meta), { index: 0, value: kept }, value.length + 1);
+			const serviceTags = this.#tagsFor(meta);
+			const value = serviceTags.read();
+			this.#cache.set(tagsKey(meta), { index: 0, value: serviceTags }, value.length + 1);
 			return { value, recordCount: value.length };
 		});
 	}
 
 	*serviceInstances(name: string, watchSet?: WatchSet): Steps<QueryResult<readonly InstanceRecord[]>> {
 		watchSet?.add(this.#watches, "service", foldCase(name));
-		const question = instancesKey(name);
+		const cacheKey = instancesKey(name);
 
 		for (;;) {
 			const index = this.#tables.serviceIndex(name);
 			// Use `peek`, because updating the eviction order would cost more than reading an evicted service again.
-			const cached = this.#cache.peek(question);
+			const cached = this.#cache.peek(cacheKey);
 			if (cached !== undefined && cached.index === index)
 				return { index: atLeastOne(index), value: cached.value as readonly InstanceRecord[] };
-			if (index === undefined || !this.#longLists.isLong(name)) return this.#serviceInstances(name, watchSet);
+			if (index === undefined || !this.#longLists.isLong(name)) return this.#readInstancesInOneStep(name, watchSet);
 
 			const found = yield* this.#longLists.read(name, index);
 			if (found === undefined) continue;
 
 			const isCurrent = this.#tables.serviceIndex(name) === index;
-			return isCurrent ? this.#list(question, index, () => found) : { index, value: Object.freeze(found) };
+			return isCurrent ? this.#cachedList(cacheKey, index, () => found) : { index, value: Object.freeze(found) };
 		}
 	}
 
-	#serviceInstances(name: string, watchSet: WatchSet | undefined): QueryResult<readonly InstanceRecord[]> {
+	#readInstancesInOneStep(name: string, watchSet: WatchSet | undefined): QueryResult<readonly InstanceRecord[]> {
 		const index = this.#tables.serviceIndex(name);
 		if (index === undefined) {
-			followAll(watchSet);
-			return { index: this.#absentServiceIndex(), value: nothing };
+			markIndexAsShared(watchSet);
+			return { index: this.#absentServiceIndex(), value: emptyList };
 		}
-		return this.#list(instancesKey(name), index, () =>
-			this.#tables.instances(name).map((service) => instanceOf(this.#instanceTables, service)),
+		return this.#cachedList(instancesKey(name), index, () =>
+			this.#tables.instances(name).map((service) => buildInstance(this.#instanceTables, service)),
 		);
 	}
 
@@ -142,27 +142,27 @@ export class CatalogReads {
 		const changed = this.#services.changed(this.#tables.allServiceIndexes());
 
 		// A service with a very large number of instances cannot be read in one step.
-		const long = new Map<string, QueryResult<readonly InstanceRecord[]>>();
+		const longResults = new Map<string, QueryResult<readonly InstanceRecord[]>>();
 		const isPauseDue = pauseCounter();
 		for (const name of changed) {
-			if (this.#longLists.isLong(name)) long.set(name, yield* this.serviceInstances(name));
+			if (this.#longLists.isLong(name)) longResults.set(name, yield* this.serviceInstances(name));
 			else if (isPauseDue()) yield;
 		}
 
-		const instancesOf = (name: string) => (long.get(name) ?? this.#serviceInstances(name, undefined)).value;
-		yield* this.#prepare(changed, (name) => instancesOf(name).length);
+		const getInstances = (name: string) => (longResults.get(name) ?? this.#readInstancesInOneStep(name, undefined)).value;
+		yield* this.#prepare(changed, (name) => getInstances(name).length);
 
 		// A very large service may change faster than it can be read. The result then has the index from the start of the
 		// read, so that the caller reads again.
 		const outdated = new Set(
-			[...long].filter(([name, { index }]) => index !== this.#tables.serviceIndex(name)).map(([name]) => name),
+			[...longResults].filter(([name, { index }]) => index !== this.#tables.serviceIndex(name)).map(([name]) => name),
 		);
 
 		const index = this.#newestIndex();
 		const value = this.#services.read({
 			index,
 			services: () => this.#tables.allServiceIndexes(),
-			getInstances: instancesOf,
+			getInstances,
 			outdated,
 		});
 		return { index: atLeastOne(outdated.size === 0 ? index : startIndex), value };
@@ -177,12 +177,12 @@ export class CatalogReads {
 	serviceChecks(name: string, watchSet?: WatchSet, meta: StringMap = noMeta): QueryResult<readonly CheckRecord[]> {
 		watchSet?.add(this.#watches, "service", foldCase(name));
 		watchSet?.add(this.#watches, "named-checks", foldCase(name));
-		followAll(watchSet);
+		markIndexAsShared(watchSet);
 
-		const ofInstances = this.#tables.serviceIndex(name);
-		const index = Math.max(ofInstances ?? this.#absentServiceIndex(), this.#tables.indexes.namedChecks);
-		if (ofInstances === undefined && this.#tables.namedChecks(name).length === 0) return { index, value: nothing };
-		return this.#list(`service-checks ${foldCase(name)} ${metaKey(meta)}`, index, () =>
+		const serviceIndex = this.#tables.serviceIndex(name);
+		const index = Math.max(serviceIndex ?? this.#absentServiceIndex(), this.#tables.indexes.namedChecks);
+		if (serviceIndex === undefined && this.#tables.namedChecks(name).length === 0) return { index, value: emptyList };
+		return this.#cachedList(`service-checks ${foldCase(name)} ${metaKey(meta)}`, index, () =>
 			this.#checksOfService(name, meta),
 		);
 	}
@@ -192,7 +192,7 @@ export class CatalogReads {
 		const node = this.#tables.node(name);
 		const { nodes, services } = this.#tables.indexes;
 		if (node === undefined) {
-			followAll(watchSet);
+			markIndexAsShared(watchSet);
 			return { index: atLeastOne(Math.max(nodes, services)), value: undefined };
 		}
 
@@ -209,11 +209,11 @@ export class CatalogReads {
 		const index = this.#tables.nodeIndexes(name)?.checks ?? 0;
 		const found =
 			index === 0
-				? { index: atLeastOne(this.#tables.indexes.checks), value: nothing }
-				: this.#list(`node-checks ${foldCase(name)}`, index, () => this.#tables.checksOfNode(name));
+				? { index: atLeastOne(this.#tables.indexes.checks), value: emptyList }
+				: this.#cachedList(`node-checks ${foldCase(name)}`, index, () => this.#tables.checksOfNode(name));
 
 		// If the node has no checks, removing it advances the index.
-		if (found.value.length === 0) followAll(watchSet);
+		if (found.value.length === 0) markIndexAsShared(watchSet);
 		return found;
 	}
 
@@ -261,41 +261,41 @@ export class CatalogReads {
 		watchSet?: WatchSet,
 		meta: StringMap = noMeta,
 	): Steps<QueryResult<readonly CheckRecord[]>> {
-		const { cacheKey: question, index, hasStatus, isFiltered } = this.#checksQuestion(status, watchSet, meta);
+		const { cacheKey, index, hasStatus, isFiltered } = this.#buildChecksQuery(status, watchSet, meta);
 		const isFailing = status !== "any" && status.toLowerCase() !== "passing";
-		const isFew = isFailing ? this.#tables.failingCount <= failingAtOnceMax : this.#tables.checks.size <= checksPerStep;
+		const fitsInOneStep = isFailing ? this.#tables.failingCount <= failingInOneStepMax : this.#tables.checks.size <= checksPerStep;
 
-		if (isFew || this.#cachedAt(question, index) !== undefined) {
-			return this.#list(question, index, () => {
+		if (fitsInOneStep || this.#cachedAt(cacheKey, index) !== undefined) {
+			return this.#cachedList(cacheKey, index, () => {
 				const checks = isFailing ? this.#tables.failingChecks() : this.#tables.checks.values();
 				return [...checks].filter((check) => hasStatus(check) && (!isFiltered || this.#nodeHasMeta(check.node, meta)));
 			});
 		}
 
 		// Try to patch the previous result with the checks that have changed since.
-		const { lastChecks, checks } = this.#tables;
-		const checkAt = (order: string) => {
-			const check = checks.get(order);
+		const { checkLists, checks } = this.#tables;
+		const checkAt = (sortKey: string) => {
+			const check = checks.get(sortKey);
 			return check !== undefined && hasStatus(check) ? check : undefined;
 		};
-		const now = isFiltered ? undefined : lastChecks.refresh(question, checkAt);
-		if (now !== undefined) {
-			const result = this.#list(question, index, () => now.list);
-			lastChecks.keep(question, result);
+		const refreshed = isFiltered ? undefined : checkLists.refresh(cacheKey, checkAt);
+		if (refreshed !== undefined) {
+			const result = this.#cachedList(cacheKey, index, () => refreshed.list);
+			checkLists.keep(cacheKey, result);
 			return result;
 		}
 
-		const { position } = lastChecks;
+		const { position } = checkLists;
 		// Collect the matching nodes now, because they can change between steps.
 		const nodes = isFiltered ? new Set(this.nodes(undefined, meta).value.map(({ node }) => foldCase(node))) : undefined;
 		const matches = (check: CheckRecord) => hasStatus(check) && nodes?.has(foldCase(check.node)) !== false;
 		const found = yield* this.#matchingChecks(checks.clone(), matches);
 
-		const isCurrent = this.#checksQuestion(status, undefined, meta).index === index;
+		const isCurrent = this.#buildChecksQuery(status, undefined, meta).index === index;
 		const result = isCurrent
-			? this.#list(question, index, () => found)
+			? this.#cachedList(cacheKey, index, () => found)
 			: { index: atLeastOne(index), value: Object.freeze(found) };
-		if (!isFiltered) lastChecks.keep(question, result, position);
+		if (!isFiltered) checkLists.keep(cacheKey, result, position);
 		return result;
 	}
 
@@ -316,7 +316,7 @@ export class CatalogReads {
 		return found;
 	}
 
-	#checksQuestion(status: string, watchSet: WatchSet | undefined, meta: StringMap) {
+	#buildChecksQuery(status: string, watchSet: WatchSet | undefined, meta: StringMap) {
 		watchSet?.addTable(this.#watches, "checks");
 		const isFiltered = Object.keys(meta).length > 0;
 		if (isFiltered) watchSet?.addTable(this.#watches, "nodes");
@@ -344,8 +344,8 @@ export class CatalogReads {
 
 	instancesByAddress(address: string, watchSet?: WatchSet): QueryResult<readonly InstanceRecord[]> {
 		this.#watchAll(watchSet);
-		return this.#list(`address ${address}`, this.#newestIndex(), () =>
-			this.#tables.instancesAt(address).map((service) => instanceOf(this.#instanceTables, service)),
+		return this.#cachedList(`address ${address}`, this.#newestIndex(), () =>
+			this.#tables.instancesAt(address).map((service) => buildInstance(this.#instanceTables, service)),
 		);
 	}
 
@@ -383,18 +383,18 @@ export class CatalogReads {
 		const cached = this.#cachedAt(tagsKey(meta), 0) as ServiceTags | undefined;
 		if (cached !== undefined) return cached;
 
-		const kept = new ServiceTags({
+		const serviceTags = new ServiceTags({
 			changes: this.#tables.serviceChanges,
 			services: () => this.#tables.allServiceIndexes(),
 			getIndex: (name) => this.#tables.serviceIndex(name),
-			getInstances: (name) => this.#onNodesWith(meta, this.#tables.instances(name)),
+			getInstances: (name) => this.#filterByNodeMeta(meta, this.#tables.instances(name)),
 		});
-		this.#cache.set(tagsKey(meta), { index: 0, value: kept });
-		return kept;
+		this.#cache.set(tagsKey(meta), { index: 0, value: serviceTags });
+		return serviceTags;
 	}
 
 	/** Returns the instances that are on nodes with this metadata. */
-	#onNodesWith(meta: StringMap, instances: readonly ServiceRecord[]): readonly ServiceRecord[] {
+	#filterByNodeMeta(meta: StringMap, instances: readonly ServiceRecord[]): readonly ServiceRecord[] {
 		return Object.keys(meta).length === 0 ? instances : instances.filter(({ node }) => this.#nodeHasMeta(node, meta));
 	}
 
@@ -416,30 +416,30 @@ export class CatalogReads {
 		return Math.max(nodes, services, checks);
 	}
 
-	#list<Item>(question: string, index: number, compute: () => Item[]): QueryResult<readonly Item[]> {
-		return this.#cached<readonly Item[]>(question, index, () => {
+	#cachedList<Item>(cacheKey: string, index: number, compute: () => Item[]): QueryResult<readonly Item[]> {
+		return this.#cached<readonly Item[]>(cacheKey, index, () => {
 			const found = compute();
-			return { value: found.length === 0 ? nothing : Object.freeze(found), recordCount: found.length };
+			return { value: found.length === 0 ? emptyList : Object.freeze(found), recordCount: found.length };
 		});
 	}
 
 	/** Returns the cached result if it was computed at this index. */
-	#cachedAt(question: string, index: number): unknown {
-		const cached = this.#cache.get(question);
+	#cachedAt(cacheKey: string, index: number): unknown {
+		const cached = this.#cache.get(cacheKey);
 		return cached?.index === index ? cached.value : undefined;
 	}
 
 	#cached<Value>(
-		question: string,
+		cacheKey: string,
 		index: number,
 		compute: () => { readonly value: Value; readonly recordCount: number },
 	): QueryResult<Value> {
-		const cached = this.#cachedAt(question, index);
+		const cached = this.#cachedAt(cacheKey, index);
 		// The cast is safe: the cache key contains the method's name, and each method has one result type.
 		if (cached !== undefined) return { index: atLeastOne(index), value: cached as Value };
 
 		const { value, recordCount } = compute();
-		this.#cache.set(question, { index, value }, recordCount + 1);
+		this.#cache.set(cacheKey, { index, value }, recordCount + 1);
 		return { index: atLeastOne(index), value };
 	}
 }

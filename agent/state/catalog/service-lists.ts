@@ -46,12 +46,12 @@ export class ServiceLists {
 			count++;
 			if (index <= this.#index && !this.#outdated.has(service)) continue;
 
-			const lists = bySpelling(source.getInstances(service));
+			const lists = groupByExactName(source.getInstances(service));
 			this.#byName.set(service, lists);
 
 			const at = this.#positions.get(service);
 			const [list] = lists;
-			if (at !== undefined && list !== undefined && lists.length === 1 && nameOf(list) === nameOf(all[at]))
+			if (at !== undefined && list !== undefined && lists.length === 1 && serviceName(list) === serviceName(all[at]))
 				all[at] = list;
 			else isInPlace = false;
 		}
@@ -59,27 +59,27 @@ export class ServiceLists {
 		this.#index = source.index;
 		this.#outdated = source.outdated;
 		if (isInPlace && count === this.#byName.size) this.#all = Object.freeze(all);
-		else this.#arrange(source.services());
+		else this.#rebuild(source.services());
 		return this.#all;
 	}
 
 	/** Rebuilds the list after names were added or removed. */
-	#arrange(services: Iterable<ServiceIndex>): void {
+	#rebuild(services: Iterable<ServiceIndex>): void {
 		this.#byName = new Map([...services].map(({ service }) => [service, this.#byName.get(service) ?? []]));
-		const all = [...this.#byName.values()].flat().sort((a, b) => compareUtf8(nameOf(a), nameOf(b)));
+		const all = [...this.#byName.values()].flat().sort((a, b) => compareUtf8(serviceName(a), serviceName(b)));
 		this.#all = Object.freeze(all);
-		const positions = all.map((list, at) => [foldCase(nameOf(list)), at] as const);
+		const positions = all.map((list, at) => [foldCase(serviceName(list)), at] as const);
 		this.#positions = new Map(positions.filter(([name]) => this.#byName.get(name)?.length === 1));
 	}
 }
 
-function nameOf(list: Instances | undefined): string {
+function serviceName(list: Instances | undefined): string {
 	return list?.[0]?.service.service ?? "";
 }
 
 /** Returns one list for each capitalization of the name. Nearly all services have only one. */
-function bySpelling(instances: Instances): readonly Instances[] {
-	const first = nameOf(instances);
+function groupByExactName(instances: Instances): readonly Instances[] {
+	const first = serviceName(instances);
 	if (first !== "" && instances.every(({ service }) => service.service === first)) return [instances];
 	const names = [...new Set(instances.map(({ service }) => service.service))];
 	return names.map((name) => Object.freeze(instances.filter(({ service }) => service.service === name)));

@@ -34,7 +34,7 @@ export class ServiceTags {
 	readonly #cache = new Map<string, CachedTags>();
 	#all: readonly TaggedService[] = Object.freeze([]);
 	/** The entries that differ from those in `#all`, keyed by sort key. Undefined marks a removed entry. */
-	#moved = new Map<string, TaggedService | undefined>();
+	#patches = new Map<string, TaggedService | undefined>();
 	/** The position of the newest change that `#cache` contains; undefined before the first `read`. */
 	#position: number | undefined;
 
@@ -69,14 +69,14 @@ export class ServiceTags {
 		const before = this.#cache.get(name)?.entries ?? [];
 		const index = getIndex(name);
 		const instances = index === undefined ? [] : getInstances(name);
-		const entries = entriesOf(instances).map((entry) => before.find((known) => isSame(known, entry)) ?? entry);
+		const entries = collectTags(instances).map((entry) => before.find((known) => isSame(known, entry)) ?? entry);
 
 		if (index === undefined) this.#cache.delete(name);
 		else this.#cache.set(name, { index, entries });
 
 		if (entries.length === before.length && entries.every((entry) => before.includes(entry))) return instances.length;
-		for (const [service] of before) this.#moved.set(byteOrderKey(service), undefined);
-		for (const entry of entries) this.#moved.set(byteOrderKey(entry[0]), entry);
+		for (const [service] of before) this.#patches.set(byteOrderKey(service), undefined);
+		for (const entry of entries) this.#patches.set(byteOrderKey(entry[0]), entry);
 		return instances.length;
 	}
 
@@ -84,26 +84,26 @@ export class ServiceTags {
 	read(): readonly TaggedService[] {
 		for (const name of this.changed()) this.prepare(name);
 		this.#position = this.#source.changes.end;
-		if (this.#moved.size === 0) return this.#all;
+		if (this.#patches.size === 0) return this.#all;
 
 		const all =
-			this.#moved.size > patchedMax
+			this.#patches.size > patchedMax
 				? [...this.#cache.values()].flatMap(({ entries }) => entries).sort(([a], [b]) => compareUtf8(a, b))
-				: patchedList(this.#all, this.#moved, ([service]) => byteOrderKey(service));
-		this.#moved = new Map();
+				: patchedList(this.#all, this.#patches, ([service]) => byteOrderKey(service));
+		this.#patches = new Map();
 		this.#all = Object.freeze(all);
 		return this.#all;
 	}
 }
 
-function entriesOf(instances: readonly ServiceRecord[]): readonly TaggedService[] {
-	const tagsOf = new Map<string, Set<string>>();
+function collectTags(instances: readonly ServiceRecord[]): readonly TaggedService[] {
+	const tagsByName = new Map<string, Set<string>>();
 	for (const { service, tags } of instances) {
-		const known = tagsOf.get(service) ?? new Set();
-		tagsOf.set(service, known);
+		const known = tagsByName.get(service) ?? new Set();
+		tagsByName.set(service, known);
 		for (const tag of tags ?? []) known.add(tag);
 	}
-	return [...tagsOf].map(([service, tags]) => Object.freeze([service, Object.freeze([...tags])] as const));
+	return [...tagsByName].map(([service, tags]) => Object.freeze([service, Object.freeze([...tags])] as const));
 }
 
 function isSame([service, tags]: TaggedService, [otherService, otherTags]: TaggedService): boolean {

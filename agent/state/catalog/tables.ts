@@ -1,7 +1,7 @@
 import { compositeKey, foldCase } from "../byte-order.ts";
 import { deepFreeze } from "../freeze.ts";
 import type { Journal } from "../journal.ts";
-import { LastLists } from "../last-lists.ts";
+import { ListCache } from "../last-lists.ts";
 import { OrderedMap } from "../ordered-map.ts";
 import { RecentChanges } from "../recent-changes.ts";
 import type { CheckRecord, NodeRecord, ServiceRecord } from "../records.ts";
@@ -54,7 +54,7 @@ export class CatalogTables {
 	readonly #watches: Watches;
 	readonly #journal: Journal;
 	readonly #timeline: Timeline;
-	readonly #followers: CatalogFollowers;
+	readonly #dependents: CatalogDependents;
 	readonly #nodes: OrderedMap<NodeRecord>;
 	/** Keyed by node, service ID. */
 	readonly #services: OrderedMap<ServiceRecord>;
@@ -66,7 +66,7 @@ export class CatalogTables {
 	/** The lowercase names of the services whose index has advanced. */
 	readonly serviceChanges = new RecentChanges();
 	/** Caches long lists of checks, ordered by node, then check ID. */
-	readonly lastChecks = new LastLists(orderOfCheck);
+	readonly checkLists = new ListCache(checkSortKey);
 
 	// Derived from the tables above.
 	readonly #nodeNamesById: OrderedMap<string>;
@@ -82,19 +82,19 @@ export class CatalogTables {
 	/** Keyed by service name, node, check ID. */
 	readonly #namedChecks: OrderedMap<CheckRecord>;
 	/** The instances that have an address, keyed by address, service name, node, service ID. */
-	readonly #addressed: OrderedMap<ServiceRecord>;
+	readonly #instancesByAddress: OrderedMap<ServiceRecord>;
 	/** The checks that are not passing, keyed by node, check ID. */
 	readonly #failingChecks: OrderedMap<CheckRecord>;
 
 	constructor(
 		watches: Watches,
 		{ journal, timeline }: { readonly journal: Journal; readonly timeline: Timeline },
-		followers: CatalogFollowers,
+		dependents: CatalogDependents,
 	) {
 		this.#watches = watches;
 		this.#journal = journal;
 		this.#timeline = timeline;
-		this.#followers = followers;
+		this.#dependents = dependents;
 
 		this.#nodes = new OrderedMap<NodeRecord>(journal, recordBytes);
 		this.#services = new OrderedMap<ServiceRecord>(journal, serviceBytes);
@@ -107,7 +107,7 @@ export class CatalogTables {
 		this.#serviceChecks = new OrderedMap(journal);
 		this.#nodeChecks = new OrderedMap(journal);
 		this.#namedChecks = new OrderedMap(journal);
-		this.#addressed = new OrderedMap(journal);
+		this.#instancesByAddress = new OrderedMap(journal);
 		this.#failingChecks = new OrderedMap(journal);
 	}
 
@@ -173,12 +173,12 @@ export class CatalogTables {
 	 * address.
 	 */
 	instancesAt(address: string): ServiceRecord[] {
-		const own = address === "" ? [] : this.#addressed.prefixed(compositeKey(address));
+		const withOwnAddress = address === "" ? [] : this.#instancesByAddress.prefixed(compositeKey(address));
 		const nodes = [...this.#nodes.values()].filter((node) => node.address === address);
-		const ofNodes = nodes.flatMap(({ node }) => this.servicesOfNode(node).filter((service) => service.address === ""));
-		if (ofNodes.length === 0) return own;
+		const withNodeAddress = nodes.flatMap(({ node }) => this.servicesOfNode(node).filter((service) => service.address === ""));
+		if (withNodeAddress.length === 0) return withOwnAddress;
 
-		return [...own, ...ofNodes]
+		return [...withOwnAddress, ...withNodeAddress]
 			.map((service) => ({ service, order: instanceKey(service) }))
 			.sort((a, b) => (a.order < b.order ? -1 : 1))
 			.map(({ service }) => service);
@@ -251,7 +251,7 @@ export class CatalogTables {
 	putNode(index: number, record: NodeRecord): void {
 		const existing = this.node(record.node);
 		this.#unindexNode(existing);
-		this.#noteNode(existing, record);
+		this.#recordNodeChange(existing, record);
 		this.#indexNode(deepFreeze(record));
 
 		this.#tableChanged(index, "nodes");
@@ -270,8 +270,8 @@ export class CatalogTables {
 		this.#tableChanged(index, "nodes");
 		this.#watches.changed("node", name);
 		this.#watches.changed("node-services", name);
-		this.#noteNode(record, undefined);
-		this.#followers.nodeGone(index, record.node);
+		this.#recordNodeChange(record, undefined);
+		this.#dependents.nodeGone(index, record.node);
 	}
 
 	putService(index: number, record: ServiceRecord): void {
@@ -280,9 +280,9 @@ export class CatalogTables {
 		if (existing !== undefined && (existing.service !== record.service || existing.address !== record.address))
 			this.#unindexService(existing);
 		this.#indexService(deepFreeze(record));
-		this.#noteService(existing, record);
+		this.#recordServiceChange(existing, record);
 		if (existing !== undefined && foldCase(existing.service) !== foldCase(record.service))
-			this.#instanceGone(index, existing.service);
+			this.#instanceRemoved(index, existing.service);
 
 		this.#tableChanged(index, "services");
 		this.#nodeServicesChanged(index, record.node);
@@ -293,32 +293,32 @@ export class CatalogTables {
 	removeService(index: number, record: ServiceRecord): void {
 		this.#services.delete(compositeKey(foldCase(record.node), foldCase(record.id)));
 		this.#unindexService(record);
-		this.#noteService(record, undefined);
+		this.#recordServiceChange(record, undefined);
 		this.#tableChanged(index, "services");
 		this.#nodeServicesChanged(index, record.node);
-		this.#instanceGone(index, record.service);
+		this.#instanceRemoved(index, record.service);
 	}
 
 	putCheck(index: number, record: CheckRecord): void {
 		const existing = this.check(record.node, record.checkId);
 		if (existing !== undefined) this.#unindexCheck(existing);
 		this.#indexCheck(deepFreeze(record));
-		this.lastChecks.changed(orderOfCheck(record));
+		this.checkLists.changed(checkSortKey(record));
 
-		this.#noteCheck(existing, record);
+		this.#recordCheckChange(existing, record);
 		this.#checkChanged(index, record);
 		// If the check previously belonged to another service or to the node, that owner has changed, too.
-		if (existing !== undefined && !isOfSameService(existing, record)) this.#checkChanged(index, existing);
-		if (record.status === "critical") this.#followers.checkLost(index, record.node, record.checkId);
+		if (existing !== undefined && !belongToSameService(existing, record)) this.#checkChanged(index, existing);
+		if (record.status === "critical") this.#dependents.checkLost(index, record.node, record.checkId);
 	}
 
 	removeCheck(index: number, record: CheckRecord): void {
-		this.#checks.delete(orderOfCheck(record));
-		this.lastChecks.changed(orderOfCheck(record));
+		this.#checks.delete(checkSortKey(record));
+		this.checkLists.changed(checkSortKey(record));
 		this.#unindexCheck(record);
-		this.#noteCheck(record, undefined);
+		this.#recordCheckChange(record, undefined);
 		this.#checkChanged(index, record);
-		this.#followers.checkLost(index, record.node, record.checkId);
+		this.#dependents.checkLost(index, record.node, record.checkId);
 	}
 
 	snapshot(): CatalogSnapshot {
@@ -358,14 +358,14 @@ export class CatalogTables {
 		this.#indexes = Object.freeze({ ...noIndexes, ...indexes });
 	}
 
-	#noteNode(before: NodeRecord | undefined, after: NodeRecord | undefined): void {
+	#recordNodeChange(before: NodeRecord | undefined, after: NodeRecord | undefined): void {
 		const change = this.#timeline.isRecording ? nodeChange(before, after) : undefined;
 		if (change === undefined) return;
 		this.#timeline.add(change);
 		this.#timeline.touch("node", change.node ?? "", after !== undefined);
 	}
 
-	#noteService(before: ServiceRecord | undefined, after: ServiceRecord | undefined): void {
+	#recordServiceChange(before: ServiceRecord | undefined, after: ServiceRecord | undefined): void {
 		const change = this.#timeline.isRecording ? serviceChange(before, after) : undefined;
 		if (change === undefined) return;
 		this.#timeline.add(change);
@@ -373,7 +373,7 @@ export class CatalogTables {
 		if (after !== undefined) this.#timeline.touch("service", after.service, true);
 	}
 
-	#noteCheck(before: CheckRecord | undefined, after: CheckRecord | undefined): void {
+	#recordCheckChange(before: CheckRecord | undefined, after: CheckRecord | undefined): void {
 		const change = this.#timeline.isRecording ? checkChange(before, after) : undefined;
 		if (change === undefined) return;
 
@@ -405,12 +405,12 @@ export class CatalogTables {
 	#indexService(record: ServiceRecord): void {
 		this.#services.set(compositeKey(foldCase(record.node), foldCase(record.id)), record);
 		this.#instances.set(instanceKey(record), record);
-		if (record.address !== "") this.#addressed.set(compositeKey(record.address) + instanceKey(record), record);
+		if (record.address !== "") this.#instancesByAddress.set(compositeKey(record.address) + instanceKey(record), record);
 	}
 
 	#unindexService(record: ServiceRecord): void {
 		this.#instances.delete(instanceKey(record));
-		if (record.address !== "") this.#addressed.delete(compositeKey(record.address) + instanceKey(record));
+		if (record.address !== "") this.#instancesByAddress.delete(compositeKey(record.address) + instanceKey(record));
 	}
 
 	#checksFor(serviceId: string): OrderedMap<CheckRecord> {
@@ -432,11 +432,11 @@ export class CatalogTables {
 	}
 
 	#tableChanged(index: number, table: TableName & keyof CatalogIndexes): void {
-		this.#moveIndex(table, index);
+		this.#advanceIndex(table, index);
 		this.#watches.changed("table", table);
 	}
 
-	#moveIndex(name: keyof CatalogIndexes, index: number): void {
+	#advanceIndex(name: keyof CatalogIndexes, index: number): void {
 		const before = this.#indexes;
 		if (before[name] === index) return;
 
@@ -444,25 +444,25 @@ export class CatalogTables {
 			this.#indexes = before;
 		});
 		const { nodes, services, checks, extinction, namedChecks } = before;
-		const moved = { nodes, services, checks, extinction, namedChecks };
-		moved[name] = index;
-		this.#indexes = Object.freeze(moved);
+		const updated = { nodes, services, checks, extinction, namedChecks };
+		updated[name] = index;
+		this.#indexes = Object.freeze(updated);
 	}
 
 	#nodeServicesChanged(index: number, node: string): void {
-		this.#moveNodeIndexes(node, { services: index });
+		this.#advanceNodeIndexes(node, { services: index });
 		this.#watches.changed("node-services", foldCase(node));
 	}
 
 	#checkChanged(index: number, check: CheckRecord): void {
 		this.#tableChanged(index, "checks");
-		this.#moveNodeIndexes(check.node, { checks: index });
+		this.#advanceNodeIndexes(check.node, { checks: index });
 		this.#watches.changed("node-checks", foldCase(check.node));
 
 		if (check.serviceId === "") {
 			this.#servicesOfNodeChanged(index, check.node);
 			if (!isNamed(check)) return;
-			this.#moveIndex("namedChecks", index);
+			this.#advanceIndex("namedChecks", index);
 			this.#watches.changed("named-checks", foldCase(check.serviceName));
 			return;
 		}
@@ -471,11 +471,11 @@ export class CatalogTables {
 		if (service !== undefined) this.#serviceChanged(index, service.service);
 	}
 
-	#moveNodeIndexes(node: string, moved: Partial<NodeIndexes>): void {
+	#advanceNodeIndexes(node: string, updated: Partial<NodeIndexes>): void {
 		const name = foldCase(node);
 		const key = compositeKey(name);
 		const before = this.#nodeIndexes.get(key) ?? { node: name, services: 0, checks: 0 };
-		const { services = before.services, checks = before.checks } = moved;
+		const { services = before.services, checks = before.checks } = updated;
 		this.#nodeIndexes.set(key, Object.freeze({ node: name, services, checks }));
 	}
 
@@ -491,7 +491,7 @@ export class CatalogTables {
 		this.#watches.changed("service", service);
 	}
 
-	#instanceGone(index: number, serviceName: string): void {
+	#instanceRemoved(index: number, serviceName: string): void {
 		const service = foldCase(serviceName);
 		if (this.#instances.firstPrefixed(compositeKey(service)) !== undefined) {
 			this.#serviceChanged(index, service);
@@ -500,13 +500,13 @@ export class CatalogTables {
 
 		this.#serviceIndexes.delete(compositeKey(service));
 		this.serviceChanges.add(service);
-		this.#moveIndex("extinction", index);
+		this.#advanceIndex("extinction", index);
 		this.#watches.changed("service", service);
 	}
 }
 
 /** Is notified of changes that invalidate records outside of the catalog: sessions and coordinates. */
-export interface CatalogFollowers {
+export interface CatalogDependents {
 	/** Called when a check becomes critical, is written again while critical, or is removed. */
 	checkLost(index: number, node: string, checkId: string): void;
 	/** Called when a node is removed or renamed. */
@@ -539,7 +539,7 @@ function checkKey(record: CheckRecord): string {
 	return compositeKey(foldCase(record.node), foldCase(record.serviceId), foldCase(record.checkId));
 }
 
-function orderOfCheck({ node, checkId }: CheckRecord): string {
+function checkSortKey({ node, checkId }: CheckRecord): string {
 	return compositeKey(foldCase(node), foldCase(checkId));
 }
 
@@ -555,7 +555,7 @@ function isFailing({ status }: CheckRecord): boolean {
 	return status !== "passing";
 }
 
-function isOfSameService(a: CheckRecord, b: CheckRecord): boolean {
+function belongToSameService(a: CheckRecord, b: CheckRecord): boolean {
 	return (
 		foldCase(a.serviceId) === foldCase(b.serviceId) &&
 		(a.serviceId !== "" || foldCase(a.serviceName) === foldCase(b.serviceName))

@@ -21,8 +21,8 @@ export function catalogUsage(catalog: CatalogTables): QueryResult<CatalogUsage> 
 		names.add(service);
 		instances++;
 		if (connect?.["Native"] === true) meshInstances["connect-native"] = (meshInstances["connect-native"] ?? 0) + 1;
-		const ofKind = meshInstances[kind];
-		if (ofKind !== undefined) meshInstances[kind] = ofKind + 1;
+		const kindCount = meshInstances[kind];
+		if (kindCount !== undefined) meshInstances[kind] = kindCount + 1;
 		else if (service !== "consul") ordinaryInstances++;
 	}
 

@@ -15,13 +15,13 @@ import type { CatalogTables } from "./tables.ts";
 const aliveCheckId = "serfHealth";
 
 /** The fields that a service record has in addition to its content. */
-const addedToService: ReadonlySet<string> = new Set(["node", "createIndex", "modifyIndex"]);
+const ignoredInService: ReadonlySet<string> = new Set(["node", "createIndex", "modifyIndex"]);
 /**
  * The fields that are ignored when checks are compared. They include those that define how a check runs, because Consul
  * also ignores a change to only these.
  */
 const ignoredInCheck: ReadonlySet<string> = new Set([
-	...addedToService,
+	...ignoredInService,
 	...["serviceName", "serviceTags", "type", "interval", "timeout", "exposedPort"],
 ]);
 
@@ -75,8 +75,8 @@ function assertNameFree(
 	const isGainingId = holder.id === "" && !renaming;
 	if (isSameNode || isGainingId) return;
 
-	const alive = tables.check(holder.node, aliveCheckId);
-	if (alive === undefined || alive.status === "critical") return;
+	const aliveCheck = tables.check(holder.node, aliveCheckId);
+	if (aliveCheck === undefined || aliveCheck.status === "critical") return;
 
 	throw new DiscoError(
 		"NODE_NAME_TAKEN",
@@ -100,7 +100,7 @@ function ensureNode(
 	existing: NodeRecord | undefined,
 	registration: Registration,
 ): void {
-	const buildRecord = nodeRecord(registration, existing?.node ?? registration.node, existing);
+	const buildRecord = nodeRecordBuilder(registration, existing?.node ?? registration.node, existing);
 	if (existing !== undefined && sameContent(buildRecord(existing.modifyIndex), existing)) return;
 	tables.putNode(index, buildRecord(index));
 }
@@ -109,7 +109,7 @@ function ensureNode(
  * Returns a function that builds the node's record for a log index. `node` is the stored name, which a registration
  * with different capitalization does not change.
  */
-function nodeRecord(
+function nodeRecordBuilder(
 	{ id, address, datacenter, taggedAddresses, meta, locality }: Registration,
 	node: string,
 	existing: NodeRecord | undefined,
@@ -131,7 +131,7 @@ function renameNode(tables: CatalogTables, index: number, previous: NodeRecord, 
 	const node = tables.node(registration.node)?.node ?? registration.node;
 
 	// Add the new records first, so that no service is temporarily left without an instance.
-	tables.putNode(index, nodeRecord(registration, node, previous)(index));
+	tables.putNode(index, nodeRecordBuilder(registration, node, previous)(index));
 	for (const service of tables.servicesOfNode(previous.node))
 		putService(tables, index, { ...service, node, modifyIndex: index });
 	for (const check of tables.checksOfNode(previous.node))
@@ -142,7 +142,7 @@ function renameNode(tables: CatalogTables, index: number, previous: NodeRecord, 
 /** Writes a service on an existing node. Does nothing if the same content is already stored. */
 export function ensureService(tables: CatalogTables, index: number, node: string, content: ServiceContent): void {
 	const existing = tables.service(node, content.id);
-	if (existing?.node === node && sameContent(content, existing, addedToService)) return;
+	if (existing?.node === node && sameContent(content, existing, ignoredInService)) return;
 	const added = { node, createIndex: existing?.createIndex ?? index, modifyIndex: index };
 	putService(tables, index, Object.assign({}, content, added));
 }
@@ -153,9 +153,9 @@ function putService(tables: CatalogTables, index: number, record: ServiceRecord)
 	tables.putService(index, record);
 
 	if (existing === undefined || existing.service === record.service) return;
-	const moved = { serviceId: record.id, serviceName: record.service, serviceTags: record.tags };
+	const serviceFields = { serviceId: record.id, serviceName: record.service, serviceTags: record.tags };
 	for (const check of tables.checksOfInstance(record.node, record.id))
-		tables.putCheck(index, { ...check, ...moved, modifyIndex: index });
+		tables.putCheck(index, { ...check, ...serviceFields, modifyIndex: index });
 }
 
 /**

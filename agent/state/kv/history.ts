@@ -65,23 +65,23 @@ export class KvHistory {
 	}
 
 	/** Returns how many revisions of a key are kept. The rule with the longest matching prefix wins. */
-	revisionsMaxOf(key: string): number {
-		let decides: KvHistoryRule | undefined;
+	revisionsMaxFor(key: string): number {
+		let bestRule: KvHistoryRule | undefined;
 		this.#rules.forEachPrefixOf(key, (rule) => {
-			if (decides === undefined || rule.prefix.length > decides.prefix.length) decides = rule;
+			if (bestRule === undefined || rule.prefix.length > bestRule.prefix.length) bestRule = rule;
 		});
-		return decides?.revisionsMax ?? 0;
+		return bestRule?.revisionsMax ?? 0;
 	}
 
 	/** Returns the revisions of a key, oldest first. */
 	of(key: string): readonly KvRevision[] {
-		let revisions = this.#known(key);
+		let revisions = this.#storedRevisions(key);
 		if (this.#waiting.isEmpty) return revisions;
 
-		const most = this.revisionsMaxOf(key);
-		if (most === 0) return revisions;
+		const keepCount = this.revisionsMaxFor(key);
+		if (keepCount === 0) return revisions;
 		for (const { revision, before } of this.#waiting.of(key))
-			revisions = extended(revisions, most, revision, before).kept;
+			revisions = addRevision(revisions, keepCount, revision, before).kept;
 		return revisions;
 	}
 
@@ -97,15 +97,15 @@ export class KvHistory {
 	 * `before` is the record that the write replaces.
 	 */
 	add(revision: KvRevision, before?: KvRecord): void {
-		const most = this.revisionsMaxOf(revision.key);
-		if (most === 0) return;
+		const keepCount = this.revisionsMaxFor(revision.key);
+		if (keepCount === 0) return;
 
 		const { recording } = this.#journal;
 		// Do not catch up inside a transaction, because a rollback would then undo the revisions of other writes.
 		if (this.#waiting.isFull && !recording) this.catchUp();
 
 		if (this.#waiting.isEmpty) {
-			this.#add(revision, before, most);
+			this.#add(revision, before, keepCount);
 			return;
 		}
 		this.#waiting.add({ revision, before });
@@ -135,22 +135,22 @@ export class KvHistory {
 		if (!this.#waiting.isEmpty) this.#waiting.take(countMax, ({ revision, before }) => this.#add(revision, before));
 	}
 
-	#add(revision: KvRevision, before: KvRecord | undefined, most = this.revisionsMaxOf(revision.key)): void {
-		if (most === 0) return;
+	#add(revision: KvRevision, before: KvRecord | undefined, keepCount = this.revisionsMaxFor(revision.key)): void {
+		if (keepCount === 0) return;
 
 		const orderKey = byteOrderKey(revision.key);
-		const known = this.#revisions.get(orderKey) ?? nothing;
-		const { kept, previous, forgotten } = extended(known, most, revision, before);
+		const stored = this.#revisions.get(orderKey) ?? noRevisions;
+		const { kept, previous, forgotten } = addRevision(stored, keepCount, revision, before);
 		this.#revisions.set(orderKey, kept);
 		if (previous !== undefined) this.#ages.add(previous);
 		this.#ages.add(revision);
 
-		let addedBytes = sizeOf(revision) + (previous === undefined ? 0 : sizeOf(previous));
+		let addedBytes = payloadBytes(revision) + (previous === undefined ? 0 : payloadBytes(previous));
 		for (const each of forgotten) {
-			addedBytes -= sizeOf(each);
+			addedBytes -= payloadBytes(each);
 			this.#ages.forget(each);
 		}
-		this.#resize(revision.key, kept.length - known.length, addedBytes);
+		this.#updateTotals(revision.key, kept.length - stored.length, addedBytes);
 
 		this.#forgetOldest();
 		this.#ages.compact();
@@ -167,7 +167,7 @@ export class KvHistory {
 		this.loadRules(rules);
 		for (const revisions of [...this.#revisions.values()]) {
 			const key = revisions[0]?.key ?? "";
-			this.#forget(key, revisions.length - this.revisionsMaxOf(key));
+			this.#forget(key, revisions.length - this.revisionsMaxFor(key));
 		}
 		this.#ages.compact();
 	}
@@ -175,14 +175,14 @@ export class KvHistory {
 	snapshot(): { readonly rules: readonly KvHistoryRule[]; readonly revisions: Iterable<KvRevision> } {
 		this.catchUp();
 		const lists = this.#revisions.clone();
-		return { rules: this.rules(), revisions: eachOf(lists.values()) };
+		return { rules: this.rules(), revisions: flatten(lists.values()) };
 	}
 
 	/** Loads a revision from a snapshot into a new history. The revisions of each key must arrive in order. */
 	load(revision: KvRevision): void {
 		this.#revisions.set(byteOrderKey(revision.key), [...this.of(revision.key), Object.freeze(revision)]);
 		this.#ages.load(revision);
-		this.#resize(revision.key, 1, sizeOf(revision));
+		this.#updateTotals(revision.key, 1, payloadBytes(revision));
 	}
 
 	/** Sets the rules in a new, empty history. */
@@ -192,27 +192,27 @@ export class KvHistory {
 	}
 
 	/** Returns the revisions in a key's list, excluding those that are still queued. */
-	#known(key: string): readonly KvRevision[] {
-		return this.#revisions.get(byteOrderKey(key)) ?? nothing;
+	#storedRevisions(key: string): readonly KvRevision[] {
+		return this.#revisions.get(byteOrderKey(key)) ?? noRevisions;
 	}
 
 	/** Drops the oldest `count` revisions of a key. */
 	#forget(key: string, count: number): void {
 		if (count <= 0) return;
-		for (const revision of this.#known(key).slice(0, count)) this.#ages.forget(revision);
+		for (const revision of this.#storedRevisions(key).slice(0, count)) this.#ages.forget(revision);
 		this.#shorten(key, count);
 	}
 
 	/** Removes the oldest revisions from a key's list, without updating `#ages`. */
 	#shorten(key: string, count: number): void {
-		const revisions = this.#known(key);
+		const revisions = this.#storedRevisions(key);
 		const forgottenCount = Math.min(count, revisions.length);
 		let forgottenBytes = 0;
-		for (let at = 0; at < forgottenCount; at++) forgottenBytes += sizeOf(revisions[at] as KvRevision);
+		for (let at = 0; at < forgottenCount; at++) forgottenBytes += payloadBytes(revisions[at] as KvRevision);
 
 		if (count >= revisions.length) this.#revisions.delete(byteOrderKey(key));
 		else this.#revisions.set(byteOrderKey(key), revisions.slice(count));
-		this.#resize(key, -forgottenCount, -forgottenBytes);
+		this.#updateTotals(key, -forgottenCount, -forgottenBytes);
 	}
 
 	#forgetOldest(countMax = historyRevisionsMax): void {
@@ -224,23 +224,23 @@ export class KvHistory {
 	}
 
 	/** Updates the totals after revisions of a key were added or removed. Each revision holds a copy of the key. */
-	#resize(key: string, addedCount: number, addedBytes: number): void {
-		if (this.#journal.recording) this.#journal.note(() => this.#resize(key, -addedCount, -addedBytes));
+	#updateTotals(key: string, addedCount: number, addedBytes: number): void {
+		if (this.#journal.recording) this.#journal.note(() => this.#updateTotals(key, -addedCount, -addedBytes));
 		this.#count += addedCount;
 		this.#sizeBytes += addedBytes;
 		this.#overheadBytes += addedCount * (200 + textBytes(key));
 	}
 }
 
-const nothing: readonly KvRevision[] = [];
+const noRevisions: readonly KvRevision[] = [];
 
 /**
  * Adds a revision to a key's list, keeping at most `keepCount`. Returns the new list, the key's previous state if that
  * was added too, and the revisions that were dropped.
  */
-function extended(
-	known: readonly KvRevision[],
-	most: number,
+function addRevision(
+	stored: readonly KvRevision[],
+	keepCount: number,
 	revision: KvRevision,
 	before: KvRecord | undefined,
 ): {
@@ -248,25 +248,25 @@ function extended(
 	readonly previous: KvRevision | undefined;
 	readonly forgotten: readonly KvRevision[];
 } {
-	const isFirst = known.length === 0 && most > 1 && before !== undefined && before.modifyIndex < revision.index;
-	const previous = isFirst ? previousState(before, revision.index) : undefined;
+	const needsPreviousState = stored.length === 0 && keepCount > 1 && before !== undefined && before.modifyIndex < revision.index;
+	const previous = needsPreviousState ? previousState(before, revision.index) : undefined;
 
-	const end = known.at(-1)?.index === revision.index ? known.length - 1 : known.length;
-	const start = Math.max(0, end + 1 - most);
+	const end = stored.at(-1)?.index === revision.index ? stored.length - 1 : stored.length;
+	const start = Math.max(0, end + 1 - keepCount);
 	Object.freeze(revision);
-	const kept = previous === undefined ? appended(known, start, end, revision) : [previous, revision];
+	const kept = previous === undefined ? sliceAndAppend(stored, start, end, revision) : [previous, revision];
 
-	const isWhole = start === 0 && end === known.length;
-	return { kept, previous, forgotten: isWhole ? nothing : known.filter((_, at) => at < start || at >= end) };
+	const keepsAll = start === 0 && end === stored.length;
+	return { kept, previous, forgotten: keepsAll ? noRevisions : stored.filter((_, at) => at < start || at >= end) };
 }
 
 /**
  * Returns a slice of a list followed by one more revision. It copies by hand, because `push` would reserve room for 16
  * more items, and `concat` takes several times as long.
  */
-function appended(known: readonly KvRevision[], start: number, end: number, last: KvRevision): readonly KvRevision[] {
+function sliceAndAppend(stored: readonly KvRevision[], start: number, end: number, last: KvRevision): readonly KvRevision[] {
 	const list = new Array<KvRevision>(end - start + 1);
-	for (let at = start; at < end; at++) list[at - start] = known[at] as KvRevision;
+	for (let at = start; at < end; at++) list[at - start] = stored[at] as KvRevision;
 	list[end - start] = last;
 	return list;
 }
@@ -275,10 +275,10 @@ function previousState({ key, modifyIndex, value, flags }: KvRecord, replacedAt:
 	return Object.freeze({ key, index: modifyIndex, value, flags, timeMs: 0, author: "", replacedAt });
 }
 
-function* eachOf(lists: Iterable<readonly KvRevision[]>): Generator<KvRevision> {
+function* flatten(lists: Iterable<readonly KvRevision[]>): Generator<KvRevision> {
 	for (const list of lists) yield* list;
 }
 
-function sizeOf({ value, note }: KvRevision): number {
+function payloadBytes({ value, note }: KvRevision): number {
 	return (value?.length ?? 0) + (note?.length ?? 0);
 }

@@ -5,7 +5,7 @@ import type { KvRevision } from "../records.ts";
  * The list is compacted once it has at least this many revisions and has doubled since the last compaction, or once the
  * values of forgotten revisions reach `forgottenBytesMax`.
  */
-const compactedMin = 1_024;
+const compactionLengthMin = 1_024;
 const forgottenBytesMax = 8 * 1024 * 1024;
 
 /**
@@ -27,7 +27,7 @@ export class RevisionAges {
 	/** Index of the write whose revisions `takeOldest` has sorted. */
 	#orderedAt = -1;
 	/** The length at which the list is next compacted. */
-	#compactedAt = compactedMin;
+	#compactAtLength = compactionLengthMin;
 
 	constructor(journal: Journal) {
 		this.#journal = journal;
@@ -66,7 +66,7 @@ export class RevisionAges {
 	 */
 	compact(): void {
 		if (this.#journal.recording) return;
-		if (this.#revisions.length < this.#compactedAt && this.#forgottenBytes < forgottenBytesMax) return;
+		if (this.#revisions.length < this.#compactAtLength && this.#forgottenBytes < forgottenBytesMax) return;
 
 		this.#revisions = this.#revisions.slice(this.#start);
 		if (this.#forgotten.size > 0)
@@ -79,7 +79,7 @@ export class RevisionAges {
 		this.#forgotten.clear();
 		this.#forgottenBytes = 0;
 		this.#start = 0;
-		this.#compactedAt = Math.max(compactedMin, this.#revisions.length * 2);
+		this.#compactAtLength = Math.max(compactionLengthMin, this.#revisions.length * 2);
 	}
 
 	/** Loads a revision from a snapshot. Revisions may arrive in any order. */
@@ -153,7 +153,7 @@ export class RevisionAges {
 		this.#revisions.sort((a, b) => receivedAt(a) - receivedAt(b) || byKey(a, b));
 		this.#unordered.clear();
 		this.#isSorted = true;
-		this.#compactedAt = Math.max(compactedMin, this.#revisions.length * 2);
+		this.#compactAtLength = Math.max(compactionLengthMin, this.#revisions.length * 2);
 	}
 }
 

@@ -8,7 +8,7 @@ const value = new Uint8Array([1]);
 const count = 40_000;
 
 /** Returns a store with 40,000 keys whose slices run when the test calls `runSlices`. */
-function filled() {
+function createFilledStore() {
 	const slices: (() => void)[] = [];
 	const clock = hurriedClock((slice) => slices.push(slice));
 	const store = new StateStore({ wakeSlices: (slice) => slices.push(slice), hashSecret: String });
@@ -32,7 +32,7 @@ function filled() {
 }
 
 it("returns short lists and cached lists synchronously", () => {
-	const { clock, store } = filled();
+	const { clock, store } = createFilledStore();
 	expect(inSlices(store.kvList("many/0000"), clock)).toEqual(withoutPause(store.kvList("many/0000")));
 	expect(inSlices(store.kvKeys("none", "/"), clock)).toEqual(withoutPause(store.kvKeys("none", "/")));
 	const all = withoutPause(store.kvList("many/"));
@@ -40,7 +40,7 @@ it("returns short lists and cached lists synchronously", () => {
 });
 
 it("gives many keys later, as they were at the call, once for all who ask meanwhile", async () => {
-	const { clock, store, runSlices, put } = filled();
+	const { clock, store, runSlices, put } = createFilledStore();
 	const asked = inSlices(store.kvList("many/"), clock);
 	const names = inSlices(store.kvKeys("many/", ""), clock);
 	expect(asked).toBeInstanceOf(Promise);
@@ -62,7 +62,7 @@ it("gives many keys later, as they were at the call, once for all who ask meanwh
 });
 
 it("does not cache an outdated result if the query was repeated after a change", async () => {
-	const { clock, store, runSlices, put } = filled();
+	const { clock, store, runSlices, put } = createFilledStore();
 	const before = inSlices(store.kvList("many/"), clock);
 	put(count + 1, "many/000000");
 	const after = inSlices(store.kvList("many/"), clock);
@@ -80,7 +80,7 @@ it("does not cache an outdated result if the query was repeated after a change",
 });
 
 it("registers the result's dependencies before the result is ready", async () => {
-	const { clock, store, runSlices, put } = filled();
+	const { clock, store, runSlices, put } = createFilledStore();
 	const watchSet = new WatchSet();
 	const asked = inSlices(store.kvList("many/", watchSet), clock);
 	let woken = 0;

@@ -9,12 +9,12 @@ import type { KvRecord, KvRevision, KvWrite, QueryResult, WriteOrigin } from "..
 import { keyBytes } from "../sizes.ts";
 import type { Timeline } from "../timeline.ts";
 import { lockChange } from "../timeline-changes.ts";
-import { followAll, type WatchSet } from "../watch-set.ts";
+import { markIndexAsShared, type WatchSet } from "../watch-set.ts";
 import type { Watches } from "../watches.ts";
 import type { KvHistory } from "./history.ts";
 import { type Tombstone, Tombstones, tombstonesMax } from "./tombstones.ts";
 import { KvViews, type PrefixIndexes } from "./views.ts";
-import { deletion } from "./waiting-revisions.ts";
+import { deletionRevision } from "./waiting-revisions.ts";
 
 /** The part of the session table that the KV table needs. */
 export interface SessionLookup {
@@ -47,11 +47,11 @@ export class KvTable {
 	readonly #records: OrderedMap<KvRecord>;
 	readonly #tombstones: Tombstones;
 	/** The locked keys, indexed by session and then by key. Derived from the records. */
-	readonly #held: OrderedMap<string>;
+	readonly #lockedKeys: OrderedMap<string>;
 	/** A large recursive delete whose keys do not all have tombstones yet. */
-	#deleted: DeletedTree | undefined;
+	#pendingDelete: DeletedTree | undefined;
 	/** Large recursive deletes whose keys still count toward `sizeBytes`. */
-	readonly #counted: DeletedTree[] = [];
+	readonly #stillCounted: DeletedTree[] = [];
 	/** Index of the last write that changed anything, deletes included. */
 	#index = 0;
 	/** Author and time of the write that is being applied. */
@@ -59,7 +59,7 @@ export class KvTable {
 
 	constructor(
 		watches: Watches,
-		parts: {
+		deps: {
 			readonly journal: Journal;
 			readonly sessions: SessionLookup;
 			readonly history: KvHistory;
@@ -67,14 +67,14 @@ export class KvTable {
 		},
 	) {
 		this.#watches = watches;
-		this.#journal = parts.journal;
-		this.#sessions = parts.sessions;
-		this.#history = parts.history;
-		this.#timeline = parts.timeline;
+		this.#journal = deps.journal;
+		this.#sessions = deps.sessions;
+		this.#history = deps.history;
+		this.#timeline = deps.timeline;
 
-		this.#records = new OrderedMap<KvRecord>(parts.journal, keyBytes);
-		this.#tombstones = new Tombstones(parts.journal);
-		this.#held = new OrderedMap(parts.journal);
+		this.#records = new OrderedMap<KvRecord>(deps.journal, keyBytes);
+		this.#tombstones = new Tombstones(deps.journal);
+		this.#lockedKeys = new OrderedMap(deps.journal);
 		this.#views = new KvViews((prefix) => this.#indexesOfPrefix(prefix));
 	}
 
@@ -92,14 +92,14 @@ export class KvTable {
 
 	/** Whether `uncountDeleted` has work left. */
 	get countsDeletedKeys(): boolean {
-		return this.#counted.length > 0;
+		return this.#stillCounted.length > 0;
 	}
 
 	/** Subtracts the sizes of up to `countMax` more keys of a large recursive delete from `sizeBytes`. */
 	uncountDeleted(countMax: number): void {
-		const [tree] = this.#counted;
+		const [tree] = this.#stillCounted;
 		for (const record of tree?.take(countMax) ?? []) this.#records.uncount(record);
-		if (tree?.isDrained === true) this.#counted.shift();
+		if (tree?.isDrained === true) this.#stillCounted.shift();
 	}
 
 	/**
@@ -109,19 +109,19 @@ export class KvTable {
 	get(key: string, watchSet: WatchSet | undefined): QueryResult<KvRecord | undefined> {
 		watchSet?.add(this.#watches, "key", key);
 		const record = this.#records.get(byteOrderKey(flatCopy(key)));
-		if (record === undefined) followAll(watchSet);
+		if (record === undefined) markIndexAsShared(watchSet);
 		return { index: record?.modifyIndex ?? this.tableIndex(), value: record };
 	}
 
 	list(prefix: string, watchSet: WatchSet | undefined): Steps<QueryResult<readonly KvRecord[]>> {
 		watchSet?.addPrefix(this.#watches, this.#nearestBranch(prefix));
-		followAll(watchSet);
+		markIndexAsShared(watchSet);
 		return this.#views.list(prefix, this.#records);
 	}
 
 	keys(prefix: string, separator: string, watchSet: WatchSet | undefined): Steps<QueryResult<readonly string[]>> {
 		watchSet?.addPrefix(this.#watches, this.#nearestBranch(prefix));
-		followAll(watchSet);
+		markIndexAsShared(watchSet);
 		return this.#views.keys(prefix, separator, this.#records);
 	}
 
@@ -136,7 +136,7 @@ export class KvTable {
 	/** Returns the stored revisions of a key, oldest first. */
 	history(key: string, watchSet: WatchSet | undefined): QueryResult<readonly KvRevision[]> {
 		watchSet?.add(this.#watches, "key", key);
-		followAll(watchSet);
+		markIndexAsShared(watchSet);
 		const revisions = this.#history.of(key);
 		return { index: revisions.at(-1)?.index ?? this.tableIndex(), value: revisions };
 	}
@@ -177,7 +177,7 @@ export class KvTable {
 	 * its `modifyIndex` advances.
 	 */
 	sessionEnded(index: number, session: string, behavior: "release" | "delete"): readonly string[] {
-		const keys = this.#held.prefixed(compositeKey(session));
+		const keys = this.#lockedKeys.prefixed(compositeKey(session));
 		this.#origin = unknownOrigin;
 		for (const key of keys) {
 			const record = this.#records.get(byteOrderKey(key));
@@ -191,25 +191,25 @@ export class KvTable {
 	/** Returns the first `countMax` keys that a session holds. */
 	heldBy(session: string, countMax: number): readonly string[] {
 		const keys: string[] = [];
-		this.#held.visitSome(compositeKey(session), { after: undefined, countMax }, (key) => keys.push(key));
+		this.#lockedKeys.visitSome(compositeKey(session), { after: undefined, countMax }, (key) => keys.push(key));
 		return keys;
 	}
 
 	/** Whether `addPendingTombstones` has work left. */
-	get hasDeletedKeysLeft(): boolean {
-		return this.#deleted !== undefined;
+	get hasPendingTombstones(): boolean {
+		return this.#pendingDelete !== undefined;
 	}
 
 	/**
 	 * Adds tombstones for the keys of a large recursive delete. Reads return the same results before and after, but later
 	 * writes need all tombstones to be in place.
 	 */
-	noteDeleted(countMax = Number.POSITIVE_INFINITY): void {
-		const deleted = this.#deleted;
+	addPendingTombstones(countMax = Number.POSITIVE_INFINITY): void {
+		const deleted = this.#pendingDelete;
 		if (deleted === undefined) return;
 		const keys = deleted.take(countMax).map(({ key }) => key);
 		this.#tombstones.addMany(keys, deleted.index);
-		if (deleted.isDrained) this.#deleted = undefined;
+		if (deleted.isDrained) this.#pendingDelete = undefined;
 	}
 
 	snapshot(): KvSnapshot {
@@ -219,7 +219,7 @@ export class KvTable {
 	/** Loads a snapshot record into a new table. */
 	load(record: KvRecord): void {
 		this.#records.set(byteOrderKey(record.key), Object.freeze(record));
-		this.#hold(record.session, record.key);
+		this.#addLock(record.session, record.key);
 	}
 
 	/** Sets the index and the tombstones at the end of a restore. */
@@ -300,10 +300,10 @@ export class KvTable {
 		const existing = this.#records.get(orderKey);
 		if (existing === undefined) return;
 		this.#records.delete(orderKey);
-		this.#letGo(existing.session, key);
+		this.#removeLock(existing.session, key);
 
 		this.#tombstones.add(key, index);
-		this.#history.add(deletion(key, { index, origin: this.#origin }), existing);
+		this.#history.add(deletionRevision(key, { index, origin: this.#origin }), existing);
 		this.#timeline.add({ kind: "key", key, before: null });
 		this.#changed(index, key);
 	}
@@ -314,30 +314,30 @@ export class KvTable {
 	 */
 	#deleteTree(index: number, prefix: string): void {
 		const orderKey = byteOrderKey(prefix);
-		const first: string[] = [];
+		const firstKeys: string[] = [];
 		const range = { after: undefined, countMax: deletedPerSlice };
-		const isSmall = this.#records.visitSome(orderKey, range, ({ key }) => first.push(key)) === undefined;
+		const isSmall = this.#records.visitSome(orderKey, range, ({ key }) => firstKeys.push(key)) === undefined;
 
 		if (isSmall || this.#journal.recording) {
-			const keys = isSmall ? first : this.#records.prefixed(orderKey).map(({ key }) => key);
+			const keys = isSmall ? firstKeys : this.#records.prefixed(orderKey).map(({ key }) => key);
 			for (const key of keys) this.#delete(index, key);
 			return;
 		}
 
 		const records = this.#records.takePrefixed(orderKey);
-		const locks = [...this.#held.entries()].filter(([, key]) => key.startsWith(prefix));
-		for (const [lock] of locks) this.#held.delete(lock);
+		const locks = [...this.#lockedKeys.entries()].filter(([, key]) => key.startsWith(prefix));
+		for (const [lock] of locks) this.#lockedKeys.delete(lock);
 
 		const deleted = new DeletedTree(index, this.#origin, records);
 		this.#tombstones.makeRoom(records.size, index);
 		// A larger tree needs no tombstones, because `makeRoom` has already raised the floor to its index.
-		if (records.size <= tombstonesMax) this.#deleted = deleted;
+		if (records.size <= tombstonesMax) this.#pendingDelete = deleted;
 
-		this.#counted.push(new DeletedTree(index, this.#origin, records));
+		this.#stillCounted.push(new DeletedTree(index, this.#origin, records));
 		this.uncountDeleted(uncountedPerSlice);
 
 		this.#history.addDeleted(new DeletedTree(index, this.#origin, records));
-		this.#timeline.addDeleted([first[0] ?? "", records.last()?.key ?? ""], records.size);
+		this.#timeline.addDeleted([firstKeys[0] ?? "", records.last()?.key ?? ""], records.size);
 
 		this.#index = index;
 		this.#views.treeDeleted(deleted);
@@ -359,8 +359,8 @@ export class KvTable {
 		this.#records.set(byteOrderKey(key), Object.freeze(session === undefined ? record : { ...record, session }));
 
 		if (existing?.session !== session) {
-			this.#letGo(existing?.session, key);
-			this.#hold(session, key);
+			this.#removeLock(existing?.session, key);
+			this.#addLock(session, key);
 			if (this.#timeline.isRecording) this.#timeline.add(lockChange(key, existing?.session, session));
 		}
 
@@ -378,12 +378,12 @@ export class KvTable {
 		this.#changed(index, key);
 	}
 
-	#hold(session: string | undefined, key: string): void {
-		if (session !== undefined) this.#held.set(compositeKey(session, key), key);
+	#addLock(session: string | undefined, key: string): void {
+		if (session !== undefined) this.#lockedKeys.set(compositeKey(session, key), key);
 	}
 
-	#letGo(session: string | undefined, key: string): void {
-		if (session !== undefined) this.#held.delete(compositeKey(session, key));
+	#removeLock(session: string | undefined, key: string): void {
+		if (session !== undefined) this.#lockedKeys.delete(compositeKey(session, key));
 	}
 
 	#changed(index: number, key: string): void {
@@ -400,13 +400,13 @@ export class KvTable {
 		}
 		this.#index = index;
 
-		this.#watches.whenHappened(() => this.#views.keyChanged(key));
+		this.#watches.afterCommit(() => this.#views.keyChanged(key));
 		this.#watches.keyChanged(key);
 	}
 
 	#indexesOfPrefix(prefix: string): PrefixIndexes {
 		return {
-			deleted: this.#deleted?.hasBelow(prefix) === true ? this.#deleted.index : this.#tombstones.newestBelow(prefix),
+			deleted: this.#pendingDelete?.hasBelow(prefix) === true ? this.#pendingDelete.index : this.#tombstones.newestBelow(prefix),
 			floor: this.#tombstones.floor,
 			table: this.tableIndex(),
 		};

@@ -11,7 +11,7 @@ export const tombstonesMax = 65_536;
  * removed faster than new ones are added.
  */
 const checkedPerKey = 16;
-const checkedPerKeyOfMany = 2;
+const checkedPerKeyInBatch = 2;
 
 export interface Tombstone {
 	readonly key: string;
@@ -43,7 +43,7 @@ export class Tombstones {
 	#count = 0;
 	#floor = 0;
 	/** The key at which the scan for forgotten deletes last stopped. */
-	#checked: string | undefined;
+	#scanPosition: string | undefined;
 
 	constructor(journal?: Journal) {
 		this.#journal = journal;
@@ -66,7 +66,7 @@ export class Tombstones {
 	/** Forgets the oldest deletes until at most `countMax` are left, and frees their memory. */
 	keepNewest(countMax: number): void {
 		this.#forgetOldest(countMax);
-		this.#checked = undefined;
+		this.#scanPosition = undefined;
 		if (this.#count === 0) this.#clear();
 		else this.#removeForgotten(Number.POSITIVE_INFINITY);
 	}
@@ -78,7 +78,7 @@ export class Tombstones {
 		if (index <= this.#floor) return;
 
 		this.#byKey.set(byteOrderKey(key), { key, index });
-		this.#resize(index, 1);
+		this.#adjustGroup(index, 1);
 		this.#forgetOldest(tombstonesMax);
 		if (index <= this.#floor) this.#clear();
 		else this.#removeForgotten(checkedPerKey);
@@ -91,8 +91,8 @@ export class Tombstones {
 			if (this.#byKey.has(orderKey)) this.remove(key);
 			this.#byKey.set(orderKey, { key, index });
 		}
-		this.#resize(index, keys.length);
-		this.#removeForgotten(keys.length * checkedPerKeyOfMany);
+		this.#adjustGroup(index, keys.length);
+		this.#removeForgotten(keys.length * checkedPerKeyInBatch);
 	}
 
 	/**
@@ -114,7 +114,7 @@ export class Tombstones {
 		const tombstone = this.#byKey.get(orderKey);
 		if (tombstone === undefined) return;
 		this.#byKey.delete(orderKey);
-		if (tombstone.index > this.#floor) this.#resize(tombstone.index, -1);
+		if (tombstone.index > this.#floor) this.#adjustGroup(tombstone.index, -1);
 	}
 
 	/** Returns the index of the newest remembered delete under `prefix` (0: none). */
@@ -129,7 +129,7 @@ export class Tombstones {
 
 	/** Returns a consistent copy at almost no cost. */
 	snapshot(): { readonly floor: number; readonly tombstones: IterableIterator<Tombstone> } {
-		return { floor: this.#floor, tombstones: above(this.#floor, this.#byKey.clone().values()) };
+		return { floor: this.#floor, tombstones: filterAboveFloor(this.#floor, this.#byKey.clone().values()) };
 	}
 
 	/** Loads the tombstones of a snapshot into a new instance. */
@@ -142,7 +142,7 @@ export class Tombstones {
 	#forgetOldest(countMax: number): void {
 		while (this.#count > countMax) {
 			const { index, count } = this.#groups.firstPrefixed("") as Group;
-			this.#resize(index, -count);
+			this.#adjustGroup(index, -count);
 			this.#raiseFloor(index);
 		}
 	}
@@ -152,19 +152,19 @@ export class Tombstones {
 		if (this.#byKey.size === this.#count) return;
 
 		const forgotten: string[] = [];
-		const range = { after: this.#checked, countMax: checkedMax };
-		this.#checked = this.#byKey.visitSome("", range, ({ key, index }) => {
+		const range = { after: this.#scanPosition, countMax: checkedMax };
+		this.#scanPosition = this.#byKey.visitSome("", range, ({ key, index }) => {
 			if (index <= this.#floor) forgotten.push(key);
 		});
 		for (const key of forgotten) this.#byKey.delete(byteOrderKey(key));
 	}
 
 	/** Changes the number of remembered deletes with this index. */
-	#resize(index: number, added: number): void {
-		const age = ageOf(index);
-		const count = (this.#groups.get(age)?.count ?? 0) + added;
-		if (count === 0) this.#groups.delete(age);
-		else this.#groups.set(age, { index, count });
+	#adjustGroup(index: number, added: number): void {
+		const groupKey = encodeSortableIndex(index);
+		const count = (this.#groups.get(groupKey)?.count ?? 0) + added;
+		if (count === 0) this.#groups.delete(groupKey);
+		else this.#groups.set(groupKey, { index, count });
 		this.#setCount(this.#count + added);
 	}
 
@@ -202,11 +202,11 @@ function tombstoneBytes({ key }: Tombstone): number {
 	return 150 + textBytes(key);
 }
 
-function* above(floor: number, tombstones: Iterable<Tombstone>): Generator<Tombstone> {
+function* filterAboveFloor(floor: number, tombstones: Iterable<Tombstone>): Generator<Tombstone> {
 	for (const tombstone of tombstones) if (tombstone.index > floor) yield tombstone;
 }
 
 /** Encodes an index as a string that sorts in numeric order. 2^53 has 11 digits in base 36. */
-function ageOf(index: number): string {
+function encodeSortableIndex(index: number): string {
 	return index.toString(36).padStart(11, "0");
 }

@@ -35,7 +35,7 @@ export class WaitingRevisions {
 
 	add(waiting: WaitingRevision): void {
 		this.#parts.push(waiting);
-		this.#sizeBytes += sizeOf(waiting);
+		this.#sizeBytes += payloadBytes(waiting);
 	}
 
 	addTree(tree: DeletedTree): void {
@@ -45,30 +45,30 @@ export class WaitingRevisions {
 	/** Undoes the last `add` when a transaction fails. */
 	removeLast(): void {
 		const last = this.#parts.pop();
-		if (last !== undefined && "revision" in last) this.#sizeBytes -= sizeOf(last);
+		if (last !== undefined && "revision" in last) this.#sizeBytes -= payloadBytes(last);
 	}
 
 	/** Removes up to `countMax` revisions from the front of the queue, and passes each to `visit`. */
 	take(countMax: number, visit: (waiting: WaitingRevision) => void): void {
-		let left = countMax;
-		let done = 0;
+		let remaining = countMax;
+		let finishedCount = 0;
 
 		for (const part of this.#parts) {
-			if (left <= 0) break;
+			if (remaining <= 0) break;
 			if ("revision" in part) {
-				this.#sizeBytes -= sizeOf(part);
+				this.#sizeBytes -= payloadBytes(part);
 				visit(part);
-				left--;
+				remaining--;
 			} else {
-				const records = part.take(left);
-				for (const before of records) visit({ revision: deletion(before.key, part), before });
-				left -= records.length;
+				const records = part.take(remaining);
+				for (const before of records) visit({ revision: deletionRevision(before.key, part), before });
+				remaining -= records.length;
 				if (!part.isDrained) break;
 			}
-			done++;
+			finishedCount++;
 		}
 
-		this.#parts.splice(0, done);
+		this.#parts.splice(0, finishedCount);
 	}
 
 	/** Returns the waiting revisions of a key, oldest first. */
@@ -80,20 +80,20 @@ export class WaitingRevisions {
 				continue;
 			}
 			const before = part.getRemaining(key);
-			if (before !== undefined) found.push({ revision: deletion(key, part), before });
+			if (before !== undefined) found.push({ revision: deletionRevision(key, part), before });
 		}
 		return found;
 	}
 }
 
 /** Returns the revision that records the deletion of a key. */
-export function deletion(
+export function deletionRevision(
 	key: string,
 	{ index, origin }: { readonly index: number; readonly origin: WriteOrigin },
 ): KvRevision {
 	return { key, index, flags: 0n, ...origin };
 }
 
-function sizeOf({ revision, before }: WaitingRevision): number {
+function payloadBytes({ revision, before }: WaitingRevision): number {
 	return (revision.value?.length ?? 0) + (before?.value.length ?? 0);
 }

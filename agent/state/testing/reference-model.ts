@@ -85,7 +85,7 @@ interface RevisionRow {
 	value: string | undefined;
 }
 
-export const same = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
+export const equalsIgnoreCase = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
 export const byText = (a: string, b: string) => Buffer.compare(Buffer.from(a), Buffer.from(b));
 
 export class Model {
@@ -132,14 +132,14 @@ export class Model {
 			case "query":
 				return this.setQuery(index, command);
 			case "query-delete": {
-				const known = this.queries.some(({ id }) => id === command.id);
+				const existed = this.queries.some(({ id }) => id === command.id);
 				this.queries = this.queries.filter(({ id }) => id !== command.id);
-				return known;
+				return existed;
 			}
 			case "coordinate": {
-				const node = this.nodes.find((row) => same(row.node, command.node))?.node;
+				const node = this.nodes.find((row) => equalsIgnoreCase(row.node, command.node))?.node;
 				if (node === undefined) return true;
-				this.coordinates = this.coordinates.filter((row) => !same(row.node, node));
+				this.coordinates = this.coordinates.filter((row) => !equalsIgnoreCase(row.node, node));
 				this.coordinates.push({ node, at: command.at });
 				return true;
 			}
@@ -151,13 +151,13 @@ export class Model {
 	}
 
 	/** Applies one change and everything that follows from it. */
-	private step(index: number, happen: () => boolean): boolean {
+	private step(index: number, applyChange: () => boolean): boolean {
 		const keys = structuredClone(this.keys);
 		const names = new Set(this.services.map((row) => row.service));
-		const accepted = happen();
+		const accepted = applyChange();
 
 		this.endSessions(index, (session) => !this.isSessionValid(session));
-		this.coordinates = this.coordinates.filter(({ node }) => this.nodes.some((row) => same(row.node, node)));
+		this.coordinates = this.coordinates.filter(({ node }) => this.nodes.some((row) => equalsIgnoreCase(row.node, node)));
 		for (const name of names) if (!this.services.some((row) => row.service === name)) this.extinction = index;
 		if (JSON.stringify(keys) !== JSON.stringify(this.keys)) this.kvIndex = index;
 
@@ -203,7 +203,7 @@ export class Model {
 			}
 			case "node": {
 				const { node } = operation;
-				const row = this.nodes.find((other) => same(other.node, node.node));
+				const row = this.nodes.find((other) => equalsIgnoreCase(other.node, node.node));
 				if (operation.verb === "get") return row !== undefined;
 				if (operation.verb === "set") return this.register({ ...node, skipNodeUpdate: false, checks: [] });
 				if (operation.verb === "delete-cas" && row?.modifyIndex !== operation.index) return false;
@@ -212,14 +212,14 @@ export class Model {
 			}
 			case "service": {
 				const { id, service, tags } = operation.service;
-				const row = this.nodes.find((other) => same(other.node, operation.node));
+				const row = this.nodes.find((other) => equalsIgnoreCase(other.node, operation.node));
 				if (operation.verb === "delete") this.deregister({ do: "deregister", node: operation.node, serviceId: id });
 				else if (row === undefined) return false;
 				else this.putService({ node: row.node, id, service, tags, modifyIndex: index }, false);
 				return true;
 			}
 			case "check": {
-				const row = this.nodes.find((other) => same(other.node, operation.node));
+				const row = this.nodes.find((other) => equalsIgnoreCase(other.node, operation.node));
 				if (operation.verb === "delete")
 					this.deregister({ do: "deregister", node: operation.node, checkId: operation.check.checkId });
 				else if (row === undefined) return false;
@@ -237,42 +237,42 @@ export class Model {
 		given: Pick<CheckRow, "checkId" | "serviceId" | "serviceName" | "serviceTags" | "status">,
 	): boolean {
 		const { serviceId } = given;
-		const owning = this.services.find((row) => same(row.node, node) && same(row.id, serviceId));
-		if (serviceId !== "" && owning === undefined) return false;
+		const service = this.services.find((row) => equalsIgnoreCase(row.node, node) && equalsIgnoreCase(row.id, serviceId));
+		if (serviceId !== "" && service === undefined) return false;
 
 		const { checkId, status, serviceName, serviceTags } = given;
 		const serviceFields =
-			owning === undefined ? { serviceName, serviceTags } : { serviceName: owning.service, serviceTags: owning.tags };
+			service === undefined ? { serviceName, serviceTags } : { serviceName: service.service, serviceTags: service.tags };
 		this.putCheck({ node, checkId, serviceId, ...serviceFields, status, modifyIndex: this.now }, false);
 		return true;
 	}
 
 	private isSessionValid({ node, checks }: SessionRow): boolean {
 		const status = (checkId: string) =>
-			this.checks.find((row) => same(row.node, node) && same(row.checkId, checkId))?.status ?? "critical";
-		return this.nodes.some((row) => same(row.node, node)) && checks.every((checkId) => status(checkId) !== "critical");
+			this.checks.find((row) => equalsIgnoreCase(row.node, node) && equalsIgnoreCase(row.checkId, checkId))?.status ?? "critical";
+		return this.nodes.some((row) => equalsIgnoreCase(row.node, node)) && checks.every((checkId) => status(checkId) !== "critical");
 	}
 
 	private setQuery(index: number, { id, name, session, template }: Command & { do: "query" }): boolean {
-		const found = (row: QueryRow) => row.name !== "" || row.template !== "";
+		const isIndexed = (row: QueryRow) => row.name !== "" || row.template !== "";
 		const row = { id, name, session, template, modifyIndex: index };
 		if (session !== "" && !this.sessions.some((other) => other.id === session)) return false;
-		if (found(row) && this.queries.some((other) => other.id !== id && found(other) && same(other.name, name)))
+		if (isIndexed(row) && this.queries.some((other) => other.id !== id && isIndexed(other) && equalsIgnoreCase(other.name, name)))
 			return false;
 		this.queries = [...this.queries.filter((other) => other.id !== id), row];
 		return true;
 	}
 
-	resolve(asked: string): string | undefined {
-		const byName = this.queries.find(({ name }) => name !== "" && same(name, asked));
+	resolve(requested: string): string | undefined {
+		const byName = this.queries.find(({ name }) => name !== "" && equalsIgnoreCase(name, requested));
 		const templates = this.queries
-			.filter(({ name, template }) => template !== "" && asked.toLowerCase().startsWith(name.toLowerCase()))
+			.filter(({ name, template }) => template !== "" && requested.toLowerCase().startsWith(name.toLowerCase()))
 			.sort((a, b) => b.name.length - a.name.length);
 		return (byName ?? templates[0])?.id;
 	}
 
 	private trimRevisions(): void {
-		const most = (key: string) =>
+		const keepCount = (key: string) =>
 			this.rules
 				.filter(({ prefix }) => key.startsWith(prefix))
 				.sort((a, b) => b.prefix.length - a.prefix.length)
@@ -280,20 +280,20 @@ export class Model {
 
 		this.revisions = this.revisions.filter(
 			(row) =>
-				this.revisions.filter((other) => other.key === row.key && other.index > row.index).length < most(row.key),
+				this.revisions.filter((other) => other.key === row.key && other.index > row.index).length < keepCount(row.key),
 		);
 	}
 
 	private register({ node, id, address, service, checks, skipNodeUpdate }: Registration): boolean {
 		const owner = id === "" ? undefined : this.nodes.find((row) => row.id === id);
-		const holder = this.nodes.find((row) => same(row.node, node));
+		const holder = this.nodes.find((row) => equalsIgnoreCase(row.node, node));
 		const renamed = owner !== undefined && owner !== holder ? owner : undefined;
 		const names = [node, ...(renamed === undefined ? [] : [renamed.node])];
 
 		for (const { serviceId } of checks) {
 			// The service ID is case-sensitive here.
 			if (serviceId === "" || service?.id === serviceId) continue;
-			if (!this.services.some((row) => names.some((name) => same(name, row.node)) && row.id === serviceId))
+			if (!this.services.some((row) => names.some((name) => equalsIgnoreCase(name, row.node)) && row.id === serviceId))
 				return false;
 		}
 
@@ -315,37 +315,37 @@ export class Model {
 
 	private moveAll(from: string, to: string): void {
 		const target = { node: to, modifyIndex: this.now };
-		for (const row of this.services.filter(({ node }) => same(node, from)))
+		for (const row of this.services.filter(({ node }) => equalsIgnoreCase(node, from)))
 			this.putService({ ...row, ...target }, true);
-		for (const row of this.checks.filter(({ node }) => same(node, from))) this.putCheck({ ...row, ...target }, true);
+		for (const row of this.checks.filter(({ node }) => equalsIgnoreCase(node, from))) this.putCheck({ ...row, ...target }, true);
 
-		const elsewhere = ({ node }: { node: string }) => !same(node, from);
-		this.nodes = this.nodes.filter(elsewhere);
-		this.services = this.services.filter(elsewhere);
-		this.checks = this.checks.filter(elsewhere);
+		const isOnOtherNode = ({ node }: { node: string }) => !equalsIgnoreCase(node, from);
+		this.nodes = this.nodes.filter(isOnOtherNode);
+		this.services = this.services.filter(isOnOtherNode);
+		this.checks = this.checks.filter(isOnOtherNode);
 	}
 
-	private putNode(row: NodeRow, always: boolean): void {
-		const previous = this.nodes.find((other) => same(other.node, row.node));
-		if (previous !== undefined && !always && unchanged(previous, row)) return;
+	private putNode(row: NodeRow, force: boolean): void {
+		const previous = this.nodes.find((other) => equalsIgnoreCase(other.node, row.node));
+		if (previous !== undefined && !force && isUnchanged(previous, row)) return;
 		this.nodes = [...this.nodes.filter((other) => other !== previous), row];
 	}
 
-	private putService(row: ServiceRow, always: boolean): void {
-		const previous = this.services.find((other) => same(other.node, row.node) && same(other.id, row.id));
-		if (previous !== undefined && !always && unchanged(previous, row)) return;
+	private putService(row: ServiceRow, force: boolean): void {
+		const previous = this.services.find((other) => equalsIgnoreCase(other.node, row.node) && equalsIgnoreCase(other.id, row.id));
+		if (previous !== undefined && !force && isUnchanged(previous, row)) return;
 		this.services = [...this.services.filter((other) => other !== previous), row];
 
 		if (previous === undefined || previous.service === row.service) return;
 		const moved = { serviceId: row.id, serviceName: row.service, serviceTags: row.tags, modifyIndex: this.now };
 		this.checks = this.checks.map((check) =>
-			same(check.node, row.node) && same(check.serviceId, row.id) ? { ...check, ...moved } : check,
+			equalsIgnoreCase(check.node, row.node) && equalsIgnoreCase(check.serviceId, row.id) ? { ...check, ...moved } : check,
 		);
 	}
 
-	private putCheck(row: CheckRow, always: boolean): void {
-		const previous = this.checks.find((other) => same(other.node, row.node) && same(other.checkId, row.checkId));
-		if (previous !== undefined && !always && unchanged(previous, row)) return;
+	private putCheck(row: CheckRow, force: boolean): void {
+		const previous = this.checks.find((other) => equalsIgnoreCase(other.node, row.node) && equalsIgnoreCase(other.checkId, row.checkId));
+		if (previous !== undefined && !force && isUnchanged(previous, row)) return;
 		this.checks = [...this.checks.filter((other) => other !== previous), row];
 	}
 
@@ -356,24 +356,24 @@ export class Model {
 		return this;
 	}
 
-	private deregister(gone: Command & { do: "deregister" }): void {
-		const here = (row: { node: string }) => same(row.node, gone.node);
-		if (gone.serviceId !== undefined) {
-			const id = gone.serviceId;
-			const existed = this.services.some((row) => here(row) && same(row.id, id));
-			this.services = this.services.filter((row) => !(here(row) && same(row.id, id)));
-			if (existed) this.checks = this.checks.filter((row) => !(here(row) && same(row.serviceId, id)));
-		} else if (gone.checkId !== undefined) {
-			const id = gone.checkId;
-			this.checks = this.checks.filter((row) => !(here(row) && same(row.checkId, id)));
-		} else if (this.nodes.some(here)) {
+	private deregister(command: Command & { do: "deregister" }): void {
+		const isOnNode = (row: { node: string }) => equalsIgnoreCase(row.node, command.node);
+		if (command.serviceId !== undefined) {
+			const id = command.serviceId;
+			const existed = this.services.some((row) => isOnNode(row) && equalsIgnoreCase(row.id, id));
+			this.services = this.services.filter((row) => !(isOnNode(row) && equalsIgnoreCase(row.id, id)));
+			if (existed) this.checks = this.checks.filter((row) => !(isOnNode(row) && equalsIgnoreCase(row.serviceId, id)));
+		} else if (command.checkId !== undefined) {
+			const id = command.checkId;
+			this.checks = this.checks.filter((row) => !(isOnNode(row) && equalsIgnoreCase(row.checkId, id)));
+		} else if (this.nodes.some(isOnNode)) {
 			for (const table of ["nodes", "services", "checks"] as const)
-				this[table] = (this[table] as { node: string }[]).filter((row) => !here(row)) as never;
+				this[table] = (this[table] as { node: string }[]).filter((row) => !isOnNode(row)) as never;
 		}
 	}
 
-	private endSessions(index: number, which: (session: SessionRow) => boolean): void {
-		for (const session of this.sessions.filter(which)) {
+	private endSessions(index: number, matches: (session: SessionRow) => boolean): void {
+		for (const session of this.sessions.filter(matches)) {
 			this.sessions = this.sessions.filter((row) => row !== session);
 			this.queries = this.queries.filter((row) => row.session !== session.id);
 			if (session.behavior === "delete") this.keys = this.keys.filter((row) => row.session !== session.id);
@@ -431,17 +431,17 @@ export class Model {
 
 	instances(name: string) {
 		return this.services
-			.filter((row) => same(row.service, name))
+			.filter((row) => equalsIgnoreCase(row.service, name))
 			.sort(
 				(a, b) => byText(a.node.toLowerCase(), b.node.toLowerCase()) || byText(a.id.toLowerCase(), b.id.toLowerCase()),
 			)
 			.map((service) => ({
-				node: this.nodes.find((row) => same(row.node, service.node)),
+				node: this.nodes.find((row) => equalsIgnoreCase(row.node, service.node)),
 				service,
 				checks: [
-					...this.checksBy((row) => same(row.node, service.node) && row.serviceId === ""),
+					...this.checksBy((row) => equalsIgnoreCase(row.node, service.node) && row.serviceId === ""),
 					...this.checksBy(
-						(row) => same(row.node, service.node) && row.serviceId !== "" && same(row.serviceId, service.id),
+						(row) => equalsIgnoreCase(row.node, service.node) && row.serviceId !== "" && equalsIgnoreCase(row.serviceId, service.id),
 					),
 				],
 			}));
@@ -451,17 +451,17 @@ export class Model {
 	checksOf(name: string): CheckRow[] {
 		const isInstance = (row: CheckRow) =>
 			this.services.some(
-				(each) => same(each.service, name) && same(each.node, row.node) && same(each.id, row.serviceId),
+				(each) => equalsIgnoreCase(each.service, name) && equalsIgnoreCase(each.node, row.node) && equalsIgnoreCase(each.id, row.serviceId),
 			);
-		return this.checksBy((row) => (row.serviceId === "" ? same(row.serviceName, name) : isInstance(row)));
+		return this.checksBy((row) => (row.serviceId === "" ? equalsIgnoreCase(row.serviceName, name) : isInstance(row)));
 	}
 
-	checksBy(which: (row: CheckRow) => boolean): CheckRow[] {
+	checksBy(matches: (row: CheckRow) => boolean): CheckRow[] {
 		const order = (row: CheckRow) => `${row.node.toLowerCase()}/${row.checkId.toLowerCase()}`;
-		return this.checks.filter(which).sort((a, b) => byText(order(a), order(b)));
+		return this.checks.filter(matches).sort((a, b) => byText(order(a), order(b)));
 	}
 }
 
-function unchanged<Row extends { readonly modifyIndex: number }>(previous: Row, row: Row): boolean {
+function isUnchanged<Row extends { readonly modifyIndex: number }>(previous: Row, row: Row): boolean {
 	return JSON.stringify({ ...previous, modifyIndex: 0 }) === JSON.stringify({ ...row, modifyIndex: 0 });
 }

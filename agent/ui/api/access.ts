@@ -7,7 +7,7 @@ import type {
 	AclToken,
 } from "../../../lib/api/index.ts";
 import type { Page } from "./live.ts";
-import { ask, write } from "./request.ts";
+import { fetchJson, sendWrite } from "./request.ts";
 
 /** The kinds of ACL objects, as their API paths name them. */
 export type Kind = "token" | "policy" | "role";
@@ -15,15 +15,15 @@ export type Kind = "token" | "policy" | "role";
 /** A token without its secret, a policy or a role. */
 export type AclObject = Partial<Omit<AclToken, "SecretID">> & Partial<AclPolicy> & Partial<AclRole>;
 
-const lists: Readonly<Record<Kind, string>> = {
+const listPaths: Readonly<Record<Kind, string>> = {
 	token: "v1/acl/tokens",
 	policy: "v1/acl/policies",
 	role: "v1/acl/roles",
 };
 
-export async function readList(kind: Kind, signal: AbortSignal): Promise<Page<readonly AclObject[]>> {
-	const path = lists[kind];
-	const { value, index, isPartial } = await ask<readonly AclObject[]>(path, signal);
+export async function readAclList(kind: Kind, signal: AbortSignal): Promise<Page<readonly AclObject[]>> {
+	const path = listPaths[kind];
+	const { value, index, isPartial } = await fetchJson<readonly AclObject[]>(path, signal);
 	return { value: value.map(withoutSecret), watched: { path, index }, isPartial };
 }
 
@@ -36,11 +36,11 @@ export interface Editable {
 }
 
 export async function readEditable(kind: Kind, id: string | undefined, signal: AbortSignal): Promise<Page<Editable>> {
-	const path = id === undefined ? lists.policy : `v1/acl/${kind}/${encodeURIComponent(id)}`;
+	const path = id === undefined ? listPaths.policy : `v1/acl/${kind}/${encodeURIComponent(id)}`;
 	const [{ value, index }, policies, roles] = await Promise.all([
-		ask<AclObject>(path, signal),
-		kind === "policy" ? [] : ask<readonly AclLink[]>(lists.policy, signal).then((response) => response.value),
-		kind === "token" ? ask<readonly AclLink[]>(lists.role, signal).then((response) => response.value) : [],
+		fetchJson<AclObject>(path, signal),
+		kind === "policy" ? [] : fetchJson<readonly AclLink[]>(listPaths.policy, signal).then((response) => response.value),
+		kind === "token" ? fetchJson<readonly AclLink[]>(listPaths.role, signal).then((response) => response.value) : [],
 	]);
 
 	const object = id === undefined ? undefined : withoutSecret(value);
@@ -50,34 +50,34 @@ export async function readEditable(kind: Kind, id: string | undefined, signal: A
 /** Reads the token that the UI uses, which is the anonymous token if the user is not logged in. */
 export async function readOwnToken(signal: AbortSignal): Promise<Page<AclObject>> {
 	const path = "v1/acl/token/self";
-	const { value, index } = await ask<AclObject>(path, signal);
+	const { value, index } = await fetchJson<AclObject>(path, signal);
 	return { value: withoutSecret(value), watched: { path, index }, isPartial: false };
 }
 
 /** Reads a token's secret, which only tokens with `acl:write` may see. */
 export async function readSecret(accessorId: string): Promise<string> {
 	const path = `v1/acl/token/${encodeURIComponent(accessorId)}`;
-	const { value } = await ask<AclToken>(path, AbortSignal.timeout(10_000));
+	const { value } = await fetchJson<AclToken>(path, AbortSignal.timeout(10_000));
 	if (value.SecretID === "<hidden>") throw new Error("acl:write is required.");
 	return value.SecretID;
 }
 
 /** Creates an object, or replaces the one with this ID. Returns its ID. */
-export async function save(kind: Kind, id: string | undefined, object: object): Promise<string> {
+export async function saveAclObject(kind: Kind, id: string | undefined, object: object): Promise<string> {
 	const path = `v1/acl/${kind}${id === undefined ? "" : `/${encodeURIComponent(id)}`}`;
-	return idOf(JSON.parse(await write("PUT", path, JSON.stringify(object))) as AclObject);
+	return aclObjectId(JSON.parse(await sendWrite("PUT", path, JSON.stringify(object))) as AclObject);
 }
 
-export async function remove(kind: Kind, id: string): Promise<void> {
-	await write("DELETE", `v1/acl/${kind}/${encodeURIComponent(id)}`);
+export async function deleteAclObject(kind: Kind, id: string): Promise<void> {
+	await sendWrite("DELETE", `v1/acl/${kind}/${encodeURIComponent(id)}`);
 }
 
 /** Explains whether a token may do something. This uses POST because the request has a body. */
-export async function explain(question: AclExplainRequest): Promise<AclExplanation> {
-	return JSON.parse(await write("POST", "v1/acl/explain", JSON.stringify(question))) as AclExplanation;
+export async function explainAccess(query: AclExplainRequest): Promise<AclExplanation> {
+	return JSON.parse(await sendWrite("POST", "v1/acl/explain", JSON.stringify(query))) as AclExplanation;
 }
 
-export function idOf({ AccessorID: accessorId, ID: id }: AclObject): string {
+export function aclObjectId({ AccessorID: accessorId, ID: id }: AclObject): string {
 	return accessorId ?? id ?? "";
 }
 

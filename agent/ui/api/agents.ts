@@ -1,7 +1,7 @@
 import type { HealthCheck, ServiceEntry } from "../../../lib/api/index.ts";
-import { place } from "../router.ts";
+import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
-import { ask, messageOf, write } from "./request.ts";
+import { fetchJson, describeError, sendWrite } from "./request.ts";
 
 // Actions on any node. The server forwards them to the node's agent, or changes the catalog if the node has no agent.
 
@@ -15,7 +15,7 @@ export interface Instance {
 }
 
 /** Returns the status of a node's agent. `none` means that the node never had an agent. */
-export function agentOf(checks: readonly Check[]): "alive" | "failed" | "none" {
+export function agentStatus(checks: readonly Check[]): "alive" | "failed" | "none" {
 	const health = checks.find(({ CheckID: id, ServiceID: service }) => id === "serfHealth" && service === "");
 	if (health === undefined) return "none";
 	return health.Status === "critical" ? "failed" : "alive";
@@ -24,40 +24,40 @@ export function agentOf(checks: readonly Check[]): "alive" | "failed" | "none" {
 /** Reads the instances of a service without the output of their checks. */
 export async function readInstances(service: string): Promise<readonly Instance[]> {
 	const path = `v1/health/service/${encodeURIComponent(service)}?brief`;
-	return (await ask<readonly Instance[]>(path, AbortSignal.timeout(10_000))).value;
+	return (await fetchJson<readonly Instance[]>(path, AbortSignal.timeout(10_000))).value;
 }
 
 /** Enables or disables maintenance mode for a service, or for the node if `serviceId` is empty. */
-export async function maintain(node: string, serviceId: string, enable: boolean, reason = ""): Promise<void> {
+export async function setMaintenance(node: string, serviceId: string, enable: boolean, reason = ""): Promise<void> {
 	const action = serviceId === "" ? "maintenance" : `service/maintenance/${encodeURIComponent(serviceId)}`;
-	await act(node, `${action}?enable=${enable}&reason=${encodeURIComponent(reason)}`);
+	await sendAction(node, `${action}?enable=${enable}&reason=${encodeURIComponent(reason)}`);
 }
 
 export async function drain(node: string, serviceId: string, time: string): Promise<void> {
-	await act(node, `service/drain/${encodeURIComponent(serviceId)}?for=${encodeURIComponent(time)}`);
+	await sendAction(node, `service/drain/${encodeURIComponent(serviceId)}?for=${encodeURIComponent(time)}`);
 }
 
 export async function deregister(node: string, serviceId: string): Promise<void> {
-	await act(node, `service/deregister/${encodeURIComponent(serviceId)}`);
+	await sendAction(node, `service/deregister/${encodeURIComponent(serviceId)}`);
 }
 
-async function act(node: string, action: string): Promise<void> {
-	await write("PUT", `v1/disco/agents/${encodeURIComponent(node)}/${action}`);
+async function sendAction(node: string, action: string): Promise<void> {
+	await sendWrite("PUT", `v1/disco/agents/${encodeURIComponent(node)}/${action}`);
 }
 
 /** Removes a node with everything on it. Fails if its agent is alive. */
 export async function removeNode(name: string): Promise<void> {
-	const { value: checks } = await ask<readonly Check[]>(
+	const { value: checks } = await fetchJson<readonly Check[]>(
 		`v1/health/node/${encodeURIComponent(name)}`,
 		AbortSignal.timeout(10_000),
 	);
-	const agent = agentOf(checks);
+	const agent = agentStatus(checks);
 	if (agent === "alive") throw new Error(`${name} is alive again, so it was not removed.`);
 
-	const { datacenter } = place.peek();
+	const { datacenter } = currentPage.peek();
 	// An agent can only remove members of its own datacenter.
 	if (agent === "failed" && datacenter === settings.datacenter) await forceLeave(name);
-	await write("PUT", "v1/catalog/deregister", JSON.stringify({ Datacenter: datacenter, Node: name }));
+	await sendWrite("PUT", "v1/catalog/deregister", JSON.stringify({ Datacenter: datacenter, Node: name }));
 }
 
 /**
@@ -66,11 +66,11 @@ export async function removeNode(name: string): Promise<void> {
  */
 async function forceLeave(name: string): Promise<void> {
 	const filter = encodeURIComponent(`Name == ${JSON.stringify(name)}`);
-	const { value: members } = await ask<readonly unknown[]>(
+	const { value: members } = await fetchJson<readonly unknown[]>(
 		`v1/agent/members?filter=${filter}`,
 		AbortSignal.timeout(10_000),
 	);
-	if (members.length > 0) await write("PUT", `v1/agent/force-leave/${encodeURIComponent(name)}?prune`);
+	if (members.length > 0) await sendWrite("PUT", `v1/agent/force-leave/${encodeURIComponent(name)}?prune`);
 }
 
 /**
@@ -80,15 +80,15 @@ async function forceLeave(name: string): Promise<void> {
 const parallelMax = 4;
 
 /** Runs an action for each item, a few at a time. Throws at the end if any of them failed. */
-export async function forEach<Item>(items: readonly Item[], action: (item: Item) => Promise<void>): Promise<void> {
+export async function runForEach<Item>(items: readonly Item[], action: (item: Item) => Promise<void>): Promise<void> {
 	const failures: unknown[] = [];
-	const rest = items.values();
+	const pending = items.values();
 	const work = async () => {
-		for (const item of rest) await action(item).catch((error: unknown) => failures.push(error));
+		for (const item of pending) await action(item).catch((error: unknown) => failures.push(error));
 	};
 	await Promise.all(Array.from({ length: parallelMax }, work));
 
 	if (failures.length === 0) return;
-	const text = messageOf(failures[0]);
+	const text = describeError(failures[0]);
 	throw new Error(items.length === 1 ? text : `${failures.length} of ${items.length} actions failed: ${text}`);
 }

@@ -3,7 +3,7 @@ import type { BriefNodeSummary, HealthCheck, NodeSummary, ServiceEntry } from ".
 import { readEvents } from "./event-stream.ts";
 import { type Live, useFollowed, useRead } from "./live.ts";
 import { useLiveList } from "./live-list.ts";
-import { ask, StatusError } from "./request.ts";
+import { fetchJson, StatusError } from "./request.ts";
 
 /** A check in a `?brief` response. `Output` contains only the first line, and only if the check is failing. */
 export type BriefCheck = Omit<HealthCheck, "Output" | "Notes" | "Definition"> & Partial<Pick<HealthCheck, "Output">>;
@@ -34,7 +34,7 @@ export function useNode(name: string): ReadonlySignal<Live<BriefNode | null>> {
 	const path = `v1/internal/ui/node/${encodeURIComponent(name)}?brief`;
 
 	return useFollowed(async (show, signal) => {
-		const { value, index, isPartial } = await ask<BriefNode>(path, signal).catch((error: unknown) => {
+		const { value, index, isPartial } = await fetchJson<BriefNode>(path, signal).catch((error: unknown) => {
 			if (!(error instanceof StatusError) || error.status !== 404) throw error;
 			return { value: null, index: error.index, isPartial: false };
 		});
@@ -52,23 +52,23 @@ export function useNode(name: string): ReadonlySignal<Live<BriefNode | null>> {
  * Reads the full checks of an instance, or the node's own checks if `serviceId` is empty. `brief` holds the same checks
  * in short form. They are shown until the full checks arrive, and a change in them triggers another read.
  */
-export function useWholeChecks(
+export function useFullChecks(
 	node: string,
 	serviceId: string,
 	brief: readonly BriefCheck[],
 ): readonly (BriefCheck & Partial<HealthCheck>)[] {
 	const version = Math.max(0, ...brief.map(({ ModifyIndex: index }) => index));
 	const filter = new URLSearchParams({ filter: `ServiceID == "" or ServiceID == ${JSON.stringify(serviceId)}` });
-	const whole = useRead(
-		(signal) => ask<readonly HealthCheck[]>(`v1/health/node/${encodeURIComponent(node)}?${filter}`, signal),
+	const full = useRead(
+		(signal) => fetchJson<readonly HealthCheck[]>(`v1/health/node/${encodeURIComponent(node)}?${filter}`, signal),
 		[node, serviceId, version, brief.length],
 	);
 
-	const known = new Map(whole?.value.map((check) => [check.CheckID, check]));
-	return brief.map((check) => ({ ...known.get(check.CheckID), ...check, ...outputOf(known.get(check.CheckID)) }));
+	const known = new Map(full?.value.map((check) => [check.CheckID, check]));
+	return brief.map((check) => ({ ...known.get(check.CheckID), ...check, ...pickOutput(known.get(check.CheckID)) }));
 }
 
-function outputOf(check: HealthCheck | undefined): Partial<HealthCheck> {
+function pickOutput(check: HealthCheck | undefined): Partial<HealthCheck> {
 	return check === undefined ? {} : { Output: check.Output };
 }
 
@@ -76,16 +76,16 @@ function outputOf(check: HealthCheck | undefined): Partial<HealthCheck> {
  * Returns the nodes and metadata of each service as one lowercase string for the filter to search. They are read only
  * once the filter needs them, because they make up most of a large catalog.
  */
-export function useServiceTexts(isNeeded: boolean): ReadonlyMap<string, string> | undefined {
+export function useServiceSearchTexts(isNeeded: boolean): ReadonlyMap<string, string> | undefined {
 	return useRead(
 		async (signal) => {
 			if (!isNeeded) return undefined;
 
 			const texts = new Map<string, string>();
-			for (const { Node, Services } of (await ask<readonly NodeSummary[]>("v1/internal/ui/nodes", signal)).value) {
+			for (const { Node, Services } of (await fetchJson<readonly NodeSummary[]>("v1/internal/ui/nodes", signal)).value) {
 				for (const { Service, Meta } of Services) {
-					const own = [Node, ...Object.entries(Meta ?? {}).map((pair) => pair.join("="))];
-					texts.set(Service, `${texts.get(Service) ?? ""}\n${own.join("\n").toLowerCase()}`);
+					const terms = [Node, ...Object.entries(Meta ?? {}).map((pair) => pair.join("="))];
+					texts.set(Service, `${texts.get(Service) ?? ""}\n${terms.join("\n").toLowerCase()}`);
 				}
 			}
 

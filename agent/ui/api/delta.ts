@@ -15,8 +15,8 @@ export function applyEvent<Item>(items: Map<string, Item>, { name, data }: Strea
 	}
 
 	const { Added: added, Changed: changed, Removed: removed } = JSON.parse(data) as Delta<Item>;
-	const present = [...Object.entries(added), ...Object.entries(changed)];
-	for (const [key, item] of present) items.set(key, item);
+	const upserts = [...Object.entries(added), ...Object.entries(changed)];
+	for (const [key, item] of upserts) items.set(key, item);
 	for (const key of removed) items.delete(key);
-	return present.length + removed.length > 0;
+	return upserts.length + removed.length > 0;
 }

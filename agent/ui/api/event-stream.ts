@@ -22,12 +22,12 @@ export async function readEvents(
 	onEvent: (event: StreamEvent) => void,
 ): Promise<never> {
 	const silence = new AbortController();
-	const hear = <T>(sound: Promise<T>): Promise<T> => {
+	const withSilenceTimeout = <T>(promise: Promise<T>): Promise<T> => {
 		const timer = setTimeout(() => silence.abort(new Error("the agent stopped sending data")), silenceMaxMs);
-		return sound.finally(() => clearTimeout(timer));
+		return promise.finally(() => clearTimeout(timer));
 	};
 
-	const response = await hear(
+	const response = await withSilenceTimeout(
 		request(`${path}${path.includes("?") ? "&" : "?"}stream&delta`, AbortSignal.any([signal, silence.signal]), {
 			Accept: "text/event-stream",
 			"Last-Event-ID": String(index),
@@ -35,20 +35,20 @@ export async function readEvents(
 	);
 
 	const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-	let line = "";
+	let partialLine = "";
 	let name = "";
 	for (;;) {
-		const piece = reader && (await hear(reader.read()));
-		if (piece === undefined || piece.done) throw new Error("the agent closed the connection");
+		const chunk = reader && (await withSilenceTimeout(reader.read()));
+		if (chunk === undefined || chunk.done) throw new Error("the agent closed the connection");
 
-		const lines = piece.value.split("\n");
-		lines[0] = line + lines[0];
-		line = lines.pop() ?? "";
+		const lines = chunk.value.split("\n");
+		lines[0] = partialLine + lines[0];
+		partialLine = lines.pop() ?? "";
 
-		for (const each of lines) {
-			if (each === "event: error") throw new Error("the agent ended the stream");
-			if (each.startsWith("event: ")) name = each.slice("event: ".length);
-			else if (each.startsWith("data: ")) onEvent({ name, data: each.slice("data: ".length) });
+		for (const line of lines) {
+			if (line === "event: error") throw new Error("the agent ended the stream");
+			if (line.startsWith("event: ")) name = line.slice("event: ".length);
+			else if (line.startsWith("data: ")) onEvent({ name, data: line.slice("data: ".length) });
 		}
 	}
 }

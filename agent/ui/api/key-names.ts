@@ -1,21 +1,21 @@
 /** Returns whether a key cannot be put in a URL path, because browsers and proxies rewrite `a//b` and `..`. */
-export function isUnusual(key: string): boolean {
+export function isUnsafeInPath(key: string): boolean {
 	return /^\/|\/\//.test(key) || key.split("/").some((part) => part === "." || part === "..");
 }
 
 /** Returns the folder that contains a key or a folder. */
-export function folderOf(name: string): string {
+export function parentFolder(name: string): string {
 	return name.slice(0, name.replace(/\/$/, "").lastIndexOf("/") + 1);
 }
 
 /** Returns the last segment of a key or folder name. */
-export function lastPartOf(name: string): string {
-	return name.slice(folderOf(name).length);
+export function baseName(name: string): string {
+	return name.slice(parentFolder(name).length);
 }
 
 /** Returns the folders above a key or folder, the outermost one first. */
 export function foldersAbove(name: string): readonly string[] {
-	const folder = folderOf(name);
+	const folder = parentFolder(name);
 	return folder === "" ? [] : [...foldersAbove(folder), folder];
 }
 

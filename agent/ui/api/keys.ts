@@ -1,7 +1,7 @@
 import type { KvChanges, KvCheck, KvPage, KvPair, KvRevision } from "../../../lib/api/index.ts";
-import { isFolder, isUnusual } from "./key-names.ts";
+import { isFolder, isUnsafeInPath } from "./key-names.ts";
 import type { Page } from "./live.ts";
-import { ask, isPartial, request, StatusError, write } from "./request.ts";
+import { fetchJson, isPartial, request, StatusError, sendWrite } from "./request.ts";
 
 /** A key with its value. */
 export interface KeyValue {
@@ -24,7 +24,7 @@ export interface Revision extends Omit<KvRevision, "Flags" | "Value"> {
 	readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
-type Parameters = Readonly<Record<string, string | number | boolean | undefined>>;
+type QueryParameters = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** Maximum number of names in one response. */
 const pageLength = 1_000;
@@ -34,12 +34,12 @@ const exportMaxMs = 60_000;
  * Returns the URL of a key under an endpoint. Browsers and proxies rewrite `a//b` and `..` in a path, so such keys go
  * in a query parameter.
  */
-function keyPath(endpoint: string, key: string, parameters: Parameters = {}): string {
-	if (isUnusual(key)) return withQuery(`v1/${endpoint}/`, { key, ...parameters });
+function keyPath(endpoint: string, key: string, parameters: QueryParameters = {}): string {
+	if (isUnsafeInPath(key)) return withQuery(`v1/${endpoint}/`, { key, ...parameters });
 	return withQuery(`v1/${endpoint}/${key.split("/").map(encodeURIComponent).join("/")}`, parameters);
 }
 
-function withQuery(path: string, parameters: Parameters): string {
+function withQuery(path: string, parameters: QueryParameters): string {
 	const query = new URLSearchParams();
 	for (const [name, value] of Object.entries(parameters))
 		if (value !== undefined && value !== false) query.set(name, value === true ? "" : String(value));
@@ -49,7 +49,7 @@ function withQuery(path: string, parameters: Parameters): string {
 /** Reads one page of a folder, starting after the name `after`. */
 export async function readFolder(folder: string, after: string, signal: AbortSignal): Promise<Page<KvPage>> {
 	const path = keyPath("disco/keys", folder, { limit: pageLength, after: after || undefined });
-	const { index, ...response } = await ask<KvPage>(path, signal);
+	const { index, ...response } = await fetchJson<KvPage>(path, signal);
 	return { ...response, watched: { path, index } };
 }
 
@@ -62,7 +62,7 @@ export async function searchKeys(
 ): Promise<KvPage> {
 	const { isInValues: values, after, limit } = options;
 	const path = keyPath("disco/keys", folder, { search: words, values, after: after ?? undefined, limit });
-	return (await ask<KvPage>(path, signal)).value;
+	return (await fetchJson<KvPage>(path, signal)).value;
 }
 
 /** Reads a key. The value is null if it does not exist. */
@@ -72,16 +72,16 @@ export async function readKey(key: string, signal: AbortSignal): Promise<Page<Ke
 		const response = await request(path, signal, { Accept: "application/json" });
 		const [pair] = parseWithFlags(await response.text()) as readonly KvPair[];
 		const index = Number(response.headers.get("X-Consul-Index") ?? 0);
-		return { value: pair === undefined ? null : keyValueOf(pair), watched: { path, index }, isPartial: false };
+		return { value: pair === undefined ? null : toKeyValue(pair), watched: { path, index }, isPartial: false };
 	} catch (error) {
 		if (!(error instanceof StatusError) || error.status !== 404) throw error;
 		return { value: null, watched: { path, index: error.index }, isPartial: false };
 	}
 }
 
-function keyValueOf({ Value: value, Flags: flags, ...pair }: KvPair): KeyValue {
+function toKeyValue({ Value: value, Flags: flags, ...pair }: KvPair): KeyValue {
 	const { Key: key, ModifyIndex: index, CreateIndex: createdAt, Session: session } = pair;
-	return { key, bytes: bytesOf(value), flags: String(flags), index, createdAt, session };
+	return { key, bytes: decodeBase64(value), flags: String(flags), index, createdAt, session };
 }
 
 /** Reads the previous values of a key, newest first. */
@@ -89,7 +89,7 @@ export async function readHistory(key: string, signal: AbortSignal): Promise<rea
 	const response = await request(keyPath("kv-history", key), signal, { Accept: "application/json" });
 	const revisions = parseWithFlags(await response.text()) as readonly KvRevision[];
 	return revisions
-		.map(({ Flags: flags, Value: value, ...rest }) => ({ ...rest, flags: String(flags), bytes: bytesOf(value) }))
+		.map(({ Flags: flags, Value: value, ...rest }) => ({ ...rest, flags: String(flags), bytes: decodeBase64(value) }))
 		.toReversed();
 }
 
@@ -100,37 +100,37 @@ function parseWithFlags(json: string): unknown {
 	return JSON.parse(json.replaceAll(/"Flags":\s*(\d+)/g, '"Flags":"$1"'));
 }
 
-function bytesOf(base64: string | null): Uint8Array<ArrayBuffer> {
+function decodeBase64(base64: string | null): Uint8Array<ArrayBuffer> {
 	return Uint8Array.from(atob(base64 ?? ""), (character) => character.charCodeAt(0));
 }
 
 /** Writes a key. Returns false if it was modified after `index`. */
 export async function writeKey({ key, bytes, flags, index }: NewValue, note: string): Promise<boolean> {
-	const path = keyPath("kv", key, { cas: index, flags, ...reasonOf(note) });
-	return (await write("PUT", path, bytes)).trim() === "true";
+	const path = keyPath("kv", key, { cas: index, flags, ...auditParameters(note) });
+	return (await sendWrite("PUT", path, bytes)).trim() === "true";
 }
 
 /** Deletes a key. Returns false if it was modified after `index`. */
 export async function deleteKey({ key, index }: Pick<NewValue, "key" | "index">, note: string): Promise<boolean> {
-	return (await write("DELETE", keyPath("kv", key, { cas: index, ...reasonOf(note) }))).trim() === "true";
+	return (await sendWrite("DELETE", keyPath("kv", key, { cas: index, ...auditParameters(note) }))).trim() === "true";
 }
 
 /**
  * The storage key for the author name that the user entered. The server marks that name as unverified, and ignores it
  * if ACLs are enabled.
  */
-const authorName = "disco-author";
+const authorStorageKey = "disco-author";
 
-export function author(): string {
-	return localStorage.getItem(authorName) ?? "";
+export function getAuthor(): string {
+	return localStorage.getItem(authorStorageKey) ?? "";
 }
 
 export function setAuthor(name: string): void {
-	localStorage.setItem(authorName, name.trim());
+	localStorage.setItem(authorStorageKey, name.trim());
 }
 
-function reasonOf(note: string): Parameters {
-	return { note: note || undefined, author: author() || undefined };
+function auditParameters(note: string): QueryParameters {
+	return { note: note || undefined, author: getAuthor() || undefined };
 }
 
 /**
@@ -140,37 +140,37 @@ function reasonOf(note: string): Parameters {
 export const writtenKeysMax = 4_096;
 
 /** Options for an atomic change to many keys. With `dry`, the response only reports what would change. */
-export interface ManyKeys {
+export interface BulkOptions {
 	readonly dry?: boolean;
 	readonly overwrite?: boolean;
 }
 
 /** Copies or moves a key, or a folder if `from` ends with a slash. */
-export function copyKeys(from: string, to: string, options: ManyKeys & { readonly move: boolean }): Promise<KvChanges> {
-	return change(keyPath("disco/kv-copy", from, { to, ...options, ...reasonOf("") }));
+export function copyKeys(from: string, to: string, options: BulkOptions & { readonly move: boolean }): Promise<KvChanges> {
+	return sendBulkChange(keyPath("disco/kv-copy", from, { to, ...options, ...auditParameters("") }));
 }
 
-export function importKeys(folder: string, exported: string, options: ManyKeys): Promise<KvChanges> {
-	return change(keyPath("disco/kv-import", folder, { ...options, ...reasonOf("") }), exported);
+export function importKeys(folder: string, exported: string, options: BulkOptions): Promise<KvChanges> {
+	return sendBulkChange(keyPath("disco/kv-import", folder, { ...options, ...auditParameters("") }), exported);
 }
 
 /** Deletes keys. A name that ends with a slash includes everything below it. */
-export function deleteKeys(names: readonly string[], { dry }: ManyKeys): Promise<KvChanges> {
-	return change(withQuery("v1/disco/kv-delete", { dry, ...reasonOf("") }), JSON.stringify(names));
+export function deleteKeys(names: readonly string[], { dry }: BulkOptions): Promise<KvChanges> {
+	return sendBulkChange(withQuery("v1/disco/kv-delete", { dry, ...auditParameters("") }), JSON.stringify(names));
 }
 
 /** Reverts everything that was written at an index. Fails if one of the keys has changed since. */
 export function undoChange(index: number): Promise<KvChanges> {
-	return change(withQuery("v1/disco/kv-undo", { index, ...reasonOf("") }));
+	return sendBulkChange(withQuery("v1/disco/kv-undo", { index, ...auditParameters("") }));
 }
 
-async function change(path: string, body?: string): Promise<KvChanges> {
-	return JSON.parse(await write("PUT", path, body)) as KvChanges;
+async function sendBulkChange(path: string, body?: string): Promise<KvChanges> {
+	return JSON.parse(await sendWrite("PUT", path, body)) as KvChanges;
 }
 
 /** Returns the syntax errors of a text. */
 export async function checkSyntax(text: string, language: string): Promise<KvCheck["Errors"]> {
-	return (JSON.parse(await write("PUT", `v1/disco/kv-check?as=${language}`, text)) as KvCheck).Errors;
+	return (JSON.parse(await sendWrite("PUT", `v1/disco/kv-check?as=${language}`, text)) as KvCheck).Errors;
 }
 
 /**

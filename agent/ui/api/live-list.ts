@@ -2,7 +2,7 @@ import type { ReadonlySignal } from "@preact/signals";
 import { applyEvent } from "./delta.ts";
 import { readEvents } from "./event-stream.ts";
 import { type Live, redrawMs, type Show, useFollowed } from "./live.ts";
-import { ask } from "./request.ts";
+import { fetchJson } from "./request.ts";
 
 /**
  * Reads a list once, then applies the changes that the agent streams. `keyOf` must return the keys that `?stream&delta`
@@ -18,11 +18,11 @@ async function followList<Item>(
 	show: Show<readonly Item[]>,
 	signal: AbortSignal,
 ): Promise<void> {
-	const { value, index, isPartial } = await ask<readonly Item[]>(path, signal);
+	const { value, index, isPartial } = await fetchJson<readonly Item[]>(path, signal);
 	const items = new Map(value.map((item) => [keyOf(item), item]));
 	show({ value, isPartial });
 
-	const redraw = atMostEvery(redrawMs, () => {
+	const redraw = throttle(redrawMs, () => {
 		if (!signal.aborted) show({ value: [...items.values()], isPartial });
 	});
 	await readEvents({ path, index }, signal, (event) => {
@@ -34,18 +34,18 @@ async function followList<Item>(
  * Returns a function that calls `act` at most once every `ms`. The first call runs immediately, and calls during the
  * pause run once after it.
  */
-function atMostEvery(ms: number, act: () => void): () => void {
-	let isResting = false;
+function throttle(ms: number, act: () => void): () => void {
+	let isPaused = false;
 	let isDue = false;
 
 	const run = () => {
-		isDue = isResting;
-		if (isResting) return;
+		isDue = isPaused;
+		if (isPaused) return;
 
-		isResting = true;
+		isPaused = true;
 		act();
 		setTimeout(() => {
-			isResting = false;
+			isPaused = false;
 			if (isDue) run();
 		}, ms);
 	};

@@ -14,7 +14,7 @@ export interface Live<T> {
 }
 
 /** The state before the first response. */
-export const unread: Live<never> = { value: undefined, isPartial: false, failure: undefined, readAt: undefined };
+export const notLoaded: Live<never> = { value: undefined, isPartial: false, failure: undefined, readAt: undefined };
 
 export interface Failure {
 	readonly message: string;
@@ -61,7 +61,7 @@ type Follow<T> = (show: Show<T>, signal: AbortSignal) => Promise<void>;
  * depends on its props.
  */
 export function useLive<T>(read: Read<T>): ReadonlySignal<Live<T>> {
-	return useFollowed((show, signal) => readAgain(read, show, signal));
+	return useFollowed((show, signal) => readOnEachChange(read, show, signal));
 }
 
 /**
@@ -69,7 +69,7 @@ export function useLive<T>(read: Read<T>): ReadonlySignal<Live<T>> {
  * the same.
  */
 export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
-	const state = useSignal<Live<T>>(unread);
+	const state = useSignal<Live<T>>(notLoaded);
 	const visible = isVisible.value;
 
 	useEffect(() => {
@@ -84,7 +84,7 @@ export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 		};
 
 		const fail = (error: unknown) => {
-			const failure = failureOf(error, state.peek().failure?.since ?? new Date());
+			const failure = toFailure(error, state.peek().failure?.since ?? new Date());
 			const readAt = isCurrent ? failure.since : state.peek().readAt;
 			isCurrent = false;
 			state.value = { ...state.peek(), failure, readAt };
@@ -128,20 +128,20 @@ interface Display<T> {
 
 async function keepFollowing<T>(follow: Follow<T>, { show, fail }: Display<T>, ended: AbortSignal): Promise<void> {
 	while (!ended.aborted) {
-		const round = new AbortController();
+		const attempt = new AbortController();
 		try {
-			await follow(show, AbortSignal.any([ended, round.signal]));
+			await follow(show, AbortSignal.any([ended, attempt.signal]));
 		} catch (error) {
 			if (ended.aborted) return;
 			fail(error);
 		} finally {
-			round.abort();
+			attempt.abort();
 		}
 		await pause(retryMs);
 	}
 }
 
-async function readAgain<T>(read: Read<T>, show: Show<T>, signal: AbortSignal): Promise<void> {
+async function readOnEachChange<T>(read: Read<T>, show: Show<T>, signal: AbortSignal): Promise<void> {
 	const page = await read(signal);
 	show(page);
 
@@ -157,7 +157,7 @@ export function pause(ms: number): Promise<void> {
 	return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-export function failureOf(error: unknown, since: Date): Failure {
+export function toFailure(error: unknown, since: Date): Failure {
 	if (error instanceof StatusError) return { message: error.message, status: error.status, since };
 	return { message: "No connection to the agent", status: 0, since };
 }

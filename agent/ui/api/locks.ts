@@ -1,10 +1,10 @@
 import type { SessionLocks } from "../../../lib/api/index.ts";
 import type { Page } from "./live.ts";
-import { ask, StatusError, write } from "./request.ts";
+import { fetchJson, StatusError, sendWrite } from "./request.ts";
 
 /** Reads the sessions with their locks. The result is polled, because renewing a session does not count as a change. */
 export async function readLocks(signal: AbortSignal): Promise<Page<readonly SessionLocks[]>> {
-	const { value, isPartial } = await ask<readonly SessionLocks[]>("v1/disco/locks", signal);
+	const { value, isPartial } = await fetchJson<readonly SessionLocks[]>("v1/disco/locks", signal);
 	return { value, isPartial };
 }
 
@@ -25,7 +25,7 @@ export async function releaseLock(key: string, session: string): Promise<void> {
 }
 
 /** Gives a lock back to its session. Fails if the session has ended or another session holds the lock. */
-export async function returnLock(key: string, session: string): Promise<void> {
+export async function restoreLock(key: string, session: string): Promise<void> {
 	await changeLock("lock", key, session);
 }
 
@@ -36,7 +36,7 @@ export async function returnLock(key: string, session: string): Promise<void> {
 async function changeLock(verb: "lock" | "unlock", key: string, session: string): Promise<void> {
 	for (let attempt = 1; ; attempt++) {
 		const read = JSON.stringify([{ KV: { Verb: "get", Key: key } }]);
-		const { Results: results } = JSON.parse(await write("PUT", "v1/txn", read)) as {
+		const { Results: results } = JSON.parse(await sendWrite("PUT", "v1/txn", read)) as {
 			readonly Results: readonly { readonly KV: KeyRecord }[];
 		};
 
@@ -52,7 +52,7 @@ async function changeLock(verb: "lock" | "unlock", key: string, session: string)
 			{ KV: { Verb: verb, Key: key, Value: Value ?? "", Flags, Session: session } },
 		];
 		try {
-			await write("PUT", "v1/txn", JSON.stringify(operations));
+			await sendWrite("PUT", "v1/txn", JSON.stringify(operations));
 			return;
 		} catch (error) {
 			const isConflict = error instanceof StatusError && error.status === 409;

@@ -7,10 +7,10 @@ import { logOut, token } from "./token.ts";
 export const tokenName = signal("");
 
 /** Whether the user opened the login page, or dismissed it without logging in. */
-export const loginWish = signal<"asked" | "declined" | undefined>(undefined);
+export const loginRequest = signal<"asked" | "declined" | undefined>(undefined);
 
 export function openLogin(): void {
-	loginWish.value = "asked";
+	loginRequest.value = "asked";
 }
 
 /** Returns the token for a secret. Throws if no such token exists. */
@@ -20,15 +20,15 @@ export async function readToken(secret: string): Promise<AclToken> {
 }
 
 /** Keeps `tokenName` current. If the token was deleted or has expired, logs out and calls `onExpired`. */
-export function followLogin(expired: () => void): void {
+export function followLogin(onExpired: () => void): void {
 	effect(() => {
 		const secret = token.value;
 		tokenName.value = "";
-		if (secret !== "") void name(secret, expired);
+		if (secret !== "") void loadTokenName(secret, onExpired);
 	});
 }
 
-async function name(secret: string, expired: () => void): Promise<void> {
+async function loadTokenName(secret: string, onExpired: () => void): Promise<void> {
 	try {
 		const { Description: description, AccessorID: id } = await readToken(secret);
 		if (token.peek() === secret) tokenName.value = description || `Token ${id.slice(0, 8)}`;
@@ -36,6 +36,6 @@ async function name(secret: string, expired: () => void): Promise<void> {
 		// Keep the token if the agent is merely unreachable.
 		if (!(error instanceof StatusError) || error.status !== 403 || token.peek() !== secret) return;
 		logOut();
-		expired();
+		onExpired();
 	}
 }

@@ -13,16 +13,16 @@ export function followVersion(): void {
 	let wasInterrupted = false;
 	effect(() => {
 		const isInterrupted = interruption.value !== undefined;
-		if (wasInterrupted && !isInterrupted) void compare();
+		if (wasInterrupted && !isInterrupted) void checkVersion();
 		wasInterrupted = isInterrupted;
 	});
 
 	effect(() => {
-		if (isOutdated.value && !isVisible.value && !hasText()) location.reload();
+		if (isOutdated.value && !isVisible.value && !hasUnsavedText()) location.reload();
 	});
 }
 
-async function compare(): Promise<void> {
+async function checkVersion(): Promise<void> {
 	try {
 		const response = await fetch(linkTo(""), { signal: AbortSignal.timeout(10_000) });
 		if (response.ok) isOutdated.value = !(await response.text()).includes(script);
@@ -35,7 +35,7 @@ async function compare(): Promise<void> {
  * Returns whether a reload would lose input in a dialog, a form, or an editor. Editors signal this by cancelling
  * `beforeunload`.
  */
-function hasText(): boolean {
+function hasUnsavedText(): boolean {
 	const fields = document.querySelectorAll<HTMLInputElement>("main form :is(input, textarea)");
 	return (
 		document.querySelector("dialog[open]") !== null ||

@@ -1,6 +1,6 @@
 import type { BriefNodeSummary, TimelineEntry } from "../../../lib/api/index.ts";
 import { type Page, pause } from "./live.ts";
-import { ask } from "./request.ts";
+import { fetchJson } from "./request.ts";
 import { readTimeline } from "./timeline.ts";
 
 interface Overview {
@@ -19,7 +19,7 @@ let lastReadMs = 0;
 export async function readOverview(signal: AbortSignal): Promise<Page<Overview>> {
 	await pause(Math.max(0, lastReadMs + pauseMs - Date.now()));
 	const [nodes, timeline] = await Promise.all([
-		ask<readonly BriefNodeSummary[]>("v1/internal/ui/nodes?brief", signal),
+		fetchJson<readonly BriefNodeSummary[]>("v1/internal/ui/nodes?brief", signal),
 		readTimeline({ limit: String(changesMax) }, signal),
 	]);
 	lastReadMs = Date.now();

@@ -1,14 +1,14 @@
 import type { DnsAnswer, PreparedQuery, PreparedQueryAnswer } from "../../../lib/api/index.ts";
-import { place } from "../router.ts";
+import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
 import type { Page } from "./live.ts";
-import { ask, write } from "./request.ts";
+import { fetchJson, sendWrite } from "./request.ts";
 
-const answerMaxMs = 30_000;
+const timeoutMs = 30_000;
 
 export async function readQueries(signal: AbortSignal): Promise<Page<readonly PreparedQuery[]>> {
 	const path = "v1/query";
-	const { value, index, isPartial } = await ask<readonly PreparedQuery[]>(path, signal);
+	const { value, index, isPartial } = await fetchJson<readonly PreparedQuery[]>(path, signal);
 	return { value, watched: { path, index }, isPartial };
 }
 
@@ -16,28 +16,28 @@ export async function readQueries(signal: AbortSignal): Promise<Page<readonly Pr
 export async function saveQuery(query: PreparedQuery): Promise<string> {
 	const { ID: id } = query;
 	if (id !== undefined) {
-		await write("PUT", `v1/query/${id}`, JSON.stringify(query));
+		await sendWrite("PUT", `v1/query/${id}`, JSON.stringify(query));
 		return id;
 	}
 
 	// Consul's endpoint for new queries accepts only POST.
-	return (JSON.parse(await write("POST", "v1/query", JSON.stringify(query))) as { readonly ID: string }).ID;
+	return (JSON.parse(await sendWrite("POST", "v1/query", JSON.stringify(query))) as { readonly ID: string }).ID;
 }
 
 /**
  * Deletes a query and returns its current definition, so that it can be recreated. The page's own copy may be outdated.
  */
 export async function deleteQuery(id: string): Promise<PreparedQuery> {
-	const { value } = await ask<readonly PreparedQuery[]>(`v1/query/${id}`, AbortSignal.timeout(answerMaxMs));
+	const { value } = await fetchJson<readonly PreparedQuery[]>(`v1/query/${id}`, AbortSignal.timeout(timeoutMs));
 	const [query] = value;
 	if (query === undefined) throw new Error("The query no longer exists.");
 
-	await write("DELETE", `v1/query/${id}`);
+	await sendWrite("DELETE", `v1/query/${id}`);
 	const { ID: _, ...definition } = query;
 	return definition;
 }
 
-export interface Trial {
+export interface QueryTestResult {
 	readonly answer: PreparedQueryAnswer;
 	readonly dns: DnsAnswer;
 }
@@ -46,18 +46,18 @@ export interface Trial {
  * Executes a query over HTTP, and over DNS by its name. `near` is a node, `_agent`, `_ip`, or empty to use the query's
  * own setting.
  */
-export async function tryQuery(idOrName: string, name: string, near: string): Promise<Trial> {
-	const signal = AbortSignal.timeout(answerMaxMs);
-	const { datacenter } = place.peek();
+export async function tryQuery(idOrName: string, name: string, near: string): Promise<QueryTestResult> {
+	const signal = AbortSignal.timeout(timeoutMs);
+	const { datacenter } = currentPage.peek();
 	// Queries in other datacenters need the datacenter in their DNS name.
 	const domain = datacenter === settings.datacenter ? "query" : `query.${datacenter}`;
 
 	const [response, dns] = await Promise.all([
-		ask<PreparedQueryAnswer>(
+		fetchJson<PreparedQueryAnswer>(
 			`v1/query/${encodeURIComponent(idOrName)}/execute?near=${encodeURIComponent(near)}`,
 			signal,
 		),
-		ask<DnsAnswer>(`v1/disco/dns/${encodeURIComponent(name)}.${domain}?type=SRV`, signal),
+		fetchJson<DnsAnswer>(`v1/disco/dns/${encodeURIComponent(name)}.${domain}?type=SRV`, signal),
 	]);
 	return { answer: response.value, dns: dns.value };
 }

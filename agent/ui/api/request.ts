@@ -1,4 +1,4 @@
-import { place } from "../router.ts";
+import { currentPage } from "../router.ts";
 import { root, settings } from "../settings.ts";
 import { token } from "./token.ts";
 
@@ -16,14 +16,14 @@ export class StatusError extends Error {
 }
 
 /** Returns the message to show to the user for a failed request. */
-export function messageOf(error: unknown): string {
+export function describeError(error: unknown): string {
 	if (error instanceof StatusError) return error.message;
 	// Browsers explain neither why a connection failed nor that a request took too long.
 	if (error instanceof TypeError || error instanceof DOMException) return "The agent did not respond.";
 	return error instanceof Error ? error.message : String(error);
 }
 
-export interface Reply<T> {
+export interface JsonResponse<T> {
 	readonly value: T;
 	/** The index for blocking queries and streams; 0 if the endpoint has none. */
 	readonly index: number;
@@ -34,13 +34,13 @@ export interface Reply<T> {
 /** Maximum number of characters that the page shows of an error response. */
 const errorTextMax = 500;
 /** A request that takes longer than this fails, for example when the network is down. */
-const answerMaxMs = 30_000;
+const timeoutMs = 30_000;
 
 /** Reads JSON from the agent's API. `path` starts with `v1/`. */
-export async function ask<T>(path: string, signal: AbortSignal): Promise<Reply<T>> {
-	const limited = AbortSignal.any([signal, AbortSignal.timeout(answerMaxMs)]);
+export async function fetchJson<T>(path: string, signal: AbortSignal): Promise<JsonResponse<T>> {
+	const limited = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
 	const response = await request(path, limited, { Accept: "application/json" });
-	return { value: (await response.json()) as T, index: indexOf(response), isPartial: isPartial(response) };
+	return { value: (await response.json()) as T, index: parseIndex(response), isPartial: isPartial(response) };
 }
 
 /** Returns whether entries are missing because the token may not read them. */
@@ -52,10 +52,10 @@ export function isPartial({ headers }: Response): boolean {
  * Sends a write request and returns the response body. Use POST only for Consul endpoints that accept no other method,
  * because forms on other sites can send it too.
  */
-export async function write(method: "PUT" | "DELETE" | "POST", path: string, body?: BodyInit): Promise<string> {
+export async function sendWrite(method: "PUT" | "DELETE" | "POST", path: string, body?: BodyInit): Promise<string> {
 	const response = await request(
 		path,
-		AbortSignal.timeout(answerMaxMs),
+		AbortSignal.timeout(timeoutMs),
 		{},
 		{ method, ...(body === undefined ? {} : { body }) },
 	);
@@ -73,19 +73,19 @@ export async function request(
 	options: Pick<RequestInit, "method" | "body"> = {},
 ): Promise<Response> {
 	const url = new URL(path, root);
-	const { datacenter } = place.peek();
+	const { datacenter } = currentPage.peek();
 	if (datacenter !== settings.datacenter) url.searchParams.set("dc", datacenter);
 
 	const credentials = token.peek() === "" ? {} : { "X-Consul-Token": token.peek() };
-	const all = { "X-Disco-Client": "disco-ui", ...credentials, ...headers };
-	const response = await fetch(url, { ...options, headers: all, signal });
+	const allHeaders = { "X-Disco-Client": "disco-ui", ...credentials, ...headers };
+	const response = await fetch(url, { ...options, headers: allHeaders, signal });
 	if (response.ok) return response;
 
 	const text = (await response.text()).trim().slice(0, errorTextMax);
 	const message = text || `The agent returned status ${response.status}`;
-	throw new StatusError(response.status, message, indexOf(response));
+	throw new StatusError(response.status, message, parseIndex(response));
 }
 
-function indexOf({ headers }: Response): number {
+function parseIndex({ headers }: Response): number {
 	return Number(headers.get("X-Consul-Index") ?? 0);
 }

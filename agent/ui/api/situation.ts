@@ -2,28 +2,28 @@ import { computed, type Signal, signal } from "@preact/signals";
 import { useEffect, useLayoutEffect } from "preact/hooks";
 import type { AutopilotState, BriefServiceSummary, RouteTraffic, Verdict } from "../../../lib/api/index.ts";
 import type { State } from "../health.ts";
-import { lostOf, routesOf, servicesOf } from "../situation.ts";
+import { findLostServers, buildRouteStates, buildServiceStates } from "../situation.ts";
 import { usePolled } from "./consumers.ts";
-import { failureOf, interruption, isVisible, type Live, unread } from "./live.ts";
+import { toFailure, interruption, isVisible, type Live, notLoaded } from "./live.ts";
 import { useLiveList } from "./live-list.ts";
-import { ask, type Reply } from "./request.ts";
+import { fetchJson, type JsonResponse } from "./request.ts";
 import { isAnonymous } from "./token.ts";
 
 // The data that every page needs for the navigation, the alarm and the tab title. It is read once and shared by all
 // pages.
 
-export const liveServices = signal<Live<readonly BriefServiceSummary[]>>(unread);
-export const liveServers = signal<Live<AutopilotState>>(unread);
-export const liveVerdict = signal<Live<Verdict>>(unread);
+export const liveServices = signal<Live<readonly BriefServiceSummary[]>>(notLoaded);
+export const liveServers = signal<Live<AutopilotState>>(notLoaded);
+export const liveVerdict = signal<Live<Verdict>>(notLoaded);
 
 /** Undefined while the status cannot be read, because an old status may be wrong. */
 export const verdict = computed(() => (liveVerdict.value.failure === undefined ? liveVerdict.value.value : undefined));
 export const problems = computed(() => verdict.value?.Problems ?? []);
 
-export const lost = computed(() => lostOf(liveServers.value.value));
-export const services = computed(() => servicesOf(liveServices.value.value ?? [], lost.value));
+export const lostServers = computed(() => findLostServers(liveServers.value.value));
+export const services = computed(() => buildServiceStates(liveServices.value.value ?? [], lostServers.value));
 export const balancers = computed(() => liveVerdict.value.value?.Balancers ?? []);
-export const routes = computed(() => routesOf(liveVerdict.value.value?.Routes ?? [], services.value));
+export const routes = computed(() => buildRouteStates(liveVerdict.value.value?.Routes ?? [], services.value));
 
 /** Recent samples of the requests per second, oldest first. */
 export const rates = signal<readonly number[]>([]);
@@ -31,7 +31,7 @@ const ratesMax = 48;
 
 export type Rates = Pick<RouteTraffic, "RequestsPerSecond" | "ErrorsPerSecond">;
 
-export function trafficOf(all: readonly { readonly route: { readonly Traffic: Rates } }[]): Rates {
+export function sumTraffic(all: readonly { readonly route: { readonly Traffic: Rates } }[]): Rates {
 	const sum = (field: keyof Rates) => all.reduce((total, { route }) => total + route.Traffic[field], 0);
 	return { RequestsPerSecond: sum("RequestsPerSecond"), ErrorsPerSecond: sum("ErrorsPerSecond") };
 }
@@ -54,8 +54,8 @@ export const headline = computed((): { readonly state: State; readonly text: str
 /** The status is polled more often than other data, because every page shows it. */
 const verdictPollMs = 1_500;
 
-async function readVerdict(ended: AbortSignal): Promise<Reply<Verdict>> {
-	const response = await ask<Verdict>(paths.verdict, ended);
+async function readVerdict(ended: AbortSignal): Promise<JsonResponse<Verdict>> {
+	const response = await fetchJson<Verdict>(paths.verdict, ended);
 	return { ...response, isPartial: response.value.Counts["token-limited"] !== undefined };
 }
 
@@ -73,27 +73,27 @@ async function refreshVerdict(ended: AbortSignal): Promise<void> {
 		const { value, isPartial } = await readVerdict(ended);
 		liveVerdict.value = { value, isPartial, failure: undefined, readAt: new Date() };
 	} catch (error) {
-		if (!ended.aborted) liveVerdict.value = { ...liveVerdict.peek(), failure: failureOf(error, new Date()) };
+		if (!ended.aborted) liveVerdict.value = { ...liveVerdict.peek(), failure: toFailure(error, new Date()) };
 	}
 }
 
 /**
  * Keeps the signals in this file current. Give it a `key`, so that it restarts when the token or datacenter changes.
  */
-export function Situation() {
+export function StatusLoader() {
 	const live = useLiveList<BriefServiceSummary>(paths.services, ({ Name }) => Name).value;
-	const judged = usePolled(readVerdict, verdictPollMs);
-	const servers = usePolled((ended) => ask<AutopilotState>(paths.servers, ended));
+	const polledVerdict = usePolled(readVerdict, verdictPollMs);
+	const servers = usePolled((ended) => fetchJson<AutopilotState>(paths.servers, ended));
 
 	useShared(liveServices, live);
-	useShared(liveVerdict, judged);
+	useShared(liveVerdict, polledVerdict);
 	useShared(liveServers, servers);
 	useShared(interruption, live.failure);
 
 	useLayoutEffect(() => {
-		const rate = trafficOf(routes.peek()).RequestsPerSecond;
-		rates.value = judged.value === undefined ? [] : [...rates.peek(), rate].slice(-ratesMax);
-	}, [judged.value]);
+		const rate = sumTraffic(routes.peek()).RequestsPerSecond;
+		rates.value = polledVerdict.value === undefined ? [] : [...rates.peek(), rate].slice(-ratesMax);
+	}, [polledVerdict.value]);
 
 	useEffect(() => {
 		if (isVisible.value) return;

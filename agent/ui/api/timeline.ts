@@ -1,10 +1,10 @@
 import type { Timeline } from "../../../lib/api/index.ts";
-import { parameter, setParameter } from "../router.ts";
+import { getParameter, setParameter } from "../router.ts";
 import type { Page } from "./live.ts";
-import { ask } from "./request.ts";
+import { fetchJson } from "./request.ts";
 
 /** The query parameters of `/v1/disco/timeline`. Empty values are omitted. */
-export type TimelineQuestion = Readonly<Partial<Record<TimelineParameter, string>>>;
+export type TimelineQuery = Readonly<Partial<Record<TimelineParameter, string>>>;
 
 type TimelineParameter = "service" | "node" | "key" | "session" | "kind" | "search" | "since" | "limit" | "after";
 
@@ -17,21 +17,21 @@ export const ranges = [
 
 /** Returns the chosen time range, which is in the URL. */
 export function chosenRange(): (typeof ranges)[number] {
-	return ranges.find(({ value }) => value === parameter("time")) ?? ranges[0];
+	return ranges.find(({ value }) => value === getParameter("time")) ?? ranges[0];
 }
 
 export function chooseRange(value: string): void {
 	setParameter("time", value);
 }
 
-export async function readTimeline(question: TimelineQuestion, signal: AbortSignal): Promise<Page<Timeline>> {
-	const { value, index, isPartial } = await ask<Timeline>(pathOf(question), signal);
+export async function readTimeline(query: TimelineQuery, signal: AbortSignal): Promise<Page<Timeline>> {
+	const { value, index, isPartial } = await fetchJson<Timeline>(timelinePath(query), signal);
 	// One entry is enough to notice a change.
-	const { since: _, ...rest } = question;
-	return { value, isPartial, watched: { path: pathOf({ ...rest, limit: "1" }), index } };
+	const { since: _, ...rest } = query;
+	return { value, isPartial, watched: { path: timelinePath({ ...rest, limit: "1" }), index } };
 }
 
-function pathOf(question: TimelineQuestion): string {
-	const given = Object.entries(question).filter(([, value]) => value !== "");
-	return `v1/disco/timeline?${new URLSearchParams(given)}`;
+function timelinePath(query: TimelineQuery): string {
+	const nonEmpty = Object.entries(query).filter(([, value]) => value !== "");
+	return `v1/disco/timeline?${new URLSearchParams(nonEmpty)}`;
 }

@@ -1,38 +1,38 @@
 import { signal } from "@preact/signals";
 import { settings } from "../settings.ts";
 
-const name = "disco-token";
+const storageKey = "disco-token";
 
 /**
  * `disco ui` passes the token in the URL fragment, which browsers never send. Remove it, so that it is not copied along
  * with the URL.
  */
-const given = new URLSearchParams(location.hash.slice(1)).get("token") ?? "";
-if (given !== "") {
+const tokenFromUrl = new URLSearchParams(location.hash.slice(1)).get("token") ?? "";
+if (tokenFromUrl !== "") {
 	history.replaceState(null, "", location.href.replace(/#.*/, ""));
-	sessionStorage.setItem(name, given);
+	sessionStorage.setItem(storageKey, tokenFromUrl);
 }
 
 /** The token that requests send. Empty without a login. */
-export const token = signal(sessionStorage.getItem(name) ?? localStorage.getItem(name) ?? "");
+export const token = signal(sessionStorage.getItem(storageKey) ?? localStorage.getItem(storageKey) ?? "");
 
 /** Stores the token for this tab only, or permanently in this browser if `forever` is set. */
 export function logIn(secret: string, forever: boolean): void {
 	logOut();
-	(forever ? localStorage : sessionStorage).setItem(name, secret);
+	(forever ? localStorage : sessionStorage).setItem(storageKey, secret);
 	token.value = secret;
 }
 
 export function logOut(): void {
-	sessionStorage.removeItem(name);
-	localStorage.removeItem(name);
+	sessionStorage.removeItem(storageKey);
+	localStorage.removeItem(storageKey);
 	token.value = "";
 }
 
 /** Changes with each login and logout, so that pages discard the data that they read with the previous token. */
-export const session = signal(0);
+export const loginGeneration = signal(0);
 token.subscribe(() => {
-	session.value = session.peek() + 1;
+	loginGeneration.value = loginGeneration.peek() + 1;
 });
 
 /**

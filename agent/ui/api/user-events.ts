@@ -1,11 +1,11 @@
 import type { UserEvent } from "../../../lib/api/index.ts";
 import type { Page } from "./live.ts";
-import { ask, write } from "./request.ts";
+import { fetchJson, sendWrite } from "./request.ts";
 
 /** Reads the events that this agent has received recently, newest first. */
 export async function readUserEvents(signal: AbortSignal): Promise<Page<readonly UserEvent[]>> {
 	const path = "v1/event/list";
-	const { value, index, isPartial } = await ask<readonly UserEvent[]>(path, signal);
+	const { value, index, isPartial } = await fetchJson<readonly UserEvent[]>(path, signal);
 	return { value: value.toReversed(), watched: { path, index }, isPartial };
 }
 
@@ -20,5 +20,5 @@ interface NewEvent {
 
 export async function fireEvent({ name, payload, ...filters }: NewEvent): Promise<void> {
 	const query = new URLSearchParams(Object.entries(filters).filter(([, value]) => value !== ""));
-	await write("PUT", `v1/event/fire/${encodeURIComponent(name)}?${query}`, payload);
+	await sendWrite("PUT", `v1/event/fire/${encodeURIComponent(name)}?${query}`, payload);
 }

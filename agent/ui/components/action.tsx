@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
-import { messageOf } from "../api/request.ts";
+import { describeError } from "../api/request.ts";
 import { CloseButton, Dialog, showDialog } from "./dialog.tsx";
 import { notify } from "./notices.tsx";
 
@@ -26,15 +26,15 @@ export interface Action {
 /** Matches the verbs whose button is red. */
 const destructive = /^(?:Delete|Deregister|Destroy|Remove|Forget|Force)/;
 
-let asked = 0;
+let dialogCount = 0;
 
 /** Explains an action in a dialog, and runs it if the user confirms. */
-export function askFor(action: Action): void {
-	asked += 1;
-	showDialog(<Question key={asked} action={action} />);
+export function confirmAction(action: Action): void {
+	dialogCount += 1;
+	showDialog(<ConfirmDialog key={dialogCount} action={action} />);
 }
 
-function Question({ action: { title, effect, verb, typed, field, run } }: { readonly action: Action }) {
+function ConfirmDialog({ action: { title, effect, verb, typed, field, run } }: { readonly action: Action }) {
 	const form = useRef<HTMLFormElement>(null);
 	const text = useSignal(field?.initial ?? "");
 	const confirmation = useSignal("");
@@ -51,7 +51,7 @@ function Question({ action: { title, effect, verb, typed, field, run } }: { read
 			await run(text.value);
 			dialog?.close();
 		} catch (error) {
-			failure.value = messageOf(error);
+			failure.value = describeError(error);
 			// If the user closed the dialog without waiting, show the error as a notice.
 			if (!dialog?.open) notify(`${title}: ${failure.value}`);
 		} finally {

@@ -1,4 +1,4 @@
-import { compare } from "./compare.ts";
+import { diffLists } from "./compare.ts";
 
 /** A line of a diff. `gap` stands for omitted lines. */
 export interface ChangedLine {
@@ -20,7 +20,7 @@ const visibleSpaces: Readonly<Record<string, string>> = { " ": "·", "\t": "→"
 export function countChanges(before: string, after: string): string {
 	let added = 0;
 	let removed = 0;
-	for (const { from, to, newFrom, newTo } of compare(linesOf(before), linesOf(after))) {
+	for (const { from, to, newFrom, newTo } of diffLists(splitLines(before), splitLines(after))) {
 		added += newTo - newFrom;
 		removed += to - from;
 	}
@@ -29,35 +29,35 @@ export function countChanges(before: string, after: string): string {
 
 /** Returns the changed lines of a text with some context. Returns an empty list if the texts are equal. */
 export function changedLines(before: string, after: string): readonly ChangedLine[] {
-	const old = linesOf(before);
-	const next = linesOf(after);
+	const old = splitLines(before);
+	const next = splitLines(after);
 	const lines: ChangedLine[] = [];
-	let shown = 0;
+	let position = 0;
 
-	for (const { from, to, newFrom, newTo } of compare(old, next)) {
+	for (const { from, to, newFrom, newTo } of diffLists(old, next)) {
 		const removed = old.slice(from, to);
 		const added = next.slice(newFrom, newTo);
 
-		const end = lines.length === 0 ? 0 : Math.min(from, shown + contextLines);
+		const end = lines.length === 0 ? 0 : Math.min(from, position + contextLines);
 		const start = Math.max(end, from - contextLines);
-		lines.push(...old.slice(shown, end).map((text) => lineOf("same", text, false)));
+		lines.push(...old.slice(position, end).map((text) => toChangedLine("same", text, false)));
 		if (start > end) lines.push({ kind: "gap", text: "" });
 
 		const isOnlySpace = withoutSpace(removed) === withoutSpace(added);
 		lines.push(
-			...old.slice(start, from).map((text) => lineOf("same", text, false)),
-			...removed.map((text, at) => lineOf("removed", partOf(text, added[at]), isOnlySpace)),
-			...added.map((text, at) => lineOf("added", partOf(text, removed[at]), isOnlySpace)),
+			...old.slice(start, from).map((text) => toChangedLine("same", text, false)),
+			...removed.map((text, at) => toChangedLine("removed", skipCommonPrefix(text, added[at]), isOnlySpace)),
+			...added.map((text, at) => toChangedLine("added", skipCommonPrefix(text, removed[at]), isOnlySpace)),
 		);
-		shown = to;
+		position = to;
 	}
 
 	if (lines.length === 0) return lines;
-	const rest = old.slice(shown, shown + contextLines).map((text) => lineOf("same", text, false));
+	const rest = old.slice(position, position + contextLines).map((text) => toChangedLine("same", text, false));
 	return [...lines, ...rest].slice(0, linesMax);
 }
 
-function linesOf(text: string): readonly string[] {
+function splitLines(text: string): readonly string[] {
 	return text === "" ? [] : text.split(/(?<=\n)/);
 }
 
@@ -66,14 +66,14 @@ function withoutSpace(lines: readonly string[]): string {
 }
 
 /** Drops the start of a long line if truncation would otherwise hide its first difference from the other line. */
-function partOf(line: string, other = ""): string {
+function skipCommonPrefix(line: string, other = ""): string {
 	let same = 0;
 	while (same < line.length && line[same] === other[same]) same += 1;
 	return same < lineLengthMax - sameLengthMax ? line : `…${line.slice(same - sameLengthMax)}`;
 }
 
 /** Formats a line for display. Whitespace is made visible if nothing else differs. */
-function lineOf(kind: ChangedLine["kind"], line: string, isOnlySpace: boolean): ChangedLine {
+function toChangedLine(kind: ChangedLine["kind"], line: string, isOnlySpace: boolean): ChangedLine {
 	const text = isOnlySpace
 		? line.replaceAll(/[ \t\r\n]/g, (space) => visibleSpaces[space] ?? "")
 		: line.replace(/\r?\n$/, "");

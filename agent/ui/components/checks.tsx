@@ -13,7 +13,7 @@ export function worstFirst<Each extends Check>(checks: readonly Each[]): readonl
 /**
  * Returns the display name of a check. The agent's own check is called "Serf Health Status" in the API, as in Consul.
  */
-export function nameOfCheck({ CheckID: id, Name: name }: Pick<Check, "CheckID" | "Name">): string {
+export function checkName({ CheckID: id, Name: name }: Pick<Check, "CheckID" | "Name">): string {
 	return id === "serfHealth" ? "Agent" : isMaintenanceCheck(id) ? "Maintenance" : name || id;
 }
 
@@ -25,7 +25,7 @@ export function Outputs({ checks }: { readonly checks: readonly Check[] }) {
 			{checks.map((check) => (
 				<span key={check.CheckID} class="output">
 					<span class="quiet">
-						{[nameOfCheck(check), check.Interval && `every ${check.Interval}`, check.Notes].filter(Boolean).join(", ")}
+						{[checkName(check), check.Interval && `every ${check.Interval}`, check.Notes].filter(Boolean).join(", ")}
 						{"\n"}
 					</span>
 					{check.Output?.trimEnd()}
@@ -36,7 +36,7 @@ export function Outputs({ checks }: { readonly checks: readonly Check[] }) {
 }
 
 /** Returns the reason why the worst check is failing, or an empty string if all pass. */
-export function reasonOf(checks: readonly Check[]): string {
+export function worstReason(checks: readonly Check[]): string {
 	const [worst] = worstFirst(checks.filter(({ Status: status }) => status !== "passing"));
-	return worst === undefined ? "" : reasonOfCheck(worst.Output ?? "", worst.Notes ?? "", nameOfCheck(worst));
+	return worst === undefined ? "" : reasonOfCheck(worst.Output ?? "", worst.Notes ?? "", checkName(worst));
 }

@@ -1,4 +1,4 @@
-import { parameter, setParameter } from "../router.ts";
+import { getParameter, setParameter } from "../router.ts";
 import { Icon } from "./icon.tsx";
 
 // Controls that keep their values in the URL, so that a view can be shared.
@@ -21,7 +21,7 @@ export function SearchField({ label, placeholder = "Filter", name = "filter", ty
 				type="search"
 				aria-label={label}
 				placeholder={placeholder}
-				value={typed ?? parameter(name)}
+				value={typed ?? getParameter(name)}
 				onInput={({ currentTarget: { value } }) => (onInput ? onInput(value) : setParameter(name, value))}
 			/>
 			<kbd class="wide">/</kbd>
@@ -39,7 +39,7 @@ export function Choice({ name, label, options }: ChoiceProps) {
 	return (
 		<label class="select">
 			{label}
-			<select value={parameter(name)} onChange={({ currentTarget }) => setParameter(name, currentTarget.value)}>
+			<select value={getParameter(name)} onChange={({ currentTarget }) => setParameter(name, currentTarget.value)}>
 				{options.map(([value, text]) => (
 					<option key={value} value={value}>
 						{text}
@@ -58,7 +58,7 @@ export function Segments({ name, label, options }: ChoiceProps) {
 				<button
 					key={value}
 					type="button"
-					aria-pressed={parameter(name) === value}
+					aria-pressed={getParameter(name) === value}
 					onClick={() => setParameter(name, value)}
 				>
 					{text}

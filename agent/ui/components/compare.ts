@@ -15,7 +15,7 @@ export interface Hunk {
 const differencesMax = 1_000;
 
 /** Returns the differences between two lists. */
-export function compare(before: readonly string[], after: readonly string[]): readonly Hunk[] {
+export function diffLists(before: readonly string[], after: readonly string[]): readonly Hunk[] {
 	let start = 0;
 	let end = before.length;
 	let newEnd = after.length;
@@ -32,18 +32,18 @@ export function compare(before: readonly string[], after: readonly string[]): re
 	const hunks: Hunk[] = [];
 	let to = start;
 	let newTo = start;
-	let open: Pick<Hunk, "from" | "newFrom"> | undefined;
+	let openHunk: Pick<Hunk, "from" | "newFrom"> | undefined;
 	for (const { added, removed, count } of changes) {
 		if (added || removed) {
-			open ??= { from: to, newFrom: newTo };
-		} else if (open !== undefined) {
-			hunks.push({ ...open, to, newTo });
-			open = undefined;
+			openHunk ??= { from: to, newFrom: newTo };
+		} else if (openHunk !== undefined) {
+			hunks.push({ ...openHunk, to, newTo });
+			openHunk = undefined;
 		}
 		if (!added) to += count;
 		if (!removed) newTo += count;
 	}
 
-	if (open !== undefined) hunks.push({ ...open, to, newTo });
+	if (openHunk !== undefined) hunks.push({ ...openHunk, to, newTo });
 	return hunks;
 }

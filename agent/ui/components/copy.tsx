@@ -40,12 +40,12 @@ export async function copy(text: string): Promise<void> {
 		await navigator.clipboard.writeText(text);
 	} catch {
 		// The Clipboard API is available only over HTTPS and on localhost. Elsewhere, fall back to copying a selection.
-		if (!copySelected(text)) return notify("The browser does not allow copying. Select the text and press Ctrl C.");
+		if (!copyViaSelection(text)) return notify("The browser does not allow copying. Select the text and press Ctrl C.");
 	}
 	notify("Copied.");
 }
 
-function copySelected(text: string): boolean {
+function copyViaSelection(text: string): boolean {
 	const { activeElement } = document;
 	const field = document.createElement("textarea");
 	field.value = text;

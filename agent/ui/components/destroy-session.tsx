@@ -1,7 +1,7 @@
 import type { SessionLocks } from "../../../lib/api/index.ts";
-import { write } from "../api/request.ts";
-import { refusalOf } from "../api/rights.ts";
-import { askFor } from "./action.tsx";
+import { sendWrite } from "../api/request.ts";
+import { refusalFor } from "../api/rights.ts";
+import { confirmAction } from "./action.tsx";
 import { Button } from "./button.tsx";
 import { notify } from "./notices.tsx";
 
@@ -9,23 +9,23 @@ const nanosecondsPerSecond = 1e9;
 
 type Session = Pick<SessionLocks, "ID" | "Name" | "Node" | "Behavior" | "LockDelay">;
 
-export function titleOf({ Name: name, ID: id }: Pick<Session, "ID" | "Name">): string {
+export function sessionTitle({ Name: name, ID: id }: Pick<Session, "ID" | "Name">): string {
 	return name || id;
 }
 
 /** A button that destroys a session after a confirmation. */
 export function DestroySession({ session }: { readonly session: Session }) {
 	const { ID: id, Node: node, Behavior: behavior, LockDelay: delay } = session;
-	const title = `Destroy session ${titleOf(session)}`;
+	const title = `Destroy session ${sessionTitle(session)}`;
 
 	const ask = () =>
-		askFor({
+		confirmAction({
 			title,
 			effect: `Ends the session on ${node}, which ${behavior === "delete" ? "deletes" : "releases"} its locked keys. They cannot be locked again for ${delay / nanosecondsPerSecond} s.`,
 			verb: "Destroy",
 			run: async () => {
-				await write("PUT", `v1/session/destroy/${id}`);
-				notify(`The session ${titleOf(session)} has ended.`);
+				await sendWrite("PUT", `v1/session/destroy/${id}`);
+				notify(`The session ${sessionTitle(session)} has ended.`);
 			},
 		});
 
@@ -33,7 +33,7 @@ export function DestroySession({ session }: { readonly session: Session }) {
 		<Button
 			isSmall
 			isDanger
-			refusal={refusalOf({ Resource: "session", Access: "write", Segment: node }).value}
+			refusal={refusalFor({ Resource: "session", Access: "write", Segment: node }).value}
 			label={title}
 			onClick={ask}
 		>

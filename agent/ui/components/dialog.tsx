@@ -3,16 +3,16 @@ import { type ComponentChildren, Fragment } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
 
 const content = signal<ComponentChildren>(undefined);
-let shown = 0;
+let dialogCount = 0;
 
 /** Shows a `Dialog` above the page. It replaces the one that is open. */
 export function showDialog(dialog: ComponentChildren): void {
 	// The key keeps Preact from reusing a dialog of the same kind that has just been closed.
-	content.value = <Fragment key={++shown}>{dialog}</Fragment>;
+	content.value = <Fragment key={++dialogCount}>{dialog}</Fragment>;
 }
 
 /** Renders the open dialog, if there is one. */
-export function OpenDialog() {
+export function DialogHost() {
 	return <>{content.value}</>;
 }
 
@@ -30,13 +30,13 @@ export function Dialog({ title, children, isWide = false }: DialogProps) {
 	const dialog = useRef<HTMLDialogElement>(null);
 	// Open it before the next frame, so that it receives keys that are typed right away.
 	useLayoutEffect(() => dialog.current?.showModal(), []);
-	const forget = () => {
+	const handleClose = () => {
 		// Another dialog may already have replaced this one.
 		if (dialog.current?.isConnected) content.value = undefined;
 	};
 
 	return (
-		<dialog ref={dialog} class={isWide ? "large" : undefined} aria-labelledby={id} onClose={forget}>
+		<dialog ref={dialog} class={isWide ? "large" : undefined} aria-labelledby={id} onClose={handleClose}>
 			<h2 id={id}>{title}</h2>
 			{children}
 		</dialog>

@@ -18,7 +18,7 @@ export function Facts({ facts }: { readonly facts: Readonly<Record<string, Compo
 }
 
 /** Renders tags as labels. If `list` is a URL, each tag links to that list, filtered by the tag. */
-export function tagsOf(tags: readonly string[], list?: string) {
+export function renderTags(tags: readonly string[], list?: string) {
 	return tags.map((tag) =>
 		list === undefined ? (
 			<span key={tag} class="tag">
@@ -33,6 +33,6 @@ export function tagsOf(tags: readonly string[], list?: string) {
 }
 
 /** Formats metadata as `name=value` pairs, omitting empty values. */
-export function pairsOf(meta: Readonly<Record<string, string>> | null | undefined): readonly string[] {
+export function metaPairs(meta: Readonly<Record<string, string>> | null | undefined): readonly string[] {
 	return Object.entries(meta ?? {}).flatMap(([name, value]) => (value === "" ? [] : `${name}=${value}`));
 }

@@ -20,7 +20,7 @@ export interface Field {
 export type Values = Readonly<Record<string, string>>;
 
 /** Splits a comma-separated list that the user typed. */
-export function partsOf(text = ""): readonly string[] {
+export function splitList(text = ""): readonly string[] {
 	return text
 		.split(",")
 		.map((part) => part.trim())

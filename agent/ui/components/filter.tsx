@@ -1,6 +1,6 @@
 import { severity } from "../../../lib/api/index.ts";
 import type { State } from "../health.ts";
-import { parameter, setParameter } from "../router.ts";
+import { getParameter, setParameter } from "../router.ts";
 import { Choice, SearchField, Segments } from "./choices.tsx";
 import { Icon } from "./icon.tsx";
 import { Menu } from "./menu.tsx";
@@ -27,7 +27,7 @@ interface FilterBarProps {
 
 /** The filter controls of a list. The less common ones are in a menu. */
 export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
-	const tag = parameter("tag");
+	const tag = getParameter("tag");
 	const known = [...new Set(rows.flatMap(({ tags = [] }) => tags))]
 		.filter((each) => each !== "")
 		.sort()
@@ -89,18 +89,18 @@ interface Filter {
 
 export function currentFilter(): Filter {
 	return {
-		words: parameter("filter")
+		words: getParameter("filter")
 			.toLowerCase()
 			.split(/\s+/)
 			.filter((word) => word !== ""),
-		status: parameter("status"),
-		tag: parameter("tag"),
-		sort: parameter("sort"),
+		status: getParameter("status"),
+		tag: getParameter("tag"),
+		sort: getParameter("sort"),
 	};
 }
 
 /** Returns the rows that match, in the chosen order. */
-export function filtered<Row extends FilteredRow>(rows: readonly Row[], filter: Filter): readonly Row[] {
+export function applyFilter<Row extends FilteredRow>(rows: readonly Row[], filter: Filter): readonly Row[] {
 	const { words, status, tag, sort } = filter;
 	return rows
 		.filter(
@@ -109,10 +109,10 @@ export function filtered<Row extends FilteredRow>(rows: readonly Row[], filter: 
 				(tag === "" || tags.includes(tag)) &&
 				words.every((word) => texts.some((text) => text.includes(word))),
 		)
-		.sort((a, b) => order(a, b, sort) || (a.name < b.name ? -1 : 1));
+		.sort((a, b) => compareRows(a, b, sort) || (a.name < b.name ? -1 : 1));
 }
 
-function order(a: FilteredRow, b: FilteredRow, sort: string): number {
+function compareRows(a: FilteredRow, b: FilteredRow, sort: string): number {
 	if (sort === "name") return 0;
 	if (sort === "changed") return (b.changedAt ?? 0) - (a.changedAt ?? 0);
 	return severity[a.state] - severity[b.state];

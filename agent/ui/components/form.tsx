@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
-import { messageOf } from "../api/request.ts";
+import { describeError } from "../api/request.ts";
 import { Button } from "./button.tsx";
 import type { Field, Values } from "./fields.ts";
 
@@ -34,7 +34,7 @@ export function Form({ fields, verb, shortcut, refusal, run, children }: FormPro
 			await run(Object.fromEntries(fields.map(({ name }) => [name, data.getAll(name).join(",")])));
 			failure.value = "";
 		} catch (error) {
-			failure.value = messageOf(error);
+			failure.value = describeError(error);
 		} finally {
 			isRunning.value = false;
 		}
@@ -63,7 +63,7 @@ export function Form({ fields, verb, shortcut, refusal, run, children }: FormPro
 function FormField({ name, label, kind = "text", initial = "", hint, suggestions, isRequired = false }: Field) {
 	const id = useId();
 	const common = { name, required: isRequired, "aria-describedby": hint && `${id}h`, autocomplete: "off" } as const;
-	const explained = hint !== undefined && (
+	const hintElement = hint !== undefined && (
 		<small id={`${id}h`} class="quiet">
 			{hint}
 		</small>
@@ -86,7 +86,7 @@ function FormField({ name, label, kind = "text", initial = "", hint, suggestions
 			) : (
 				<input id={id} {...common} list={suggestions && `${id}l`} defaultValue={initial} />
 			)}
-			{explained}
+			{hintElement}
 			{suggestions !== undefined && (
 				<datalist id={`${id}l`}>
 					{suggestions.map((each) => (

@@ -27,8 +27,8 @@ export function useHeldOrder<Row>({ matching, all, keyOf, view }: Rows<Row>) {
 	const activeAt = useRef(0);
 	const last = useRef({ keys: [] as readonly string[], view: "" });
 
-	const isUsed = (isPointed.value || isFocused.value) && performance.now() - activeAt.current < heldMs;
-	const rows = isUsed && last.current.view === view ? inOrder(last.current.keys, { matching, all, keyOf }) : matching;
+	const isInUse = (isPointed.value || isFocused.value) && performance.now() - activeAt.current < heldMs;
+	const rows = isInUse && last.current.view === view ? inOrder(last.current.keys, { matching, all, keyOf }) : matching;
 	last.current = { keys: rows.map(keyOf), view };
 
 	const touch = () => {
@@ -41,7 +41,7 @@ export function useHeldOrder<Row>({ matching, all, keyOf, view }: Rows<Row>) {
 
 	return {
 		rows,
-		whileUsed: {
+		handlers: {
 			onPointerEnter: set(isPointed, true),
 			onPointerLeave: set(isPointed, false),
 			onFocusIn: set(isFocused, true),

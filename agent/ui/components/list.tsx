@@ -1,16 +1,16 @@
-import { clearFilter, currentFilter, type FilteredRow, filtered, NoMatches } from "./filter.tsx";
+import { clearFilter, currentFilter, type FilteredRow, applyFilter, NoMatches } from "./filter.tsx";
 import { useHeldOrder } from "./held-order.ts";
 import { Table, type TableProps } from "./table.tsx";
 
 /** A table that applies the filter in the URL, and keeps its rows in place while the user interacts with it. */
 export function List<Row extends FilteredRow>({ rows: all, children, ...table }: TableProps<Row>) {
 	const filter = currentFilter();
-	const matching = filtered(all, filter);
-	const { rows, whileUsed } = useHeldOrder({ matching, all, keyOf: table.keyOf, view: JSON.stringify(filter) });
+	const matching = applyFilter(all, filter);
+	const { rows, handlers } = useHeldOrder({ matching, all, keyOf: table.keyOf, view: JSON.stringify(filter) });
 	if (rows.length === 0) return <NoMatches />;
 
 	return (
-		<div {...whileUsed}>
+		<div {...handlers}>
 			<Table {...table} rows={rows}>
 				{children}
 				{rows.length < all.length && (

@@ -28,7 +28,7 @@ export function Menu({ text, label, class: classes, children }: MenuProps) {
 				aria-label={label}
 				class="choices"
 				popover="auto"
-				onBeforeToggle={place}
+				onBeforeToggle={positionMenu}
 				onToggle={focusFirst}
 				onKeyDown={moveFocus}
 				onClick={closeAfterChoice}
@@ -39,35 +39,35 @@ export function Menu({ text, label, class: classes, children }: MenuProps) {
 	);
 }
 
-const choices = "a, button, input, select";
+const itemSelector = "a, button, input, select";
 
 /**
  * Positions the menu next to its button, on the side with more space. The position is relative to the page, so that the
  * menu scrolls with it.
  */
-function place({ currentTarget: menu }: TargetedToggleEvent<HTMLElement>): void {
+function positionMenu({ currentTarget: menu }: TargetedToggleEvent<HTMLElement>): void {
 	const button = menu.previousElementSibling?.getBoundingClientRect();
 	if (button === undefined) return;
 
 	const { clientWidth: width, clientHeight: height } = document.documentElement;
-	const isLeft = button.left + button.right < width;
-	const isAbove = button.top + button.bottom < height;
+	const isInLeftHalf = button.left + button.right < width;
+	const isInTopHalf = button.top + button.bottom < height;
 
-	menu.style.left = isLeft ? `${button.left}px` : "auto";
-	menu.style.right = isLeft ? "auto" : `${width - button.right}px`;
-	menu.style.top = isAbove ? `${button.bottom + scrollY + 4}px` : "auto";
-	menu.style.bottom = isAbove ? "auto" : `${height - button.top - scrollY + 4}px`;
+	menu.style.left = isInLeftHalf ? `${button.left}px` : "auto";
+	menu.style.right = isInLeftHalf ? "auto" : `${width - button.right}px`;
+	menu.style.top = isInTopHalf ? `${button.bottom + scrollY + 4}px` : "auto";
+	menu.style.bottom = isInTopHalf ? "auto" : `${height - button.top - scrollY + 4}px`;
 }
 
 function focusFirst({ currentTarget: menu, newState }: TargetedToggleEvent<HTMLElement>): void {
-	if (newState === "open") menu.querySelector<HTMLElement>(choices)?.focus();
+	if (newState === "open") menu.querySelector<HTMLElement>(itemSelector)?.focus();
 }
 
 function moveFocus(event: TargetedKeyboardEvent<HTMLElement>): void {
 	const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
 	if (step === undefined || event.target instanceof HTMLSelectElement) return;
 	event.preventDefault();
-	const all = [...event.currentTarget.querySelectorAll<HTMLElement>(choices)];
+	const all = [...event.currentTarget.querySelectorAll<HTMLElement>(itemSelector)];
 	all.at((all.indexOf(document.activeElement as HTMLElement) + step) % all.length)?.focus();
 }
 

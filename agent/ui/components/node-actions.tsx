@@ -1,11 +1,11 @@
 import { type BriefNodeSummary, type NodeSummary, nodeMaintenanceId } from "../../../lib/api/index.ts";
-import { agentOf, forEach, type Instance, maintain, removeNode } from "../api/agents.ts";
-import { messageOf } from "../api/request.ts";
-import { refusalOf } from "../api/rights.ts";
+import { agentStatus, runForEach, type Instance, setMaintenance, removeNode } from "../api/agents.ts";
+import { describeError } from "../api/request.ts";
+import { refusalFor } from "../api/rights.ts";
 import { settings } from "../settings.ts";
 import { serversService } from "../situation.ts";
-import { count } from "../words.ts";
-import { askFor } from "./action.tsx";
+import { pluralize } from "../words.ts";
+import { confirmAction } from "./action.tsx";
 import { Button } from "./button.tsx";
 import { notify } from "./notices.tsx";
 import { Remaining } from "./remaining.tsx";
@@ -17,18 +17,18 @@ interface Node {
 	readonly Checks: Instance["Checks"];
 }
 
-function mayWrite(node: string): string | undefined {
-	return refusalOf({ Resource: "node", Access: "write", Segment: node }).value;
+function writeRefusal(node: string): string | undefined {
+	return refusalFor({ Resource: "node", Access: "write", Segment: node }).value;
 }
 
 /** Actions for a node, next to its title. A node whose agent is alive cannot be removed. */
 export function NodeActions({ node }: { readonly node: Node }) {
 	const { Node: name, Checks: checks } = node;
-	const refusal = mayWrite(name);
-	const agent = agentOf(checks);
+	const refusal = writeRefusal(name);
+	const agent = agentStatus(checks);
 	const isInMaintenance = checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
 	// Removing a failed agent from the gossip pool also requires this permission.
-	const noForceLeave = refusalOf({ Resource: "operator", Access: "write" }).value;
+	const forceLeaveRefusal = refusalFor({ Resource: "operator", Access: "write" }).value;
 
 	return (
 		<>
@@ -38,7 +38,7 @@ export function NodeActions({ node }: { readonly node: Node }) {
 				</Button>
 			) : (
 				agent !== "failed" && (
-					<Button refusal={refusal} shortcut="m" onClick={() => askForMaintenance([name], servicesOf(node))}>
+					<Button refusal={refusal} shortcut="m" onClick={() => askForMaintenance([name], serviceNames(node))}>
 						Maintenance…
 					</Button>
 				)
@@ -46,7 +46,7 @@ export function NodeActions({ node }: { readonly node: Node }) {
 			{agent !== "alive" && name !== settings.node && (
 				<Button
 					isDanger
-					refusal={refusal ?? (agent === "failed" ? noForceLeave : undefined)}
+					refusal={refusal ?? (agent === "failed" ? forceLeaveRefusal : undefined)}
 					onClick={() => askToRemove(node, agent)}
 				>
 					Remove…
@@ -60,10 +60,10 @@ type SelectedNode = Pick<BriefNodeSummary, "Node" | "Status">;
 
 /** Actions for the selected nodes. Nodes that were already in maintenance stay in it if the user undoes an action. */
 export function SelectedNodesActions({ nodes }: { readonly nodes: readonly SelectedNode[] }) {
-	const refusal = nodes.map(({ Node: name }) => mayWrite(name)).find((reason) => reason !== undefined);
-	const namesOf = (isInMaintenance: boolean) =>
+	const refusal = nodes.map(({ Node: name }) => writeRefusal(name)).find((reason) => reason !== undefined);
+	const selectNames = (isInMaintenance: boolean) =>
 		nodes.filter(({ Status: state }) => (state === "maintenance") === isInMaintenance).map(({ Node: name }) => name);
-	const [working, maintained] = [namesOf(false), namesOf(true)];
+	const [working, inMaintenance] = [selectNames(false), selectNames(true)];
 
 	return (
 		<>
@@ -72,8 +72,8 @@ export function SelectedNodesActions({ nodes }: { readonly nodes: readonly Selec
 					Maintenance…
 				</Button>
 			)}
-			{maintained.length > 0 && (
-				<Button refusal={refusal} onClick={() => void endMaintenance(maintained)}>
+			{inMaintenance.length > 0 && (
+				<Button refusal={refusal} onClick={() => void endMaintenance(inMaintenance)}>
 					End maintenance
 				</Button>
 			)}
@@ -81,60 +81,60 @@ export function SelectedNodesActions({ nodes }: { readonly nodes: readonly Selec
 	);
 }
 
-function servicesOf({ Services: services }: Node): readonly string[] {
+function serviceNames({ Services: services }: Node): readonly string[] {
 	return [...new Set(services.map(({ Service: service }) => service))].filter((name) => name !== serversService);
 }
 
-function countOf(names: readonly string[]): string {
+function describeNodes(names: readonly string[]): string {
 	return names.length === 1 ? (names[0] ?? "") : `${names.length} nodes`;
 }
 
 function askForMaintenance(names: readonly string[], services: readonly string[]): void {
-	const what = countOf(names);
-	askFor({
-		title: `Maintenance for ${what}`,
+	const subject = describeNodes(names);
+	confirmAction({
+		title: `Maintenance for ${subject}`,
 		effect: (
 			<>
-				<p>Takes all instances on {what} out of service. Their processes keep running.</p>
+				<p>Takes all instances on {subject} out of service. Their processes keep running.</p>
 				<Remaining services={services} isAffected={({ Node: { Node: node } }) => names.includes(node)} />
 			</>
 		),
 		field: { label: "Reason" },
-		typed: names.length > 1 ? what : undefined,
+		typed: names.length > 1 ? subject : undefined,
 		verb: "Start maintenance",
 		run: async (reason) => {
-			const set = (enable: boolean) => forEach(names, (name) => maintain(name, "", enable, reason));
+			const set = (enable: boolean) => runForEach(names, (name) => setMaintenance(name, "", enable, reason));
 			await set(true);
-			notify(`${what} is in maintenance.`, () => set(false));
+			notify(`${subject} is in maintenance.`, () => set(false));
 		},
 	});
 }
 
 async function endMaintenance(names: readonly string[]): Promise<void> {
 	try {
-		await forEach(names, (name) => maintain(name, "", false));
-		notify(`Maintenance ended for ${countOf(names)}.`);
+		await runForEach(names, (name) => setMaintenance(name, "", false));
+		notify(`Maintenance ended for ${describeNodes(names)}.`);
 	} catch (error) {
-		notify(messageOf(error));
+		notify(describeError(error));
 	}
 }
 
 function askToRemove(node: Node, agent: "failed" | "none"): void {
 	const { Node: name, Services: services, Checks: checks } = node;
-	const why =
+	const explanation =
 		agent === "failed"
 			? "Its agent has failed. If the machine returns, it registers itself again."
 			: "No agent runs on it. The program that registered it may do so again.";
 
-	askFor({
+	confirmAction({
 		title: `Remove ${name}`,
 		effect: (
 			<>
 				<p>
-					Removes {name} with {count(services.length, "service")}, {count(checks.length, "check")} and all its sessions,
+					Removes {name} with {pluralize(services.length, "service")}, {pluralize(checks.length, "check")} and all its sessions,
 					which releases their locks.
 				</p>
-				<p>{why}</p>
+				<p>{explanation}</p>
 			</>
 		),
 		verb: "Remove",

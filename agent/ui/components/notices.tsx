@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { messageOf } from "../api/request.ts";
+import { describeError } from "../api/request.ts";
 import { Icon } from "./icon.tsx";
 
 interface Notice {
@@ -11,7 +11,7 @@ interface Notice {
 /** A notice without a button disappears after this time. */
 const shownMs = 8_000;
 
-const shown = signal<Notice | undefined>(undefined);
+const currentNotice = signal<Notice | undefined>(undefined);
 let timer: ReturnType<typeof setTimeout> | undefined;
 
 /**
@@ -20,25 +20,25 @@ let timer: ReturnType<typeof setTimeout> | undefined;
  */
 export function notify(text: string, undo?: () => Promise<void>): void {
 	clearTimeout(timer);
-	shown.value = { text, undo };
+	currentNotice.value = { text, undo };
 	if (undo === undefined) timer = setTimeout(close, shownMs);
 }
 
 function close(): void {
 	clearTimeout(timer);
-	shown.value = undefined;
+	currentNotice.value = undefined;
 }
 
 /** Renders the current notice. Apart from the connection status, this is the page's only polite live region. */
 export function Notices() {
-	const notice = shown.value;
+	const notice = currentNotice.value;
 	const undo = async () => {
 		close();
 		try {
 			await notice?.undo?.();
 			notify("Undone.");
 		} catch (error) {
-			notify(`Undo failed: ${messageOf(error)}`);
+			notify(`Undo failed: ${describeError(error)}`);
 		}
 	};
 

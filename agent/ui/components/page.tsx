@@ -4,9 +4,9 @@ import type { Failure, Live } from "../api/live.ts";
 import { openLogin } from "../api/login.ts";
 import { headline } from "../api/situation.ts";
 import { isAnonymous } from "../api/token.ts";
-import { visits } from "../router.ts";
+import { navigationCount } from "../router.ts";
 import { settings } from "../settings.ts";
-import { clock } from "./time.tsx";
+import { formatTime } from "./time.tsx";
 
 interface HeadingProps {
 	readonly text: string;
@@ -28,7 +28,7 @@ export function Heading({ text, tab }: HeadingProps) {
 	}, [title]);
 	useEffect(() => {
 		const isTyping = document.activeElement instanceof HTMLInputElement;
-		if (visits.peek() > 0 && !isTyping) heading.current?.focus({ preventScroll: true });
+		if (navigationCount.peek() > 0 && !isTyping) heading.current?.focus({ preventScroll: true });
 	}, [tab === undefined && text]);
 
 	return (
@@ -94,11 +94,11 @@ export function Loaded<T>({ live: { value, failure, readAt, isPartial }, childre
 	return (
 		<>
 			{failure?.status === 403 && settings.acls ? (
-				<Refused {...failure} />
+				<PermissionDenied {...failure} />
 			) : failure !== undefined ? (
 				<p class="notice critical" role="alert">
-					{failure.message} (since {clock(failure.since)}). The page keeps trying.
-					{readAt !== undefined && ` The data below is as of ${clock(readAt)}.`}
+					{failure.message} (since {formatTime(failure.since)}). The page keeps trying.
+					{readAt !== undefined && ` The data below is as of ${formatTime(readAt)}.`}
 				</p>
 			) : isAnonymous() ? (
 				<p class="notice">
@@ -117,11 +117,11 @@ export function Loaded<T>({ live: { value, failure, readAt, isPartial }, childre
 }
 
 /** Names the missing permission instead of showing the server's full error message. */
-export function Refused({ message }: Pick<Failure, "message">) {
-	const right = /lacks permission '([^']+)'/.exec(message)?.[1];
+export function PermissionDenied({ message }: Pick<Failure, "message">) {
+	const permission = /lacks permission '([^']+)'/.exec(message)?.[1];
 	return (
 		<p class="empty" role="alert">
-			{right === undefined ? message : `You need a token with ${right} to see this.`}
+			{permission === undefined ? message : `You need a token with ${permission} to see this.`}
 			<button type="button" onClick={openLogin}>
 				{isAnonymous() ? "Log in" : "Log in with another token"}
 			</button>

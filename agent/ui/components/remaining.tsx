@@ -1,7 +1,7 @@
-import { forEach, type Instance, readInstances } from "../api/agents.ts";
+import { runForEach, type Instance, readInstances } from "../api/agents.ts";
 import { useRead } from "../api/live.ts";
-import { messageOf } from "../api/request.ts";
-import { count } from "../words.ts";
+import { describeError } from "../api/request.ts";
+import { pluralize } from "../words.ts";
 import { StateIcon } from "./state.tsx";
 
 interface RemainingProps {
@@ -16,7 +16,7 @@ const shownMax = 10;
 
 /** Shows how many instances of each service will still work after an action, the most affected service first. */
 export function Remaining({ services, isAffected }: RemainingProps) {
-	const counted = useRead(() => countAll({ services, isAffected }).catch(messageOf), []);
+	const counted = useRead(() => countAll({ services, isAffected }).catch(describeError), []);
 
 	if (services.length === 0) return null;
 	if (counted === undefined) return <p class="quiet">Counting the instances…</p>;
@@ -32,7 +32,7 @@ export function Remaining({ services, isAffected }: RemainingProps) {
 						: `${left} of ${all} instances of ${service} ${left === 1 ? "remains" : "remain"}.`}
 				</li>
 			))}
-			{services.length > shownMax && <li class="quiet">and {count(services.length - shownMax, "more service")}</li>}
+			{services.length > shownMax && <li class="quiet">and {pluralize(services.length - shownMax, "more service")}</li>}
 		</ul>
 	);
 }
@@ -41,7 +41,7 @@ export function Remaining({ services, isAffected }: RemainingProps) {
 async function countAll({ services, isAffected }: RemainingProps) {
 	const works = ({ Checks: checks }: Instance) => checks.every(({ Status: status }) => status !== "critical");
 	const counts: { service: string; left: number; all: number }[] = [];
-	await forEach(services.slice(0, countedMax), async (service) => {
+	await runForEach(services.slice(0, countedMax), async (service) => {
 		const instances = await readInstances(service);
 		const left = instances.filter((each) => works(each) && !isAffected(each)).length;
 		counts.push({ service, left, all: instances.length });

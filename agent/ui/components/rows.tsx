@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import { Fragment, type JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { partsOf, rangeOf, wholeMax } from "./visible-rows.ts";
+import { planRows, findVisibleRange, fullRenderMax } from "./visible-rows.ts";
 
 /** The distance above and below the viewport within which rows are rendered in advance. */
 const marginPx = 600;
@@ -32,10 +32,10 @@ export interface RowAttributes {
  */
 export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsProps<Row>) {
 	const body = useRef<HTMLTableSectionElement>(null);
-	const range = useSignal({ first: 0, end: wholeMax });
+	const range = useSignal({ first: 0, end: fullRenderMax });
 	const height = useSignal(rowPx);
 	const focused = useSignal("");
-	const isLong = rows.length > wholeMax;
+	const isLong = rows.length > fullRenderMax;
 
 	useEffect(() => {
 		if (!isLong) return;
@@ -43,25 +43,25 @@ export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsP
 		let frame = 0;
 		const measure = () => {
 			frame = 0;
-			const { blocks, rowHeight } = blocksOf(body.current);
-			const now = rangeOf(blocks, -marginPx, innerHeight + marginPx);
+			const { blocks, rowHeight } = measureBlocks(body.current);
+			const visibleRange = findVisibleRange(blocks, -marginPx, innerHeight + marginPx);
 			if (rowHeight > 0) height.value = rowHeight;
-			if (now === undefined || (now.first === range.peek().first && now.end === range.peek().end)) return;
-			range.value = now;
+			if (visibleRange === undefined || (visibleRange.first === range.peek().first && visibleRange.end === range.peek().end)) return;
+			range.value = visibleRange;
 		};
 
-		const later = () => {
+		const scheduleMeasure = () => {
 			frame ||= requestAnimationFrame(measure);
 		};
 
 		measure();
-		addEventListener("scroll", later, { passive: true });
-		addEventListener("resize", later);
+		addEventListener("scroll", scheduleMeasure, { passive: true });
+		addEventListener("resize", scheduleMeasure);
 
 		return () => {
 			cancelAnimationFrame(frame);
-			removeEventListener("scroll", later);
-			removeEventListener("resize", later);
+			removeEventListener("scroll", scheduleMeasure);
+			removeEventListener("resize", scheduleMeasure);
 		};
 	}, [isLong, rows.length]);
 
@@ -80,7 +80,7 @@ export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsP
 				focused.value = "";
 			}}
 		>
-			{partsOf(rows.length, range.value, isKept).map(({ at, count, isGap }) => {
+			{planRows(rows.length, range.value, isKept).map(({ at, count, isGap }) => {
 				const row = rows[at];
 				if (isGap || row === undefined)
 					return <Gap key={`gap ${at}`} data-at={at} data-count={count} height={count * height.value} />;
@@ -111,7 +111,7 @@ function Gap({ height, ...position }: GapProps) {
 const invisible = { "aria-hidden": true } as const;
 
 /** Measures the positions of a table's rows and gaps, and the height of a collapsed row. */
-function blocksOf(body: HTMLTableSectionElement | null) {
+function measureBlocks(body: HTMLTableSectionElement | null) {
 	let rowHeight = 0;
 	const blocks = [...(body?.querySelectorAll<HTMLElement>("[data-at]") ?? [])].map((element) => {
 		const { top, bottom } = element.getBoundingClientRect();

@@ -1,6 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { messageOf } from "../api/request.ts";
+import { describeError } from "../api/request.ts";
 import { CopyButton } from "./copy.tsx";
 import { Icon } from "./icon.tsx";
 import { notify } from "./notices.tsx";
@@ -32,7 +32,7 @@ export function Secret({ text, name }: SecretProps) {
 		try {
 			shown.value = typeof text === "string" ? text : await text();
 		} catch (error) {
-			notify(`Failed to read the ${name}: ${messageOf(error)}`);
+			notify(`Failed to read the ${name}: ${describeError(error)}`);
 		}
 	};
 

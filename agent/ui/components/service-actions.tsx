@@ -1,10 +1,10 @@
 import type { ComponentChildren } from "preact";
 import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
-import { agentOf, deregister, drain, forEach, type Instance, maintain, readInstances } from "../api/agents.ts";
-import { messageOf } from "../api/request.ts";
-import { refusalOf } from "../api/rights.ts";
-import { askFor } from "./action.tsx";
+import { agentStatus, deregister, drain, runForEach, type Instance, setMaintenance, readInstances } from "../api/agents.ts";
+import { describeError } from "../api/request.ts";
+import { refusalFor } from "../api/rights.ts";
+import { confirmAction } from "./action.tsx";
 import { Button } from "./button.tsx";
 import { notify } from "./notices.tsx";
 import { Remaining } from "./remaining.tsx";
@@ -14,12 +14,12 @@ const isInMaintenance = ({ Service: { ID: id }, Checks: checks }: Instance) =>
 
 const isSame = (a: Instance, b: Instance) => a.Node.Node === b.Node.Node && a.Service.ID === b.Service.ID;
 
-function nameOf({ Service: { ID }, Node: { Node } }: Instance): string {
+function instanceName({ Service: { ID }, Node: { Node } }: Instance): string {
 	return shortInstanceName({ ID, Node });
 }
 
-function mayWrite(service: string): string | undefined {
-	return refusalOf({ Resource: "service", Access: "write", Segment: service }).value;
+function writeRefusal(service: string): string | undefined {
+	return refusalFor({ Resource: "service", Access: "write", Segment: service }).value;
 }
 
 /** Actions for all instances of a service, next to its title. */
@@ -30,18 +30,18 @@ export function ServiceActions({
 	readonly name: string;
 	readonly instances: readonly Instance[];
 }) {
-	const refusal = mayWrite(name);
-	const maintained = instances.filter(isInMaintenance);
+	const refusal = writeRefusal(name);
+	const inMaintenance = instances.filter(isInMaintenance);
 
 	return (
 		<>
-			{maintained.length < instances.length && (
+			{inMaintenance.length < instances.length && (
 				<Button refusal={refusal} shortcut="m" onClick={() => askForMaintenance([name])}>
 					Maintenance…
 				</Button>
 			)}
-			{maintained.length > 0 && (
-				<Button refusal={refusal} onClick={() => void endMaintenance(async () => maintained, name)}>
+			{inMaintenance.length > 0 && (
+				<Button refusal={refusal} onClick={() => void endMaintenance(async () => inMaintenance, name)}>
 					End maintenance
 				</Button>
 			)}
@@ -51,8 +51,8 @@ export function ServiceActions({
 
 /** Actions for the selected services of the list. */
 export function SelectedServicesActions({ names }: { readonly names: readonly string[] }) {
-	const refusal = names.map(mayWrite).find((reason) => reason !== undefined);
-	const end = () => endMaintenance(() => readAll(names), countOf(names));
+	const refusal = names.map(writeRefusal).find((reason) => reason !== undefined);
+	const end = () => endMaintenance(() => readAll(names), describeServices(names));
 
 	return (
 		<>
@@ -66,16 +66,16 @@ export function SelectedServicesActions({ names }: { readonly names: readonly st
 	);
 }
 
-function countOf(names: readonly string[]): string {
+function describeServices(names: readonly string[]): string {
 	return names.length === 1 ? (names[0] ?? "") : `${names.length} services`;
 }
 
 /** Asks for confirmation, then puts all instances of the services into maintenance. */
 function askForMaintenance(names: readonly string[]): void {
-	const what = countOf(names);
+	const subject = describeServices(names);
 
-	askFor({
-		title: `Maintenance for ${what}`,
+	confirmAction({
+		title: `Maintenance for ${subject}`,
 		effect: (
 			<>
 				<p>Takes all instances out of service. Their processes keep running.</p>
@@ -83,41 +83,41 @@ function askForMaintenance(names: readonly string[]): void {
 			</>
 		),
 		field: { label: "Reason" },
-		typed: what,
+		typed: subject,
 		verb: "Start maintenance",
 		run: async (reason) => {
 			const instances = await readAll(names);
 			await startMaintenance(
 				instances.filter((each) => !isInMaintenance(each)),
 				reason,
-				what,
+				subject,
 			);
 		},
 	});
 }
 
-async function startMaintenance(instances: readonly Instance[], reason: string, what: string): Promise<void> {
+async function startMaintenance(instances: readonly Instance[], reason: string, subject: string): Promise<void> {
 	const set = (enable: boolean) =>
-		forEach(instances, ({ Node: { Node: node }, Service: { ID: id } }) => maintain(node, id, enable, reason));
+		runForEach(instances, ({ Node: { Node: node }, Service: { ID: id } }) => setMaintenance(node, id, enable, reason));
 	await set(true);
-	notify(`${what} is in maintenance.`, () => set(false));
+	notify(`${subject} is in maintenance.`, () => set(false));
 }
 
 async function readAll(services: readonly string[]): Promise<readonly Instance[]> {
 	const all: Instance[] = [];
-	await forEach(services, async (service) => {
+	await runForEach(services, async (service) => {
 		all.push(...(await readInstances(service)));
 	});
 	return all;
 }
 
-async function endMaintenance(read: () => Promise<readonly Instance[]>, what: string): Promise<void> {
+async function endMaintenance(read: () => Promise<readonly Instance[]>, subject: string): Promise<void> {
 	try {
 		const instances = (await read()).filter(isInMaintenance);
-		await forEach(instances, ({ Node: { Node: node }, Service: { ID: id } }) => maintain(node, id, false));
-		notify(`Maintenance ended for ${what}.`);
+		await runForEach(instances, ({ Node: { Node: node }, Service: { ID: id } }) => setMaintenance(node, id, false));
+		notify(`Maintenance ended for ${subject}.`);
 	} catch (error) {
-		notify(messageOf(error));
+		notify(describeError(error));
 	}
 }
 
@@ -130,10 +130,10 @@ export function InstanceActions({
 	readonly children: ComponentChildren;
 }) {
 	const { Service: service, Node: node, Checks: checks } = instance;
-	const refusal = mayWrite(service.Service);
-	const name = nameOf(instance);
-	const isNodeMaintained = checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
-	const agent = agentOf(checks);
+	const refusal = writeRefusal(service.Service);
+	const name = instanceName(instance);
+	const isNodeInMaintenance = checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
+	const agent = agentStatus(checks);
 
 	return (
 		<>
@@ -149,7 +149,7 @@ export function InstanceActions({
 			) : (
 				agent !== "failed" && (
 					<>
-						<Button isSmall refusal={refusal} label={`Maintenance for ${name}`} onClick={() => askForOne(instance)}>
+						<Button isSmall refusal={refusal} label={`Maintenance for ${name}`} onClick={() => askForInstanceMaintenance(instance)}>
 							Maintenance…
 						</Button>
 						<Button isSmall refusal={refusal} label={`Drain ${name}`} onClick={() => askToDrain(instance)}>
@@ -162,7 +162,7 @@ export function InstanceActions({
 			<Button isSmall isDanger refusal={refusal} label={`Deregister ${name}`} onClick={() => askToDeregister(instance)}>
 				Deregister…
 			</Button>
-			{isNodeMaintained && <span class="quiet">The whole node {node.Node} is in maintenance.</span>}
+			{isNodeInMaintenance && <span class="quiet">The whole node {node.Node} is in maintenance.</span>}
 		</>
 	);
 }
@@ -171,9 +171,9 @@ function RemainingWithout({ instance }: { readonly instance: Instance }) {
 	return <Remaining services={[instance.Service.Service]} isAffected={(other) => isSame(other, instance)} />;
 }
 
-function askForOne(instance: Instance): void {
-	const name = nameOf(instance);
-	askFor({
+function askForInstanceMaintenance(instance: Instance): void {
+	const name = instanceName(instance);
+	confirmAction({
 		title: `Maintenance for ${name}`,
 		effect: (
 			<>
@@ -190,9 +190,9 @@ function askForOne(instance: Instance): void {
 function askToDrain(instance: Instance): void {
 	const { ID: id } = instance.Service;
 	const { Node: node } = instance.Node;
-	const name = nameOf(instance);
+	const name = instanceName(instance);
 
-	askFor({
+	confirmAction({
 		title: `Drain ${name}`,
 		effect: (
 			<>
@@ -206,7 +206,7 @@ function askToDrain(instance: Instance): void {
 		verb: "Drain",
 		run: async (time) => {
 			await drain(node, id, time);
-			notify(`${name} gets no new clients.`, () => maintain(node, id, false));
+			notify(`${name} gets no new clients.`, () => setMaintenance(node, id, false));
 		},
 	});
 }
@@ -214,18 +214,18 @@ function askToDrain(instance: Instance): void {
 function askToDeregister(instance: Instance): void {
 	const { ID: id } = instance.Service;
 	const { Node: node } = instance.Node;
-	const name = nameOf(instance);
+	const name = instanceName(instance);
 	const effects = {
 		alive: `Removes ${name} and its checks from the agent on ${node}. It returns if it is registered again.`,
 		failed: `Removes ${name} from the catalog, because the agent on ${node} has failed. If the agent returns, it registers the instance again.`,
 		none: `Removes ${name} from the catalog. The program that registered it may do so again.`,
 	};
 
-	askFor({
+	confirmAction({
 		title: `Deregister ${name}`,
 		effect: (
 			<>
-				<p>{effects[agentOf(instance.Checks)]}</p>
+				<p>{effects[agentStatus(instance.Checks)]}</p>
 				<RemainingWithout instance={instance} />
 			</>
 		),

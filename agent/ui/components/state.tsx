@@ -1,4 +1,4 @@
-import { causeOf } from "../cause.ts";
+import { parseCause } from "../cause.ts";
 import type { State } from "../health.ts";
 
 /** The label for each state, which screen readers announce for the icon. */
@@ -53,14 +53,14 @@ export function Badge({ state, text = stateWords[state] }: StateProps) {
 }
 
 /** A state as plain text. Only problems are coloured. */
-export function Ink({ state, text = stateWords[state] }: StateProps) {
+export function StateText({ state, text = stateWords[state] }: StateProps) {
 	return <span class={state === "passing" || state === "none" ? "quiet" : `ink ${state}`}>{text}</span>;
 }
 
 /** Shows why something is failing, with the cause first. The tooltip shows the original text. */
 export function Reason({ state, text = "" }: StateProps) {
 	if (text === "") return null;
-	const { code, lead, rest } = causeOf(text);
+	const { code, lead, rest } = parseCause(text);
 	return (
 		<span class="why" title={text}>
 			{code !== "" && <code class={`code ${state}`}>{code}</code>} <b>{lead}</b> {rest}

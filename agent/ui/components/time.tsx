@@ -18,19 +18,19 @@ const exact = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle:
  * Formats the time of day, with the date unless it is today: `14:28`, `3 May 14:28`. The year is added unless it is the
  * current one.
  */
-export function clock(moment: Moment): string {
+export function formatTime(moment: Moment): string {
 	const [date, today] = [new Date(moment), new Date()];
 	if (Number.isNaN(date.getTime())) return "";
 	const year = date.getFullYear() === today.getFullYear() ? "" : ` ${date.getFullYear()}`;
 	return `${date.toDateString() === today.toDateString() ? "" : `${day.format(date)}${year} `}${timeOfDay.format(date)}`;
 }
 
-export function exactTime(moment: Moment): string {
+export function formatExactTime(moment: Moment): string {
 	return exact.format(new Date(moment));
 }
 
 /** Formats how long ago something happened: `4 min`, `2 h`. */
-export function age(moment: Moment): string {
+export function formatAge(moment: Moment): string {
 	const minutes = Math.floor((Math.max(now.value, Date.now()) - new Date(moment).getTime()) / minuteMs);
 	if (minutes >= 48 * 60) return `${Math.floor(minutes / (24 * 60))} days`;
 	return minutes >= 60 ? `${Math.floor(minutes / 60)} h` : minutes >= 1 ? `${minutes} min` : "< 1 min";
@@ -44,8 +44,8 @@ export function Time({ at, isAge }: { readonly at: Moment | undefined; readonly 
 	const date = new Date(at ?? "");
 	if (!(date.getTime() > 0)) return null;
 	return (
-		<time dateTime={date.toISOString()} title={exactTime(date)}>
-			{isAge ? age(date) : clock(date)}
+		<time dateTime={date.toISOString()} title={formatExactTime(date)}>
+			{isAge ? formatAge(date) : formatTime(date)}
 		</time>
 	);
 }

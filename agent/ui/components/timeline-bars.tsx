@@ -4,13 +4,13 @@ import type { Timeline, TimelineEntry } from "../../../lib/api/index.ts";
 import { interruption } from "../api/live.ts";
 import { chosenRange, ranges, readTimeline } from "../api/timeline.ts";
 import type { State } from "../health.ts";
-import { cellsOf, type Range, type Span, spansOf } from "../spans.ts";
-import { type Check, reasonOf } from "./checks.tsx";
+import { buildCells, type Range, type Span, buildSpans } from "../spans.ts";
+import { type Check, worstReason } from "./checks.tsx";
 import { Segments } from "./choices.tsx";
 import { Reason, stateWords } from "./state.tsx";
-import { age, clock, now } from "./time.tsx";
+import { formatAge, formatTime, now } from "./time.tsx";
 
-type Checks = Parameters<typeof spansOf>[0];
+type Checks = Parameters<typeof buildSpans>[0];
 
 interface History {
 	readonly entries: readonly TimelineEntry[];
@@ -20,7 +20,7 @@ interface History {
 }
 
 /** The changes that the bars on the page show. */
-const shown = signal<History | undefined>(undefined);
+const loadedHistory = signal<History | undefined>(undefined);
 
 /** The most entries that the agent returns in one response. If there are more changes, the bars start later. */
 const changesMax = 1000;
@@ -30,32 +30,32 @@ const minuteMs = 60_000;
  * Loads the changes of a service or node once for all the bars on its page. Pass the checks that the page shows, so
  * that the changes are reread when the status of one of them changes.
  */
-export function useBars(kind: "service" | "node", name: string, checks: Checks): void {
+export function useTimelineHistory(kind: "service" | "node", name: string, checks: Checks): void {
 	const { minutes } = chosenRange();
 	const statuses = checks.map(({ CheckID: id, Status: status }) => `${id} ${status}`).join("\n");
 
 	useEffect(() => {
-		const ended = new AbortController();
-		const question = { [kind]: name, kind: "check,service,node", since: `${minutes}m`, limit: String(changesMax) };
-		readTimeline(question, ended.signal).then(
+		const controller = new AbortController();
+		const query = { [kind]: name, kind: "check,service,node", since: `${minutes}m`, limit: String(changesMax) };
+		readTimeline(query, controller.signal).then(
 			({ value }) => {
-				shown.value = historyOf(value, minutes);
+				loadedHistory.value = toHistory(value, minutes);
 			},
 			// The page already reports that the agent is unreachable. Without changes, no bars are drawn.
 			() => {},
 		);
-		return () => ended.abort();
+		return () => controller.abort();
 	}, [kind, name, minutes, statuses]);
 
 	useEffect(
 		() => () => {
-			shown.value = undefined;
+			loadedHistory.value = undefined;
 		},
 		[kind, name],
 	);
 }
 
-function historyOf({ HistorySince: since, Next: next, Entries: entries }: Timeline, minutes: number): History {
+function toHistory({ HistorySince: since, Next: next, Entries: entries }: Timeline, minutes: number): History {
 	const readAtMs = Date.now();
 	const known = next === undefined ? since : entries.at(-1)?.Time;
 	const knownFromMs = Math.max(readAtMs - minutes * minuteMs, known === undefined ? readAtMs : Date.parse(known));
@@ -63,43 +63,43 @@ function historyOf({ HistorySince: since, Next: next, Entries: entries }: Timeli
 }
 
 /** Returns the changes that the page has read for its bars, newest first. */
-export function shownChanges(): readonly TimelineEntry[] {
-	return shown.value?.entries ?? [];
+export function loadedChanges(): readonly TimelineEntry[] {
+	return loadedHistory.value?.entries ?? [];
 }
 
 /** Returns the states of some checks over time, oldest first. `isOwn` selects the changes that belong to them. */
-export function spansOfChecks(checks: Checks, isOwn: (entry: TimelineEntry) => boolean): readonly Span[] {
-	const history = shown.value;
+export function spansForChecks(checks: Checks, isOwn: (entry: TimelineEntry) => boolean): readonly Span[] {
+	const history = loadedHistory.value;
 	if (history === undefined) return [];
-	const { fromMs, toMs } = rangeOf(history);
-	return spansOf(checks, history.entries.filter(isOwn), { fromMs: Math.max(fromMs, history.knownFromMs), toMs });
+	const { fromMs, toMs } = timeRange(history);
+	return buildSpans(checks, history.entries.filter(isOwn), { fromMs: Math.max(fromMs, history.knownFromMs), toMs });
 }
 
 const cellCount = 30;
 
 /** Draws states over time. Worse states have taller bars, so that they can be told apart without colour. */
 export function Bars({ spans }: { readonly spans: readonly Span[] }) {
-	const history = shown.value;
+	const history = loadedHistory.value;
 	if (history === undefined) return null;
-	const range = rangeOf(history);
+	const range = timeRange(history);
 
 	return (
 		<>
 			<span class="strip" aria-hidden="true">
-				{cellsOf(spans, range, cellCount).map((span, at) => (
-					<i key={at} class={span?.state ?? "none"} title={span && describe(span, range.toMs)} />
+				{buildCells(spans, range, cellCount).map((span, at) => (
+					<i key={at} class={span?.state ?? "none"} title={span && describeSpan(span, range.toMs)} />
 				))}
 			</span>
 			<ul class="hidden">
 				{spans.flatMap((span) =>
-					span.state === undefined ? [] : <li key={span.fromMs}>{describe(span, range.toMs)}</li>,
+					span.state === undefined ? [] : <li key={span.fromMs}>{describeSpan(span, range.toMs)}</li>,
 				)}
 			</ul>
 		</>
 	);
 }
 
-interface PresentProps {
+interface CurrentStateProps {
 	readonly state: State;
 	readonly checks: readonly Check[];
 	readonly spans: readonly Span[];
@@ -108,14 +108,14 @@ interface PresentProps {
 const problems = { critical: "a failure", warning: "a warning", maintenance: "maintenance" } as const;
 
 /** Shows the current state or its cause, and how long it has lasted: `Healthy for 38 min, after maintenance`. */
-export function Present({ state, checks, spans }: PresentProps) {
+export function CurrentState({ state, checks, spans }: CurrentStateProps) {
 	const before = spans.at(-1)?.state === state ? spans.findLast((span) => span.state !== state) : undefined;
-	const since = before === undefined ? "" : ` for ${age(before.toMs)}`;
+	const since = before === undefined ? "" : ` for ${formatAge(before.toMs)}`;
 
 	if (state !== "passing" && state !== "none") {
 		return (
 			<>
-				<Reason state={state} text={reasonOf(checks)} />
+				<Reason state={state} text={worstReason(checks)} />
 				{since}
 			</>
 		);
@@ -148,27 +148,27 @@ export function Legend() {
  * Returns the time range of the bars. It normally ends now, because the page rereads the changes whenever the status of
  * a check changes. If the connection is lost, it ends at that moment.
  */
-function rangeOf({ readAtMs }: History): Range {
+function timeRange({ readAtMs }: History): Range {
 	const toMs = Math.max(readAtMs, interruption.value?.since.getTime() ?? now.value);
 	return { fromMs: toMs - chosenRange().minutes * minuteMs, toMs };
 }
 
-function describe({ fromMs, toMs, state, reason }: Span, nowMs: number): string {
-	const end = toMs === nowMs ? "now" : clock(toMs);
-	return `${stateWords[state ?? "none"]} from ${clock(fromMs)} until ${end}${reason === "" ? "" : `: ${reason}`}`;
+function describeSpan({ fromMs, toMs, state, reason }: Span, nowMs: number): string {
+	const end = toMs === nowMs ? "now" : formatTime(toMs);
+	return `${stateWords[state ?? "none"]} from ${formatTime(fromMs)} until ${end}${reason === "" ? "" : `: ${reason}`}`;
 }
 
 /** The time labels above the bars. */
 export function TimeAxis() {
-	const history = shown.value;
+	const history = loadedHistory.value;
 	if (history === undefined) return null;
-	const { fromMs, toMs } = rangeOf(history);
+	const { fromMs, toMs } = timeRange(history);
 
 	return (
 		<span class="axis">
-			<span>{clock(fromMs)}</span>
-			<span>{clock((fromMs + toMs) / 2)}</span>
-			<span>{interruption.value === undefined ? "now" : clock(toMs)}</span>
+			<span>{formatTime(fromMs)}</span>
+			<span>{formatTime((fromMs + toMs) / 2)}</span>
+			<span>{interruption.value === undefined ? "now" : formatTime(toMs)}</span>
 		</span>
 	);
 }

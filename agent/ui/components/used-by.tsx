@@ -1,10 +1,10 @@
 import type { Consumer } from "../../../lib/api/index.ts";
 import { readConsumers, type Subject, usePolled } from "../api/consumers.ts";
 import { linkTo } from "../router.ts";
-import { some } from "../words.ts";
+import { listNames } from "../words.ts";
 import { Icon } from "./icon.tsx";
 import { Skeleton } from "./page.tsx";
-import { clock, Time } from "./time.tsx";
+import { formatTime, Time } from "./time.tsx";
 
 /** Maximum number of hosts or files that a row lists. */
 const namesMax = 10;
@@ -32,7 +32,7 @@ function List({ of }: { readonly of: Subject }) {
 					))}
 				</ul>
 			)}
-			{failure !== undefined && <p class="quiet">{`This list is as of ${clock(readAt)}: ${failure.message}.`}</p>}
+			{failure !== undefined && <p class="quiet">{`This list is as of ${formatTime(readAt)}: ${failure.message}.`}</p>}
 			{isPartial && <p class="quiet">Some entries are hidden from this token.</p>}
 		</>
 	);
@@ -40,7 +40,7 @@ function List({ of }: { readonly of: Subject }) {
 
 function Program({ uses }: { readonly uses: readonly Consumer[] }) {
 	const { Service: service, Kind: kind, Client: client } = uses[0] as Consumer;
-	const names = (all: readonly string[]) => some([...new Set(all)].sort(), namesMax);
+	const names = (all: readonly string[]) => listNames([...new Set(all)].sort(), namesMax);
 	const files = uses.flatMap(({ Files }) => Files);
 
 	const isDns = kind === "dns";

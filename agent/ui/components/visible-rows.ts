@@ -1,5 +1,5 @@
 /** Lists up to this length are rendered in full, so that the browser's search finds every row. */
-export const wholeMax = 100;
+export const fullRenderMax = 100;
 /** The rendered range grows and shrinks by this many rows, so that scrolling by one row usually renders nothing new. */
 const step = 10;
 
@@ -18,7 +18,7 @@ export interface Block {
 }
 
 /** Returns the rows between `top` and `bottom`, widened to whole steps. Returns undefined if there are none. */
-export function rangeOf(blocks: Iterable<Block>, top: number, bottom: number): Range | undefined {
+export function findVisibleRange(blocks: Iterable<Block>, top: number, bottom: number): Range | undefined {
 	let first = Number.POSITIVE_INFINITY;
 	let end = 0;
 
@@ -43,12 +43,12 @@ export interface Part {
  * Returns the rows to render and the gaps between them. A row is rendered if it is in the range or `isKept` returns
  * true for it.
  */
-export function partsOf(total: number, { first, end }: Range, isKept: (at: number) => boolean): readonly Part[] {
+export function planRows(total: number, { first, end }: Range, isKept: (at: number) => boolean): readonly Part[] {
 	const parts: Part[] = [];
 	let gapFrom = 0;
 
 	for (let at = 0; at < total; at++) {
-		if (total > wholeMax && (at < first || at >= end) && !isKept(at)) continue;
+		if (total > fullRenderMax && (at < first || at >= end) && !isKept(at)) continue;
 		if (at > gapFrom) parts.push({ at: gapFrom, count: at - gapFrom, isGap: true });
 		parts.push({ at, count: 1, isGap: false });
 		gapFrom = at + 1;

@@ -1,22 +1,22 @@
-import { liveServers, lost } from "../api/situation.ts";
+import { liveServers, lostServers } from "../api/situation.ts";
 import { StateIcon } from "../components/state.tsx";
-import { age } from "../components/time.tsx";
-import { linkTo, place } from "../router.ts";
-import { some } from "../words.ts";
+import { formatAge } from "../components/time.tsx";
+import { linkTo, currentPage } from "../router.ts";
+import { listNames } from "../words.ts";
 
 /** A banner above every page that names the lost servers. The Overview shows them in its status card instead. */
 export function Alarm() {
-	const [first, second] = lost.value;
-	if (first === undefined || ["", "overview"].includes(place.value.section)) return null;
+	const [first, second] = lostServers.value;
+	if (first === undefined || ["", "overview"].includes(currentPage.value.section)) return null;
 
-	const names = some(lost.value.map(({ name }) => name));
+	const names = listNames(lostServers.value.map(({ name }) => name));
 	return (
 		<div class="alarm critical" role="status">
 			<StateIcon state="critical" isSilent />
 			<span>
 				<b>{second === undefined ? `Server ${names} is lost.` : `Servers ${names} are lost.`}</b>{" "}
 				<span class="wide">
-					{second === undefined && first.sinceMs > 0 && `It stopped responding ${age(first.sinceMs)} ago. `}
+					{second === undefined && first.sinceMs > 0 && `It stopped responding ${formatAge(first.sinceMs)} ago. `}
 					{liveServers.value.value?.FailureTolerance === 0 && "The cluster cannot lose another server."}
 				</span>
 			</span>

@@ -9,7 +9,7 @@ import { openSearch } from "./search.tsx";
 
 /** The sidebar and the alarm banner that surround every page. */
 export function Frame({ children }: { readonly children: ComponentChildren }) {
-	const skip = (event: Event) => {
+	const skipToContent = (event: Event) => {
 		event.preventDefault();
 		document.querySelector<HTMLElement>("main")?.focus();
 	};
@@ -17,7 +17,7 @@ export function Frame({ children }: { readonly children: ComponentChildren }) {
 	return (
 		<div class="app">
 			<header class="side">
-				<a class="skip button" href={location.href} onClick={skip}>
+				<a class="skip button" href={location.href} onClick={skipToContent}>
 					Skip to content
 				</a>
 				<div class="brand">

@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 import { CloseButton, Dialog, showDialog } from "../components/dialog.tsx";
-import { linkTo, open } from "../router.ts";
+import { linkTo, navigate } from "../router.ts";
 import { sections } from "../sections.ts";
 import { type PageAction, pageActions } from "./page-actions.ts";
 import { openSearch } from "./search.tsx";
@@ -8,17 +8,17 @@ import { openSearch } from "./search.tsx";
 /** The time within which the second key of a shortcut such as `g s` must be pressed. */
 const secondKeyMs = 1_500;
 
-const name = "disco-shortcuts";
+const storageKey = "disco-shortcuts";
 
 /**
  * Whether single-character shortcuts are enabled. People who control the browser by voice can turn them off (WCAG
  * 2.1.4).
  */
-const hasLetters = signal(localStorage.getItem(name) !== "off");
+const singleKeysEnabled = signal(localStorage.getItem(storageKey) !== "off");
 
 /** Installs the keyboard shortcuts. They have no effect while a field or a dialog has the focus. */
 export function listenToKeys(): void {
-	let isGoingUntil = 0;
+	let sequenceDeadlineMs = 0;
 	document.addEventListener("keydown", (event) => {
 		if ((event.ctrlKey || event.metaKey) && event.key === "k") {
 			event.preventDefault();
@@ -26,17 +26,17 @@ export function listenToKeys(): void {
 		}
 
 		if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || isTyping(event)) return;
-		if (event.key.length === 1 && !hasLetters.value) return;
+		if (event.key.length === 1 && !singleKeysEnabled.value) return;
 
-		const isGoing = event.timeStamp < isGoingUntil;
-		isGoingUntil = event.key === "g" ? event.timeStamp + secondKeyMs : 0;
-		if (act(event.key, isGoing)) event.preventDefault();
+		const followsG = event.timeStamp < sequenceDeadlineMs;
+		sequenceDeadlineMs = event.key === "g" ? event.timeStamp + secondKeyMs : 0;
+		if (runShortcut(event.key, followsG)) event.preventDefault();
 	});
 }
 
-function act(key: string, isGoing: boolean): boolean {
-	const section = isGoing ? sections.find((each) => each.key === key) : undefined;
-	if (section !== undefined) open(linkTo(section.path));
+function runShortcut(key: string, followsG: boolean): boolean {
+	const section = followsG ? sections.find((each) => each.key === key) : undefined;
+	if (section !== undefined) navigate(linkTo(section.path));
 	else if (key === "/") document.querySelector<HTMLInputElement>("main input[type=search]")?.focus();
 	else if (key === "?") openShortcuts();
 	else if (key === "j" || key === "ArrowDown") return moveFocus(1);
@@ -64,9 +64,9 @@ function clickShortcut(key: string): boolean {
 
 /** Toggles the selection of the focused row. */
 function selectRow(): boolean {
-	const box = document.activeElement?.closest("tr")?.querySelector<HTMLElement>("input[type=checkbox]");
-	box?.click();
-	return box !== null && box !== undefined;
+	const checkbox = document.activeElement?.closest("tr")?.querySelector<HTMLElement>("input[type=checkbox]");
+	checkbox?.click();
+	return checkbox !== null && checkbox !== undefined;
 }
 
 /** Moves the focus to the link or button of the next row. Returns false if the page should scroll instead. */
@@ -99,8 +99,8 @@ export function openShortcuts(): void {
 
 function ShortcutsDialog({ actions }: { readonly actions: readonly PageAction[] }) {
 	const choose = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) => {
-		hasLetters.value = currentTarget.checked;
-		localStorage.setItem(name, currentTarget.checked ? "on" : "off");
+		singleKeysEnabled.value = currentTarget.checked;
+		localStorage.setItem(storageKey, currentTarget.checked ? "on" : "off");
 	};
 
 	const shortcuts: readonly (readonly [string, string])[] = [
@@ -127,7 +127,7 @@ function ShortcutsDialog({ actions }: { readonly actions: readonly PageAction[] 
 				))}
 			</dl>
 			<label class="choice">
-				<input type="checkbox" checked={hasLetters.value} onChange={choose} />
+				<input type="checkbox" checked={singleKeysEnabled.value} onChange={choose} />
 				Enable single-key shortcuts
 			</label>
 			<p class="actions">

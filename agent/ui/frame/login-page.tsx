@@ -1,17 +1,17 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
-import { loginWish, readToken } from "../api/login.ts";
-import { messageOf, StatusError } from "../api/request.ts";
+import { loginRequest, readToken } from "../api/login.ts";
+import { describeError, StatusError } from "../api/request.ts";
 import { isAnonymous, logIn } from "../api/token.ts";
 import { Command } from "../components/copy.tsx";
 import { Icon, Logo } from "../components/icon.tsx";
 import { Heading } from "../components/page.tsx";
-import { place } from "../router.ts";
+import { currentPage } from "../router.ts";
 
 /** Asks for a token and explains where to get one. */
 export function LoginPage() {
 	const decline = () => {
-		loginWish.value = "declined";
+		loginRequest.value = "declined";
 	};
 
 	return (
@@ -19,7 +19,7 @@ export function LoginPage() {
 			<header>
 				<Logo />
 				<Heading text="Log in to disco" tab="Log in" />
-				<p class="quiet">You need a token to see the state of {place.value.datacenter}.</p>
+				<p class="quiet">You need a token to see the state of {currentPage.value.datacenter}.</p>
 			</header>
 			<div class="box">
 				<TokenForm />
@@ -57,15 +57,15 @@ function TokenForm() {
 		try {
 			await readToken(typed);
 			logIn(typed, forever.current?.checked === true);
-			loginWish.value = undefined;
+			loginRequest.value = undefined;
 		} catch (error) {
 			// An unknown or deleted token gets a 403, just like a token that lacks a permission.
 			const isUnknown = error instanceof StatusError && error.status === 403;
-			failure.value = isUnknown ? "This token was not found. It may have expired." : messageOf(error);
+			failure.value = isUnknown ? "This token was not found. It may have expired." : describeError(error);
 		}
 	};
 
-	const show = () => {
+	const toggleShown = () => {
 		isShown.value = !isShown.value;
 	};
 
@@ -88,7 +88,7 @@ function TokenForm() {
 					class="plain square"
 					aria-label="Show the token"
 					aria-pressed={isShown.value}
-					onClick={show}
+					onClick={toggleShown}
 				>
 					<Icon name="eye" />
 				</button>

@@ -1,21 +1,21 @@
 import type { TargetedMouseEvent } from "preact";
 import { interruption } from "../api/live.ts";
 import { openLogin, tokenName } from "../api/login.ts";
-import { lost, routes, services } from "../api/situation.ts";
+import { lostServers, routes, services } from "../api/situation.ts";
 import { isAnonymous, logOut } from "../api/token.ts";
 import { Icon } from "../components/icon.tsx";
 import { Menu } from "../components/menu.tsx";
 import { StateIcon } from "../components/state.tsx";
-import { linkTo, place } from "../router.ts";
+import { linkTo, currentPage } from "../router.ts";
 import { type Section, sections } from "../sections.ts";
 import { settings } from "../settings.ts";
-import { countOf } from "../situation.ts";
+import { countInState } from "../situation.ts";
 import { openShortcuts } from "./keyboard.tsx";
 import { ThemeChoice } from "./theme.tsx";
 
 /** The grouped list of pages. In narrow windows, it becomes a menu. */
 export function Navigation() {
-	const current = place.value.section || "overview";
+	const current = currentPage.value.section || "overview";
 	const links = (group: Section["group"]) => (
 		<ul aria-label={group || undefined}>
 			{sections
@@ -25,7 +25,7 @@ export function Navigation() {
 						<a href={linkTo(path)} aria-current={path === current ? "page" : undefined} onClick={closeMenu}>
 							<Icon name={path} />
 							{label}
-							<Count path={path} />
+							<DownCount path={path} />
 						</a>
 					</li>
 				))}
@@ -49,7 +49,7 @@ export function Navigation() {
 				{links("More")}
 			</details>
 			{settings.readOnly !== "" && <p class="group">{settings.readOnly}</p>}
-			<Agent />
+			<AgentStatus />
 		</nav>
 	);
 }
@@ -59,9 +59,9 @@ function closeMenu({ currentTarget }: TargetedMouseEvent<HTMLElement>): void {
 }
 
 /** Shows how many of a page's entries are down. */
-function Count({ path }: { readonly path: string }) {
+function DownCount({ path }: { readonly path: string }) {
 	const rows = path === "routes" ? routes.value : path === "services" ? services.value : [];
-	const number = path === "cluster" ? lost.value.length : countOf(rows, "critical");
+	const number = path === "cluster" ? lostServers.value.length : countInState(rows, "critical");
 	if (number === 0) return null;
 
 	return (
@@ -73,7 +73,7 @@ function Count({ path }: { readonly path: string }) {
 }
 
 /** Shows the connection status, the current login and the settings menu. */
-function Agent() {
+function AgentStatus() {
 	const failure = interruption.value;
 	const live = settings.node === "" ? "Live" : `Live from ${settings.node}`;
 

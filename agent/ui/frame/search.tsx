@@ -1,10 +1,10 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { SearchResults } from "../../../lib/api/index.ts";
-import { messageOf } from "../api/request.ts";
+import { describeError } from "../api/request.ts";
 import { search } from "../api/search.ts";
 import { Dialog, showDialog } from "../components/dialog.tsx";
-import { linkTo, open } from "../router.ts";
+import { linkTo, navigate } from "../router.ts";
 import { sections } from "../sections.ts";
 import { type PageAction, pageActions } from "./page-actions.ts";
 
@@ -17,7 +17,7 @@ interface Match {
 }
 
 /** The search starts once the user has stopped typing for this long. */
-const typingMs = 100;
+const debounceMs = 100;
 
 export function openSearch(): void {
 	// Do not replace an open dialog, because its input would be lost.
@@ -36,45 +36,45 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 	const opensFirst = useRef(false);
 	const input = useRef<HTMLInputElement>(null);
 
-	const wanted = text.value.trim();
-	const isCurrent = wanted === found.value.text;
-	const matches = [...found.value.matches, ...ownMatches(wanted, actions)];
+	const query = text.value.trim();
+	const isCurrent = query === found.value.text;
+	const matches = [...found.value.matches, ...findLocalMatches(query, actions)];
 
 	const choose = (match: Match | undefined) => {
 		if (match === undefined) return;
 		input.current?.closest("dialog")?.close();
-		if (typeof match.target === "string") open(match.target);
+		if (typeof match.target === "string") navigate(match.target);
 		else match.target();
 	};
 
 	// A layout effect cancels the previous search as soon as a key is pressed. Otherwise, Enter could open that search's
 	// first match.
 	useLayoutEffect(() => {
-		if (wanted === "") {
+		if (query === "") {
 			found.value = { text: "", matches: [] };
 			return;
 		}
 
-		const ended = new AbortController();
+		const controller = new AbortController();
 		const timer = setTimeout(async () => {
 			try {
-				found.value = { text: wanted, matches: matchesOf(await search(wanted, ended.signal)) };
+				found.value = { text: query, matches: toMatches(await search(query, controller.signal)) };
 			} catch (error) {
-				if (ended.signal.aborted) return;
-				found.value = { text: wanted, matches: [], failure: messageOf(error) };
+				if (controller.signal.aborted) return;
+				found.value = { text: query, matches: [], failure: describeError(error) };
 			}
 
-			if (opensFirst.current) choose([...found.value.matches, ...ownMatches(wanted, actions)][0]);
+			if (opensFirst.current) choose([...found.value.matches, ...findLocalMatches(query, actions)][0]);
 			opensFirst.current = false;
-		}, typingMs);
+		}, debounceMs);
 
 		return () => {
 			clearTimeout(timer);
-			ended.abort();
+			controller.abort();
 		};
-	}, [wanted]);
+	}, [query]);
 
-	const press = (event: KeyboardEvent) => {
+	const handleKey = (event: KeyboardEvent) => {
 		const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
 		if (step !== undefined) position.value = (position.value + step + matches.length) % (matches.length || 1);
 		else if (event.key !== "Enter") return;
@@ -100,7 +100,7 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 					text.value = currentTarget.value;
 					position.value = 0;
 				}}
-				onKeyDown={press}
+				onKeyDown={handleKey}
 			/>
 			<MatchList matches={matches} position={position.value} choose={choose} />
 			<p class="quiet" role="status">
@@ -124,14 +124,14 @@ function MatchList({ matches, position, choose }: MatchListProps) {
 
 	return (
 		<div ref={list} id="matches" role="listbox" aria-label="Matches" class="matches">
-			{matches.map((match, number) => (
+			{matches.map((match, index) => (
 				// The field keeps the focus, and its keys choose a match. Clicks are for the mouse.
 				// biome-ignore lint/a11y/useFocusableInteractive lint/a11y/useKeyWithClickEvents: see above
 				<div
 					key={`${match.kind}/${match.text}/${match.detail}`}
-					id={`match-${number}`}
+					id={`match-${index}`}
 					role="option"
-					aria-selected={number === position}
+					aria-selected={index === position}
 					onClick={() => choose(match)}
 				>
 					<span class="quiet">{match.kind}</span> <span>{match.text}</span> <span class="quiet">{match.detail}</span>
@@ -142,7 +142,7 @@ function MatchList({ matches, position, choose }: MatchListProps) {
 }
 
 /** Returns the pages and actions whose names contain the text. */
-function ownMatches(text: string, actions: readonly PageAction[]): readonly Match[] {
+function findLocalMatches(text: string, actions: readonly PageAction[]): readonly Match[] {
 	const all: readonly Match[] = [
 		...actions.map(({ keys, label, control }) => ({
 			kind: "Action",
@@ -161,19 +161,19 @@ function ownMatches(text: string, actions: readonly PageAction[]): readonly Matc
 	return all.filter((match) => match.text.toLowerCase().includes(text.toLowerCase()));
 }
 
-function matchesOf(results: SearchResults): readonly Match[] {
+function toMatches(results: SearchResults): readonly Match[] {
 	const { Services, Nodes, Instances, Keys, Sessions, Queries } = results;
 	const all: readonly (Match & { readonly section: string })[] = [
-		...Services.map(({ Name }) => matchOf("Service", Name, "", "services", Name)),
-		...Nodes.map(({ Node, Address }) => matchOf("Node", Node, Address, "nodes", Node)),
+		...Services.map(({ Name }) => createMatch("Service", Name, "", "services", Name)),
+		...Nodes.map(({ Node, Address }) => createMatch("Node", Node, Address, "nodes", Node)),
 		...Instances.map(({ ID, Service, Node, Address }) => ({
-			...matchOf("Instance", ID, `${Address} on ${Node}`, "services", Service),
+			...createMatch("Instance", ID, `${Address} on ${Node}`, "services", Service),
 			target: `${linkTo("services", Service)}?filter=${encodeURIComponent(ID)}`,
 		})),
-		...Keys.map((key) => matchOf("Key", key, "", "kv", key.split("/"))),
-		...Queries.map(({ ID, Name }) => matchOf("Query", Name || ID, "", "queries", ID)),
+		...Keys.map((key) => createMatch("Key", key, "", "kv", key.split("/"))),
+		...Queries.map(({ ID, Name }) => createMatch("Query", Name || ID, "", "queries", ID)),
 		...Sessions.map(({ ID, Name, Node }) => ({
-			...matchOf("Session", Name || ID, `${ID.slice(0, 8)} on ${Node}`, "locks", []),
+			...createMatch("Session", Name || ID, `${ID.slice(0, 8)} on ${Node}`, "locks", []),
 			target: `${linkTo("locks")}?filter=${encodeURIComponent(ID)}`,
 		})),
 	];
@@ -181,6 +181,6 @@ function matchesOf(results: SearchResults): readonly Match[] {
 	return all.filter(({ section }) => sections.some(({ path }) => path === section));
 }
 
-function matchOf(kind: string, text: string, detail: string, section: string, path: string | readonly string[]) {
+function createMatch(kind: string, text: string, detail: string, section: string, path: string | readonly string[]) {
 	return { kind, text, detail, section, target: linkTo(section, path) };
 }

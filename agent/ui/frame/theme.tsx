@@ -1,14 +1,14 @@
 import { effect, signal } from "@preact/signals";
 
-const name = "disco-theme";
+const storageKey = "disco-theme";
 const themes = ["system", "light", "dark"] as const;
 
 type Theme = (typeof themes)[number];
 
-const theme = signal<Theme>(themes.find((each) => each === localStorage.getItem(name)) ?? "system");
+const theme = signal<Theme>(themes.find((each) => each === localStorage.getItem(storageKey)) ?? "system");
 
 effect(() => {
-	localStorage.setItem(name, theme.value);
+	localStorage.setItem(storageKey, theme.value);
 	document.documentElement.dataset["theme"] = theme.value;
 });
 

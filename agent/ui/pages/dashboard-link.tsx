@@ -1,6 +1,6 @@
 import { Icon } from "../components/icon.tsx";
 import { type DashboardSubject, dashboardUrl } from "../dashboards.ts";
-import { place } from "../router.ts";
+import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
 
 interface DashboardLinkProps extends Omit<DashboardSubject, "Datacenter"> {
@@ -9,7 +9,7 @@ interface DashboardLinkProps extends Omit<DashboardSubject, "Datacenter"> {
 
 /** A link to the user's dashboard, if the agent's configuration has one for this kind of object. */
 export function DashboardLink({ kind, ...subject }: DashboardLinkProps) {
-	const url = dashboardUrl(settings.dashboards[kind], { Datacenter: place.value.datacenter, ...subject });
+	const url = dashboardUrl(settings.dashboards[kind], { Datacenter: currentPage.value.datacenter, ...subject });
 	if (url === undefined) return null;
 
 	const isInRow = kind === "instance";

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { UserEvent } from "../../../lib/api/index.ts";
 import { useLive } from "../api/live.ts";
-import { refusalOf } from "../api/rights.ts";
+import { refusalFor } from "../api/rights.ts";
 import { fireEvent, readUserEvents } from "../api/user-events.ts";
 import { Button } from "../components/button.tsx";
 import { SearchField } from "../components/choices.tsx";
@@ -11,16 +11,16 @@ import { Form } from "../components/form.tsx";
 import { notify } from "../components/notices.tsx";
 import { Loaded, Title } from "../components/page.tsx";
 import { Name, Table } from "../components/table.tsx";
-import { place } from "../router.ts";
+import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
 
-const pattern = "Regular expression. Agents that do not match ignore the event.";
+const filterHint = "Regular expression. Agents that do not match ignore the event.";
 const fields: readonly Field[] = [
 	{ name: "name", label: "Name", isRequired: true },
 	{ name: "payload", label: "Payload", hint: "Up to 512 bytes, including the name." },
-	{ name: "node", label: "Nodes", hint: pattern },
-	{ name: "service", label: "Services", hint: pattern },
-	{ name: "tag", label: "Service tags", hint: pattern },
+	{ name: "node", label: "Nodes", hint: filterHint },
+	{ name: "service", label: "Services", hint: filterHint },
+	{ name: "tag", label: "Service tags", hint: filterHint },
 ];
 
 /** Lists the user events that this agent has received, and lets the user fire new ones. */
@@ -30,13 +30,13 @@ export function EventsPage() {
 	const toggle = () => {
 		isOpen.value = !isOpen.value;
 	};
-	const { datacenter } = place.value;
+	const { datacenter } = currentPage.value;
 
 	return (
 		<>
 			<Title text="Events" about="This agent keeps the latest 256 events until it stops.">
 				<SearchField label="Filter by name or payload" />
-				<Button shortcut="n" refusal={refusalOf({ Resource: "event", Access: "write" }).value} onClick={toggle}>
+				<Button shortcut="n" refusal={refusalFor({ Resource: "event", Access: "write" }).value} onClick={toggle}>
 					Fire an event…
 				</Button>
 			</Title>
@@ -73,7 +73,7 @@ function NewEvent({ close }: { readonly close: () => void }) {
 				verb="Fire"
 				run={async ({ name = "", payload = "", node = "", service = "", tag = "" }) => {
 					await fireEvent({ name, payload, node, service, tag });
-					const { datacenter } = place.peek();
+					const { datacenter } = currentPage.peek();
 					notify(
 						datacenter === settings.datacenter
 							? `${name} was fired. It will appear below once this agent receives it.`
@@ -90,7 +90,7 @@ function NewEvent({ close }: { readonly close: () => void }) {
 
 function List({ events }: { readonly events: readonly UserEvent[] }) {
 	const rows = events
-		.map((event) => ({ event, payload: payloadOf(event) }))
+		.map((event) => ({ event, payload: decodePayload(event) }))
 		.filter(({ event, payload }) => matchesFilter(event.Name, payload));
 	if (rows.length === 0) return <NoMatches />;
 
@@ -111,14 +111,14 @@ function List({ events }: { readonly events: readonly UserEvent[] }) {
 			columns={[
 				{ label: "Event", width: "25%", cell: ({ event }) => <Name icon="events" text={event.Name} /> },
 				{ label: "Payload", class: "below", cell: ({ payload }) => <code>{payload}</code> },
-				{ label: "Only for", width: "25%", class: "beside quiet", cell: ({ event }) => filtersOf(event) },
+				{ label: "Only for", width: "25%", class: "beside quiet", cell: ({ event }) => describeFilters(event) },
 			]}
 		/>
 	);
 }
 
 /** Returns the payload as text, or in hex if it is not UTF-8. */
-function payloadOf({ Payload: base64 }: UserEvent): string {
+function decodePayload({ Payload: base64 }: UserEvent): string {
 	const bytes = Uint8Array.from(atob(base64 ?? ""), (char) => char.charCodeAt(0));
 	try {
 		return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
@@ -127,7 +127,7 @@ function payloadOf({ Payload: base64 }: UserEvent): string {
 	}
 }
 
-function filtersOf({ NodeFilter: node, ServiceFilter: service, TagFilter: tag }: UserEvent): string {
+function describeFilters({ NodeFilter: node, ServiceFilter: service, TagFilter: tag }: UserEvent): string {
 	const filters = { node, service, tag };
 	return Object.entries(filters)
 		.filter(([, value]) => value !== "")

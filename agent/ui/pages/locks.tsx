@@ -1,21 +1,21 @@
 import { useSignal } from "@preact/signals";
 import type { SessionLocks } from "../../../lib/api/index.ts";
 import { useLive } from "../api/live.ts";
-import { readLocks, releaseLock, returnLock } from "../api/locks.ts";
-import { refusalOf } from "../api/rights.ts";
+import { readLocks, releaseLock, restoreLock } from "../api/locks.ts";
+import { refusalFor } from "../api/rights.ts";
 import { isAnonymous } from "../api/token.ts";
-import { askFor } from "../components/action.tsx";
+import { confirmAction } from "../components/action.tsx";
 import { Button } from "../components/button.tsx";
 import { SearchField } from "../components/choices.tsx";
 import { Command } from "../components/copy.tsx";
-import { DestroySession, titleOf } from "../components/destroy-session.tsx";
+import { DestroySession, sessionTitle } from "../components/destroy-session.tsx";
 import { matchesFilter, NoMatches } from "../components/filter.tsx";
 import { notify } from "../components/notices.tsx";
 import { Loaded, Section, Title } from "../components/page.tsx";
 import { type Column, Name, Table } from "../components/table.tsx";
-import { clock, Time } from "../components/time.tsx";
+import { formatTime, Time } from "../components/time.tsx";
 import { UsedBy } from "../components/used-by.tsx";
-import { linkTo, parameter } from "../router.ts";
+import { linkTo, getParameter } from "../router.ts";
 import { linkToKey } from "./keys/link.ts";
 
 /** If there are at most this many locks, their rows start expanded. */
@@ -50,7 +50,7 @@ function Sessions({
 		(session) => session.Keys.length === 0 && matchesFilter(session.Name, session.Node, session.ID),
 	);
 
-	const isFiltered = parameter("filter") !== "";
+	const isFiltered = getParameter("filter") !== "";
 	if (isFiltered && locks.length + idle.length === 0) return <NoMatches />;
 
 	return (
@@ -71,28 +71,28 @@ interface Lock {
 	readonly session: SessionLocks;
 }
 
-const keyOf = ({ name, session }: Lock) => `${session.ID} ${name}`;
+const lockKey = ({ name, session }: Lock) => `${session.ID} ${name}`;
 
-const times: readonly Column<Pick<Lock, "session">>[] = [
-	{ label: "Expires", width: 132, class: "quiet", cell: ({ session }) => expiryOf(session) },
+const timeColumns: readonly Column<Pick<Lock, "session">>[] = [
+	{ label: "Expires", width: 132, class: "quiet", cell: ({ session }) => describeExpiry(session) },
 	{ label: "Since", width: 80, class: "beside end", cell: ({ session }) => <Time at={session.CreatedAt} isAge /> },
 ];
 
 /** The table of locks. Expanding a row shows who is waiting for the lock. */
 function Locks({ locks }: { readonly locks: readonly Lock[] }) {
-	const open = useSignal<ReadonlySet<string>>(new Set(locks.length <= openedMax ? locks.map(keyOf) : []));
+	const open = useSignal<ReadonlySet<string>>(new Set(locks.length <= openedMax ? locks.map(lockKey) : []));
 	return (
 		<Table<Lock>
 			label="Locks"
 			rows={locks}
-			keyOf={keyOf}
+			keyOf={lockKey}
 			nameOf={({ name }) => name}
 			open={open}
-			details={(lock) => <Waiting {...lock} />}
+			details={(lock) => <Waiters {...lock} />}
 			columns={[
 				{ label: "Key", width: "30%", cell: ({ name }) => <Name icon="locks" text={name} /> },
 				{ label: "Held by", class: "below", cell: ({ session }) => <Holder session={session} /> },
-				...times,
+				...timeColumns,
 				{ label: "Actions", head: "", width: 104, class: "after end", cell: (lock) => <Release {...lock} /> },
 			]}
 		/>
@@ -100,7 +100,7 @@ function Locks({ locks }: { readonly locks: readonly Lock[] }) {
 }
 
 function Release({ name, session }: Lock) {
-	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: name }).value;
+	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: name }).value;
 	return (
 		<Button
 			isSmall
@@ -114,7 +114,7 @@ function Release({ name, session }: Lock) {
 	);
 }
 
-function Waiting({ name, session }: Lock) {
+function Waiters({ name, session }: Lock) {
 	return (
 		<div class="check">
 			<UsedBy of={{ key: name }} />
@@ -138,10 +138,10 @@ function Holder({ session: { Name: name, ID: id, Node: node } }: { readonly sess
 }
 
 /** Describes when a session expires. Renewals keep moving the expiry, so seconds are shown only when it is near. */
-function expiryOf({ ExpiresAt: expires }: SessionLocks): string {
+function describeExpiry({ ExpiresAt: expires }: SessionLocks): string {
 	if (expires === "") return "Never";
 	const seconds = Math.max(0, Math.round((Date.parse(expires) - Date.now()) / 1_000));
-	return seconds < 300 ? `In ${seconds} s` : `At ${clock(expires)}`;
+	return seconds < 300 ? `In ${seconds} s` : `At ${formatTime(expires)}`;
 }
 
 /**
@@ -157,7 +157,7 @@ function IdleSessions({ sessions }: { readonly sessions: readonly SessionLocks[]
 				keyOf={({ session }) => session.ID}
 				columns={[
 					{ label: "Session", cell: ({ session }) => <Holder session={session} /> },
-					...times,
+					...timeColumns,
 					{
 						label: "Actions",
 						head: "",
@@ -173,18 +173,18 @@ function IdleSessions({ sessions }: { readonly sessions: readonly SessionLocks[]
 
 function askToRelease(name: string, session: SessionLocks): void {
 	const { ID: id, Node: node } = session;
-	askFor({
+	confirmAction({
 		title: `Release ${name}`,
 		effect: (
 			<p>
-				Takes the lock away from {titleOf(session)} on {node}. Others can acquire it immediately. The current holder may
+				Takes the lock away from {sessionTitle(session)} on {node}. Others can acquire it immediately. The current holder may
 				keep running without noticing.
 			</p>
 		),
 		verb: "Release",
 		run: async () => {
 			await releaseLock(name, id);
-			notify(`${name} is free.`, () => returnLock(name, id));
+			notify(`${name} is free.`, () => restoreLock(name, id));
 		},
 	});
 }

@@ -1,14 +1,14 @@
 import type { State } from "../health.ts";
-import { countOf } from "../situation.ts";
-import { count } from "../words.ts";
+import { countInState } from "../situation.ts";
+import { pluralize } from "../words.ts";
 
 /** Returns the sentence below the heading of a list: `1 of 9 routes is down, and 3 are degraded.` */
-export function summaryOf(rows: readonly { readonly state: State }[], noun: string): string {
+export function summarizeStates(rows: readonly { readonly state: State }[], noun: string): string {
 	if (rows.length === 0) return "";
 
-	const [down, degraded] = [countOf(rows, "critical"), countOf(rows, "warning")];
+	const [down, degraded] = [countInState(rows, "critical"), countInState(rows, "warning")];
 	const are = (number: number) => (number === 1 ? "is" : "are");
-	const all = count(rows.length, noun);
+	const all = pluralize(rows.length, noun);
 
 	if (down === 0)
 		return degraded === 0 ? `${all} ${are(rows.length)} listed.` : `${degraded} of ${all} ${are(degraded)} degraded.`;

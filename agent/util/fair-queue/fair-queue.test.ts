@@ -66,7 +66,7 @@ const connections = (count: number, client: string, costMs?: number) =>
 	Array.from({ length: count }, () => new Connection(client, costMs));
 
 /** Runs the loop for some time. Each connection that is not waiting sends a request before each turn. */
-function keepAsking(queue: FairQueue, all: readonly Connection[], durationMs: number): void {
+function keepSending(queue: FairQueue, all: readonly Connection[], durationMs: number): void {
 	const idle = new Set(all);
 	for (const each of all) each.onEnd = () => idle.add(each);
 	const endMs = loop.atMs + durationMs;
@@ -122,7 +122,7 @@ describe("FairQueue", () => {
 	it("prefers connections that ask rarely among those of an address", () => {
 		const queue = newQueue();
 		const busy = connections(300, "a");
-		keepAsking(queue, busy, 1_000);
+		keepSending(queue, busy, 1_000);
 		const rare = new Connection("a");
 		for (const each of busy) queue.enter(each);
 		queue.enter(rare);
@@ -160,14 +160,14 @@ describe("FairQueue", () => {
 	it("never rejects a few clients that wait for their responses, however slow those are", () => {
 		const queue = newQueue();
 		const all = connections(50, "a", 200);
-		keepAsking(queue, all, 100_000);
+		keepSending(queue, all, 100_000);
 		expect(all.every(({ refused }) => refused === 0)).toBe(true);
 	});
 
 	it("does not count the time in which other programs keep the machine busy", () => {
 		const queue = new FairQueue(loop, { usedMs: () => loop.atMs / 10 });
 		const all = connections(1_000, "a", 2);
-		keepAsking(queue, all, 20_000);
+		keepSending(queue, all, 20_000);
 		expect(all.every(({ refused }) => refused === 0)).toBe(true);
 	});
 
@@ -177,7 +177,7 @@ describe("FairQueue", () => {
 		const vital = connections(10, "greedy");
 		for (const each of vital) each.isVital = true;
 		const modest = connections(3, "modest");
-		keepAsking(queue, [...greedy, ...vital, ...modest], 10_000);
+		keepSending(queue, [...greedy, ...vital, ...modest], 10_000);
 		const refused = (all: readonly Connection[]) => all.reduce((sum, each) => sum + each.refused, 0);
 		expect(refused(greedy)).toBeGreaterThan(0);
 		expect(refused([...vital, ...modest])).toBe(0);

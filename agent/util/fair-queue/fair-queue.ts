@@ -18,7 +18,7 @@ const waitingBytesMax = 64 * 1024 * 1024;
 /** Clients without waiting requests are evicted only when there are at least this many clients. */
 const clientsMax = 4_096;
 /** Maximum number of a client's priority requests that run in a row while its other requests wait. */
-const firstInRowMax = 3;
+const priorityStreakMax = 3;
 
 /** A connection is busy if its last request ran within this time. */
 const busyMs = 1_000;
@@ -46,7 +46,7 @@ class Client {
 	/** The priority lane, for vital requests and requests from connections that are not busy. */
 	readonly first = new Lane<QueuedRequest>();
 	readonly others = new Lane<QueuedRequest>();
-	#firstInRow = 0;
+	#priorityStreak = 0;
 	/** The CPU time that this client may use before the next client's turn. */
 	creditMs = 0;
 	readonly address: string;
@@ -60,9 +60,9 @@ class Client {
 	}
 
 	next(usedMs: number): QueuedRequest | undefined {
-		const isFirst = this.first.length > 0 && (this.others.length === 0 || this.#firstInRow < firstInRowMax);
-		this.#firstInRow = isFirst ? this.#firstInRow + 1 : 0;
-		return (isFirst ? this.first : this.others).shift(usedMs);
+		const isPriority = this.first.length > 0 && (this.others.length === 0 || this.#priorityStreak < priorityStreakMax);
+		this.#priorityStreak = isPriority ? this.#priorityStreak + 1 : 0;
+		return (isPriority ? this.first : this.others).shift(usedMs);
 	}
 }
 
@@ -78,7 +78,7 @@ export class FairQueue {
 	readonly #usedMs: () => number;
 	readonly #clients = new Map<string, Client>();
 	/** The number of clients at which the idle ones are next evicted. */
-	#forgetAt = clientsMax;
+	#evictAt = clientsMax;
 	/** The clients with waiting requests, in the order of their turns. */
 	readonly #turns = new Fifo<Client>();
 	#count = 0;
@@ -88,7 +88,7 @@ export class FairQueue {
 	/** When requests began to run in this turn of the event loop, or undefined if the turn is not being measured. */
 	#busySinceMs: number | undefined;
 	/** Number of scheduled calls of `#step`. */
-	#steps = 0;
+	#pendingSteps = 0;
 	#isNewTurn = false;
 	#running: { readonly client: Client; readonly startMs: number } | undefined;
 
@@ -132,7 +132,7 @@ export class FairQueue {
 	/** Queues a request for its turn, or rejects it. */
 	enter(request: QueuedRequest): void {
 		const nowMs = this.#clock.monotonicMs();
-		const client = this.#clientOf(request.client);
+		const client = this.#getOrCreateClient(request.client);
 		const lane = request.isVital || nowMs - request.ranMs > busyMs ? client.first : client.others;
 
 		const usedMs = this.#usedMs();
@@ -147,7 +147,7 @@ export class FairQueue {
 		lane.push(request, usedMs);
 		this.#count++;
 		this.#bytes += request.sizeBytes;
-		if (this.#steps === 0) this.#schedule();
+		if (this.#pendingSteps === 0) this.#schedule();
 	}
 
 	readonly #onFree = (): void => {
@@ -155,21 +155,21 @@ export class FairQueue {
 		this.#freeMs = this.#clock.monotonicMs();
 	};
 
-	#clientOf(address: string): Client {
+	#getOrCreateClient(address: string): Client {
 		let client = this.#clients.get(address);
 		if (client === undefined) {
-			if (this.#clients.size >= this.#forgetAt) this.#forgetIdle();
+			if (this.#clients.size >= this.#evictAt) this.#evictIdleClients();
 			client = new Client(address);
 			this.#clients.set(address, client);
 		}
 		return client;
 	}
 
-	#forgetIdle(): void {
+	#evictIdleClients(): void {
 		for (const [address, client] of this.#clients) if (client.isEmpty) this.#clients.delete(address);
 		// Raise the threshold, because a scan for every new client would be too slow when most clients have waiting
 		// requests.
-		this.#forgetAt = Math.max(clientsMax, 2 * this.#clients.size);
+		this.#evictAt = Math.max(clientsMax, 2 * this.#clients.size);
 	}
 
 	/**
@@ -178,9 +178,9 @@ export class FairQueue {
 	 */
 	#schedule(): void {
 		// The extra call at the end only measures the last request.
-		this.#steps = Math.min(this.#count, runsPerTurnMax) + 1;
+		this.#pendingSteps = Math.min(this.#count, runsPerTurnMax) + 1;
 		this.#isNewTurn = true;
-		for (let count = 0; count < this.#steps; count++) this.#clock.after(0, this.#step);
+		for (let count = 0; count < this.#pendingSteps; count++) this.#clock.after(0, this.#step);
 	}
 
 	readonly #step = (): void => {
@@ -189,10 +189,10 @@ export class FairQueue {
 		this.#isNewTurn = false;
 
 		this.#charge(nowMs);
-		this.#steps--;
-		if (this.#steps > 0 && nowMs - this.#freeMs < turnMsMax) this.#runNext(nowMs);
+		this.#pendingSteps--;
+		if (this.#pendingSteps > 0 && nowMs - this.#freeMs < turnMsMax) this.#runNext(nowMs);
 
-		if (this.#steps > 0) return;
+		if (this.#pendingSteps > 0) return;
 		if (this.#count > 0) this.#schedule();
 		else this.#clients.clear();
 	};

@@ -4,14 +4,14 @@ const removedMax = 1_024;
 /** A queue whose operations take the same time regardless of its length. */
 export class Fifo<Item> {
 	#items: (Item | undefined)[] = [];
-	#at = 0;
+	#head = 0;
 
 	get length(): number {
-		return this.#items.length - this.#at;
+		return this.#items.length - this.#head;
 	}
 
 	get first(): Item | undefined {
-		return this.#items[this.#at];
+		return this.#items[this.#head];
 	}
 
 	push(item: Item): void {
@@ -19,14 +19,14 @@ export class Fifo<Item> {
 	}
 
 	shift(): Item | undefined {
-		const item = this.#items[this.#at];
-		if (this.#at >= this.#items.length) return undefined;
+		const item = this.#items[this.#head];
+		if (this.#head >= this.#items.length) return undefined;
 
 		// Release the item now, because it may be large and the array is compacted only later.
-		this.#items[this.#at++] = undefined;
-		if (this.#at === this.#items.length || this.#at >= removedMax) {
-			this.#items = this.#items.slice(this.#at);
-			this.#at = 0;
+		this.#items[this.#head++] = undefined;
+		if (this.#head === this.#items.length || this.#head >= removedMax) {
+			this.#items = this.#items.slice(this.#head);
+			this.#head = 0;
 		}
 		return item;
 	}

@@ -44,7 +44,7 @@ export class Lane<Request> {
 		const entry = this.#entries.shift();
 		if (entry === undefined) return undefined;
 		// Once the lane is empty, the next requests count as a new burst.
-		this.#note(this.length === 0 ? 0 : nowMs - entry.sinceMs, nowMs);
+		this.#recordWait(this.length === 0 ? 0 : nowMs - entry.sinceMs, nowMs);
 		return entry.request;
 	}
 
@@ -64,7 +64,7 @@ export class Lane<Request> {
 		return true;
 	}
 
-	#note(waitMs: number, nowMs: number): void {
+	#recordWait(waitMs: number, nowMs: number): void {
 		this.#lastWaitMs = waitMs;
 		if (waitMs <= waitMsMax) this.#slowSinceMs = undefined;
 		else this.#slowSinceMs ??= nowMs;

@@ -1,10 +1,10 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { type Parse, Received } from "./received.ts";
+import { type Parse, ReceiveBuffer } from "./received.ts";
 
 /** Reads a byte stream regardless of its chunk boundaries: either a number of bytes, or one value with a parser. */
 export class Incoming {
 	readonly #chunks: AsyncIterator<Uint8Array>;
-	readonly #received = new Received();
+	readonly #received = new ReceiveBuffer();
 	#ended = false;
 
 	constructor(chunks: AsyncIterable<Uint8Array>) {
@@ -13,13 +13,13 @@ export class Incoming {
 
 	/** Returns the next byte, or undefined at the end of the stream. */
 	async byte(): Promise<number | undefined> {
-		while (this.#received.sizeBytes === 0) if (!(await this.#more())) return undefined;
+		while (this.#received.sizeBytes === 0) if (!(await this.#readChunk())) return undefined;
 		return this.#received.take(1)[0];
 	}
 
 	/** Returns exactly `count` bytes as a view that is valid until the next read. Fails with `STREAM_ENDED`. */
 	async bytes(count: number): Promise<Uint8Array> {
-		while (this.#received.sizeBytes < count) if (!(await this.#more())) throw ended();
+		while (this.#received.sizeBytes < count) if (!(await this.#readChunk())) throw streamEndedError();
 		return this.#received.take(count);
 	}
 
@@ -33,17 +33,17 @@ export class Incoming {
 			const found = this.#received.value(parse, bytesMax);
 			if (found !== undefined) return found.value;
 
-			const before = this.#received.sizeBytes;
-			if (await this.#more()) continue;
-			if (before === 0) return undefined;
-			throw ended();
+			const bufferedBytes = this.#received.sizeBytes;
+			if (await this.#readChunk()) continue;
+			if (bufferedBytes === 0) return undefined;
+			throw streamEndedError();
 		}
 	}
 
 	/** Yields the next `count` bytes as they arrive. The caller must read all of them. */
 	async *stream(count: number): AsyncGenerator<Uint8Array> {
 		for (let left = count; left > 0; ) {
-			if (this.#received.sizeBytes === 0 && !(await this.#more())) throw ended();
+			if (this.#received.sizeBytes === 0 && !(await this.#readChunk())) throw streamEndedError();
 			const taken = this.#received.take(left);
 			left -= taken.length;
 			yield taken;
@@ -62,7 +62,7 @@ export class Incoming {
 		}
 	}
 
-	async #more(): Promise<boolean> {
+	async #readChunk(): Promise<boolean> {
 		if (this.#ended) return false;
 
 		const next = await this.#chunks.next();
@@ -76,6 +76,6 @@ export class Incoming {
 	}
 }
 
-function ended(): DiscoError {
+function streamEndedError(): DiscoError {
 	return new DiscoError("STREAM_ENDED", "the peer closed the stream in the middle of a message", { retryable: true });
 }

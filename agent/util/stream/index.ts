@@ -1,2 +1,2 @@
 export { Incoming } from "./incoming.ts";
-export { type Parse, Received } from "./received.ts";
+export { type Parse, ReceiveBuffer } from "./received.ts";

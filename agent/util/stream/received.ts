@@ -9,14 +9,14 @@ export type Parse<Value> = (
 	offset: number,
 ) => { readonly value: Value; readonly endOffset: number };
 
-const nothing = new Uint8Array();
+const emptyBytes = new Uint8Array();
 
 /** Buffers the bytes of a stream that have arrived but have not been read yet. */
-export class Received {
+export class ReceiveBuffer {
 	/** The unread bytes start at `#offset`. */
-	#buffer: Uint8Array = nothing;
+	#buffer: Uint8Array = emptyBytes;
 	/** The memory that backs `#buffer`. It can have free space at its end. */
-	#room: Uint8Array = nothing;
+	#storage: Uint8Array = emptyBytes;
 	#at = 0;
 
 	get sizeBytes(): number {
@@ -27,7 +27,7 @@ export class Received {
 	push(chunk: Uint8Array): void {
 		if (this.sizeBytes > 0) this.#append(chunk);
 		else {
-			this.#room = chunk;
+			this.#storage = chunk;
 			this.#buffer = chunk;
 			this.#at = 0;
 		}
@@ -65,7 +65,7 @@ export class Received {
 	 */
 	#moveTo(offset: number): void {
 		this.#at = offset;
-		if (offset === this.#buffer.length) this.push(nothing);
+		if (offset === this.#buffer.length) this.push(emptyBytes);
 	}
 
 	/**
@@ -74,18 +74,18 @@ export class Received {
 	 */
 	#append(chunk: Uint8Array): void {
 		const end = this.#buffer.length;
-		const wanted = this.sizeBytes + chunk.length;
+		const neededBytes = this.sizeBytes + chunk.length;
 
-		if (end + chunk.length <= this.#room.length) {
-			this.#room.set(chunk, end);
-			this.#buffer = this.#room.subarray(0, end + chunk.length);
+		if (end + chunk.length <= this.#storage.length) {
+			this.#storage.set(chunk, end);
+			this.#buffer = this.#storage.subarray(0, end + chunk.length);
 			return;
 		}
 
-		this.#room = new Uint8Array(2 * wanted);
-		this.#room.set(this.#buffer.subarray(this.#at));
-		this.#room.set(chunk, this.sizeBytes);
-		this.#buffer = this.#room.subarray(0, wanted);
+		this.#storage = new Uint8Array(2 * neededBytes);
+		this.#storage.set(this.#buffer.subarray(this.#at));
+		this.#storage.set(chunk, this.sizeBytes);
+		this.#buffer = this.#storage.subarray(0, neededBytes);
 		this.#at = 0;
 	}
 }

@@ -4,10 +4,10 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { type CommandIo, commandGroup, requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";
-import { dataArgument } from "../../input/data-argument.ts";
-import { secretArgument } from "../../input/secret-argument.ts";
-import { requireOption, unknown } from "./find.ts";
-import { fieldLines, indented, metaFields, show, shownFlags } from "./shown.ts";
+import { readDataArgument } from "../../input/data-argument.ts";
+import { readSecretArgument } from "../../input/secret-argument.ts";
+import { requireOption, aclNotFoundError } from "./find.ts";
+import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./shown.ts";
 
 const configBytesMax = 1024 * 1024;
 
@@ -46,15 +46,15 @@ const create = simpleCommand({
 		...nameFlag,
 		type: { kind: "string", usage: "Type of the credentials; disco's agents support jwt", placeholder: "type" },
 		...contentFlags,
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const Name = requireOption(values.name, "-name");
 		const Type = requireOption(values.type, "-type");
-		const method = { Name, Type, ...(await contentOf(values, io)) };
-		return show(await withClient(values, io, ({ acl }) => acl.createAuthMethod(method)), values, io, {
-			text: methodText,
+		const method = { Name, Type, ...(await readMethodFields(values, io)) };
+		return printAclObject(await withClient(values, io, ({ acl }) => acl.createAuthMethod(method)), values, io, {
+			text: formatMethod,
 		});
 	},
 });
@@ -62,11 +62,11 @@ const create = simpleCommand({
 const read = simpleCommand({
 	usage: "-name NAME [options]",
 	about: "Print an auth method.",
-	flags: { ...nameFlag, ...shownFlags },
+	flags: { ...nameFlag, ...aclOutputFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const name = requireOption(values.name, "-name");
-		return show(await withClient(values, io, (client) => named(client, name)), values, io, { text: methodText });
+		return printAclObject(await withClient(values, io, (client) => readAuthMethod(client, name)), values, io, { text: formatMethod });
 	},
 });
 
@@ -77,19 +77,19 @@ const update = simpleCommand({
 		...nameFlag,
 		...contentFlags,
 		"no-merge": { kind: "bool", usage: "Clear omitted fields instead of keeping them" },
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const name = requireOption(values.name, "-name");
-		const content = await contentOf(values, io);
+		const content = await readMethodFields(values, io);
 
-		const changed = await withClient(values, io, async (client) => {
-			const { CreateIndex, ModifyIndex, ...present } = await named(client, name);
-			const kept = values["no-merge"] === true ? { Type: present.Type } : present;
+		const updated = await withClient(values, io, async (client) => {
+			const { CreateIndex, ModifyIndex, ...current } = await readAuthMethod(client, name);
+			const kept = values["no-merge"] === true ? { Type: current.Type } : current;
 			return client.acl.updateAuthMethod(name, { ...kept, ...content });
 		});
-		return show(changed, values, io, { text: methodText });
+		return printAclObject(updated, values, io, { text: formatMethod });
 	},
 });
 
@@ -109,11 +109,11 @@ const remove = simpleCommand({
 const list = simpleCommand({
 	usage: "[options]",
 	about: "Print all auth methods without their settings.",
-	flags: shownFlags,
+	flags: aclOutputFlags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const methods = await withClient(values, io, async ({ acl }, options) => (await acl.authMethods(options)).value);
-		return show(methods, values, io, { text: methodsText });
+		return printAclObject(methods, values, io, { text: formatMethods });
 	},
 });
 
@@ -130,19 +130,19 @@ type ContentValues = { readonly [Name in Exclude<keyof typeof contentFlags, "max
 };
 
 /** Returns the fields of an auth method that the options set. */
-async function contentOf(values: ContentValues, io: CommandIo): Promise<AclAuthMethodRequest> {
+async function readMethodFields(values: ContentValues, io: CommandIo): Promise<AclAuthMethodRequest> {
 	const given = {
 		DisplayName: values["display-name"],
 		Description: values.description,
 		MaxTokenTTL: values["max-token-ttl"] === undefined ? undefined : formatDuration(values["max-token-ttl"]),
 		TokenLocality: values["token-locality"],
-		Config: values.config === undefined ? await kubernetesConfig(values, io) : await configOf(values.config, io),
+		Config: values.config === undefined ? await kubernetesConfig(values, io) : await readConfigOption(values.config, io),
 	};
 	return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }
 
-async function configOf(given: string, io: CommandIo): Promise<Readonly<Record<string, unknown>>> {
-	const text = decodeText(await dataArgument(given, io, { maxBytes: configBytesMax }), "option -config");
+async function readConfigOption(given: string, io: CommandIo): Promise<Readonly<Record<string, unknown>>> {
+	const text = decodeText(await readDataArgument(given, io, { maxBytes: configBytesMax }), "option -config");
 
 	let config: unknown;
 	try {
@@ -164,21 +164,21 @@ async function kubernetesConfig(
 	const credential = values["kubernetes-service-account-jwt"];
 	const given = {
 		Host: values["kubernetes-host"],
-		CACert: certificate === undefined ? undefined : (await dataArgument(certificate, io)).toString("utf8"),
-		ServiceAccountJWT: credential === undefined ? undefined : await secretArgument(credential, io),
+		CACert: certificate === undefined ? undefined : (await readDataArgument(certificate, io)).toString("utf8"),
+		ServiceAccountJWT: credential === undefined ? undefined : await readSecretArgument(credential, io),
 	};
 
 	const settings = Object.entries(given).filter(([, value]) => value !== undefined);
 	return settings.length === 0 ? undefined : Object.fromEntries(settings);
 }
 
-async function named({ acl }: Client, name: string): Promise<AclAuthMethod> {
+async function readAuthMethod({ acl }: Client, name: string): Promise<AclAuthMethod> {
 	const { value } = await acl.authMethod(name);
-	if (value === undefined) throw unknown("auth method", name);
+	if (value === undefined) throw aclNotFoundError("auth method", name);
 	return value;
 }
 
-function methodText(method: AclAuthMethod, meta: boolean): string {
+function formatMethod(method: AclAuthMethod, meta: boolean): string {
 	const optional = (label: string, value: string | undefined) => (value === undefined ? [] : [[label, value] as const]);
 	const fields = [
 		["Name", method.Name],
@@ -193,7 +193,7 @@ function methodText(method: AclAuthMethod, meta: boolean): string {
 	return `${fieldLines(fields, 15)}Config:\n${JSON.stringify(method.Config ?? {}, undefined, "  ")}\n`;
 }
 
-function methodsText(methods: readonly AclAuthMethod[], meta: boolean): string {
+function formatMethods(methods: readonly AclAuthMethod[], meta: boolean): string {
 	return methods
 		.map((method) => {
 			const fields = [

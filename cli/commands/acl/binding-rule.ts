@@ -2,9 +2,9 @@ import type { AclBindingRule, AclBindingRuleRequest, Client } from "../../../cli
 import { DiscoError } from "../../../lib/errors.ts";
 import { commandGroup, requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";
-import { bindingRuleId, requireOption, unknown } from "./find.ts";
+import { resolveBindingRuleId, requireOption, aclNotFoundError } from "./find.ts";
 import { templateVariables } from "./grants-options.ts";
-import { fieldLines, indented, metaFields, show, shownFlags } from "./shown.ts";
+import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./shown.ts";
 
 const bindTypes = ["service", "node", "role", "policy", "templated-policy"] as const;
 
@@ -37,25 +37,25 @@ const create = simpleCommand({
 	flags: {
 		method: { kind: "string", usage: "Name of the auth method", placeholder: "name" },
 		...contentFlags,
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const AuthMethod = requireOption(values.method, "-method");
 		requireOption(values["bind-name"], "-bind-name");
-		const rule = { AuthMethod, BindType: "service", ...contentOf(values) } as const;
-		return show(await withClient(values, io, ({ acl }) => acl.createBindingRule(rule)), values, io, { text: ruleText });
+		const rule = { AuthMethod, BindType: "service", ...parseRuleFields(values) } as const;
+		return printAclObject(await withClient(values, io, ({ acl }) => acl.createBindingRule(rule)), values, io, { text: formatRule });
 	},
 });
 
 const read = simpleCommand({
 	usage: "-id ID [options]",
 	about: "Print a binding rule.",
-	flags: { ...idFlag, ...shownFlags },
+	flags: { ...idFlag, ...aclOutputFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const id = requireOption(values.id, "-id");
-		return show(await withClient(values, io, (client) => withId(client, id)), values, io, { text: ruleText });
+		return printAclObject(await withClient(values, io, (client) => readBindingRule(client, id)), values, io, { text: formatRule });
 	},
 });
 
@@ -66,7 +66,7 @@ const update = simpleCommand({
 		...idFlag,
 		...contentFlags,
 		"no-merge": { kind: "bool", usage: "Clear omitted fields instead of keeping them" },
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
@@ -74,12 +74,12 @@ const update = simpleCommand({
 		const isReplaced = values["no-merge"] === true;
 		if (isReplaced) requireOption(values["bind-name"], "-bind-name");
 
-		const changed = await withClient(values, io, async (client) => {
-			const { ID, CreateIndex, ModifyIndex, ...present } = await withId(client, id);
-			const kept = isReplaced ? { AuthMethod: present.AuthMethod, BindType: "service" as const } : present;
-			return client.acl.updateBindingRule(ID, { ...kept, ...contentOf(values) });
+		const updated = await withClient(values, io, async (client) => {
+			const { ID, CreateIndex, ModifyIndex, ...current } = await readBindingRule(client, id);
+			const kept = isReplaced ? { AuthMethod: current.AuthMethod, BindType: "service" as const } : current;
+			return client.acl.updateBindingRule(ID, { ...kept, ...parseRuleFields(values) });
 		});
-		return show(changed, values, io, { text: ruleText });
+		return printAclObject(updated, values, io, { text: formatRule });
 	},
 });
 
@@ -92,9 +92,9 @@ const remove = simpleCommand({
 		const given = requireOption(values.id, "-id");
 
 		const id = await withClient(values, io, async (client) => {
-			const wanted = await bindingRuleId(client, given);
-			await client.acl.deleteBindingRule(wanted);
-			return wanted;
+			const fullId = await resolveBindingRuleId(client, given);
+			await client.acl.deleteBindingRule(fullId);
+			return fullId;
 		});
 		io.stdout(`Deleted: binding rule ${id}\n`);
 		return 0;
@@ -106,7 +106,7 @@ const list = simpleCommand({
 	about: "Print the binding rules.",
 	flags: {
 		method: { kind: "string", usage: "Print only the rules of this auth method", placeholder: "name" },
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
@@ -116,7 +116,7 @@ const list = simpleCommand({
 			io,
 			async ({ acl }, options) => (await acl.bindingRules({ ...options, ...filter })).value,
 		);
-		return show(rules, values, io, { text: rulesText });
+		return printAclObject(rules, values, io, { text: formatRules });
 	},
 });
 
@@ -129,7 +129,7 @@ export const bindingRule = commandGroup("Manage binding rules, which grant permi
 });
 
 /** Returns the fields of a binding rule that the options set. */
-function contentOf(values: {
+function parseRuleFields(values: {
 	readonly "bind-type"?: string;
 	readonly "bind-name"?: string;
 	readonly "bind-vars"?: readonly string[];
@@ -151,18 +151,18 @@ function contentOf(values: {
 	return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }
 
-async function withId(client: Client, given: string): Promise<AclBindingRule> {
-	const id = await bindingRuleId(client, given);
+async function readBindingRule(client: Client, given: string): Promise<AclBindingRule> {
+	const id = await resolveBindingRuleId(client, given);
 	const { value } = await client.acl.bindingRule(id);
-	if (value === undefined) throw unknown("binding rule", id);
+	if (value === undefined) throw aclNotFoundError("binding rule", id);
 	return value;
 }
 
-function ruleText(rule: AclBindingRule, meta: boolean): string {
+function formatRule(rule: AclBindingRule, meta: boolean): string {
 	return fieldLines([["ID", rule.ID], ...ruleFields(rule, meta)], 14);
 }
 
-function rulesText(rules: readonly AclBindingRule[], meta: boolean): string {
+function formatRules(rules: readonly AclBindingRule[], meta: boolean): string {
 	return rules.map((rule) => `${rule.ID}:\n${indented(fieldLines(ruleFields(rule, meta), 14), "   ")}`).join("");
 }
 

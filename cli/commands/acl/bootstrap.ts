@@ -5,10 +5,10 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { secretArgument } from "../../input/secret-argument.ts";
-import { fileReason } from "../../output/file-reason.ts";
+import { readSecretArgument } from "../../input/secret-argument.ts";
+import { describeFileError } from "../../output/file-reason.ts";
 import { formatFlags } from "../../output/format.ts";
-import { show } from "./shown.ts";
+import { printAclObject } from "./shown.ts";
 import { tokenForm } from "./token-text.ts";
 
 /**
@@ -32,13 +32,13 @@ If all management tokens are lost, run it with -reset on the leader's machine, a
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 1, "at most one FILE");
 		const [file] = rest;
-		const secretId = file === undefined ? undefined : await secretArgument(file === "-" ? file : `@${file}`, io);
+		const secretId = file === undefined ? undefined : await readSecretArgument(file === "-" ? file : `@${file}`, io);
 
 		const token = await withClient(values, io, (client) => {
 			const create = () => client.acl.bootstrap(secretId === undefined ? {} : { secretId });
-			return values.reset === true ? reset(client, values["data-dir"], create) : create();
+			return values.reset === true ? bootstrapWithReset(client, values["data-dir"], create) : create();
 		});
-		return show(token, values, io, tokenForm);
+		return printAclObject(token, values, io, tokenForm);
 	},
 });
 
@@ -46,8 +46,8 @@ If all management tokens are lost, run it with -reset on the leader's machine, a
  * Tries to bootstrap. If the cluster is already bootstrapped, writes the index from the error to the leader's reset
  * file and tries again.
  */
-async function reset(client: Client, dir: string | undefined, create: () => Promise<AclToken>): Promise<AclToken> {
-	const index = await create().then(
+async function bootstrapWithReset(client: Client, dir: string | undefined, create: () => Promise<AclToken>): Promise<AclToken> {
+	const tokenOrIndex = await create().then(
 		(token) => token,
 		(error: unknown) => {
 			const [, found] = isHttpStatus(error, 403) ? (/reset index: (\d+)/.exec(error.body) ?? []) : [];
@@ -55,15 +55,15 @@ async function reset(client: Client, dir: string | undefined, create: () => Prom
 			return found;
 		},
 	);
-	if (typeof index !== "string") return index;
+	if (typeof tokenOrIndex !== "string") return tokenOrIndex;
 
 	if (dir === undefined) {
 		throw new DiscoError("ARGUMENT_INVALID", "-reset needs -data-dir, the data directory of the leader");
 	}
 
 	const path = join(dir, resetFile);
-	await writeFileAtomic(path, index, { mode: 0o600 }).catch((error: unknown) => {
-		throw new DiscoError("FILE_UNWRITABLE", `cannot write ${path}: ${fileReason(error)}`);
+	await writeFileAtomic(path, tokenOrIndex, { mode: 0o600 }).catch((error: unknown) => {
+		throw new DiscoError("FILE_UNWRITABLE", `cannot write ${path}: ${describeFileError(error)}`);
 	});
 
 	try {

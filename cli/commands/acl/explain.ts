@@ -1,4 +1,4 @@
-import { type DefaultPolicy, explainedNeeds, type NamedNeed } from "../../../agent/security/policy/index.ts";
+import { type DefaultPolicy, explainNeeds, type NamedNeed } from "../../../agent/security/policy/index.ts";
 import { type AclExplainRequest, type AclExplanation, type Client, isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { simpleCommand } from "../../command.ts";
@@ -6,9 +6,9 @@ import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { outputWidth } from "../../output/wrap.ts";
 import { explanationText } from "./explained.ts";
-import { accessorId } from "./find.ts";
+import { resolveAccessorId } from "./find.ts";
 import { hasDashesOnlyInNames, parseNeeds } from "./needs.ts";
-import { givenPolicies, policyFlags } from "./policies.ts";
+import { loadPolicyOptions, policyFlags } from "./policies.ts";
 
 const exitCodeDenied = 2;
 
@@ -47,11 +47,11 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 	literal: hasDashesOnlyInNames,
 	async run({ values, rest }, io) {
 		const json = wantsJson(values.format);
-		const defaultPolicy = defaultPolicyOf(values["default-policy"]);
-		const request = requestOf(rest);
-		const asked = request === undefined ? parseNeeds(rest) : [];
+		const defaultPolicy = parseDefaultPolicy(values["default-policy"]);
+		const request = parseRequest(rest);
+		const needs = request === undefined ? parseNeeds(rest) : [];
 
-		const policies = await givenPolicies(values, io);
+		const policies = await loadPolicyOptions(values, io);
 		if (policies !== undefined && (request !== undefined || values["accessor-id"] !== undefined)) {
 			throw new DiscoError(
 				"ARGUMENT_INVALID",
@@ -64,11 +64,11 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 			policies === undefined
 				? await withClient(values, io, async (client) => {
 						const { "accessor-id": accessor, data } = values;
-						const token = accessor === undefined ? {} : { AccessorID: await accessorId(client, accessor) };
+						const token = accessor === undefined ? {} : { AccessorID: await resolveAccessorId(client, accessor) };
 						const body = data === undefined ? {} : { Body: data };
-						return ask(client, { ...token, ...body, ...request }, asked);
+						return fetchExplanation(client, { ...token, ...body, ...request }, needs);
 					})
-				: explainedNeeds(policies, defaultPolicy, asked);
+				: explainNeeds(policies, defaultPolicy, needs);
 		io.stdout(json ? jsonText(explanation) : explanationText(explanation, outputWidth(io)));
 
 		const { Allowed, Needs, Lists = [], OtherError } = explanation;
@@ -78,13 +78,13 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 	},
 });
 
-function defaultPolicyOf(text = "deny"): DefaultPolicy {
+function parseDefaultPolicy(text = "deny"): DefaultPolicy {
 	if (text === "allow" || text === "deny") return text;
 	throw new DiscoError("FLAG_VALUE_INVALID", `option -default-policy: "${text}" is not allow or deny`);
 }
 
 /** Parses a request such as `PUT /v1/kv/a`. Returns undefined if the words are not a request. */
-function requestOf(words: readonly string[]): Pick<AclExplainRequest, "Method" | "Path"> | undefined {
+function parseRequest(words: readonly string[]): Pick<AclExplainRequest, "Method" | "Path"> | undefined {
 	const [method = "", path = "", ...more] = words;
 	if (!/^[a-z]+$/i.test(method) || !/^(?:https?:\/)?\//i.test(path)) return undefined;
 	if (more.length > 0)
@@ -96,13 +96,13 @@ function requestOf(words: readonly string[]): Pick<AclExplainRequest, "Method" |
  * Asks the agent to explain the request. Consul's agents can only report whether the caller's own token has certain
  * permissions.
  */
-async function ask(client: Client, question: AclExplainRequest, needs: readonly NamedNeed[]): Promise<AclExplanation> {
+async function fetchExplanation(client: Client, request: AclExplainRequest, needs: readonly NamedNeed[]): Promise<AclExplanation> {
 	const permissions = needs.map(({ permissionName, name }) => ({ Permission: permissionName, Name: name }));
 	try {
-		return await client.acl.explain({ ...question, ...(needs.length === 0 ? {} : { Permissions: permissions }) });
+		return await client.acl.explain({ ...request, ...(needs.length === 0 ? {} : { Permissions: permissions }) });
 	} catch (error) {
 		if (!isHttpStatus(error, 404)) throw error;
-		if (needs.length > 0 && question.AccessorID === undefined) return authorized(client, needs);
+		if (needs.length > 0 && request.AccessorID === undefined) return explainByAuthorize(client, needs);
 		throw new DiscoError(
 			"ACL_EXPLAIN_UNKNOWN",
 			"this agent cannot explain requests; it can only check whether your own token has permissions such as key:write app/db",
@@ -111,7 +111,7 @@ async function ask(client: Client, question: AclExplainRequest, needs: readonly 
 }
 
 /** Builds a minimal explanation from the authorize endpoint, which reports only whether each permission is granted. */
-async function authorized({ acl }: Client, needs: readonly NamedNeed[]): Promise<AclExplanation> {
+async function explainByAuthorize({ acl }: Client, needs: readonly NamedNeed[]): Promise<AclExplanation> {
 	const responses = await acl.authorize(
 		needs.map(({ permission, name }) => {
 			if (permission === "tree") throw new DiscoError("ARGUMENT_INVALID", "this agent cannot explain key:write-prefix");

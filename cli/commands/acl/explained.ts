@@ -1,7 +1,7 @@
 import { hasName, permissionNames } from "../../../agent/security/policy/index.ts";
 import type { AclExplainedList, AclExplainedNeed, AclExplainedRule, AclExplanation } from "../../../client/index.ts";
 import { quoteText } from "../../../lib/text/index.ts";
-import { wrapped } from "../../output/wrap.ts";
+import { wrapText } from "../../output/wrap.ts";
 import { indented } from "./shown.ts";
 
 const partialText = `Not refused, but the response omits the entries that the anonymous token may not read.
@@ -17,8 +17,8 @@ export function explanationText(explanation: AclExplanation, width: number): str
 		parts.push(explanation.Partial === true ? partialText : "Allowed: the request needs no permission\n");
 
 	const denied = needs.filter(({ Allowed }) => !Allowed);
-	const isPossible = denied.every(({ Blocking }) => Blocking.length === 0);
-	if (denied.length > 1 && isPossible && smallest !== "")
+	const canBeAllowed = denied.every(({ Blocking }) => Blocking.length === 0);
+	if (denied.length > 1 && canBeAllowed && smallest !== "")
 		parts.push(`Everything is allowed with\n${rulesText(smallest)}`);
 
 	if (otherError !== undefined) {
@@ -50,8 +50,8 @@ function listText({
 }
 
 function needText(need: AclExplainedNeed, defaultPolicy: string, width: number): string {
-	const rule = (each: AclExplainedRule, reason = "") => {
-		const place = wrapped(`${each.Policy}, line ${each.Line}${reason}`, { indent: "    ", width });
+	const formatRule = (each: AclExplainedRule, reason = "") => {
+		const place = wrapText(`${each.Policy}, line ${each.Line}${reason}`, { indent: "    ", width });
 		return `  ${each.Text}\n${place}`;
 	};
 
@@ -62,21 +62,21 @@ function needText(need: AclExplainedNeed, defaultPolicy: string, width: number):
 	if (defaultPolicy === "") return lines.join("");
 
 	lines.push("\nDecided by\n");
-	if (need.Rule !== null) lines.push(rule(need.Rule));
+	if (need.Rule !== null) lines.push(formatRule(need.Rule));
 	else lines.push(`  the default policy, ${defaultPolicy}, because no rule matches\n`);
 
 	if (need.Overruled.length > 0) {
-		lines.push("\nOverruled\n", ...need.Overruled.map((each) => rule(each, `: ${each.Reason}`)));
+		lines.push("\nOverruled\n", ...need.Overruled.map((each) => formatRule(each, `: ${each.Reason}`)));
 	}
 	if (need.TooNarrow !== null) {
 		const [resource = ""] = need.TooNarrow.Text.split(" ");
 		const cause = `${resource} covers only the exact name; ${resource}_prefix covers every name that begins with it`;
-		lines.push("\nDoes not match\n", rule(need.TooNarrow, `: ${cause}`));
+		lines.push("\nDoes not match\n", formatRule(need.TooNarrow, `: ${cause}`));
 	}
 
 	if (need.Missing !== "") lines.push("\nAllowed with\n", rulesText(need.Missing));
 	if (need.Blocking.length > 0) {
-		lines.push("\nChange first, because no rule can override it\n", ...need.Blocking.map((each) => rule(each)));
+		lines.push("\nChange first, because no rule can override it\n", ...need.Blocking.map((each) => formatRule(each)));
 	}
 
 	return lines.join("");

@@ -7,7 +7,7 @@ const idLength = 36;
  * Expands a unique prefix to the full ID, so that users need to type only the first characters. A full ID is returned
  * without a lookup.
  */
-async function wholeId(given: string, kind: string, list: () => Promise<readonly string[]>): Promise<string> {
+async function resolveIdPrefix(given: string, kind: string, list: () => Promise<readonly string[]>): Promise<string> {
 	if (given.length === idLength) return given;
 
 	const [match, another] = (await list()).filter((id) => id.startsWith(given));
@@ -23,33 +23,33 @@ async function wholeId(given: string, kind: string, list: () => Promise<readonly
 }
 
 /** The IDs of the token and the policy that exist in every cluster, by name. */
-const builtin: Readonly<Record<string, string>> = {
+const builtinIds: Readonly<Record<string, string>> = {
 	anonymous: "00000000-0000-0000-0000-000000000002",
 	"global-management": "00000000-0000-0000-0000-000000000001",
 };
 
-export function accessorId({ acl }: Client, given: string): Promise<string> {
-	return wholeId(given === "anonymous" ? (builtin[given] ?? "") : given, "token", async () =>
+export function resolveAccessorId({ acl }: Client, given: string): Promise<string> {
+	return resolveIdPrefix(given === "anonymous" ? (builtinIds[given] ?? "") : given, "token", async () =>
 		(await acl.tokens()).value.map(({ AccessorID: id }) => id),
 	);
 }
 
-export function policyId({ acl }: Client, given: string): Promise<string> {
-	return wholeId(given === "global-management" ? (builtin[given] ?? "") : given, "policy", async () =>
+export function resolvePolicyId({ acl }: Client, given: string): Promise<string> {
+	return resolveIdPrefix(given === "global-management" ? (builtinIds[given] ?? "") : given, "policy", async () =>
 		(await acl.policies()).value.map(({ ID: id }) => id),
 	);
 }
 
-export function roleId({ acl }: Client, given: string): Promise<string> {
-	return wholeId(given, "role", async () => (await acl.roles()).value.map(({ ID: id }) => id));
+export function resolveRoleId({ acl }: Client, given: string): Promise<string> {
+	return resolveIdPrefix(given, "role", async () => (await acl.roles()).value.map(({ ID: id }) => id));
 }
 
-export function bindingRuleId({ acl }: Client, given: string): Promise<string> {
-	return wholeId(given, "binding rule", async () => (await acl.bindingRules()).value.map(({ ID: id }) => id));
+export function resolveBindingRuleId({ acl }: Client, given: string): Promise<string> {
+	return resolveIdPrefix(given, "binding rule", async () => (await acl.bindingRules()).value.map(({ ID: id }) => id));
 }
 
 /** Returns the error for an object that does not exist. */
-export function unknown(kind: string, name: string): DiscoError {
+export function aclNotFoundError(kind: string, name: string): DiscoError {
 	return new DiscoError("ACL_UNKNOWN", `${kind} "${name}" does not exist`);
 }
 
@@ -57,7 +57,7 @@ export function unknown(kind: string, name: string): DiscoError {
  * Reads a policy or token, and fails with a clear error if it does not exist. Agents respond with `ACL not found` in
  * that case, but also if the caller's own token does not exist.
  */
-export async function found<Value>(
+export async function readOrFail<Value>(
 	client: Client,
 	kind: string,
 	name: string,
@@ -67,7 +67,7 @@ export async function found<Value>(
 		return await read();
 	} catch (error) {
 		const isMissing = isHttpStatus(error, 404) || (isHttpStatus(error, 403) && error.body.includes("ACL not found"));
-		if (isMissing && (await isOwnTokenKnown(client))) throw unknown(kind, name);
+		if (isMissing && (await isOwnTokenKnown(client))) throw aclNotFoundError(kind, name);
 		throw error;
 	}
 }
@@ -83,7 +83,7 @@ async function isOwnTokenKnown({ acl }: Client): Promise<boolean> {
 }
 
 /** Returns an option's value, and fails if it is missing or empty. `optionName` is used in the error. */
-export function requireOption(value: string | undefined, what: string): string {
+export function requireOption(value: string | undefined, optionName: string): string {
 	if (value !== undefined && value !== "") return value;
-	throw new DiscoError("ARGUMENT_INVALID", `${what} is missing`);
+	throw new DiscoError("ARGUMENT_INVALID", `${optionName} is missing`);
 }

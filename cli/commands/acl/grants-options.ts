@@ -8,7 +8,7 @@ import type {
 } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { FlagSpecs } from "../../../lib/options/flags.ts";
-import { policyId } from "./find.ts";
+import { resolvePolicyId } from "./find.ts";
 import { readTemplatedPolicies } from "./templated-policy-file.ts";
 
 const identityForm = "NAME or NAME:DATACENTER,...";
@@ -48,15 +48,15 @@ export interface GrantsValues {
 }
 
 /** Returns what the options grant. A field is absent if no option for it was given. */
-export async function grantsOf(client: Client, values: GrantsValues): Promise<AclGrants> {
+export async function resolveGrants(client: Client, values: GrantsValues): Promise<AclGrants> {
 	const templated = await templatedPolicies(values);
 	const grants = {
 		Policies: [
 			...(values["policy-name"] ?? []).map((name): AclLink => ({ Name: name })),
-			...(await Promise.all((values["policy-id"] ?? []).map(async (id) => ({ ID: await policyId(client, id) })))),
+			...(await Promise.all((values["policy-id"] ?? []).map(async (id) => ({ ID: await resolvePolicyId(client, id) })))),
 		],
-		ServiceIdentities: (values["service-identity"] ?? []).map(serviceIdentity),
-		NodeIdentities: (values["node-identity"] ?? []).map(nodeIdentity),
+		ServiceIdentities: (values["service-identity"] ?? []).map(parseServiceIdentity),
+		NodeIdentities: (values["node-identity"] ?? []).map(parseNodeIdentity),
 		TemplatedPolicies: templated,
 	};
 
@@ -72,13 +72,13 @@ export function requireGrants(grants: object, what: string): void {
 	);
 }
 
-function serviceIdentity(text: string): AclServiceIdentity {
+function parseServiceIdentity(text: string): AclServiceIdentity {
 	const [name = "", datacenters, ...more] = text.split(":");
 	if (name === "" || more.length > 0) throw malformed("service-identity", text, identityForm);
 	return { ServiceName: name, ...(datacenters === undefined ? {} : { Datacenters: datacenters.split(",") }) };
 }
 
-function nodeIdentity(text: string): AclNodeIdentity {
+function parseNodeIdentity(text: string): AclNodeIdentity {
 	const [name = "", datacenter = "", ...more] = text.split(":");
 	if (name === "" || datacenter === "" || more.length > 0) throw malformed("node-identity", text, "NAME:DATACENTER");
 	return { NodeName: name, Datacenter: datacenter };

@@ -11,37 +11,37 @@ export type GrantKind = (typeof kinds)[number];
  * `isAddedTo` returns true for that kind. `more` is always added. `keepsOthers` decides whether kinds that were not
  * given are kept.
  */
-export function changed(
-	present: Grants,
+export function updateGrants(
+	current: Grants,
 	{ given, more }: { readonly given: Grants; readonly more: Grants },
 	{ isAddedTo, keepsOthers }: { readonly isAddedTo: (kind: GrantKind) => boolean; readonly keepsOthers: boolean },
 ): Grants {
 	const isKept = (kind: GrantKind) =>
 		isAddedTo(kind) || (given[kind] === undefined && (keepsOthers || more[kind] !== undefined));
-	const kept = Object.fromEntries(kinds.filter(isKept).map((kind) => [kind, present[kind]]));
-	return added(added(kept, given), more);
+	const kept = Object.fromEntries(kinds.filter(isKept).map((kind) => [kind, current[kind]]));
+	return mergeGrants(mergeGrants(kept, given), more);
 }
 
 /** Adds permissions to those that a token or role already has, without creating duplicates. */
-export function added(present: Grants, more: Grants): Grants {
+export function mergeGrants(current: Grants, more: Grants): Grants {
 	const grants: Grants = {
-		Policies: joined(present.Policies, more.Policies, isSameLink),
-		Roles: joined(present.Roles, more.Roles, isSameLink),
+		Policies: union(current.Policies, more.Policies, isSameLink),
+		Roles: union(current.Roles, more.Roles, isSameLink),
 		// A new service identity replaces the existing one for the same service, so that its datacenters can be changed.
-		ServiceIdentities: joined(
-			present.ServiceIdentities?.filter(
+		ServiceIdentities: union(
+			current.ServiceIdentities?.filter(
 				({ ServiceName: name }) => !(more.ServiceIdentities ?? []).some((each) => each.ServiceName === name),
 			),
 			more.ServiceIdentities,
 			() => false,
 		),
-		NodeIdentities: joined(
-			present.NodeIdentities,
+		NodeIdentities: union(
+			current.NodeIdentities,
 			more.NodeIdentities,
 			(a, b) => a.NodeName === b.NodeName && a.Datacenter === b.Datacenter,
 		),
-		TemplatedPolicies: joined(
-			present.TemplatedPolicies,
+		TemplatedPolicies: union(
+			current.TemplatedPolicies,
 			more.TemplatedPolicies,
 			(a, b) => a.TemplateName === b.TemplateName && a.TemplateVariables?.Name === b.TemplateVariables?.Name,
 		),
@@ -50,15 +50,15 @@ export function added(present: Grants, more: Grants): Grants {
 	return Object.fromEntries(Object.entries(grants).filter(([, items]) => items.length > 0));
 }
 
-function joined<Item>(
-	present: readonly Item[] = [],
+function union<Item>(
+	current: readonly Item[] = [],
 	more: readonly Item[] = [],
 	isSame: (a: Item, b: Item) => boolean,
 ): readonly Item[] {
-	return [...present, ...more.filter((item) => !present.some((each) => isSame(each, item)))];
+	return [...current, ...more.filter((item) => !current.some((each) => isSame(each, item)))];
 }
 
 /** Compares two links. A link from the command line has either an ID or a name, not both. */
-function isSameLink(present: AclLink, given: AclLink): boolean {
-	return given.ID === undefined ? present.Name === given.Name : present.ID === given.ID;
+function isSameLink(current: AclLink, given: AclLink): boolean {
+	return given.ID === undefined ? current.Name === given.Name : current.ID === given.ID;
 }

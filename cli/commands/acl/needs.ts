@@ -7,26 +7,26 @@ import { nearest } from "../../../lib/text/nearest.ts";
  * names.
  */
 export function parseNeeds(words: readonly string[]): readonly NamedNeed[] {
-	const asked: NamedNeed[] = [];
+	const needs: NamedNeed[] = [];
 	for (let at = 0; at < words.length; at++) {
 		const typed = words[at] as string;
 		const permission = permissionNames.get(typed);
-		if (permission === undefined) throw unknownPermission(typed, asked.at(-1));
+		if (permission === undefined) throw unknownPermission(typed, needs.at(-1));
 
 		const name = hasName(permission) ? words[++at] : "";
 		if (name === undefined) {
 			throw new DiscoError("ARGUMENT_INVALID", `${typed} needs a name, as in ${typed} web`);
 		}
-		asked.push({ permissionName: typed, permission, name });
+		needs.push({ permissionName: typed, permission, name });
 	}
 
-	if (asked.length === 0) {
+	if (needs.length === 0) {
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
 			"nothing to evaluate: specify a PERMISSION and a NAME, as in key:write app/db",
 		);
 	}
-	return asked;
+	return needs;
 }
 
 /** Returns whether each word that begins with a dash is the name after a permission, and therefore not an option. */
@@ -42,8 +42,8 @@ function unknownPermission(word: string, before: NamedNeed | undefined): DiscoEr
 		return new DiscoError("ARGUMENT_INVALID", `"${word}" is misplaced: options come before the permissions`);
 	}
 
-	const meant = nearest(word, permissionNames.keys());
-	const advice = meant === undefined ? "" : `; did you mean ${meant}?`;
+	const suggestion = nearest(word, permissionNames.keys());
+	const advice = suggestion === undefined ? "" : `; did you mean ${suggestion}?`;
 	const previous =
 		before === undefined ? "" : ` (after ${before.permissionName}${hasName(before.permission) ? " and its name" : ""})`;
 	return new DiscoError(

@@ -11,7 +11,7 @@ import { readTextFile } from "../../../lib/node/index.ts";
 import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import type { CommandIo } from "../../command.ts";
-import { printedPolicy } from "./printed-policy.ts";
+import { parsePrintedPolicy } from "./printed-policy.ts";
 
 /** The options that select the policies to evaluate. */
 export const policyFlags = {
@@ -35,21 +35,21 @@ type PolicyValues = { readonly [Name in keyof typeof policyFlags]?: readonly str
 const rulesBytesMax = 1024 * 1024;
 
 /** Returns the policies that the options select, or undefined if none of these options was given. */
-export async function givenPolicies(values: PolicyValues, io: CommandIo): Promise<readonly Policy[] | undefined> {
+export async function loadPolicyOptions(values: PolicyValues, io: CommandIo): Promise<readonly Policy[] | undefined> {
 	if (Object.keys(policyFlags).every((name) => values[name as keyof PolicyValues] === undefined)) return undefined;
 	return [
 		...(await readPolicies(values.rules ?? [], io)),
-		...(values["service-identity"] ?? []).map((name) => identity("service", name, serviceIdentityRules)),
-		...(values["node-identity"] ?? []).map((name) => identity("node", name, nodeIdentityRules)),
-		...(values["templated-policy"] ?? []).map(templated),
+		...(values["service-identity"] ?? []).map((name) => identityPolicy("service", name, serviceIdentityRules)),
+		...(values["node-identity"] ?? []).map((name) => identityPolicy("node", name, nodeIdentityRules)),
+		...(values["templated-policy"] ?? []).map(renderTemplatedPolicy),
 	];
 }
 
 async function readPolicies(given: readonly string[], io: CommandIo): Promise<Policy[]> {
 	const policies: Policy[] = [];
 	for (const each of given) {
-		const { place, text } = await textOf(each, io);
-		const printed = printedPolicy(text);
+		const { place, text } = await readRulesOption(each, io);
+		const printed = parsePrintedPolicy(text);
 		const policy =
 			printed === undefined ? parsePolicy(text, place) : parsePolicy(printed.rules, `policy ${printed.name}`);
 
@@ -65,7 +65,7 @@ async function readPolicies(given: readonly string[], io: CommandIo): Promise<Po
  * Returns the text of a `-rules` option. Besides a file name, it accepts `@FILE` and inline rules, as
  * `acl policy create` does. Inline rules are recognized by a brace or an equals sign.
  */
-async function textOf(given: string, io: CommandIo): Promise<{ readonly place: string; readonly text: string }> {
+async function readRulesOption(given: string, io: CommandIo): Promise<{ readonly place: string; readonly text: string }> {
 	if (given === "-") {
 		const place = "standard input";
 		return { place, text: decodeText(await io.stdin(rulesBytesMax), place) };
@@ -73,10 +73,10 @@ async function textOf(given: string, io: CommandIo): Promise<{ readonly place: s
 
 	if (!given.startsWith("@") && /[{=]/.test(given)) return { place: "-rules", text: given };
 	const place = given.replace(/^@/, "");
-	return { place, text: await read(place) };
+	return { place, text: await readRulesFile(place) };
 }
 
-async function read(path: string): Promise<string> {
+async function readRulesFile(path: string): Promise<string> {
 	try {
 		return await readTextFile(path, { maxBytes: rulesBytesMax });
 	} catch (error) {
@@ -86,7 +86,7 @@ async function read(path: string): Promise<string> {
 	}
 }
 
-function identity(kind: "service" | "node", name: string, rules: (name: string) => string): Policy {
+function identityPolicy(kind: "service" | "node", name: string, rules: (name: string) => string): Policy {
 	if (!isIdentityName(name)) {
 		const allowed = "lower-case letters, digits, - and _, with a letter or digit at both ends";
 		throw new DiscoError(
@@ -97,7 +97,7 @@ function identity(kind: "service" | "node", name: string, rules: (name: string) 
 	return parsePolicy(rules(name), `${kind} identity ${name}`);
 }
 
-function templated(name: string): Policy {
+function renderTemplatedPolicy(name: string): Policy {
 	const template = policyTemplates.find((each) => each.name === name);
 	if (template === undefined) {
 		const known = policyTemplates.filter(({ needsName }) => !needsName).map((each) => each.name);

@@ -3,9 +3,9 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { type CommandIo, commandGroup, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";
-import { dataArgument } from "../../input/data-argument.ts";
-import { found, policyId, requireOption } from "./find.ts";
-import { fieldLines, indented, metaFields, show, shownFlags } from "./shown.ts";
+import { readDataArgument } from "../../input/data-argument.ts";
+import { readOrFail, resolvePolicyId, requireOption } from "./find.ts";
+import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./shown.ts";
 
 const rulesBytesMax = 1024 * 1024;
 
@@ -34,13 +34,13 @@ const create = simpleCommand({
 	flags: {
 		name: { kind: "string", usage: "Name of the new policy", placeholder: "name" },
 		...contentFlags,
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const Name = requireOption(values.name, "-name");
-		const policy = { Name, ...(await contentOf(values, io)) };
-		return show(await withClient(values, io, ({ acl }) => acl.createPolicy(policy)), values, io, policyForm);
+		const policy = { Name, ...(await readPolicyFields(values, io)) };
+		return printAclObject(await withClient(values, io, ({ acl }) => acl.createPolicy(policy)), values, io, policyForm);
 	},
 });
 
@@ -48,10 +48,10 @@ const read = simpleCommand({
 	usage: "-id ID | -name NAME [options]",
 	about: "Print a policy.",
 	examples: ["disco acl policy read -name web"],
-	flags: { ...selectFlags, ...shownFlags },
+	flags: { ...selectFlags, ...aclOutputFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		return show(await withClient(values, io, (client) => selected(client, values)), values, io, policyForm);
+		return printAclObject(await withClient(values, io, (client) => readSelectedPolicy(client, values)), values, io, policyForm);
 	},
 });
 
@@ -66,18 +66,18 @@ const update = simpleCommand({
 		...selectFlags,
 		...contentFlags,
 		"no-merge": { kind: "bool", usage: "Clear omitted fields instead of keeping them" },
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const content = await contentOf(values, io);
-		const changed = await withClient(values, io, async (client) => {
-			const present = await selected(client, values);
-			const { Name, Description, Rules = "", Datacenters = null } = present;
+		const content = await readPolicyFields(values, io);
+		const updated = await withClient(values, io, async (client) => {
+			const current = await readSelectedPolicy(client, values);
+			const { Name, Description, Rules = "", Datacenters = null } = current;
 			const kept = values["no-merge"] === true ? {} : { Description, Rules, Datacenters };
-			return client.acl.updatePolicy(present.ID, { Name: values.name ?? Name, ...kept, ...content });
+			return client.acl.updatePolicy(current.ID, { Name: values.name ?? Name, ...kept, ...content });
 		});
-		return show(changed, values, io, policyForm);
+		return printAclObject(updated, values, io, policyForm);
 	},
 });
 
@@ -88,9 +88,9 @@ const remove = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const id = await withClient(values, io, async (client) => {
-			const wanted = values.id === undefined ? (await selected(client, values)).ID : await policyId(client, values.id);
-			await client.acl.deletePolicy(wanted);
-			return wanted;
+			const fullId = values.id === undefined ? (await readSelectedPolicy(client, values)).ID : await resolvePolicyId(client, values.id);
+			await client.acl.deletePolicy(fullId);
+			return fullId;
 		});
 		io.stdout(`Deleted: policy ${id}\n`);
 		return 0;
@@ -100,11 +100,11 @@ const remove = simpleCommand({
 const list = simpleCommand({
 	usage: "[options]",
 	about: "Print all policies without their rules.",
-	flags: shownFlags,
+	flags: aclOutputFlags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const policies = await withClient(values, io, async ({ acl }, options) => (await acl.policies(options)).value);
-		return show(policies, values, io, { text: policiesText });
+		return printAclObject(policies, values, io, { text: policiesText });
 	},
 });
 
@@ -117,7 +117,7 @@ export const policy = commandGroup("Manage policies, which are sets of rules.", 
 });
 
 /** Returns the fields of a policy that the options set. */
-async function contentOf(
+async function readPolicyFields(
 	values: { readonly description?: string; readonly rules?: string; readonly "valid-datacenter"?: readonly string[] },
 	io: CommandIo,
 ): Promise<AclPolicyRequest> {
@@ -134,7 +134,7 @@ async function contentOf(
  * all of the policy's permissions.
  */
 async function readRules(given: string, io: CommandIo): Promise<string> {
-	const rules = decodeText(await dataArgument(given, io, { maxBytes: rulesBytesMax }), "option -rules");
+	const rules = decodeText(await readDataArgument(given, io, { maxBytes: rulesBytesMax }), "option -rules");
 	if (rules.trim() !== "" || given.trim() === "" || isCompatible(io)) return rules;
 
 	const source = given === "-" ? "standard input" : given.slice(1);
@@ -145,17 +145,17 @@ async function readRules(given: string, io: CommandIo): Promise<string> {
 }
 
 /** Reads the policy that `-id` or `-name` selects. */
-async function selected(
+async function readSelectedPolicy(
 	client: Client,
 	{ id, name }: { readonly id?: string; readonly name?: string },
 ): Promise<AclPolicy> {
 	if (id !== undefined) {
-		const whole = await policyId(client, id);
-		return found(client, "policy", whole, async () => (await client.acl.policy(whole)).value);
+		const fullId = await resolvePolicyId(client, id);
+		return readOrFail(client, "policy", fullId, async () => (await client.acl.policy(fullId)).value);
 	}
 
 	if (name === undefined) throw new DiscoError("ARGUMENT_INVALID", "no policy given; add -id or -name");
-	return found(client, "policy", name, async () => (await client.acl.policyByName(name)).value);
+	return readOrFail(client, "policy", name, async () => (await client.acl.policyByName(name)).value);
 }
 
 export const policyForm = {

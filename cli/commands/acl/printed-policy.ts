@@ -5,14 +5,14 @@ export interface PrintedPolicy {
 }
 
 /** Parses the printed form of a whole policy. Returns undefined if the text contains only rules. */
-export function printedPolicy(text: string): PrintedPolicy | undefined {
+export function parsePrintedPolicy(text: string): PrintedPolicy | undefined {
 	// No line of HCL ends with a colon, so plain rules do not match.
 	const [, name, rules] = /^ID: .*\nName: *(.*)\n(?:.*\n)*?Rules:\n([\s\S]*)$/.exec(text) ?? [];
 	if (name !== undefined && rules !== undefined) return { name, rules };
-	return text.trimStart().startsWith("{") ? printedJson(text) : undefined;
+	return text.trimStart().startsWith("{") ? parsePrintedJson(text) : undefined;
 }
 
-function printedJson(text: string): PrintedPolicy | undefined {
+function parsePrintedJson(text: string): PrintedPolicy | undefined {
 	let value: { readonly Name?: unknown; readonly Rules?: unknown };
 	try {
 		value = JSON.parse(text);

@@ -2,11 +2,11 @@ import type { AclGrants, AclRole, Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { commandGroup, requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";
-import { requireOption, roleId, unknown } from "./find.ts";
-import { grantsFlags, grantsOf, requireGrants } from "./grants-options.ts";
+import { requireOption, resolveRoleId, aclNotFoundError } from "./find.ts";
+import { grantsFlags, resolveGrants, requireGrants } from "./grants-options.ts";
 import { grantsText } from "./grants-text.ts";
-import { added } from "./merge-grants.ts";
-import { fieldLines, indented, metaFields, show, shownFlags } from "./shown.ts";
+import { mergeGrants } from "./merge-grants.ts";
+import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./shown.ts";
 
 const descriptionFlag = { kind: "string", usage: "Description", placeholder: "text" } as const;
 
@@ -23,17 +23,17 @@ const create = simpleCommand({
 		name: { kind: "string", usage: "Name of the new role", placeholder: "name" },
 		description: descriptionFlag,
 		...grantsFlags,
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const Name = requireOption(values.name, "-name");
 		const created = await withClient(values, io, async (client) => {
-			const grants = await grantsOf(client, values);
+			const grants = await resolveGrants(client, values);
 			requireGrants(grants, "role");
 			return client.acl.createRole({ Name, Description: values.description ?? "", ...grants });
 		});
-		return show(created, values, io, { text: roleText });
+		return printAclObject(created, values, io, { text: roleText });
 	},
 });
 
@@ -41,11 +41,11 @@ const read = simpleCommand({
 	usage: "-id ID | -name NAME [options]",
 	about: "Print a role.",
 	examples: ["disco acl role read -name web"],
-	flags: { ...selectFlags, ...shownFlags },
+	flags: { ...selectFlags, ...aclOutputFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const role = await withClient(values, io, (client) => selected(client, values));
-		return show(role, values, io, { text: roleText });
+		const role = await withClient(values, io, (client) => readSelectedRole(client, values));
+		return printAclObject(role, values, io, { text: roleText });
 	},
 });
 
@@ -58,22 +58,22 @@ const update = simpleCommand({
 		description: descriptionFlag,
 		...grantsFlags,
 		"no-merge": { kind: "bool", usage: "Replace everything instead of adding to it" },
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 
-		const changed = await withClient(values, io, async (client) => {
-			const present = await selected(client, values);
-			const grants = await grantsOf(client, values);
+		const updated = await withClient(values, io, async (client) => {
+			const current = await readSelectedRole(client, values);
+			const grants = await resolveGrants(client, values);
 			const isReplaced = values["no-merge"] === true;
-			return client.acl.updateRole(present.ID, {
-				Name: values.name ?? present.Name,
-				Description: values.description ?? (isReplaced ? "" : present.Description),
-				...(isReplaced ? grants : added(grantsIn(present), grants)),
+			return client.acl.updateRole(current.ID, {
+				Name: values.name ?? current.Name,
+				Description: values.description ?? (isReplaced ? "" : current.Description),
+				...(isReplaced ? grants : mergeGrants(extractGrants(current), grants)),
 			});
 		});
-		return show(changed, values, io, { text: roleText });
+		return printAclObject(updated, values, io, { text: roleText });
 	},
 });
 
@@ -84,9 +84,9 @@ const remove = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const id = await withClient(values, io, async (client) => {
-			const wanted = values.id === undefined ? (await selected(client, values)).ID : await roleId(client, values.id);
-			await client.acl.deleteRole(wanted);
-			return wanted;
+			const fullId = values.id === undefined ? (await readSelectedRole(client, values)).ID : await resolveRoleId(client, values.id);
+			await client.acl.deleteRole(fullId);
+			return fullId;
 		});
 		io.stdout(`Deleted: role ${id}\n`);
 		return 0;
@@ -96,11 +96,11 @@ const remove = simpleCommand({
 const list = simpleCommand({
 	usage: "[options]",
 	about: "Print all roles.",
-	flags: shownFlags,
+	flags: aclOutputFlags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const roles = await withClient(values, io, async ({ acl }, options) => (await acl.roles(options)).value);
-		return show(roles, values, io, { text: rolesText });
+		return printAclObject(roles, values, io, { text: rolesText });
 	},
 });
 
@@ -113,7 +113,7 @@ export const role = commandGroup("Manage roles, which are sets of permissions th
 });
 
 /** Reads the role that `-id` or `-name` selects. */
-async function selected(
+async function readSelectedRole(
 	client: Client,
 	{ id, name }: { readonly id?: string; readonly name?: string },
 ): Promise<AclRole> {
@@ -122,12 +122,12 @@ async function selected(
 	}
 
 	const { value } =
-		id === undefined ? await client.acl.roleByName(name ?? "") : await client.acl.role(await roleId(client, id));
-	if (value === undefined) throw unknown("role", id ?? name ?? "");
+		id === undefined ? await client.acl.roleByName(name ?? "") : await client.acl.role(await resolveRoleId(client, id));
+	if (value === undefined) throw aclNotFoundError("role", id ?? name ?? "");
 	return value;
 }
 
-function grantsIn({ Policies, ServiceIdentities, NodeIdentities, TemplatedPolicies }: AclRole): AclGrants {
+function extractGrants({ Policies, ServiceIdentities, NodeIdentities, TemplatedPolicies }: AclRole): AclGrants {
 	const grants = { Policies, ServiceIdentities, NodeIdentities, TemplatedPolicies };
 	return Object.fromEntries(Object.entries(grants).filter(([, items]) => items !== undefined));
 }

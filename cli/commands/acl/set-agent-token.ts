@@ -2,9 +2,9 @@ import type { AgentTokenName } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { secretArgument } from "../../input/secret-argument.ts";
+import { readSecretArgument } from "../../input/secret-argument.ts";
 
-const names: Readonly<Record<string, AgentTokenName>> = {
+const tokenNamesByType: Readonly<Record<string, AgentTokenName>> = {
 	agent: "agent",
 	config_file_service_registration: "config_file_service_registration",
 	default: "default",
@@ -25,12 +25,12 @@ recovery (its API while no server can be reached) or replication. An empty TOKEN
 	async run({ values, rest }, io) {
 		requireArguments(rest, 2, 2, "a TYPE and a TOKEN");
 		const [type = "", given = ""] = rest;
-		const name = Object.hasOwn(names, type) ? names[type] : undefined;
+		const name = Object.hasOwn(tokenNamesByType, type) ? tokenNamesByType[type] : undefined;
 		if (name === undefined) {
-			throw new DiscoError("ARGUMENT_INVALID", `"${type}" is not one of ${Object.keys(names).join(", ")}`);
+			throw new DiscoError("ARGUMENT_INVALID", `"${type}" is not one of ${Object.keys(tokenNamesByType).join(", ")}`);
 		}
 
-		const secret = given === "" ? "" : await secretArgument(given, io);
+		const secret = given === "" ? "" : await readSecretArgument(given, io);
 		await withClient(values, io, ({ agent }) => agent.setToken(name, secret));
 		io.stdout(`${secret === "" ? "Removed" : "Set"}: the agent's token "${type}"\n`);
 		return 0;

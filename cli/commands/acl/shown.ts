@@ -4,13 +4,13 @@ import { serverFlags } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 /** The options of the commands that print an ACL object. */
-export const shownFlags = {
+export const aclOutputFlags = {
 	...formatFlags,
 	meta: { kind: "bool", usage: "Also print the content hash and the Raft indexes" },
 	...serverFlags,
 } as const satisfies FlagSpecs;
 
-interface ShownValues {
+interface OutputValues {
 	readonly format?: string;
 	readonly meta?: boolean;
 }
@@ -19,17 +19,17 @@ interface ShownValues {
  * Prints a value according to `-format` and `-meta`. `form.text` renders the readable form, and `form.json` returns the
  * value to print as JSON.
  */
-export function show<Value>(
+export function printAclObject<Value>(
 	value: Value,
-	{ format, meta = false }: ShownValues,
+	{ format, meta = false }: OutputValues,
 	io: CommandIo,
 	form: { readonly text: (value: Value, meta: boolean) => string; readonly json?: (value: Value) => unknown },
 ): number {
-	io.stdout(wantsJson(format) ? jsonText((form.json ?? same)(value)) : form.text(value, meta));
+	io.stdout(wantsJson(format) ? jsonText((form.json ?? identity)(value)) : form.text(value, meta));
 	return 0;
 }
 
-function same<Value>(value: Value): Value {
+function identity<Value>(value: Value): Value {
 	return value;
 }
 
@@ -60,6 +60,6 @@ export function indented(text: string, by: string): string {
 }
 
 /** Formats an API timestamp as Go prints it: `2026-12-24 03:00:55.34 +0000 UTC`. */
-export function goTime(time: string): string {
+export function formatGoTime(time: string): string {
 	return time.replace("T", " ").replace(/Z$/, " +0000 UTC");
 }

@@ -3,7 +3,7 @@ import type { AclToken, AclTokenUses } from "../../../client/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { accessorId } from "./find.ts";
+import { resolveAccessorId } from "./find.ts";
 
 export const aclSuggest = simpleCommand({
 	usage: "[options]",
@@ -29,7 +29,7 @@ them before you create them.`,
 
 		const { uses, tokens } = await withClient(values, io, async (client) => {
 			const given = values["accessor-id"];
-			const wanted = given === undefined ? undefined : await accessorId(client, given);
+			const wanted = given === undefined ? undefined : await resolveAccessorId(client, given);
 			return {
 				uses: (await client.acl.uses()).filter(({ AccessorID: id }) => wanted === undefined || id === wanted),
 				tokens: new Map((await client.acl.tokens()).value.map((token) => [token.AccessorID, token])),
@@ -37,7 +37,7 @@ them before you create them.`,
 		});
 
 		// Skip tokens that have been deleted in the meantime.
-		const suggestions = uses.filter(({ AccessorID: id }) => tokens.has(id)).map((seen) => suggestion(seen, tokens));
+		const suggestions = uses.filter(({ AccessorID: id }) => tokens.has(id)).map((seen) => buildSuggestion(seen, tokens));
 		if (json) io.stdout(jsonText(suggestions));
 		else if (suggestions.length > 0) io.stdout(suggestions.map(suggestionText).join("\n"));
 		else io.stderr("No token needs another rule, as far as agents have observed\n");
@@ -52,7 +52,7 @@ interface Suggestion {
 	readonly Rules: string;
 }
 
-function suggestion({ AccessorID, Address, Uses }: AclTokenUses, tokens: ReadonlyMap<string, AclToken>): Suggestion {
+function buildSuggestion({ AccessorID, Address, Uses }: AclTokenUses, tokens: ReadonlyMap<string, AclToken>): Suggestion {
 	const uses = Uses.map(({ Permission, Names, HasMore }) => ({
 		permission: Permission,
 		names: Names,

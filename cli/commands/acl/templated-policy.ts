@@ -2,10 +2,10 @@ import type { AclTemplatedPolicy } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { commandGroup, requireArguments, simpleCommand } from "../../command.ts";
 import { withClient } from "../../input/client-flags.ts";
-import { requireOption, unknown } from "./find.ts";
+import { requireOption, aclNotFoundError } from "./find.ts";
 import { templateVariables } from "./grants-options.ts";
 import { policyForm } from "./policy.ts";
-import { fieldLines, show, shownFlags } from "./shown.ts";
+import { fieldLines, printAclObject, aclOutputFlags } from "./shown.ts";
 import { readTemplatedPolicies } from "./templated-policy-file.ts";
 
 const nameFlag = { name: { kind: "string", usage: "Name of the templated policy", placeholder: "name" } } as const;
@@ -13,11 +13,11 @@ const nameFlag = { name: { kind: "string", usage: "Name of the templated policy"
 const list = simpleCommand({
 	usage: "[options]",
 	about: "Print the names of all templated policies.",
-	flags: shownFlags,
+	flags: aclOutputFlags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const policies = await withClient(values, io, ({ acl }) => acl.templatedPolicies());
-		return show(policies, values, io, {
+		return printAclObject(policies, values, io, {
 			text: (all) =>
 				Object.keys(all)
 					.sort()
@@ -31,13 +31,13 @@ const read = simpleCommand({
 	usage: "-name NAME [options]",
 	about: "Print what a templated policy is for, and the variables that it needs. -meta prints its rules, too.",
 	examples: ["disco acl templated-policy read -name builtin/service -meta"],
-	flags: { ...nameFlag, ...shownFlags },
+	flags: { ...nameFlag, ...aclOutputFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const name = requireOption(values.name, "-name");
 		const policy = await withClient(values, io, ({ acl }) => acl.templatedPolicy(name));
-		if (policy === undefined) throw unknown("templated policy", name);
-		return show(policy, values, io, { text: templateText });
+		if (policy === undefined) throw aclNotFoundError("templated policy", name);
+		return printAclObject(policy, values, io, { text: templateText });
 	},
 });
 
@@ -49,13 +49,13 @@ const preview = simpleCommand({
 		...nameFlag,
 		var: { kind: "list", usage: "Variable, such as name:web", placeholder: "name:value" },
 		file: { kind: "string", usage: "File with the templated policy and its variables", placeholder: "file" },
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const { name, variables } = await templateOf(values);
+		const { name, variables } = await selectTemplate(values);
 		const policy = await withClient(values, io, ({ acl }) => acl.previewTemplatedPolicy(name, variables));
-		return show(policy, values, io, policyForm);
+		return printAclObject(policy, values, io, policyForm);
 	},
 });
 
@@ -65,7 +65,7 @@ export const templatedPolicy = commandGroup("Show the built-in policy templates.
 	read: { summary: "Print a templated policy", load: async () => read },
 });
 
-async function templateOf(values: {
+async function selectTemplate(values: {
 	readonly name?: string;
 	readonly var?: readonly string[];
 	readonly file?: string;

@@ -1,7 +1,7 @@
 import type { Client } from "../../../client/index.ts";
 import type { FlagSpecs } from "../../../lib/options/flags.ts";
-import { roleId } from "./find.ts";
-import { type GrantsValues, grantsFlags, grantsOf } from "./grants-options.ts";
+import { resolveRoleId } from "./find.ts";
+import { type GrantsValues, grantsFlags, resolveGrants } from "./grants-options.ts";
 import type { Grants } from "./merge-grants.ts";
 
 /** The options that grant permissions to a token. */
@@ -16,12 +16,12 @@ interface TokenGrantsValues extends GrantsValues {
 	readonly "role-name"?: readonly string[];
 }
 
-export async function tokenGrantsOf(client: Client, values: TokenGrantsValues): Promise<Grants> {
+export async function resolveTokenGrants(client: Client, values: TokenGrantsValues): Promise<Grants> {
 	const roles = [
 		...(values["role-name"] ?? []).map((name) => ({ Name: name })),
-		...(await Promise.all((values["role-id"] ?? []).map(async (id) => ({ ID: await roleId(client, id) })))),
+		...(await Promise.all((values["role-id"] ?? []).map(async (id) => ({ ID: await resolveRoleId(client, id) })))),
 	];
-	return { ...(await grantsOf(client, values)), ...(roles.length === 0 ? {} : { Roles: roles }) };
+	return { ...(await resolveGrants(client, values)), ...(roles.length === 0 ? {} : { Roles: roles }) };
 }
 
 /** The options that add to a token's existing permissions. */
@@ -45,14 +45,14 @@ export function appendedGrants(
 	client: Client,
 	values: AppendValues & { readonly var?: readonly string[] },
 ): Promise<Grants> {
-	const named = Object.keys(appendFlags).map((option) => [
+	const unprefixed = Object.keys(appendFlags).map((option) => [
 		option.replace("append-", ""),
 		values[option as keyof AppendValues],
 	]);
-	const given = Object.fromEntries(named.filter(([, value]) => value !== undefined));
+	const given = Object.fromEntries(unprefixed.filter(([, value]) => value !== undefined));
 
 	const { "append-templated-policy": templates, var: variables } = values;
-	return tokenGrantsOf(client, {
+	return resolveTokenGrants(client, {
 		...given,
 		...(templates === undefined || variables === undefined ? {} : { var: variables }),
 	});

@@ -2,14 +2,14 @@ import { nodeIdentityRules, policyTemplates, serviceIdentityRules } from "../../
 import type { AclPolicy, AclRole, AclToken } from "../../../client/index.ts";
 import { datacentersText, grantsText } from "./grants-text.ts";
 import { policyForm } from "./policy.ts";
-import { fieldLines, goTime, indented, metaFields } from "./shown.ts";
+import { fieldLines, formatGoTime, indented, metaFields } from "./shown.ts";
 
-const width = 18;
+const labelWidth = 18;
 
 export const tokenForm = { text: tokenText, json: tokenJson };
 
 function tokenText(token: AclToken, meta: boolean): string {
-	return fieldLines(tokenFields(token, meta), width) + grantsText(token);
+	return fieldLines(tokenFields(token, meta), labelWidth) + grantsText(token);
 }
 
 /** Returns a token with its fields in the order in which Consul's CLI prints them. */
@@ -18,14 +18,14 @@ function tokenJson({ CreateIndex, ModifyIndex, ...token }: AclToken): object {
 }
 
 export const tokensForm = {
-	text: (tokens: readonly AclToken[], meta: boolean) => tokens.map((token) => listedText(token, meta)).join("\n"),
+	text: (tokens: readonly AclToken[], meta: boolean) => tokens.map((token) => listEntryText(token, meta)).join("\n"),
 	json: (tokens: readonly AclToken[]) => tokens.map((token) => ({ ...tokenJson(token), Legacy: false })),
 };
 
-function listedText(token: AclToken, meta: boolean): string {
+function listEntryText(token: AclToken, meta: boolean): string {
 	const head = tokenFields(token, false);
 	const metaLines = metaFields(token, meta);
-	return fieldLines([...head, ["Legacy", "false"], ...metaLines], width) + grantsText(token);
+	return fieldLines([...head, ["Legacy", "false"], ...metaLines], labelWidth) + grantsText(token);
 }
 
 function tokenFields(token: AclToken, meta: boolean): readonly (readonly [string, string])[] {
@@ -36,8 +36,8 @@ function tokenFields(token: AclToken, meta: boolean): readonly (readonly [string
 		["Description", token.Description],
 		["Local", String(token.Local)],
 		...(token.AuthMethod === undefined ? [] : [["Auth Method", token.AuthMethod] as const]),
-		["Create Time", goTime(token.CreateTime)],
-		...(token.ExpirationTime === undefined ? [] : [["Expiration Time", goTime(token.ExpirationTime)] as const]),
+		["Create Time", formatGoTime(token.CreateTime)],
+		...(token.ExpirationTime === undefined ? [] : [["Expiration Time", formatGoTime(token.ExpirationTime)] as const]),
 		...metaFields(token, meta),
 	];
 }
@@ -49,12 +49,12 @@ function expandedText(token: AclToken, meta: boolean): string {
 	const policies = new Map((token.ExpandedPolicies ?? []).map((policy) => [policy.ID, policy]));
 	const roles = (token.ExpandedRoles ?? []).map(
 		(role) =>
-			`\tRole Name: ${role.Name}\n\t\tID: ${role.ID}\n\t\tDescription: ${role.Description}\n${indented(rulesOf(role, policies), "\t\t")}`,
+			`\tRole Name: ${role.Name}\n\t\tID: ${role.ID}\n\t\tDescription: ${role.Description}\n${indented(formatGrantRules(role, policies), "\t\t")}`,
 	);
 
 	return [
-		fieldLines(tokenFields(token, meta), width),
-		rulesOf(token, policies),
+		fieldLines(tokenFields(token, meta), labelWidth),
+		formatGrantRules(token, policies),
 		...(roles.length === 0 ? [] : [`Roles:\n${roles.join("")}`]),
 		`Without a matching rule, agent ${token.ResolvedByAgent ?? ""} decides:\n`,
 		fieldLines(
@@ -62,12 +62,12 @@ function expandedText(token: AclToken, meta: boolean): string {
 				["Default Policy", token.AgentACLDefaultPolicy ?? ""],
 				["Down Policy", token.AgentACLDownPolicy ?? ""],
 			],
-			width,
+			labelWidth,
 		),
 	].join("");
 }
 
-function rulesOf(grants: AclToken | AclRole, policies: ReadonlyMap<string, AclPolicy>): string {
+function formatGrantRules(grants: AclToken | AclRole, policies: ReadonlyMap<string, AclPolicy>): string {
 	return [
 		section("Policies", grants.Policies, ({ ID: id = "", Name: name = "" }) => {
 			const policy = policies.get(id);

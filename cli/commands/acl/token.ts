@@ -3,12 +3,12 @@ import { formatDuration } from "../../../lib/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { commandGroup, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";
-import { secretArgument } from "../../input/secret-argument.ts";
-import { accessorId, found, requireOption } from "./find.ts";
+import { readSecretArgument } from "../../input/secret-argument.ts";
+import { resolveAccessorId, readOrFail, requireOption } from "./find.ts";
 import { requireGrants } from "./grants-options.ts";
-import { changed, type GrantKind } from "./merge-grants.ts";
-import { show, shownFlags } from "./shown.ts";
-import { appendedGrants, appendFlags, tokenGrantsFlags, tokenGrantsOf } from "./token-grants.ts";
+import { updateGrants, type GrantKind } from "./merge-grants.ts";
+import { printAclObject, aclOutputFlags } from "./shown.ts";
+import { appendedGrants, appendFlags, tokenGrantsFlags, resolveTokenGrants } from "./token-grants.ts";
 import { expandedTokenForm, tokenForm, tokensForm } from "./token-text.ts";
 
 const descriptionFlag = { kind: "string", usage: "Description", placeholder: "text" } as const;
@@ -42,14 +42,14 @@ const create = simpleCommand({
 			usage: "Secret, a UUID (default: a new one); @FILE, or - for standard input",
 			placeholder: "uuid",
 		},
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const secret = values.secret === undefined ? undefined : await secretArgument(values.secret, io);
+		const secret = values.secret === undefined ? undefined : await readSecretArgument(values.secret, io);
 
 		const created = await withClient(values, io, async (client) => {
-			const grants = await tokenGrantsOf(client, values);
+			const grants = await resolveTokenGrants(client, values);
 			requireGrants(grants, "token");
 			return client.acl.createToken({
 				...(values.accessor === undefined ? {} : { AccessorID: values.accessor }),
@@ -61,7 +61,7 @@ const create = simpleCommand({
 				...(values["expires-ttl"] === undefined ? {} : { ExpirationTTL: formatDuration(values["expires-ttl"]) }),
 			});
 		});
-		return show(created, values, io, tokenForm);
+		return printAclObject(created, values, io, tokenForm);
 	},
 });
 
@@ -73,7 +73,7 @@ const read = simpleCommand({
 		...accessorFlag,
 		self: { kind: "bool", usage: "Print the token that this command uses" },
 		expanded: { kind: "bool", usage: "Print the rules of its policies, roles and identities, too" },
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
@@ -85,10 +85,10 @@ const read = simpleCommand({
 		const token = await withClient(values, io, async (client, options) => {
 			const own = self ? (await client.acl.selfToken(options)).value : undefined;
 			if (own !== undefined && !expanded) return own;
-			const id = own?.AccessorID ?? (await accessorId(client, given ?? ""));
-			return found(client, "token", id, async () => (await client.acl.token(id, { ...options, expanded })).value);
+			const id = own?.AccessorID ?? (await resolveAccessorId(client, given ?? ""));
+			return readOrFail(client, "token", id, async () => (await client.acl.token(id, { ...options, expanded })).value);
 		});
-		return show(token, values, io, expanded ? expandedTokenForm : tokenForm);
+		return printAclObject(token, values, io, expanded ? expandedTokenForm : tokenForm);
 	},
 });
 
@@ -121,22 +121,22 @@ them. Everything else stays as it is.`,
 		...tokenGrantsFlags,
 		...appendFlags,
 		...mergeFlags,
-		...shownFlags,
+		...aclOutputFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const given = requireOption(values["accessor-id"], "-accessor-id");
 
 		const updated = await withClient(values, io, async (client) => {
-			const id = await accessorId(client, given);
-			const token = await found(client, "token", id, async () => (await client.acl.token(id)).value);
+			const id = await resolveAccessorId(client, given);
+			const token = await readOrFail(client, "token", id, async () => (await client.acl.token(id)).value);
 
 			const hasAppended = values["append-templated-policy"] !== undefined;
 			const { var: variables, ...others } = values;
-			const grants = changed(
+			const grants = updateGrants(
 				token,
 				{
-					given: await tokenGrantsOf(client, hasAppended ? others : values),
+					given: await resolveTokenGrants(client, hasAppended ? others : values),
 					more: await appendedGrants(client, { ...others, ...(variables === undefined ? {} : { var: variables }) }),
 				},
 				{
@@ -155,7 +155,7 @@ them. Everything else stays as it is.`,
 				...grants,
 			});
 		});
-		return show(updated, values, io, tokenForm);
+		return printAclObject(updated, values, io, tokenForm);
 	},
 });
 
@@ -173,15 +173,15 @@ function withoutGrants({ SecretID, Name, Local, ExpirationTime, AuthMethod }: Ac
 const clone = simpleCommand({
 	usage: "-accessor-id ID [options]",
 	about: "Create a token with the permissions of another one, and print it with its secret.",
-	flags: { ...accessorFlag, description: descriptionFlag, ...shownFlags },
+	flags: { ...accessorFlag, description: descriptionFlag, ...aclOutputFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const given = requireOption(values["accessor-id"], "-accessor-id");
 		const cloned = await withClient(values, io, async (client) => {
-			const id = await accessorId(client, given);
-			return found(client, "token", id, () => client.acl.cloneToken(id, values.description ?? ""));
+			const id = await resolveAccessorId(client, given);
+			return readOrFail(client, "token", id, () => client.acl.cloneToken(id, values.description ?? ""));
 		});
-		return show(cloned, values, io, tokenForm);
+		return printAclObject(cloned, values, io, tokenForm);
 	},
 });
 
@@ -194,9 +194,9 @@ const remove = simpleCommand({
 		const given = requireOption(values["accessor-id"], "-accessor-id");
 
 		const id = await withClient(values, io, async (client) => {
-			const wanted = await accessorId(client, given);
-			await client.acl.deleteToken(wanted);
-			return wanted;
+			const fullId = await resolveAccessorId(client, given);
+			await client.acl.deleteToken(fullId);
+			return fullId;
 		});
 		io.stdout(`Deleted: token ${id}\n`);
 		return 0;
@@ -206,11 +206,11 @@ const remove = simpleCommand({
 const list = simpleCommand({
 	usage: "[options]",
 	about: "Print all tokens. Their secrets are hidden if your own token lacks acl:write.",
-	flags: shownFlags,
+	flags: aclOutputFlags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const tokens = await withClient(values, io, async ({ acl }, options) => (await acl.tokens(options)).value);
-		return show(tokens, values, io, tokensForm);
+		return printAclObject(tokens, values, io, tokensForm);
 	},
 });
 

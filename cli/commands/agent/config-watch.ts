@@ -14,41 +14,41 @@ export interface ConfigWatch {
 	 * Calls `onChange` when files (or files in the directories) were written, added or removed and have then stayed the
 	 * same for one more poll. Continues until `stop`. Implements `auto_reload_config`.
 	 */
-	start(changed: () => void): void;
+	start(onChange: () => void): void;
 	stop(): void;
 	/** Returns the total size of the files. */
 	bytes(): number;
 }
 
 export function watchConfig(paths: readonly string[]): ConfigWatch {
-	let known = fingerprint(paths);
-	let seen = known;
+	let reported = fingerprint(paths);
+	let previous = reported;
 	let timer: NodeJS.Timeout | undefined;
 
 	return {
-		start(changed) {
+		start(onChange) {
 			timer = setInterval(() => {
-				const now = fingerprint(paths);
+				const current = fingerprint(paths);
 				// Files are often written in several steps, so wait until nothing changes any more.
-				if (now !== known && now === seen) {
-					known = now;
-					changed();
+				if (current !== reported && current === previous) {
+					reported = current;
+					onChange();
 				}
-				seen = now;
+				previous = current;
 			}, pollMs);
 			timer.unref();
 		},
 		stop: () => clearInterval(timer),
-		bytes: () => paths.flatMap(filesOf).reduce((sum, file) => sum + Number(statOf(file)?.size ?? 0), 0),
+		bytes: () => paths.flatMap(listFiles).reduce((sum, file) => sum + Number(tryStat(file)?.size ?? 0), 0),
 	};
 }
 
 /** Returns the names, sizes, times and inodes of the files. A file that cannot be read counts as missing. */
 function fingerprint(paths: readonly string[]): string {
-	return paths.flatMap((path) => filesOf(path).map((file) => `${file} ${stateOf(file)}`)).join("\n");
+	return paths.flatMap((path) => listFiles(path).map((file) => `${file} ${describeFile(file)}`)).join("\n");
 }
 
-function filesOf(path: string): readonly string[] {
+function listFiles(path: string): readonly string[] {
 	try {
 		return readdirSync(path)
 			.sort()
@@ -58,12 +58,12 @@ function filesOf(path: string): readonly string[] {
 	}
 }
 
-function stateOf(file: string): string {
-	const found = statOf(file);
+function describeFile(file: string): string {
+	const found = tryStat(file);
 	return found === undefined ? "gone" : `${found.mtimeNs} ${found.size} ${found.ino}`;
 }
 
-function statOf(file: string): BigIntStats | undefined {
+function tryStat(file: string): BigIntStats | undefined {
 	try {
 		return statSync(file, { bigint: true });
 	} catch {

@@ -3,7 +3,7 @@ import { basename, dirname, extname, join } from "node:path";
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { oldFileName, oldFileNames } from "../../../lib/log/index.ts";
+import { rotatedFileName, rotatedFileNames } from "../../../lib/log/index.ts";
 
 type Settings = NonNullable<RuntimeConfig["log"]["file"]>;
 
@@ -22,7 +22,7 @@ interface LogFileDependencies {
 }
 
 /** How often to check whether another program, such as logrotate, has moved the file. */
-const lookMs = 1_000;
+const moveCheckIntervalMs = 1_000;
 
 interface OpenFile {
 	readonly path: string;
@@ -40,23 +40,23 @@ interface OpenFile {
  */
 export function openLogFile(settings: Settings, { clock, onProblem, compat = false }: LogFileDependencies): LogFile {
 	const dir = dirname(settings.path);
-	const ending = extname(settings.path) || ".log";
+	const extension = extname(settings.path) || ".log";
 	const stem = basename(settings.path, extname(settings.path));
-	const plainPath = join(dir, `${stem}${ending}`);
+	const plainPath = join(dir, `${stem}${extension}`);
 	let current: OpenFile | undefined;
 	let hasFailed = false;
 
 	/** Returns an unused path that contains the current time. */
-	function timedPath(): string {
+	function timestampedPath(): string {
 		const nowMs = clock.nowMs();
 		for (let count = 0; ; count++) {
-			const path = join(dir, oldFileName(stem, ending, nowMs, count));
+			const path = join(dir, rotatedFileName(stem, extension, nowMs, count));
 			if (statSync(path, { throwIfNoEntry: false }) === undefined) return path;
 		}
 	}
 
 	function open(): void {
-		const path = compat ? timedPath() : plainPath;
+		const path = compat ? timestampedPath() : plainPath;
 		const fd = openSync(path, "a", 0o640);
 		if (current !== undefined) closeSync(current.fd);
 
@@ -68,15 +68,15 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 		removeOld();
 	}
 
-	function replace(): void {
-		if (!compat) renameSync(plainPath, timedPath());
+	function rotate(): void {
+		if (!compat) renameSync(plainPath, timestampedPath());
 		open();
 	}
 
 	/** Removes all but the newest `filesMax` old files. */
 	function removeOld(): void {
 		if (settings.filesMax === 0) return;
-		const names = oldFileNames(readdirSync(dir), stem, ending);
+		const names = rotatedFileNames(readdirSync(dir), stem, extension);
 		const keep = Math.max(0, settings.filesMax) + (compat ? 1 : 0);
 		for (const name of names.slice(0, Math.max(0, names.length - keep))) unlinkSync(join(dir, name));
 	}
@@ -84,12 +84,12 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 	/** Returns whether the open file was moved or replaced by another program. */
 	function wasMoved(file: OpenFile): boolean {
 		const nowMs = clock.monotonicMs();
-		if (nowMs - file.checkedAtMs < lookMs) return false;
+		if (nowMs - file.checkedAtMs < moveCheckIntervalMs) return false;
 		file.checkedAtMs = nowMs;
 		return statSync(file.path, { throwIfNoEntry: false })?.ino !== file.inode;
 	}
 
-	function isDone({ sinceMs, sizeBytes }: OpenFile): boolean {
+	function needsRotation({ sinceMs, sizeBytes }: OpenFile): boolean {
 		const isOld = clock.monotonicMs() - sinceMs >= settings.ageMsMax;
 		return sizeBytes > 0 && (isOld || (settings.sizeBytesMax > 0 && sizeBytes >= settings.sizeBytesMax));
 	}
@@ -108,7 +108,7 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 			if (current === undefined) return;
 			try {
 				if (wasMoved(current)) open();
-				else if (isDone(current)) replace();
+				else if (needsRotation(current)) rotate();
 				current.sizeBytes += writeSync(current.fd, line);
 				hasFailed = false;
 			} catch (error) {

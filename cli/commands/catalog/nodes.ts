@@ -1,8 +1,8 @@
 import type { NodeRecord } from "../../../lib/api/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { keyValues } from "../../input/node-meta.ts";
-import { fittedColumns, pairs } from "../../output/columns.ts";
+import { parseKeyValues } from "../../input/node-meta.ts";
+import { fittedColumns, formatPairs } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 export const catalogNodes = simpleCommand({
@@ -26,7 +26,7 @@ export const catalogNodes = simpleCommand({
 		const options = {
 			...(values.filter === undefined ? {} : { filter: values.filter }),
 			...(values.near === undefined ? {} : { near: values.near }),
-			nodeMeta: keyValues(values["node-meta"], "node-meta"),
+			nodeMeta: parseKeyValues(values["node-meta"], "node-meta"),
 		};
 		const nodes = await withClient(values, io, async (client, read): Promise<readonly NodeRecord[]> => {
 			if (values.service === undefined) return (await client.catalog.nodes({ ...read, ...options })).value;
@@ -41,24 +41,24 @@ export const catalogNodes = simpleCommand({
 		}
 
 		if (json) io.stdout(jsonText(nodes));
-		else io.stdout(values.detailed === true ? detailed(nodes, io.columns) : brief(nodes, io.columns));
+		else io.stdout(values.detailed === true ? detailedTable(nodes, io.columns) : briefTable(nodes, io.columns));
 		return 0;
 	},
 });
 
-function brief(nodes: readonly NodeRecord[], width: number | undefined): string {
+function briefTable(nodes: readonly NodeRecord[], width: number | undefined): string {
 	const rows = nodes.map((node) => [node.Node, node.ID.slice(0, 8), node.Address, node.Datacenter]);
 	return fittedColumns([["Node", "ID", "Address", "DC"], ...rows], { width, expendable: ["ID", "DC"] });
 }
 
-function detailed(nodes: readonly NodeRecord[], width: number | undefined): string {
+function detailedTable(nodes: readonly NodeRecord[], width: number | undefined): string {
 	const rows = nodes.map((node) => [
 		node.Node,
 		node.ID,
 		node.Address,
 		node.Datacenter,
-		pairs(node.TaggedAddresses),
-		pairs(node.Meta),
+		formatPairs(node.TaggedAddresses),
+		formatPairs(node.Meta),
 	]);
 	const titles = ["Node", "ID", "Address", "DC", "TaggedAddresses", "Meta"];
 	return fittedColumns([titles, ...rows], { width, expendable: [] });

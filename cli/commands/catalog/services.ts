@@ -1,7 +1,7 @@
 import type { Client, ReadOptions } from "../../../client/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { keyValues } from "../../input/node-meta.ts";
+import { parseKeyValues } from "../../input/node-meta.ts";
 import { columns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
@@ -24,7 +24,7 @@ export const catalogServices = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
-		const nodeMeta = keyValues(values["node-meta"], "node-meta");
+		const nodeMeta = parseKeyValues(values["node-meta"], "node-meta");
 
 		const services = await withClient(values, io, async (client, read) =>
 			values.node === undefined

@@ -1,14 +1,14 @@
 import { homedir, hostname } from "node:os";
 import { join } from "node:path";
 import { agentFlags, loadAgentConfig, type RuntimeConfig } from "../../../agent/config/index.ts";
-import { nodeNameInvalid } from "../../../agent/security/identity/index.ts";
+import { invalidNodeNameMessage } from "../../../agent/security/identity/index.ts";
 import { isIdentityName } from "../../../agent/security/policy/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import type { CommandIo } from "../../command.ts";
 
 /** The agent's options that matter most for these commands; the others work, too, but the help does not list them. */
-const shown: ReadonlySet<string> = new Set([
+const visibleFlags: ReadonlySet<string> = new Set([
 	"advertise",
 	"bind",
 	"client",
@@ -23,7 +23,7 @@ const shown: ReadonlySet<string> = new Set([
 /** The options of `disco agent`, most of them hidden from the help. Unlike there, the data directory has a default. */
 export const passedFlags: FlagSpecs = {
 	...Object.fromEntries(
-		Object.entries(agentFlags).map(([name, spec]) => [name, shown.has(name) ? spec : { ...spec, hidden: true }]),
+		Object.entries(agentFlags).map(([name, spec]) => [name, visibleFlags.has(name) ? spec : { ...spec, hidden: true }]),
 	),
 	"data-dir": {
 		...agentFlags["data-dir"],
@@ -49,19 +49,19 @@ export function agentArguments(
 		if (!(error instanceof DiscoError) || !error.message.startsWith("data_dir is missing")) throw error;
 	}
 
-	const complete = [...args, `-data-dir=${defaultDataDir(io)}`];
-	return { args: complete, config: load(complete, io) };
+	const withDataDir = [...args, `-data-dir=${defaultDataDir(io)}`];
+	return { args: withDataDir, config: load(withDataDir, io) };
 }
 
 function load(args: readonly string[], io: CommandIo): RuntimeConfig {
-	const config = loadAgentConfig(args, { hostName: nodeNameOf(hostname()), env: io.env });
+	const config = loadAgentConfig(args, { hostName: deriveNodeName(hostname()), env: io.env });
 	if (config === undefined || config.dev)
 		throw new DiscoError("ARGUMENT_INVALID", "a secure cluster needs a data directory; remove -dev");
 	return config;
 }
 
 /** Derives the default node name from a host name, which often looks like `Web1.example.com`. */
-function nodeNameOf(hostName: string): string {
+function deriveNodeName(hostName: string): string {
 	return (
 		hostName
 			.toLowerCase()
@@ -72,7 +72,7 @@ function nodeNameOf(hostName: string): string {
 
 /** Fails with `ARGUMENT_INVALID` if an agent token cannot be created for this name. */
 export function requireNodeName(node: string): void {
-	if (!isIdentityName(node)) throw new DiscoError("ARGUMENT_INVALID", nodeNameInvalid(node));
+	if (!isIdentityName(node)) throw new DiscoError("ARGUMENT_INVALID", invalidNodeNameMessage(node));
 }
 
 export function defaultDataDir({ env }: CommandIo): string {

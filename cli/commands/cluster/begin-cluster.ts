@@ -15,7 +15,7 @@ import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
 import { firstServer, requireNewServer } from "./first-server.ts";
 import {
 	type PreviousCluster,
-	previousCluster,
+	readPreviousCluster,
 	readBackup,
 	requireFreeName,
 	requireLostServers,
@@ -42,27 +42,27 @@ export async function beginCluster(
 		readonly balancers?: boolean | undefined;
 	},
 ): Promise<void> {
-	const { dataDir, identity: present } = config;
-	if (present !== undefined && present.founding?.isRestoring !== true) return;
+	const { dataDir, identity: existing } = config;
+	if (existing !== undefined && existing.founding?.isRestoring !== true) return;
 
 	const { restore: backup, "restore-identity": previousIdentity } = values;
 	const routes = values.balancers === true ? { routesKey: createSealKey() } : {};
 
 	if (backup === undefined) {
 		if (previousIdentity !== undefined) throw new DiscoError("ARGUMENT_INVALID", "-restore-identity needs -restore");
-		if (present === undefined) await writeIdentity(dataDir, newCluster(config, routes));
+		if (existing === undefined) await writeIdentity(dataDir, newCluster(config, routes));
 		// If a restore is unfinished, the agent refuses to start and reports why.
 		return;
 	}
 
 	const snapshot = await readBackup(backup);
-	const previous = previousIdentity === undefined ? undefined : await previousCluster(previousIdentity, snapshot);
+	const previous = previousIdentity === undefined ? undefined : await readPreviousCluster(previousIdentity, snapshot);
 	const keepsAgents = previous !== undefined;
 	if (keepsAgents) requireFreeName(config.nodeName, snapshot);
 	if (keepsAgents && values.force !== true) await requireLostServers(previous);
 
-	const identity = present ?? newCluster(config, routes, previous, { isRestoring: true });
-	if (present === undefined) await writeIdentity(dataDir, identity);
+	const identity = existing ?? newCluster(config, routes, previous, { isRestoring: true });
+	if (existing === undefined) await writeIdentity(dataDir, identity);
 	await restoreCluster(config, { snapshot, nodeId: identity.nodeId, keepsAgents });
 
 	await changeIdentity(dataDir, ({ founding, ...others }) => {
@@ -81,12 +81,12 @@ function newCluster(
 	founding: Pick<Founding, "isRestoring"> = {},
 ): Identity {
 	requireNewServer(config, "that was started without disco cluster init");
-	const { join, servers: _, ...shared } = previous ?? createdCluster(config);
+	const { join, servers: _, ...shared } = previous ?? generateClusterKeys(config);
 	const managementToken = uuid(nodeRandom);
 	return { ...firstServer(config, { ...routes, ...shared, founding: { managementToken, ...founding } }), join };
 }
 
-function createdCluster({ datacenter, dns }: RuntimeConfig): PreviousCluster {
+function generateClusterKeys({ datacenter, dns }: RuntimeConfig): PreviousCluster {
 	const signer = createSigner(`disco ${datacenter}`, { nowMs: nodeClock.nowMs(), servers: {} });
 	return {
 		datacenter,

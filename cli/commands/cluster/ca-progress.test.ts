@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { progressText } from "./ca-progress.ts";
+import { formatCaProgress } from "./ca-progress.ts";
 
 const agent = (name: string, fields: object = {}) => ({
 	...({ Node: name, Needs: "certificate", Reachable: false, Consul: false } as const),
@@ -9,14 +9,14 @@ const agent = (name: string, fields: object = {}) => ({
 const status = { ID: "ab", Now: false, Started: "2026-12-24T10:00:00.000Z" };
 
 it("says nothing if no replacement is in progress", () => {
-	expect(progressText({ ...status, Step: "none", Waiting: [] })).toBe("");
+	expect(formatCaProgress({ ...status, Step: "none", Waiting: [] })).toBe("");
 });
 
 it("lists the agents that still need the old CA, and what to do about each kind", () => {
 	const waiting = [agent("s1", { Reachable: true }), agent("web7"), agent("old1", { Consul: true })];
-	const text = progressText({ ...status, Step: "renew", Waiting: waiting });
+	const text = formatCaProgress({ ...status, Step: "renew", Waiting: waiting });
 	expect(text).toMatch(/^Not ready yet: s1$/m);
 	expect(text).toMatch(/not connected.*disco cluster remove NODE:\nNode +Certificate until\nweb7 +2027-03-24\n/);
 	expect(text).toMatch(/^These agents run Consul: old1\nWith auto_encrypt.*\n {2}disco cluster token create -consul/m);
-	expect(progressText({ ...status, Step: "trust", Waiting: [] })).toMatch(/once the agents trust it\.\n$/);
+	expect(formatCaProgress({ ...status, Step: "trust", Waiting: [] })).toMatch(/once the agents trust it\.\n$/);
 });

@@ -2,7 +2,7 @@ import type { ClusterAuthority } from "../../../client/index.ts";
 import { columns } from "../../output/columns.ts";
 
 /** Describes the progress of a CA rotation. Returns an empty string if none is in progress. */
-export function progressText({ Step: step, Waiting: waiting }: ClusterAuthority): string {
+export function formatCaProgress({ Step: step, Waiting: waiting }: ClusterAuthority): string {
 	if (step === "none") return "";
 
 	const connected = waiting.filter((each) => each.Reachable).map((each) => each.Node);

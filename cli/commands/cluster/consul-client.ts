@@ -28,11 +28,11 @@ export async function createConsulClient(
 	if (!isAbsolute(given)) throw invalid(`option -config-dir: "${given}" is not an absolute path`);
 
 	const dir = given.replace(/(?<=.)\/+$/, "");
-	const isAsking = values["auto-encrypt"] === true;
+	const usesAutoEncrypt = values["auto-encrypt"] === true;
 	const isJson = wantsJson(values.format);
 
 	// The private key is created here, so that the servers never have it.
-	const keys = isAsking ? undefined : createKeyPair();
+	const keys = usesAutoEncrypt ? undefined : createKeyPair();
 	const agent = { Node: node, ...(keys === undefined ? {} : { PublicKey: keys.publicKey }) };
 	const admission = await withClient(values, io, ({ membership }) => membership.admitConsulAgent(agent));
 
@@ -47,6 +47,6 @@ export async function createConsulClient(
 	return 0;
 }
 
-function invalid(why: string): DiscoError {
-	return new DiscoError("ARGUMENT_INVALID", why);
+function invalid(message: string): DiscoError {
+	return new DiscoError("ARGUMENT_INVALID", message);
 }

@@ -8,7 +8,7 @@ const serverPortDefault = 8300;
 /** The data directory of HashiCorp's packages. Consul does not start without one. */
 const dataDir = "/opt/consul";
 /** Consul warns about unknown kinds of files in its configuration directory, but ignores subdirectories. */
-const names = {
+const fileNames = {
 	settings: "disco.hcl",
 	data: "disco-data.hcl",
 	ca: "disco/ca.pem",
@@ -26,14 +26,14 @@ export function consulFiles(
 ): ConsulFiles {
 	const { Authorities: caCerts, Certificate: certificate } = admission;
 	return {
-		[names.settings]: settingsOf(admission, dir, privateKey !== undefined),
-		[names.data]: `data_dir = "${dataDir}"\n`,
-		[names.ca]: caCerts.join(""),
-		...(privateKey === undefined ? {} : { [names.cert]: certificate, [names.key]: privateKey }),
+		[fileNames.settings]: renderSettings(admission, dir, privateKey !== undefined),
+		[fileNames.data]: `data_dir = "${dataDir}"\n`,
+		[fileNames.ca]: caCerts.join(""),
+		...(privateKey === undefined ? {} : { [fileNames.cert]: certificate, [fileNames.key]: privateKey }),
 	};
 }
 
-function settingsOf(admission: ConsulAgentAdmission, dir: string, hasCertificate: boolean): string {
+function renderSettings(admission: ConsulAgentAdmission, dir: string, hasCertificate: boolean): string {
 	const { Node: node, Datacenter: datacenter, Domain: domain, GossipKey: gossipKey, Tokens: tokens } = admission;
 	const { CertificateExpires: expires, Join: join, Servers: servers } = admission;
 	const path = (name: string) => JSON.stringify(`${dir}/${name}`);
@@ -64,8 +64,8 @@ function settingsOf(admission: ConsulAgentAdmission, dir: string, hasCertificate
 			: ["# The agent gets its certificate from the servers, and renews it.", "auto_encrypt { tls = true }"]),
 		"tls {",
 		"  internal_rpc {",
-		`    ca_file = ${path(names.ca)}`,
-		...(hasCertificate ? [`    cert_file = ${path(names.cert)}`, `    key_file = ${path(names.key)}`] : []),
+		`    ca_file = ${path(fileNames.ca)}`,
+		...(hasCertificate ? [`    cert_file = ${path(fileNames.cert)}`, `    key_file = ${path(fileNames.key)}`] : []),
 		"    verify_outgoing = true",
 		"    verify_server_hostname = true",
 		"  }",
@@ -92,7 +92,7 @@ export function installScript(
 	files: ConsulFiles,
 	{ dir, node }: { readonly dir: string; readonly node: string },
 ): string {
-	const { [names.data]: data = "", ...others } = files;
+	const { [fileNames.data]: data = "", ...others } = files;
 
 	return [
 		"#!/bin/sh",
@@ -105,7 +105,7 @@ export function installScript(
 		`cd ${quoted(dir)}`,
 		...Object.entries(others).map(([name, text]) => fileLines(name, text)),
 		"if ! grep -qs data_dir -- *.hcl *.json; then",
-		fileLines(names.data, data),
+		fileLines(fileNames.data, data),
 		"fi",
 		"# The agent may run as the user to whom the folder belongs.",
 		'owner=$(stat -c %u:%g . 2>/dev/null) && chown -R "$owner" disco*',

@@ -14,7 +14,7 @@ import { addServersAdvice, joinLines, localAddress, untilFounded } from "./first
 import { machineLines } from "./machine-lines.ts";
 import { portsNote } from "./network-notes.ts";
 
-const own = {
+const ownFlags = {
 	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the server" },
 	balancers: {
 		kind: "bool",
@@ -29,9 +29,9 @@ const about = `Create a cluster, and run its first server. Connections between a
 output includes the join commands for other machines. If the data directory already belongs to a cluster, the command only runs the agent.`;
 
 export const init: Command = {
-	flags: { ...own, ...passedFlags },
+	flags: { ...ownFlags, ...passedFlags },
 	async run(given, io, path) {
-		const flags = { ...passedFlags, ...own };
+		const flags = { ...passedFlags, ...ownFlags };
 		const { inOrder, rest, help, values } = parseFlags(given, flags);
 		if (help) {
 			const examples = ["disco cluster init", "disco cluster init -datacenter=home -data-dir=/srv/disco"];
@@ -40,9 +40,9 @@ export const init: Command = {
 		}
 		requireArguments(rest, 0, 0, "options only");
 
-		await beginCluster(agentArguments(inOrder, own, io).config, values);
+		await beginCluster(agentArguments(inOrder, ownFlags, io).config, values);
 		// Load the configuration again, because the new identity changes it.
-		const { args, config } = agentArguments(inOrder, own, io);
+		const { args, config } = agentArguments(inOrder, ownFlags, io);
 		const { identity } = config;
 		io.stdout(portsNote(config, io.env));
 
@@ -58,13 +58,13 @@ export const init: Command = {
 			const http = addresses.filter((host) => !host.startsWith("unix://")).map((host) => ({ host, port }));
 			const authorities = identity?.authorities ?? [];
 			const profile = { address: localAddress({ http }), token: managementToken, authorities };
-			io.stdout(`${(await keepToken(profile, keepsProfile, io)).line}\n`);
+			io.stdout(`${(await saveToken(profile, keepsProfile, io)).line}\n`);
 			return 0;
 		}
 
 		const onReady = async (running: RunningAgent) => {
 			if (identity === undefined || managementToken === undefined) return;
-			await complete(identity, { running, config, managementToken, keepsProfile }, io);
+			await finishInit(identity, { running, config, managementToken, keepsProfile }, io);
 		};
 		return runAgent(args, io, path, onReady);
 	},
@@ -74,9 +74,9 @@ export const init: Command = {
  * Prints the tokens once the new cluster is ready, and removes the data that only the first start needed from the
  * identity.
  */
-async function complete(
+async function finishInit(
 	identity: Identity,
-	parts: {
+	options: {
 		readonly running: RunningAgent;
 		readonly config: RuntimeConfig;
 		readonly managementToken: string;
@@ -84,18 +84,18 @@ async function complete(
 	},
 	io: CommandIo,
 ): Promise<void> {
-	const { running, config, managementToken, keepsProfile } = parts;
+	const { running, config, managementToken, keepsProfile } = options;
 	const address = localAddress(running);
 	const client = createClient({ address, token: managementToken });
 	try {
 		await untilFounded(() => client.membership.joinTokens());
 		const { authorities } = identity;
-		const { line, isShown } = await keepToken({ address, token: managementToken, authorities }, keepsProfile, io);
+		const { line, isShown } = await saveToken({ address, token: managementToken, authorities }, keepsProfile, io);
 
-		const name = `Cluster ${identity.datacenter} is ready: TLS, encrypted gossip, access control that denies by default.`;
+		const headline = `Cluster ${identity.datacenter} is ready: TLS, encrypted gossip, access control that denies by default.`;
 		const lines = await joinLines(client, isShown);
 		if (io.env[edgeQuietVariable] !== "single" || isShown)
-			io.stdout(`\n${[name, line, ...machineLines(running, config), ...lines, addServersAdvice].join("\n")}\n\n`);
+			io.stdout(`\n${[headline, line, ...machineLines(running, config), ...lines, addServersAdvice].join("\n")}\n\n`);
 
 		// This comes last, so that the tokens are printed again if the command is killed before this point.
 		await changeIdentity(config.dataDir, ({ founding: _, ...founded }) => founded);
@@ -108,7 +108,7 @@ async function complete(
  * Saves the management token in the user's profile if `keepsProfile` is set, and returns a line about it. If standard
  * output is not a terminal, it is usually a log, so the line then contains the token only if it is stored nowhere else.
  */
-async function keepToken(
+async function saveToken(
 	profile: Profile,
 	keepsProfile: boolean,
 	io: CommandIo,

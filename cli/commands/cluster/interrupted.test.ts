@@ -101,7 +101,7 @@ afterAll(() => {
  * Runs a command with `-prepare`, interrupts it at each step in turn, and then runs it again. `check` verifies the
  * result.
  */
-async function interrupted(command: Command, words: readonly string[], check: (place: Place) => Promise<void> | void) {
+async function interruptAtEachStep(command: Command, words: readonly string[], check: (place: Place) => Promise<void> | void) {
 	for (let steps = 1; ; steps++) {
 		const name = `${words[0]?.replaceAll(/\W/g, "").slice(0, 8)}-${steps}`;
 		const dataDir = joinPath(dir, name);
@@ -129,7 +129,7 @@ interface Place {
 }
 
 it("continues an interrupted init, and keeps the management token that it has shown", async () => {
-	const steps = await interrupted(init, ["-datacenter=dc1"], ({ dataDir, home }) => {
+	const steps = await interruptAtEachStep(init, ["-datacenter=dc1"], ({ dataDir, home }) => {
 		const { token } = JSON.parse(fs.readFileSync(joinPath(home, ".config/disco/profile.json"), "utf8"));
 		expect(readIdentity(dataDir)?.founding).toEqual({ managementToken: token });
 	});
@@ -137,7 +137,7 @@ it("continues an interrupted init, and keeps the management token that it has sh
 });
 
 it("continues an interrupted join, whose token admits only one agent", async () => {
-	const steps = await interrupted(join, [joinToken], ({ dataDir }) => {
+	const steps = await interruptAtEachStep(join, [joinToken], ({ dataDir }) => {
 		expect(readIdentity(dataDir)).toMatchObject({ kind: "client", tokens: { agent: "a" } });
 		expect(existsSync(joinPath(dataDir, "cluster", "new-agent.json"))).toBe(false);
 	});
@@ -151,7 +151,7 @@ it("continues an interrupted restore, and never runs with a part of the data", a
 	for await (const piece of (await endpoints.snapshot.save(read)).archive) pieces.push(piece);
 	const backup = joinPath(dir, "backup.snap");
 	writeFileSync(backup, Buffer.concat(pieces));
-	const steps = await interrupted(init, [`-restore=${backup}`], async ({ dataDir }) => {
+	const steps = await interruptAtEachStep(init, [`-restore=${backup}`], async ({ dataDir }) => {
 		const identity = readIdentity(dataDir);
 		expect(identity?.founding).toEqual({ managementToken: expect.any(String) });
 		const options = { disk: nodeDisk, dir: joinPath(dataDir, "raft"), random: nodeRandom };

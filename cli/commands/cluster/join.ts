@@ -5,13 +5,13 @@ import {
 	forgetNewAgent,
 	type Identity,
 	joinedIdentity,
-	keptNewAgent,
+	loadOrCreateNewAgent,
 	writeIdentity,
 } from "../../../agent/security/identity/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { type FlagSpecs, parseFlags } from "../../../lib/options/flags.ts";
 import { type Command, type CommandIo, helpText, requireArguments } from "../../command.ts";
-import { dataArgument } from "../../input/data-argument.ts";
+import { readDataArgument } from "../../input/data-argument.ts";
 import { outputWidth } from "../../output/wrap.ts";
 import { runAgent } from "../agent.ts";
 import { agentArguments, passedFlags } from "./agent-arguments.ts";
@@ -20,9 +20,9 @@ import { joinRunningAgent } from "./join-running-agent.ts";
 import { machineLines } from "./machine-lines.ts";
 import { portsNote, secondServerNote } from "./network-notes.ts";
 import { completeDatacenter, newDatacenter } from "./new-datacenter.ts";
-import { keepReadingProfile } from "./reading-profile.ts";
+import { saveReadOnlyProfile } from "./reading-profile.ts";
 
-const own = {
+const ownFlags = {
 	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the agent" },
 	"token-file": { kind: "string", usage: "File with the join token; - is standard input", placeholder: "file" },
 } as const satisfies FlagSpecs;
@@ -34,9 +34,9 @@ DISCO_JOIN_TOKEN. If the agent is already running and its cluster is being secur
 const tokenBytesMax = 16 * 1024;
 
 export const join: Command = {
-	flags: { ...own, ...passedFlags },
+	flags: { ...ownFlags, ...passedFlags },
 	async run(given, io, path) {
-		const flags = { ...passedFlags, ...own };
+		const flags = { ...passedFlags, ...ownFlags };
 		const first = parseFlags(given, flags);
 		// The token may come before the options.
 		const [token, ...after] = first.rest;
@@ -50,13 +50,13 @@ export const join: Command = {
 
 		const values = { ...first.values, ...second.values };
 		const inOrder = [...first.inOrder, ...second.inOrder];
-		const { args, config } = agentArguments(inOrder, own, io);
+		const { args, config } = agentArguments(inOrder, ownFlags, io);
 
 		const isNew = config.identity === undefined;
 		if (isNew) {
-			const text = await tokenText(token, values["token-file"], io);
+			const text = await readJoinToken(token, values["token-file"], io);
 			if (values.prepare !== true && !isForDatacenter(text) && (await joinRunningAgent(text, config, io))) return 0;
-			const identity = await admitted(text, config);
+			const identity = await requestIdentity(text, config);
 			await writeIdentity(config.dataDir, identity);
 			io.stdout(portsNote({ ...config, identity }, io.env) + (isForDatacenter(text) ? "" : secondServerNote(identity)));
 		}
@@ -69,16 +69,16 @@ export const join: Command = {
 
 		return runAgent(args, io, path, async (running) => {
 			await completeDatacenter(running, config.dataDir, io);
-			await keepReadingProfile(running, config.dataDir, io);
+			await saveReadOnlyProfile(running, config.dataDir, io);
 			if (!isNew) return;
 			// Load the configuration again, because the new identity changes it.
-			const lines = machineLines(running, agentArguments(inOrder, own, io).config);
+			const lines = machineLines(running, agentArguments(inOrder, ownFlags, io).config);
 			if (lines.length > 0) io.stdout(`${lines.join("\n")}\n\n`);
 		});
 	},
 };
 
-async function tokenText(argument: string | undefined, file: string | undefined, io: CommandIo): Promise<string> {
+async function readJoinToken(argument: string | undefined, file: string | undefined, io: CommandIo): Promise<string> {
 	const fromFile = file === undefined || file === "-" ? file : `@${file}`;
 	const given = fromFile ?? argument ?? io.env["DISCO_JOIN_TOKEN"];
 	if (given === undefined || given === "")
@@ -87,7 +87,7 @@ async function tokenText(argument: string | undefined, file: string | undefined,
 			"the join token is missing; to get one, run disco cluster token create client on a server",
 		);
 
-	const text = (await dataArgument(given, io, { maxBytes: tokenBytesMax })).toString("utf8");
+	const text = (await readDataArgument(given, io, { maxBytes: tokenBytesMax })).toString("utf8");
 	// Some users save the whole command that a server prints, not just the token.
 	return /disco-join-[\w-]+/.exec(text)?.[0] ?? text;
 }
@@ -97,12 +97,12 @@ function isForDatacenter(text: string): boolean {
 	return decodeJoinToken(text).kind === "datacenter";
 }
 
-async function admitted(text: string, config: RuntimeConfig): Promise<Identity> {
+async function requestIdentity(text: string, config: RuntimeConfig): Promise<Identity> {
 	const token = decodeJoinToken(text);
 	requireNewServer(config, "of another cluster");
 	if (token.kind === "datacenter") return newDatacenter(token, config);
 
 	const { dataDir, nodeName, nodeId } = config;
-	const agent = await keptNewAgent(dataDir, nodeId);
+	const agent = await loadOrCreateNewAgent(dataDir, nodeId);
 	return joinedIdentity(nodeName, agent, await askToJoin(token, { node: nodeName, ...agent }));
 }

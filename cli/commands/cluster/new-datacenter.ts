@@ -8,7 +8,7 @@ import {
 	datacenterSigner,
 	type Identity,
 	type JoinToken,
-	keptNewAgent,
+	loadOrCreateNewAgent,
 	readIdentity,
 } from "../../../agent/security/identity/index.ts";
 import { createClient } from "../../../client/index.ts";
@@ -22,7 +22,7 @@ import { addServersAdvice, joinLines, localAddress, untilFounded } from "./first
  * The CA's private key never leaves this machine.
  */
 export async function newDatacenter(token: JoinToken, config: RuntimeConfig): Promise<Identity> {
-	const { nodeId, privateKey } = await keptNewAgent(config.dataDir, "", "datacenter");
+	const { nodeId, privateKey } = await loadOrCreateNewAgent(config.dataDir, "", "datacenter");
 	const node = datacenterEntry(token.newDatacenter ?? "");
 	const admission = await askToJoin(token, { node, nodeId, privateKey });
 

@@ -9,7 +9,7 @@ const linesMax = 10;
 const namesMax = 3;
 
 /** Describes the recent requests that no rule allows, in one line for each token, machine and permission. */
-export function presentRefusals(uses: readonly AclTokenUses[], tokens: readonly AclToken[]): readonly string[] {
+export function describeRecentDenials(uses: readonly AclTokenUses[], tokens: readonly AclToken[]): readonly string[] {
 	const descriptions = new Map(tokens.map(({ AccessorID: id, Description }) => [id, Description ?? ""]));
 	const lines = uses.flatMap(({ AccessorID: id, Address: address, Uses }) => {
 		const who = (descriptions.get(id) || `token ${id}`).replaceAll(/\s+/g, " ");

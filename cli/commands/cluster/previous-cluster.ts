@@ -1,20 +1,20 @@
 import { createReadStream } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { reachableServers, type SnapshotContent, savedServers, snapshotContent } from "../../../agent/runtime/index.ts";
+import { reachableServers, type SnapshotContent, savedServers, readSnapshotContent } from "../../../agent/runtime/index.ts";
 import {
 	caId,
-	caKeyOf,
+	toCaKey,
 	type Identity,
 	ownSigner,
 	parseIdentity,
 	type Signer,
-	sealKeyOf,
+	unlockSealKey,
 	signerAccess,
 	unsealRoutesKey,
 } from "../../../agent/security/identity/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
-import { fileReason } from "../../output/file-reason.ts";
+import { describeFileError } from "../../output/file-reason.ts";
 
 /** The data that `disco cluster init -restore` takes over from the identity file of a lost server. */
 export interface PreviousCluster
@@ -32,10 +32,10 @@ const joinMax = 20;
 export async function readBackup(file: string): Promise<SnapshotContent> {
 	const stream = createReadStream(file);
 	try {
-		return await snapshotContent(stream);
+		return await readSnapshotContent(stream);
 	} catch (error) {
 		if (stream.errored === null) throw error;
-		throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${fileReason(stream.errored)}`);
+		throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${describeFileError(stream.errored)}`);
 	}
 }
 
@@ -43,14 +43,14 @@ export async function readBackup(file: string): Promise<SnapshotContent> {
  * Reads the identity file of a server of the previous cluster. Fails with `IDENTITY_INVALID` if the file is unusable
  * or, with `mustMatch`, belongs to another cluster.
  */
-export async function previousCluster(
+export async function readPreviousCluster(
 	file: string,
 	snapshot: SnapshotContent,
 	{ mustMatch = false } = {},
 ): Promise<PreviousCluster> {
 	const { records } = snapshot;
 	const text = await readFile(file, "utf8").catch((error: unknown) => {
-		throw new DiscoError("FILE_UNREADABLE", `${file} cannot be read: ${fileReason(error)}`);
+		throw new DiscoError("FILE_UNREADABLE", `${file} cannot be read: ${describeFileError(error)}`);
 	});
 	const identity = parseIdentity(file, text);
 
@@ -73,8 +73,8 @@ export async function previousCluster(
 		);
 
 	// The CA may have been rotated after the identity file or the snapshot was written.
-	const signer = content?.signer !== undefined && isOpen(content.signer, access) ? content.signer : own;
-	const { sealKey } = caKeyOf(signer, access);
+	const signer = content?.signer !== undefined && canUnseal(content.signer, access) ? content.signer : own;
+	const { sealKey } = toCaKey(signer, access);
 
 	const { datacenter, domain, gossipKey } = identity;
 	const routesKey = unsealRoutesKey(content?.routesKey, access) ?? identity.routesKey;
@@ -105,9 +105,9 @@ export async function requireLostServers({ servers }: PreviousCluster): Promise<
 	);
 }
 
-function isOpen(signer: Signer, access: Parameters<typeof sealKeyOf>[1]): boolean {
+function canUnseal(signer: Signer, access: Parameters<typeof unlockSealKey>[1]): boolean {
 	try {
-		return sealKeyOf(signer, access) !== "";
+		return unlockSealKey(signer, access) !== "";
 	} catch (error) {
 		if (errorCode(error) === "SEAL_BROKEN") return false;
 		throw error;

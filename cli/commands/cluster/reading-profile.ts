@@ -12,7 +12,7 @@ import { localAddress } from "./first-start.ts";
  * The new profile uses the token of the machine's balancer if there is one, so that `disco routes` works. Otherwise it
  * uses the agent's DNS token, which may only read nodes and services.
  */
-export async function keepReadingProfile(running: RunningAgent, dataDir: string, io: CommandIo): Promise<void> {
+export async function saveReadOnlyProfile(running: RunningAgent, dataDir: string, io: CommandIo): Promise<void> {
 	const { tokens, authorities, kind } = readIdentity(dataDir) ?? {};
 	if (tokens === undefined || tokens.dns === "") return;
 

@@ -7,7 +7,7 @@ import { outputWidth } from "../../output/wrap.ts";
 import { runAgent } from "../agent.ts";
 import { agentArguments, passedFlags } from "./agent-arguments.ts";
 
-const own = {
+const ownFlags = {
 	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the server" },
 	force: { kind: "bool", usage: "Continue even if another server can be reached" },
 } as const satisfies FlagSpecs;
@@ -17,9 +17,9 @@ before it changes anything. The lost servers cannot return with their old data; 
 instead of using this command.`;
 
 export const recover: Command = {
-	flags: { ...own, ...passedFlags },
+	flags: { ...ownFlags, ...passedFlags },
 	async run(given, io, path) {
-		const flags = { ...passedFlags, ...own };
+		const flags = { ...passedFlags, ...ownFlags };
 		const { inOrder, rest, help, values } = parseFlags(given, flags);
 		if (help) {
 			const examples = ["disco cluster recover", "disco cluster recover -data-dir=/srv/disco"];
@@ -28,9 +28,9 @@ export const recover: Command = {
 		}
 		requireArguments(rest, 0, 0, "options only");
 
-		const { args, config } = agentArguments(inOrder, own, io);
-		const parts = { network: nodeNetwork, force: values.force === true, logger: silentLogger };
-		const recovered = await recoverServer(config, parts);
+		const { args, config } = agentArguments(inOrder, ownFlags, io);
+		const options = { network: nodeNetwork, force: values.force === true, logger: silentLogger };
+		const recovered = await recoverServer(config, options);
 
 		const lines =
 			recovered === undefined

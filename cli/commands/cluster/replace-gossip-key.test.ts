@@ -12,7 +12,7 @@ const present = member("a", "1.14.4:0.2.0:disco");
  * Replaces the key in a pool where the first install attempts fail with `errors`. Returns the keys that were sent by
  * gossip.
  */
-async function replaced({
+async function runReplacement({
 	members = [present],
 	errors = [] as Error[],
 	agents = async (_?: { readonly datacenter: string }): Promise<readonly object[]> => [],
@@ -47,7 +47,7 @@ async function replaced({
 
 it("sends the key by gossip if the cluster cannot hand it out in another way", async () => {
 	const agents = () => Promise.reject(new HttpStatusError(404, "not created with disco cluster init", "x"));
-	const { result, keys, exposed } = await replaced({ agents });
+	const { result, keys, exposed } = await runReplacement({ agents });
 	expect(result).toContain("this cluster was not created with disco cluster init");
 	expect(keys).toEqual(exposed);
 });
@@ -60,30 +60,30 @@ it("names the members whose versions cannot fetch a key, also in other datacente
 		member("off", "1.14.4:disco", 4),
 	];
 	const agents = async (options?: object) => (options === undefined ? [] : [{ Node: "far", ID: "far", Consul: true }]);
-	expect((await replaced({ members, agents })).result).toMatch(/run Consul or disco 0.1.0: b, c, far\.$/);
+	expect((await runReplacement({ members, agents })).result).toMatch(/run Consul or disco 0.1.0: b, c, far\.$/);
 });
 
 it("ignores the version that a removed agent claims", async () => {
 	const agents = async () => [{ Node: "b", ID: "b", Removed: true }];
 	const members = [present, member("b", "1.14.4:dae670fe")];
-	expect(await replaced({ members, agents })).toEqual({ result: undefined, keys: ["reference 1"], exposed: [] });
+	expect(await runReplacement({ members, agents })).toEqual({ result: undefined, keys: ["reference 1"], exposed: [] });
 });
 
 it("creates another key if the leader has changed", async () => {
 	const errors = [new HttpStatusError(500, "the leader does not have this gossip key", "x")];
-	expect(await replaced({ errors })).toEqual({ result: undefined, keys: ["reference 2"], exposed: [] });
+	expect(await runReplacement({ errors })).toEqual({ result: undefined, keys: ["reference 2"], exposed: [] });
 });
 
 it.each(["No cluster leader", "key size must be 16, 24 or 32 bytes", "rpc: can't find method"])(
 	"does not send the key by gossip after the error %j",
 	async (text) => {
 		const error = new HttpStatusError(500, text, "x");
-		expect(await replaced({ errors: Array<Error>(20).fill(error) })).toEqual({
+		expect(await runReplacement({ errors: Array<Error>(20).fill(error) })).toEqual({
 			result: error,
 			keys: ["old"],
 			exposed: [],
 		});
-		expect(await replaced({ agents: () => Promise.reject(error) })).toEqual({
+		expect(await runReplacement({ agents: () => Promise.reject(error) })).toEqual({
 			result: error,
 			keys: ["old"],
 			exposed: [],

@@ -5,9 +5,9 @@ import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 
-const attempts = 30;
+const pollsMax = 30;
 /** A busy agent may reply too late, and one that has just failed still counts as a member for a few seconds. */
-const askAttempts = 6;
+const attemptsMax = 6;
 const pauseMs = 1_000;
 const namesMax = 5;
 /** Matches the `build` tag of agents that can fetch a key. Since 0.2.0, the tag contains disco's own version. */
@@ -23,23 +23,23 @@ const fetchingBuild = /^[^:]+:\d[^:]*:disco$/;
  */
 export async function replaceGossipKey(client: Client, { byGossip = false } = {}): Promise<string | undefined> {
 	const { operator, membership } = client;
-	const reason = byGossip ? "-by-gossip was given" : await patiently(() => reasonForGossip(client));
+	const reason = byGossip ? "-by-gossip was given" : await withRetries(() => reasonForGossip(client));
 
 	const ownKey = randomBytes(32).toString("base64");
-	const key = await patiently(async () => {
+	const key = await withRetries(async () => {
 		// Each attempt needs a new key, because only the server that created a key has it, and the leader may have changed.
 		const next = reason === undefined ? (await membership.createGossipKey()).Reference : ownKey;
 		await operator.installKey(next);
 		return next;
 	});
-	await untilAll(operator, key, "Keys");
+	await waitForAllAgents(operator, key, "Keys");
 
-	await patiently(() => operator.useKey(key));
-	await untilAll(operator, key, "PrimaryKeys");
+	await withRetries(() => operator.useKey(key));
+	await waitForAllAgents(operator, key, "PrimaryKeys");
 
-	const rings = await patiently(() => operator.keyrings());
-	const old = new Set(rings.flatMap(({ Keys: keys }) => Object.keys(keys ?? {})).filter((each) => !isSame(each, key)));
-	for (const each of old) await patiently(() => operator.removeKey(each));
+	const rings = await withRetries(() => operator.keyrings());
+	const old = new Set(rings.flatMap(({ Keys: keys }) => Object.keys(keys ?? {})).filter((each) => !isSameKey(each, key)));
+	for (const each of old) await withRetries(() => operator.removeKey(each));
 
 	return reason === undefined ? undefined : `The new gossip key was sent by gossip, because ${reason}.`;
 }
@@ -50,25 +50,25 @@ async function reasonForGossip({ agent, catalog, membership }: Client): Promise<
 	const members = [...(await agent.members()), ...(config.Server ? await agent.members({ wan: true }) : [])];
 	const olderMembers = members.filter(({ Status, Tags }) => Status === 1 && !fetchingBuild.test(Tags["build"] ?? ""));
 
-	const own = await membership.agents().catch((error: unknown) => {
+	const localAgents = await membership.agents().catch((error: unknown) => {
 		if (isHttpStatus(error, 404)) return undefined;
 		// Older servers do not support the request.
 		if (olderMembers.some(({ Tags }) => Tags["role"] === "consul")) return [];
 		throw error;
 	});
-	if (own === undefined) return "this cluster was not created with disco cluster init";
+	if (localAgents === undefined) return "this cluster was not created with disco cluster init";
 
 	const others = (await catalog.datacenters()).filter((datacenter) => datacenter !== config.Datacenter);
 	// Keys are replaced in all datacenters, but gossip shows only their servers. An error can be ignored here, because an
 	// unreachable datacenter makes the rotation itself fail.
 	const lists = await Promise.all(others.map((datacenter) => membership.agents({ datacenter }).catch(() => [])));
-	const elsewhere = lists.flat();
+	const remoteAgents = lists.flat();
 
 	// A removed agent can claim any version.
-	const removed = new Set([...own, ...elsewhere].filter(({ Removed }) => Removed).map(({ ID }) => ID));
+	const removed = new Set([...localAgents, ...remoteAgents].filter(({ Removed }) => Removed).map(({ ID }) => ID));
 	const older = [
 		...olderMembers.filter(({ Tags }) => !removed.has(Tags["id"] ?? "")).map(({ Name }) => Name),
-		...elsewhere.filter(({ Consul, Removed }) => Consul && !Removed).map(({ Node }) => Node),
+		...remoteAgents.filter(({ Consul, Removed }) => Consul && !Removed).map(({ Node }) => Node),
 	];
 	if (older.length === 0) return undefined;
 
@@ -80,25 +80,25 @@ async function reasonForGossip({ agent, catalog, membership }: Client): Promise<
  * Retries a keyring request until all agents have replied. Repeating a change has no effect on agents that have already
  * applied it.
  */
-async function patiently<Response>(ask: () => Promise<Response>): Promise<Response> {
+async function withRetries<Result>(request: () => Promise<Result>): Promise<Result> {
 	for (let attempt = 1; ; attempt++) {
 		try {
-			return await ask();
+			return await request();
 		} catch (error) {
-			if (attempt === askAttempts) throw error;
+			if (attempt === attemptsMax) throw error;
 			await pause(pauseMs, nodeClock);
 		}
 	}
 }
 
-async function untilAll(operator: Client["operator"], key: string, field: "Keys" | "PrimaryKeys"): Promise<void> {
+async function waitForAllAgents(operator: Client["operator"], key: string, field: "Keys" | "PrimaryKeys"): Promise<void> {
 	for (let attempt = 0; ; attempt++) {
-		const rings = await patiently(() => operator.keyrings());
-		const countOf = (ring: (typeof rings)[number]) =>
-			Object.entries(ring[field] ?? {}).reduce((sum, [each, count]) => sum + (isSame(each, key) ? count : 0), 0);
-		if (rings.every((ring) => countOf(ring) >= ring.NumNodes)) return;
+		const rings = await withRetries(() => operator.keyrings());
+		const countAgents = (ring: (typeof rings)[number]) =>
+			Object.entries(ring[field] ?? {}).reduce((sum, [each, count]) => sum + (isSameKey(each, key) ? count : 0), 0);
+		if (rings.every((ring) => countAgents(ring) >= ring.NumNodes)) return;
 
-		if (attempt >= attempts)
+		if (attempt >= pollsMax)
 			throw new DiscoError(
 				"KEY_NOT_EVERYWHERE",
 				"some agents do not have the new key; the old one still works. Run the same command again when all agents are reachable",
@@ -108,6 +108,6 @@ async function untilAll(operator: Client["operator"], key: string, field: "Keys"
 }
 
 /** Returns whether a key in a list is the wanted one, which may be given by its reference. */
-function isSame(listed: string, wanted: string): boolean {
+function isSameKey(listed: string, wanted: string): boolean {
 	return listed === wanted || Buffer.from(keyReference(Buffer.from(listed, "base64"))).toString("base64") === wanted;
 }

@@ -5,7 +5,7 @@ import { nodeClock } from "../../../lib/node/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { followCaCerts } from "../profile.ts";
-import { progressText } from "./ca-progress.ts";
+import { formatCaProgress } from "./ca-progress.ts";
 
 const pauseMs = 1_000;
 /** A rotation normally takes a few seconds, or about three minutes with -now if agents are offline. */
@@ -38,7 +38,7 @@ link to the old one, offline agents have to join again, and all join tokens are 
 		});
 
 		io.stdout(
-			last.Step === "none" ? "Every agent uses the new CA. The old one has been removed.\n" : progressText(last),
+			last.Step === "none" ? "Every agent uses the new CA. The old one has been removed.\n" : formatCaProgress(last),
 		);
 		if (isUrgent)
 			io.stdout(

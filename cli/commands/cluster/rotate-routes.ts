@@ -9,7 +9,7 @@ import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
 import { type Rotation, rotateRouteKeys } from "../../../template/balancer/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { usualKeyFiles } from "../routes/key-files.ts";
+import { defaultKeyFiles } from "../routes/key-files.ts";
 
 /** An agent that fails to fetch the secret retries within 90 seconds. */
 const fetchMsMax = 120_000;
@@ -32,7 +32,7 @@ and imported certificates. Sites keep their certificates until new ones arrive w
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const given = values["key-file"];
-		const keyFile = await findKeyFile(given === undefined ? usualKeyFiles(io.env) : [given]);
+		const keyFile = await findKeyFile(given === undefined ? defaultKeyFiles(io.env) : [given]);
 		const isShared = belongsToAgent(keyFile);
 
 		const rotation = await withClient(values, io, (client) =>
@@ -49,7 +49,7 @@ and imported certificates. Sites keep their certificates until new ones arrive w
 		);
 
 		const others = isShared ? "Offline machines fetch it when they return." : "Copy the file to all other balancers.";
-		io.stdout(`Replaced the secret in ${keyFile}. ${others}\n${summary(rotation)}`);
+		io.stdout(`Replaced the secret in ${keyFile}. ${others}\n${formatSummary(rotation)}`);
 		return 0;
 	},
 });
@@ -84,9 +84,9 @@ async function sendToAgents(key: string, keyFile: string, { membership }: Client
 	}
 }
 
-function summary({ subjects, hasImports, hasLocalAuthority }: Rotation): string {
+function formatSummary({ subjects, hasImports, hasLocalCa }: Rotation): string {
 	const lines: string[] = [];
-	if (hasLocalAuthority)
+	if (hasLocalCa)
 		lines.push("Replaced the local CA. On your clients, replace the old one with the output of disco routes ca.");
 	if (subjects.length > 0)
 		lines.push(`Certificates to renew with new keys: ${subjects.length}. disco routes shows those that have to wait.`);

@@ -7,18 +7,18 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { dataArgument } from "../../input/data-argument.ts";
+import { readDataArgument } from "../../input/data-argument.ts";
 import { columns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { writeProfile } from "../profile.ts";
-import { presentRefusals } from "./present-refusals.ts";
+import { describeRecentDenials } from "./present-refusals.ts";
 
 /** How long the command waits for agents that move to the new stage automatically. */
 const movingMsMax = 60_000;
 const pauseMs = 500;
 const pemBytesMax = 1024 * 1024;
 
-const meanings: Readonly<Record<ClusterStage, string>> = {
+const stageDescriptions: Readonly<Record<ClusterStage, string>> = {
 	offered: "The cluster has a CA, keys and tokens. Nothing is required yet. The other servers join now.",
 	joined:
 		"Agents understand TLS and encrypted gossip, and still send everything as before. The client agents join now.",
@@ -58,22 +58,22 @@ leader. Later calls print the current stage, and which agents are not ready for 
 		if (next && back) throw new DiscoError("ARGUMENT_INVALID", "-next and -back cannot be combined");
 
 		const report = await withClient(values, io, async (client) => {
-			if (!next && !back) return (await presentStage(client)) ?? begin(client, values, io);
+			if (!next && !back) return (await readStage(client)) ?? beginSecuring(client, values, io);
 			if (next && !force) {
-				await untilStill(client);
+				await waitUntilSettled(client);
 				await requireNoRefusals(client);
 			}
 
 			await client.membership.changeStage({ Direction: next ? "next" : "back", Force: force });
-			return untilStill(client);
+			return waitUntilSettled(client);
 		});
-		io.stdout(wantsJson(values.format) ? jsonText(report) : reportText(report));
+		io.stdout(wantsJson(values.format) ? jsonText(report) : formatReport(report));
 		return 0;
 	},
 });
 
 /** Returns the current stage, or undefined if the cluster has no CA. */
-async function presentStage({ membership }: Client): Promise<ClusterStageReport | undefined> {
+async function readStage({ membership }: Client): Promise<ClusterStageReport | undefined> {
 	try {
 		return await membership.stage();
 	} catch (error) {
@@ -83,26 +83,26 @@ async function presentStage({ membership }: Client): Promise<ClusterStageReport 
 }
 
 /** Creates the CA, and saves the management token in the user's profile. */
-async function begin(
+async function beginSecuring(
 	client: Client,
 	given: { readonly "ca-file"?: string; readonly "ca-key-file"?: string; readonly "http-addr"?: string },
 	io: CommandIo,
 ): Promise<ClusterStageReport> {
 	const { "ca-file": caFile, "ca-key-file": keyFile } = given;
-	const pem = async (path: string) => (await dataArgument(`@${path}`, io, { maxBytes: pemBytesMax })).toString();
+	const readPem = async (path: string) => (await readDataArgument(`@${path}`, io, { maxBytes: pemBytesMax })).toString();
 	if (keyFile !== undefined && caFile === undefined)
 		throw new DiscoError("ARGUMENT_INVALID", "-ca-file is missing; -ca-key-file is the key of that CA");
 
 	const ca =
 		keyFile === undefined || caFile === undefined
 			? {}
-			: { Authority: await pem(caFile), AuthorityKey: await pem(keyFile) };
+			: { Authority: await readPem(caFile), AuthorityKey: await readPem(keyFile) };
 
 	const token = randomUUID();
 	const previous = readProfile(io.env);
 	// Save the token first: if the command is killed or gets no response, the CA may already exist, and there is no other
 	// copy of the token.
-	const path = await writeProfile(io.env, { address: addressOf(given, io), token });
+	const path = await writeProfile(io.env, { address: agentAddress(given, io), token });
 
 	try {
 		await client.membership.secure({ ManagementToken: token, ...ca });
@@ -118,14 +118,14 @@ async function begin(
 	return client.membership.stage({ token });
 }
 
-function addressOf(given: { readonly "http-addr"?: string }, { env }: CommandIo): string {
+function agentAddress(given: { readonly "http-addr"?: string }, { env }: CommandIo): string {
 	return given["http-addr"] ?? env["CONSUL_HTTP_ADDR"] ?? "127.0.0.1:8500";
 }
 
 /** Fails if access control would deny requests that programs are still making. */
 async function requireNoRefusals({ membership, acl }: Client): Promise<void> {
 	if ((await membership.stage()).Stage !== "counted") return;
-	const lines = presentRefusals(await acl.uses(), (await acl.tokens()).value);
+	const lines = describeRecentDenials(await acl.uses(), (await acl.tokens()).value);
 	if (lines.length === 0) return;
 
 	throw new DiscoError(
@@ -137,7 +137,7 @@ disco acl suggest prints policies for them. The next stage can begin once the to
 }
 
 /** Waits for the agents that are still moving to the current stage. */
-async function untilStill({ membership }: Client): Promise<ClusterStageReport> {
+async function waitUntilSettled({ membership }: Client): Promise<ClusterStageReport> {
 	const untilMs = nodeClock.monotonicMs() + movingMsMax;
 	for (;;) {
 		const report = await membership.stage();
@@ -146,8 +146,8 @@ async function untilStill({ membership }: Client): Promise<ClusterStageReport> {
 	}
 }
 
-function reportText({ Stage: stage, Agents: agents }: ClusterStageReport): string {
-	const head = `Stage ${clusterStages.indexOf(stage) + 1} of ${clusterStages.length}, ${stage}: ${meanings[stage]}\n`;
+function formatReport({ Stage: stage, Agents: agents }: ClusterStageReport): string {
+	const head = `Stage ${clusterStages.indexOf(stage) + 1} of ${clusterStages.length}, ${stage}: ${stageDescriptions[stage]}\n`;
 	const unready = agents.filter(({ Lacks: lacks }) => lacks !== "");
 
 	if (unready.length > 0) {

@@ -3,7 +3,7 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { columns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { progressText } from "./ca-progress.ts";
+import { formatCaProgress } from "./ca-progress.ts";
 
 export const status = simpleCommand({
 	usage: "[options]",
@@ -25,23 +25,23 @@ export const status = simpleCommand({
 			}),
 		);
 
-		const alive = new Map(
+		const statesByNode = new Map(
 			members.map(({ Name: name, Status: code }) => [name, code === 1 ? "alive" : "not reachable"]),
 		);
-		const hidesDatacenters = ({ Kind: kind }: AdmittedAgent) => kind === "datacenter" && wanMembers.length === 0;
+		const isUnknownDatacenter = ({ Kind: kind }: AdmittedAgent) => kind === "datacenter" && wanMembers.length === 0;
 		// A datacenter has a single entry, and is reachable if any of its servers is.
 		for (const { Status: code, Tags: tags } of wanMembers) {
 			const entry = `*.${tags["dc"]}`;
-			if (code === 1 || !alive.has(entry)) alive.set(entry, code === 1 ? "alive" : "not reachable");
+			if (code === 1 || !statesByNode.has(entry)) statesByNode.set(entry, code === 1 ? "alive" : "not reachable");
 		}
 
-		const stateOf = (each: AdmittedAgent) => {
+		const describeState = (each: AdmittedAgent) => {
 			if (each.Removed) return "removed";
-			return alive.get(each.Node) ?? (hidesDatacenters(each) ? "unknown here" : "not in the pool");
+			return statesByNode.get(each.Node) ?? (isUnknownDatacenter(each) ? "unknown here" : "not in the pool");
 		};
 
 		if (wantsJson(values.format)) {
-			const Agents = agents.map((each) => ({ ...each, State: stateOf(each) }));
+			const Agents = agents.map((each) => ({ ...each, State: describeState(each) }));
 			io.stdout(jsonText({ Agents, Authority: authority, ...(stage === undefined ? {} : { Stage: stage }) }));
 			return 0;
 		}
@@ -49,7 +49,7 @@ export const status = simpleCommand({
 		const rows = agents.map((each) => [
 			each.Node,
 			each.Consul ? `${each.Kind} (Consul)` : each.Kind,
-			stateOf(each),
+			describeState(each),
 			each.CertificateExpires.slice(0, 10),
 			each.JoinToken || "-",
 		]);
@@ -59,7 +59,7 @@ export const status = simpleCommand({
 			io.stdout(
 				`\nThis cluster is not secure yet. It is in stage "${stage}"; disco cluster secure shows the next step.\n`,
 			);
-		const progress = progressText(authority);
+		const progress = formatCaProgress(authority);
 		if (progress !== "") io.stdout(`\n${progress}`);
 		return 0;
 	},

@@ -35,7 +35,7 @@ export function splitLine(line: string): { readonly words: readonly string[]; re
  * Returns the texts that bash substitutes for `word`, the end of `line`. `word` is only part of the last word if that
  * contains `=`, `:` or an open quotation mark.
  */
-export function replacements(found: readonly string[], line: string, word: string): readonly string[] {
+export function bashReplacements(found: readonly string[], line: string, word: string): readonly string[] {
 	const { words, quote } = splitLine(line.slice(0, line.length - word.length));
 	const keptLength = words.at(-1)?.length ?? 0;
 	return found.flatMap((each) => {

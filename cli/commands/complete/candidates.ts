@@ -7,7 +7,7 @@ export type NameKind = "service" | "id" | "key";
 /** Returns the names of one kind. `options` contains the values of the options on the command line. */
 export type LookUp = (
 	kind: NameKind,
-	begun: string,
+	partialWord: string,
 	options: Readonly<Record<string, string>>,
 ) => Promise<readonly string[]>;
 
@@ -40,45 +40,45 @@ const nameKinds: Readonly<Record<string, Readonly<Record<string, NameKind>>>> = 
  * Returns the completions of the last, unfinished word: subcommands, options, or names from `lookUp`. Returns none if
  * something else is expected; the shell then offers files.
  */
-export async function candidates(
+export async function findCompletions(
 	words: readonly string[],
 	commands: Readonly<Record<string, CommandEntry>>,
 	lookUp: LookUp,
 ): Promise<readonly string[]> {
-	const begun = words.at(-1) ?? "";
+	const partialWord = words.at(-1) ?? "";
 	// `disco help kv get` has the same subcommands as `disco kv get`.
 	const before = words.slice(words[0] === "help" && words.length > 1 ? 1 : 0, -1);
 	const { path, command, rest } = await findCommand(before, commands);
 	const flags = command.flags ?? {};
 	const { options, argumentCount, waiting, isEnded } = readWords(rest, flags);
 
-	const names = async (place: string, prefix = "") => {
+	const lookUpNames = async (place: string, prefix = "") => {
 		const kind = nameKinds[path]?.[place];
-		const found = kind === undefined ? [] : await lookUp(kind, begun.slice(prefix.length), options);
+		const found = kind === undefined ? [] : await lookUp(kind, partialWord.slice(prefix.length), options);
 		// A line break or an escape sequence must not reach the shell, and a name that starts with a dash would become an
 		// option.
 		const isUsable = (name: string) => !/\p{Cc}/u.test(name) && (isEnded || !name.startsWith("-"));
 		return found.filter(isUsable).map((name) => `${prefix}${name}`);
 	};
 
-	const matching = (all: readonly string[], start = begun) =>
+	const matching = (all: readonly string[], start = partialWord) =>
 		[...new Set(all)].filter((each) => each.startsWith(start));
 
-	if (waiting !== undefined) return matching(await names(`-${waiting}`));
-	if (begun.startsWith("-") && !isEnded) {
-		const [prefix, name] = /^--?([^=]+)=/.exec(begun) ?? [];
-		if (prefix !== undefined) return matching(await names(`-${name}`, prefix));
+	if (waiting !== undefined) return matching(await lookUpNames(`-${waiting}`));
+	if (partialWord.startsWith("-") && !isEnded) {
+		const [prefix, name] = /^--?([^=]+)=/.exec(partialWord) ?? [];
+		if (prefix !== undefined) return matching(await lookUpNames(`-${name}`, prefix));
 		return matching(
-			shown(flags).map((each) => `-${each}`),
-			begun.replace(/^--/, "-"),
+			visibleNames(flags).map((each) => `-${each}`),
+			partialWord.replace(/^--/, "-"),
 		);
 	}
 
-	const subcommands = rest.length === 0 ? shown(command.commands ?? {}) : [];
-	return matching([...subcommands, ...(await names(String(argumentCount)))]);
+	const subcommands = rest.length === 0 ? visibleNames(command.commands ?? {}) : [];
+	return matching([...subcommands, ...(await lookUpNames(String(argumentCount)))]);
 }
 
-function shown(entries: Readonly<Record<string, { readonly hidden?: boolean }>>): readonly string[] {
+function visibleNames(entries: Readonly<Record<string, { readonly hidden?: boolean }>>): readonly string[] {
 	return Object.entries(entries).flatMap(([name, { hidden }]) => (hidden === true ? [] : [name]));
 }
 

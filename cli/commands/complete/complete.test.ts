@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { kv } from "../kv.ts";
 import { services } from "../services.ts";
-import { replacements, splitLine } from "./bash-line.ts";
-import { candidates, type LookUp } from "./candidates.ts";
+import { bashReplacements, splitLine } from "./bash-line.ts";
+import { findCompletions, type LookUp } from "./candidates.ts";
 
 const commands = { kv: { summary: "", load: async () => kv }, services: { summary: "", load: async () => services } };
 const lookUp: LookUp = async (kind, _, options) => [
@@ -24,7 +24,7 @@ it.each([
 	["services deregister -id ", ["id"]],
 	["services deregister -token=T -id=i", ["-id=idT"]],
 ])("completes %j", async (line, expected) => {
-	expect(await candidates(line.split(" "), commands, lookUp)).toEqual(expected);
+	expect(await findCompletions(line.split(" "), commands, lookUp)).toEqual(expected);
 });
 
 it("splits a line as bash does", () => {
@@ -41,5 +41,5 @@ it.each([
 	["a';b", "get 'a", "a", []],
 	["a!!", 'get "a', "a", []],
 ])("quotes %j for the line %j", (name, line, word, expected) => {
-	expect(replacements([name], line, word)).toEqual(expected);
+	expect(bashReplacements([name], line, word)).toEqual(expected);
 });

@@ -1,10 +1,10 @@
 import type { Command, CommandEntry, CommandIo } from "../../command.ts";
-import { ifUnanswered } from "../unanswered.ts";
-import { replacements, splitLine } from "./bash-line.ts";
-import { candidates, type LookUp } from "./candidates.ts";
+import { fallbackOnFailure } from "../unanswered.ts";
+import { bashReplacements, splitLine } from "./bash-line.ts";
+import { findCompletions, type LookUp } from "./candidates.ts";
 
 /** The timeout is short because the shell is unresponsive while it waits for the agent. */
-const limit = { timeoutMs: 500, consistency: "stale" } as const;
+const readOptions = { timeoutMs: 500, consistency: "stale" } as const;
 
 /**
  * Creates the command that prints the completions of the last word, one per line. The scripts run it as
@@ -13,11 +13,11 @@ const limit = { timeoutMs: 500, consistency: "stale" } as const;
  */
 export function completeFor(commands: Readonly<Record<string, CommandEntry>>): Command {
 	const complete = async ([mode, ...rest]: readonly string[], io: CommandIo) => {
-		if (mode === "-names") return candidates(rest.slice(1), commands, agentNames(io));
-		if (mode !== "-bash") return candidates(mode === "--" ? rest : [mode ?? "", ...rest], commands, async () => []);
+		if (mode === "-names") return findCompletions(rest.slice(1), commands, agentNames(io));
+		if (mode !== "-bash") return findCompletions(mode === "--" ? rest : [mode ?? "", ...rest], commands, async () => []);
 
 		const { DISCO_LINE: line = "", DISCO_WORD: word = "" } = io.env;
-		return replacements(await candidates(splitLine(line).words.slice(1), commands, agentNames(io)), line, word);
+		return bashReplacements(await findCompletions(splitLine(line).words.slice(1), commands, agentNames(io)), line, word);
 	};
 
 	return {
@@ -36,10 +36,10 @@ function agentNames(io: CommandIo): LookUp {
 	return async (kind, begun, options) => {
 		const { withClient } = await import("../../input/client-flags.ts");
 		return withClient(options, io, async ({ agent, catalog, kv }): Promise<readonly string[]> => {
-			if (kind === "key") return (await kv.keys(begun, { ...limit, separator: "/" })).value;
-			if (kind === "service") return Object.keys((await catalog.services(limit)).value);
+			if (kind === "key") return (await kv.keys(begun, { ...readOptions, separator: "/" })).value;
+			if (kind === "service") return Object.keys((await catalog.services(readOptions)).value);
 			// This agent does not know the IDs of another node.
-			return options["node"] === undefined ? Object.keys(await agent.services({ timeoutMs: limit.timeoutMs })) : [];
-		}).catch(ifUnanswered([]));
+			return options["node"] === undefined ? Object.keys(await agent.services({ timeoutMs: readOptions.timeoutMs })) : [];
+		}).catch(fallbackOnFailure([]));
 	};
 }

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { ServiceEntry } from "../../../lib/api/index.ts";
-import { createBalancer, type Target, targetsOf } from "./balancer.ts";
+import { createBalancer, type Target, selectTargets } from "./balancer.ts";
 
 const entry = (id: string, statuses: readonly string[], weights = { Passing: 1, Warning: 1 }, address = "10.0.0.1") =>
 	({
@@ -9,7 +9,7 @@ const entry = (id: string, statuses: readonly string[], weights = { Passing: 1, 
 		Service: { ID: id, Address: address, Port: 80, Weights: weights },
 		Checks: statuses.map((Status) => ({ Status })),
 	}) as unknown as ServiceEntry;
-const ids = (entries: readonly ServiceEntry[]) => targetsOf(entries).map(({ id }) => id);
+const ids = (entries: readonly ServiceEntry[]) => selectTargets(entries).map(({ id }) => id);
 
 test.each<[string, ServiceEntry[], string[]]>([
 	["without checks", [entry("a", [])], ["n/a"]],
@@ -21,10 +21,10 @@ test.each<[string, ServiceEntry[], string[]]>([
 });
 
 test("a service without an address is at its node's; weights are of the state", () => {
-	expect(targetsOf([entry("a", [], { Passing: 3, Warning: 2 }, "")])).toEqual([
+	expect(selectTargets([entry("a", [], { Passing: 3, Warning: 2 }, "")])).toEqual([
 		{ id: "n/a", host: "10.0.0.9", port: 80, weight: 3 },
 	]);
-	expect(targetsOf([entry("a", ["warning"], { Passing: 3, Warning: 0 })])[0]?.weight).toBe(1);
+	expect(selectTargets([entry("a", ["warning"], { Passing: 3, Warning: 0 })])[0]?.weight).toBe(1);
 });
 
 const target = (id: string, weight = 1): Target => ({ id, host: "h", port: 1, weight });

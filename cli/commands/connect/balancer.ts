@@ -32,7 +32,7 @@ const avoidMs = 5_000;
  * Returns the instances that may receive connections: those whose checks all pass or, if there are none, those with
  * warnings. Draining and maintenance are critical checks, so such instances get no new connections. Pure.
  */
-export function targetsOf(entries: readonly ServiceEntry[]): readonly Target[] {
+export function selectTargets(entries: readonly ServiceEntry[]): readonly Target[] {
 	const withStatus = (wanted: "passing" | "warning") =>
 		entries.flatMap(({ Node, Service, Checks }) => {
 			const statuses = Checks.map(({ Status }) => Status);
@@ -65,14 +65,14 @@ export function createBalancer(nowMs: () => number, random: () => number): Balan
 		},
 
 		choose(tried) {
-			const left = targets.filter(({ id }) => !tried.has(id));
-			const reachable = left.filter(({ id }) => (avoidedUntilMs.get(id) ?? 0) <= nowMs());
-			const candidates = reachable.length > 0 ? reachable : left;
+			const untried = targets.filter(({ id }) => !tried.has(id));
+			const reachable = untried.filter(({ id }) => (avoidedUntilMs.get(id) ?? 0) <= nowMs());
+			const candidates = reachable.length > 0 ? reachable : untried;
 
 			const loads = candidates.map(({ id, weight }) => ((open.get(id) ?? 0) + 1) / weight);
 			const least = Math.min(...loads);
-			const equals = candidates.filter((_, index) => loads[index] === least);
-			return equals[Math.floor(random() * equals.length)];
+			const leastLoaded = candidates.filter((_, index) => loads[index] === least);
+			return leastLoaded[Math.floor(random() * leastLoaded.length)];
 		},
 
 		opened: (id) => void open.set(id, (open.get(id) ?? 0) + 1),

@@ -63,14 +63,14 @@ export async function startProxy(options: ProxyOptions): Promise<PortProxy> {
 
 		close(graceMs, hurry) {
 			closing ??= new Promise((resolve) => {
-				const cut = () => {
+				const destroyAll = () => {
 					for (const socket of open) socket.destroy();
 				};
-				const late = setTimeout(cut, graceMs);
-				hurry?.addEventListener("abort", cut, { once: true });
+				const timer = setTimeout(destroyAll, graceMs);
+				hurry?.addEventListener("abort", destroyAll, { once: true });
 				server.close(() => {
-					clearTimeout(late);
-					hurry?.removeEventListener("abort", cut);
+					clearTimeout(timer);
+					hurry?.removeEventListener("abort", destroyAll);
 					resolve();
 				});
 			});
@@ -92,9 +92,9 @@ async function serve(client: Socket, options: ProxyOptions): Promise<void> {
 		// Count the connection before it is established, because other connections may choose an instance in the meantime.
 		balancer.opened(target.id);
 		try {
-			const upstream = await reach(target, connectTimeoutMs);
+			const upstream = await connectToTarget(target, connectTimeoutMs);
 			upstream.on("close", () => balancer.closed(target.id));
-			join(client, upstream);
+			pipeBothWays(client, upstream);
 			return;
 		} catch (error) {
 			balancer.closed(target.id);
@@ -108,24 +108,24 @@ async function serve(client: Socket, options: ProxyOptions): Promise<void> {
 	onRefused(reason);
 }
 
-function reach({ host, port }: Target, timeoutMs: number): Promise<Socket> {
+function connectToTarget({ host, port }: Target, timeoutMs: number): Promise<Socket> {
 	return new Promise((resolve, reject) => {
 		const socket = connect({ host, port, allowHalfOpen: true, noDelay: true, keepAlive: true });
-		const late = setTimeout(() => socket.destroy(new Error(`no response within ${timeoutMs} ms`)), timeoutMs);
+		const timer = setTimeout(() => socket.destroy(new Error(`no response within ${timeoutMs} ms`)), timeoutMs);
 		socket.once("connect", () => {
-			clearTimeout(late);
+			clearTimeout(timer);
 			socket.off("error", reject);
 			resolve(socket);
 		});
 		socket.once("error", (error) => {
-			clearTimeout(late);
+			clearTimeout(timer);
 			reject(error);
 		});
 	});
 }
 
 /** Passes bytes both ways until both sides have ended. An error on one side closes the other. */
-function join(client: Socket, upstream: Socket): void {
+function pipeBothWays(client: Socket, upstream: Socket): void {
 	for (const [from, to] of [
 		[client, upstream],
 		[upstream, client],

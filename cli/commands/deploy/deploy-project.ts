@@ -29,12 +29,12 @@ export async function deployProject(session: Session): Promise<Report> {
 
 	const plan = { ...(await planProject(session, () => project)), ahead: await releases.findAhead() };
 	const { report, isCommitted } = await executePlan(plan, session);
-	if (isCommitted) await orWarn(releases.record(summarizeChanges(plan), session), session);
+	if (isCommitted) await warnIfNotRecorded(releases.record(summarizeChanges(plan), session), session);
 	return report;
 }
 
 /** Turns a failure to record a release into a warning, because the new version is serving either way. */
-export async function orWarn(recording: Promise<void>, { output }: Session): Promise<void> {
+export async function warnIfNotRecorded(recording: Promise<void>, { output }: Session): Promise<void> {
 	await recording.catch((error: unknown) => {
 		if (!(error instanceof DiscoError)) throw error;
 		output.warn(`failed to record the release: ${error.message}`);

@@ -1,9 +1,9 @@
 import type { DeploymentResult } from "../../../lib/catalog/deployments.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { uninterrupted } from "./context.ts";
-import { describeContainers, describeOutages, describeRollback, reportService, summarize } from "./describe.ts";
+import { describeContainers, describeOutages, describeRollback, reportService, summarizeTargets } from "./describe.ts";
 import { BadVersion, Halt } from "./errors.ts";
-import { type Report, type ServiceReport, seconds } from "./output.ts";
+import { type Report, type ServiceReport, formatSeconds } from "./output.ts";
 import { isAmong, isRunning } from "./plan/container.ts";
 import { isTask } from "./plan/plan.ts";
 import { awaitDockerHealth } from "./steps/docker-health.ts";
@@ -19,7 +19,7 @@ import { readContainers } from "./steps/target.ts";
 /** A route that has just been switched or restored gets this long to respond before it counts as down. */
 const settleMs = 3_000;
 
-const unfinished = "The deployment is unfinished. Fix the cause, and run disco deploy again.";
+const unfinishedAdvice = "The deployment is unfinished. Fix the cause, and run disco deploy again.";
 
 /** Runs a plan, rolls it back after a failure, and reports the actual outcome (docs/internals/deploy.md). */
 export class Deployment {
@@ -74,7 +74,7 @@ export class Deployment {
 			const advice = "Fix it, or specify a working path with ROUTE_PROBE.";
 			return this.#finish("failed", `Deployed, but ${describeOutages(outages)} ${advice}`, describeOutages(outages));
 		}
-		return this.#finish("deployed", `Deployed in ${seconds(clock.monotonicMs() - startMs)}.`);
+		return this.#finish("deployed", `Deployed in ${formatSeconds(clock.monotonicMs() - startMs)}.`);
 	}
 
 	async #fail(error: DiscoError): Promise<Report> {
@@ -82,10 +82,10 @@ export class Deployment {
 		const { output, journal, routes } = this.#run;
 		printError(error, output);
 
-		const isOwnText =
+		const isOwnMessage =
 			error instanceof BadVersion || error instanceof Halt || error === this.#sequence.run.signal.reason;
-		const cause = isOwnText ? error.message : "a host or a balancer failed";
-		if (error instanceof Halt || isCommitted) return this.#finish("failed", unfinished, cause);
+		const cause = isOwnMessage ? error.message : "a host or a balancer failed";
+		if (error instanceof Halt || isCommitted) return this.#finish("failed", unfinishedAdvice, cause);
 
 		const culprits = begun.filter(({ target }) => error instanceof BadVersion && target.service.name === error.service);
 		const mustPause = culprits.some(({ target }) => target.service.failureAction === "pause");
@@ -99,22 +99,22 @@ export class Deployment {
 		const isUnfinished = this.#plan.targets.some(({ key }) => key in journal.pending);
 		const outages = await this.#attempt(() => this.#findOutages());
 		if (outages === undefined)
-			return this.#finish("failed", `${unfinished} The state of the routes is unknown.`, cause);
+			return this.#finish("failed", `${unfinishedAdvice} The state of the routes is unknown.`, cause);
 		if (outages.length > 0)
 			return this.#finish("failed", `${describeOutages(outages)} ${this.#advise(outages, isUnfinished)}`, cause);
 
 		const hasReplaced = (rollout: Rollout) => rollout instanceof StopFirst && rollout.target.previous.some(isRunning);
-		const stays = culprits
+		const keptFailure = culprits
 			.filter(({ target }) => target.key in journal.pending)
 			.find((rollout) => hasReplaced(rollout) || this.#plan.ahead?.includes(rollout.target.key));
-		if (stays !== undefined) {
-			const state = `${mustPause ? "Paused, as failure_action says. " : ""}The failed version of ${stays.target.service.name} stays.`;
+		if (keptFailure !== undefined) {
+			const state = `${mustPause ? "Paused, as failure_action says. " : ""}The failed version of ${keptFailure.target.service.name} stays.`;
 			return this.#finish("failed", `${state} ${this.#advise([], true)}`, cause);
 		}
 
-		if (mustPause) return this.#finish("failed", `Paused, as failure_action says. ${unfinished}`, cause);
+		if (mustPause) return this.#finish("failed", `Paused, as failure_action says. ${unfinishedAdvice}`, cause);
 		if (services.length === 0) return this.#finish("failed", "Failed before any service was replaced.", cause);
-		if (isUnfinished) return this.#finish("failed", unfinished, cause);
+		if (isUnfinished) return this.#finish("failed", unfinishedAdvice, cause);
 		return this.#finish("rolled-back", describeRollback(services), cause);
 	}
 
@@ -196,7 +196,7 @@ export class Deployment {
 		const changed = targets.filter(({ action }) => action !== "none");
 
 		const verb = { deployed: "Deployed", "rolled-back": "Rolled back", failed: "Failed" }[outcome];
-		const change = summarize(changed) || "the removal of orphans";
+		const change = summarizeTargets(changed) || "the removal of orphans";
 		await journal
 			.finish(outcome, cause === undefined ? `${verb} ${change}` : `${verb}: ${cause}. Change: ${change}`)
 			.catch((error: unknown) => output.warn(`failed to record the result: ${errorMessage(error)}`));

@@ -64,7 +64,7 @@ function describeVersion({ action, obsolete, service, hasNewImage }: Target): st
 }
 
 /** Summarizes the changes in one line for the cluster's history. */
-export function summarize(targets: readonly Target[]): string {
+export function summarizeTargets(targets: readonly Target[]): string {
 	return [...new Set(targets.map((target) => `${target.service.name} ${describeVersion(target)}`))].join(", ");
 }
 

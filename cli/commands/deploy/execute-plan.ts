@@ -4,7 +4,7 @@ import type { Report } from "./output.ts";
 import { isAmong, listNames } from "./plan/container.ts";
 import type { Session } from "./session.ts";
 import { readBaseline } from "./steps/baseline.ts";
-import { refuseUnsafePlan, requireStandby } from "./steps/refusals.ts";
+import { rejectUnsafePlan, requireStandby } from "./steps/refusals.ts";
 import { readCompleteReport } from "./steps/reports.ts";
 import { ProjectRoutes } from "./steps/routes.ts";
 import type { Plan } from "./steps/sequence.ts";
@@ -16,7 +16,7 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 	const changes = targets.filter(({ action }) => action !== "none");
 	const orphans = plan.orphans.flatMap(({ containers }) => containers);
 
-	await refuseUnsafePlan(targets, session);
+	await rejectUnsafePlan(targets, session);
 	if (changes.some(({ hasRoute }) => hasRoute)) await readCompleteReport(hosts[0].agent, [project.name], session);
 	const hasWork = changes.length + orphans.length > 0;
 	if (choices.isDryRun) return { report: printPlan(plan, hasWork, session), isCommitted: false };

@@ -10,7 +10,7 @@ import { deployError } from "./errors.ts";
 const duplicateMs = 500;
 
 /** The errors of a write to a terminal, pipe or socket whose other end is closed. */
-const closedOutput = ["EIO", "EPIPE", "ECONNRESET"];
+const closedOutputCodes = ["EIO", "EPIPE", "ECONNRESET"];
 
 const terminals = [0, 1, 2].filter((descriptor) => isatty(descriptor));
 
@@ -52,7 +52,7 @@ export function watchInterruption(io: CommandIo): Interruption {
 	process.on("SIGINT", onStop).on("SIGTERM", onStop).on("SIGHUP", onHangup);
 
 	// The timer of the current step writes to this stream, which may report an error even after `release`.
-	process.stderr.off("error", unlessClosed).on("error", unlessClosed);
+	process.stderr.off("error", throwUnlessClosed).on("error", throwUnlessClosed);
 	process.off("exit", closeLostTerminals).on("exit", closeLostTerminals);
 
 	return { signal: controller.signal, io: withClosableOutput(io), release };
@@ -63,7 +63,7 @@ function withClosableOutput(io: CommandIo): CommandIo {
 		try {
 			io[stream](text);
 		} catch (error) {
-			unlessClosed(error);
+			throwUnlessClosed(error);
 		}
 	};
 
@@ -84,6 +84,6 @@ function closeLostTerminals(): void {
 	}
 }
 
-function unlessClosed(error: unknown): void {
-	if (!closedOutput.includes(errorCode(error) ?? "")) throw error;
+function throwUnlessClosed(error: unknown): void {
+	if (!closedOutputCodes.includes(errorCode(error) ?? "")) throw error;
 }

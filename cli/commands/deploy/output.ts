@@ -3,7 +3,7 @@ import { oneLine } from "../../../lib/api/verdict/one-line.ts";
 import type { DeploymentResult } from "../../../lib/catalog/deployments.ts";
 import type { CommandIo } from "../../command.ts";
 import { jsonText } from "../../output/format.ts";
-import { createWaiting } from "../../output/progress.ts";
+import { showElapsedTime } from "../../output/progress.ts";
 import type { Release } from "./plan/releases.ts";
 import { Redactor } from "./redactor.ts";
 
@@ -63,7 +63,7 @@ export class Output {
 	/** Shows a timer on a terminal until the next line. */
 	waiting(what: string): void {
 		this.#waiting?.end();
-		this.#waiting = createWaiting(oneLine(what).slice(0, (this.#io.columns || 80) - 10));
+		this.#waiting = showElapsedTime(oneLine(what).slice(0, (this.#io.columns || 80) - 10));
 	}
 
 	finish(report: Report): void {
@@ -88,6 +88,6 @@ export class Output {
 	}
 }
 
-export function seconds(durationMs: number): string {
+export function formatSeconds(durationMs: number): string {
 	return `${Number((durationMs / 1_000).toFixed(durationMs < 10_000 ? 1 : 0))} s`;
 }

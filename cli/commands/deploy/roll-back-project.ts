@@ -1,11 +1,11 @@
 import type { Host } from "./adapters/hosts.ts";
-import { orWarn } from "./deploy-project.ts";
+import { warnIfNotRecorded } from "./deploy-project.ts";
 import { deployError } from "./errors.ts";
 import { executePlan } from "./execute-plan.ts";
 import type { Report } from "./output.ts";
 import { rollbackObstacle } from "./plan/plan.ts";
 import type { Project, Service } from "./plan/project.ts";
-import { differs, type Release, type ReleasedImages, undoReleases } from "./plan/releases.ts";
+import { differsFromRelease, type Release, type ReleasedImages, undoReleases } from "./plan/releases.ts";
 import { onAllHosts, type Session } from "./session.ts";
 import { findImageName, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
@@ -23,8 +23,8 @@ export async function rollBackProject(session: Session): Promise<Report> {
 		await onAllHosts(hosts, (host) => settleRecreations(project, host, session));
 	}
 
-	const present = await releases.readPresent();
-	const release = releases.list.find((each) => differs(present, each));
+	const current = await releases.readPresent();
+	const release = releases.list.find((each) => differsFromRelease(current, each));
 	if (release === undefined) {
 		const subject = choices.services.join(", ") || project.name;
 		throw deployError(
@@ -39,7 +39,7 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	if (elsewhere.length > 0)
 		output.warn(`${elsewhere.join(", ")} keeps its version, because its host is not listed with -H`);
 
-	const plan = await planRollback(release, present, session);
+	const plan = await planRollback(release, current, session);
 	const { report, isCommitted } = await executePlan(plan, session);
 	if (report.Outcome === "rolled-back")
 		return { ...report, Text: "The older images failed, so the newer ones are serving again." };
@@ -47,7 +47,7 @@ export async function rollBackProject(session: Session): Promise<Report> {
 
 	const changed = plan.targets.filter(({ hasNewImage }) => hasNewImage).map(({ key }) => key);
 	const images = Object.entries(release.Images).filter(([key]) => changed.includes(key));
-	await orWarn(releases.write(undoReleases(releases.list, release, Object.fromEntries(images))), session);
+	await warnIfNotRecorded(releases.write(undoReleases(releases.list, release, Object.fromEntries(images))), session);
 
 	const reminder = "Your Compose file still names the newer images, so the next deployment would start them again.";
 	return report.Outcome === "deployed" ? { ...report, Text: `${report.Text} ${reminder}` } : report;
@@ -57,8 +57,8 @@ export async function rollBackProject(session: Session): Promise<Report> {
  * Plans the rollback. A database is rolled back only if the user names it, because its older image may be unable to
  * read its data.
  */
-async function planRollback(release: Release, present: ReleasedImages, session: Session): Promise<Plan> {
-	const plan = await planImages(release, present, [], session);
+async function planRollback(release: Release, current: ReleasedImages, session: Session): Promise<Plan> {
+	const plan = await planImages(release, current, [], session);
 	const databases = plan.targets.filter(
 		(target) => rollbackObstacle(target) !== undefined && !session.choices.services.includes(target.service.name),
 	);
@@ -70,19 +70,19 @@ async function planRollback(release: Release, present: ReleasedImages, session: 
 		throw deployError(reason);
 
 	session.output.warn(reason);
-	return planImages(release, present, names, session);
+	return planImages(release, current, names, session);
 }
 
 async function planImages(
 	release: Release,
-	present: ReleasedImages,
+	current: ReleasedImages,
 	skipped: readonly string[],
 	session: Session,
 ): Promise<Plan> {
 	const projects = new Map<Host, Project>();
 
 	const hosts = await onAllHosts(session.hosts, async (given) => {
-		const services = await chooseServices(given, release, present, skipped, session);
+		const services = await chooseServices(given, release, current, skipped, session);
 		const host = { ...given, compose: await given.compose.withImages(services) };
 		projects.set(host, { ...session.project, services });
 		return host;
@@ -94,7 +94,7 @@ async function planImages(
 async function chooseServices(
 	host: Host,
 	release: Release,
-	present: ReleasedImages,
+	current: ReleasedImages,
 	skipped: readonly string[],
 	{ project }: Session,
 ): Promise<readonly Service[]> {
@@ -102,7 +102,7 @@ async function chooseServices(
 
 	for (const service of project.services.filter(({ isJob }) => !isJob)) {
 		const key = `${service.name}@${host.node}`;
-		const now = present[key];
+		const now = current[key];
 		const before = skipped.includes(service.name) ? undefined : release.Images[key];
 		const mustRestart = chosen.some(({ name }) => service.definition.depends_on?.[name]?.restart === true);
 		if (now === undefined || (now.Id === (before ?? now).Id && !mustRestart)) continue;
@@ -121,10 +121,10 @@ async function chooseServices(
 /** Prints the recorded releases, newest first. */
 export async function listReleases({ project, hosts, journal, output }: Session): Promise<Report> {
 	const releases = await Releases.read(project, hosts, journal);
-	const present = await releases.readPresent();
+	const current = await releases.readPresent();
 
 	for (const release of releases.list) {
-		const marks = [release.Author ? `by ${release.Author}` : "found running", !differs(present, release) && "current"];
+		const marks = [release.Author ? `by ${release.Author}` : "found running", !differsFromRelease(current, release) && "current"];
 		output.line(`${release.Time}   ${marks.filter(Boolean).join(", ")}`);
 		for (const [key, { Name, Id }] of Object.entries(release.Images))
 			output.line(`  ${key}: ${Name} (${Id.replace("sha256:", "").slice(0, 12)})`);

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { takeDir } from "./directory.ts";
+import { claimDirectory } from "./directory.ts";
 
 let root: string;
 beforeEach(() => {
@@ -15,7 +15,7 @@ afterEach(() => {
 
 it("puts the balancer's data into a private temporary directory, and leaves nothing behind", () => {
 	vi.stubEnv("TMPDIR", root);
-	const { data, release } = takeDir(join(root, "a", "b"));
+	const { data, release } = claimDirectory(join(root, "a", "b"));
 	expect(dirname(data)).toBe(root);
 	expect(statSync(data).mode & 0o777).toBe(0o700);
 	release();
@@ -25,7 +25,7 @@ it("puts the balancer's data into a private temporary directory, and leaves noth
 it("puts the balancer's data next to the rendered file if there is no temporary directory", () => {
 	vi.stubEnv("TMPDIR", join(root, "missing"));
 	const dir = join(root, "a");
-	const { data, release } = takeDir(dir);
+	const { data, release } = claimDirectory(dir);
 	expect(dirname(data)).toBe(dir);
 	release();
 	expect(existsSync(dir)).toBe(false);
@@ -35,7 +35,7 @@ it.each(["x".repeat(100), "a,b c"])(
 	"avoids the temporary directory %s, in which HAProxy cannot create a socket",
 	(name) => {
 		vi.stubEnv("TMPDIR", join(root, name));
-		const { data, release } = takeDir(join(root, "a"));
+		const { data, release } = claimDirectory(join(root, "a"));
 		release();
 		expect(dirname(data)).toBe("/tmp");
 	},

@@ -8,7 +8,7 @@ import { makeDirs } from "../../../lib/node/index.ts";
  * A directory that this process has claimed. `removable` lists the directories to remove on exit, innermost first: this
  * one and any parents that were created for it.
  */
-export interface TakenDirectory {
+export interface ClaimedDirectory {
 	readonly removable: readonly string[];
 	/** The balancer's data directory. It is a private temporary directory, because socket paths must be short. */
 	readonly data: string;
@@ -20,20 +20,20 @@ export interface TakenDirectory {
  *
  * Errors: `FOLDER_UNUSABLE`, `FOLDER_IN_USE` (another `disco dev` renders into it).
  */
-export function takeDir(dir: string): TakenDirectory {
-	const mark = join(dir, "pid");
-	let first: string | undefined;
+export function claimDirectory(dir: string): ClaimedDirectory {
+	const pidFile = join(dir, "pid");
+	let firstCreated: string | undefined;
 
 	try {
-		first = makeDirs(dir);
-		const holder = Number(readOr(mark, "0"));
+		firstCreated = makeDirs(dir);
+		const holder = Number(readFileOr(pidFile, "0"));
 		if (holder > 0 && holder !== process.pid && isRunning(holder)) {
 			throw new DiscoError(
 				"FOLDER_IN_USE",
 				`directory ${dir} is in use by another disco dev (process ID ${holder}); stop it, or use a different -folder`,
 			);
 		}
-		writeFileSync(mark, `${process.pid}\n`);
+		writeFileSync(pidFile, `${process.pid}\n`);
 	} catch (error) {
 		if (error instanceof DiscoError) throw error;
 		throw new DiscoError(
@@ -42,24 +42,24 @@ export function takeDir(dir: string): TakenDirectory {
 		);
 	}
 
-	const data = dataDir(dir);
-	const files = [join(dir, "haproxy.cfg"), mark];
-	const removable = [dir, ...madeAbove(dir, first)];
+	const data = createDataDir(dir);
+	const files = [join(dir, "haproxy.cfg"), pidFile];
+	const removable = [dir, ...createdParents(dir, firstCreated)];
 
 	return {
 		removable,
 		data,
 		release() {
 			rmSync(data, { recursive: true, force: true });
-			for (const file of files) ignoring(() => unlinkSync(file));
+			for (const file of files) ignoreErrors(() => unlinkSync(file));
 			// Remove only empty directories, because users may have put files there.
-			for (const each of removable) ignoring(() => rmdirSync(each));
+			for (const each of removable) ignoreErrors(() => rmdirSync(each));
 		},
 	};
 }
 
 /** Creates a temporary directory. Falls back to creating it in `fallback`, for example in a read-only container. */
-function dataDir(fallback: string): string {
+function createDataDir(fallback: string): string {
 	try {
 		return mkdtempSync(join(/^[\w./-]{1,55}$/.test(tmpdir()) ? tmpdir() : "/tmp", "disco-dev-"));
 	} catch {
@@ -68,21 +68,21 @@ function dataDir(fallback: string): string {
 }
 
 /** Returns the newly created parents of `dir`, up to and including the first one that was created. */
-function madeAbove(dir: string, first: string | undefined): string[] {
-	const made: string[] = [];
-	if (first === undefined) return made;
-	for (let each = dir; each !== first && dirname(each) !== each; ) {
+function createdParents(dir: string, firstCreated: string | undefined): string[] {
+	const created: string[] = [];
+	if (firstCreated === undefined) return created;
+	for (let each = dir; each !== firstCreated && dirname(each) !== each; ) {
 		each = dirname(each);
-		made.push(each);
+		created.push(each);
 	}
-	return made;
+	return created;
 }
 
-function readOr(path: string, otherwise: string): string {
+function readFileOr(path: string, fallback: string): string {
 	try {
 		return readFileSync(path, "utf8");
 	} catch {
-		return otherwise;
+		return fallback;
 	}
 }
 
@@ -95,7 +95,7 @@ function isRunning(pid: number): boolean {
 	}
 }
 
-function ignoring(work: () => void): void {
+function ignoreErrors(work: () => void): void {
 	try {
 		work();
 	} catch {

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import type { TakenDirectory } from "./directory.ts";
+import type { ClaimedDirectory } from "./directory.ts";
 
 /**
  * Kills the children if this process dies without a chance to clean up (kill -9). A shell reads their process group IDs
@@ -42,7 +42,7 @@ exit 0
  * Starts the shell. On exit, it removes the balancer's data and the files in the first `removable` directory, and then
  * every `removable` directory that is empty.
  */
-export function startGuard({ data, removable }: Pick<TakenDirectory, "data" | "removable">): Guard {
+export function startGuard({ data, removable }: Pick<ClaimedDirectory, "data" | "removable">): Guard {
 	const shell: ChildProcess = spawn("/bin/sh", ["-c", script, "disco-dev-guard", data, ...removable], {
 		// The shell gets its own process group, so that Ctrl-C in the terminal does not kill it before it has cleaned up.
 		detached: true,

@@ -4,14 +4,14 @@ import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
 import type { Journal } from "./journal.ts";
 
 /** Watches the sample service like any client, and reports when an instance comes up or goes down. */
-export async function tellHealth(
+export async function reportHealthChanges(
 	client: Client,
 	service: string,
 	journal: Journal,
 	signal: AbortSignal,
 ): Promise<void> {
 	const up = new Map<string, string>();
-	const responses = watch((query) => client.health.service(service, query), {
+	const results = watch((query) => client.health.service(service, query), {
 		clock: nodeClock,
 		random: nodeRandom,
 		signal,
@@ -19,7 +19,7 @@ export async function tellHealth(
 	});
 
 	try {
-		for await (const { value } of responses) {
+		for await (const { value } of results) {
 			const passing = new Map(
 				value
 					.filter(({ Checks }) => Checks.every(({ Status }) => Status === "passing"))

@@ -25,14 +25,14 @@ const restartAfterMs = 10_000;
 const startMsMax = 10_000;
 
 /** Runs the instances and registers each with an HTTP check. An instance that exits is restarted after a delay. */
-export function createInstances(parts: {
+export function createInstances(deps: {
 	readonly ids: readonly string[];
 	readonly options: DevOptions;
 	readonly client: Client;
 	readonly guard: Guard;
 	readonly journal: Journal;
 }): Instances {
-	const { options, client, guard, journal } = parts;
+	const { options, client, guard, journal } = deps;
 	const running = new Map<string, { readonly child: Child; readonly port: number }>();
 	const restarts = new Set<NodeJS.Timeout>();
 	let stopping = false;
@@ -42,7 +42,7 @@ export function createInstances(parts: {
 		if (stopping) return child.stop();
 
 		running.set(id, { child, port });
-		void child.ended.then((how) => onEnd(id, how));
+		void child.ended.then((reason) => onExit(id, reason));
 
 		await client.agent.registerService({
 			ID: id,
@@ -82,10 +82,10 @@ export function createInstances(parts: {
 			throw new DiscoError("CHILD_FAILED", `failed to start the sample service ${id}: ${lastLine}`);
 
 		let timer: NodeJS.Timeout | undefined;
-		const tooLong = new Promise<string>((resolve) => {
+		const timedOut = new Promise<string>((resolve) => {
 			timer = setTimeout(() => resolve(`no port after ${startMsMax} ms`), startMsMax);
 		});
-		const outcome = await Promise.race([listening, child.ended, tooLong]);
+		const outcome = await Promise.race([listening, child.ended, timedOut]);
 		clearTimeout(timer);
 		if (typeof outcome === "number") return { child, port: outcome };
 
@@ -93,17 +93,17 @@ export function createInstances(parts: {
 		throw new DiscoError("CHILD_FAILED", `the sample service ${id} did not start (${outcome}): ${lastLine}`);
 	}
 
-	function onEnd(id: string, how: string): void {
+	function onExit(id: string, reason: string): void {
 		running.delete(id);
 		if (stopping) return;
 
-		journal.report("note", `${id} exited (${how}); restarting in ${restartAfterMs / 1000} s`);
+		journal.report("note", `${id} exited (${reason}); restarting in ${restartAfterMs / 1000} s`);
 		const timer = setTimeout(() => {
 			restarts.delete(timer);
 			startOne(id).catch((error: unknown) => {
 				if (stopping) return;
 				journal.report("note", errorMessage(error));
-				onEnd(id, "it did not start");
+				onExit(id, "it did not start");
 			});
 		}, restartAfterMs);
 		restarts.add(timer);
@@ -111,11 +111,11 @@ export function createInstances(parts: {
 
 	return {
 		async start() {
-			await Promise.all(parts.ids.map(startOne));
+			await Promise.all(deps.ids.map(startOne));
 		},
 
 		status: () =>
-			parts.ids.map((id) => {
+			deps.ids.map((id) => {
 				const known = running.get(id);
 				return { ID: id, Address: options.address, Port: known?.port ?? 0, PID: known?.child.pid ?? 0 };
 			}),

@@ -62,31 +62,31 @@ export function parseDevOptions(
 
 	return {
 		address,
-		httpPort: port("http-port", values["http-port"] ?? 8500),
-		dnsPort: port("dns-port", values["dns-port"] ?? 8600),
-		proxyPort: port("proxy-port", values["proxy-port"] ?? 8080),
-		template: values.template && present("template", resolve(values.template), "check -template"),
+		httpPort: requirePort("http-port", values["http-port"] ?? 8500),
+		dnsPort: requirePort("dns-port", values["dns-port"] ?? 8600),
+		proxyPort: requirePort("proxy-port", values["proxy-port"] ?? 8080),
+		template: values.template && requireFile("template", resolve(values.template), "check -template"),
 		dir: resolve(values.folder ?? ".disco"),
 		haproxy: values.haproxy ?? findHaproxy(path),
-		templateProgram: present("program", join(dist, "disco-template.js"), "run npm run build"),
-		serviceProgram: present("sample service", join(examples, "dev", "api.mjs"), "it comes with disco's package"),
+		templateProgram: requireFile("program", join(dist, "disco-template.js"), "run npm run build"),
+		serviceProgram: requireFile("sample service", join(examples, "dev", "api.mjs"), "it comes with disco's package"),
 	};
 }
 
 /** Returns the program to run. Distributions install HAProxy in directories that are only on root's PATH. */
 function findHaproxy(path: string): string {
-	const has = (dir: string) => existsSync(join(dir, "haproxy"));
-	const dir = path.split(delimiter).some(has) ? undefined : ["/usr/local/sbin", "/usr/sbin", "/sbin"].find(has);
+	const containsHaproxy = (dir: string) => existsSync(join(dir, "haproxy"));
+	const dir = path.split(delimiter).some(containsHaproxy) ? undefined : ["/usr/local/sbin", "/usr/sbin", "/sbin"].find(containsHaproxy);
 	return dir === undefined ? "haproxy" : join(dir, "haproxy");
 }
 
-function port(flag: string, value: number): number {
+function requirePort(flag: string, value: number): number {
 	if (value < 1 || value > 65535)
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -${flag}: ${value} is not a port (1 to 65535)`);
 	return value;
 }
 
-function present(what: string, path: string, advice: string): string {
+function requireFile(what: string, path: string, advice: string): string {
 	if (!existsSync(path)) throw new DiscoError("FILE_MISSING", `${what} ${path} does not exist; ${advice}`);
 	return path;
 }

@@ -89,9 +89,9 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 
 /** Returns the version, for example `2.6.12`, or an empty string if HAProxy is not installed. */
 function haproxyVersion(program: string): string {
-	const shown = spawnSync(program, ["-v"], { encoding: "utf8", timeout: 5_000 });
-	if (shown.error !== undefined || shown.status !== 0) return "";
-	return /version (\d[\d.]*)/i.exec(shown.stdout)?.[1] ?? "unknown";
+	const result = spawnSync(program, ["-v"], { encoding: "utf8", timeout: 5_000 });
+	if (result.error !== undefined || result.status !== 0) return "";
+	return /version (\d[\d.]*)/i.exec(result.stdout)?.[1] ?? "unknown";
 }
 
 /** Returns a text such as `2 servers for api, web`. */

@@ -11,16 +11,16 @@ const pauseMs = 50;
  * Waits until HAProxy serves the sample service, so that its URL works by the time it is printed. Returns false if it
  * gives up.
  */
-export async function answersSoon({ address, proxyPort }: DevOptions, stopped: AbortSignal): Promise<boolean> {
+export async function waitForProxy({ address, proxyPort }: DevOptions, stopped: AbortSignal): Promise<boolean> {
 	const endMs = nodeClock.monotonicMs() + waitMsMax;
 	while (!stopped.aborted && nodeClock.monotonicMs() < endMs) {
-		if (await responses(address, proxyPort)) return true;
+		if (await respondsWithOk(address, proxyPort)) return true;
 		await pause(pauseMs, nodeClock, stopped);
 	}
 	return false;
 }
 
-function responses(host: string, port: number): Promise<boolean> {
+function respondsWithOk(host: string, port: number): Promise<boolean> {
 	return new Promise((resolve) => {
 		get({ host, port, agent: false, signal: AbortSignal.timeout(1_000) }, (response) => {
 			response.resume();

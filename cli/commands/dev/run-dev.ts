@@ -9,14 +9,14 @@ import { createLogger } from "../../../lib/log/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { CommandIo } from "../../command.ts";
 import { untilFatalSignals } from "../../signals.ts";
-import { takeDir } from "./directory.ts";
+import { claimDirectory } from "./directory.ts";
 import { startGuard } from "./guard.ts";
-import { tellHealth } from "./health-lines.ts";
+import { reportHealthChanges } from "./health-lines.ts";
 import { createInstances, hostInUrl, type Instances } from "./instances.ts";
 import { createJournal, type Journal } from "./journal.ts";
 import type { DevOptions } from "./options.ts";
 import { createProxy, type DevProxy } from "./proxy.ts";
-import { answersSoon } from "./responses.ts";
+import { waitForProxy } from "./responses.ts";
 
 type Closer = () => Promise<void> | void;
 
@@ -26,14 +26,14 @@ type Closer = () => Promise<void> | void;
  * throws the error.
  */
 export async function runDev(options: DevOptions, io: CommandIo): Promise<number> {
-	const opened: Closer[] = [];
+	const closers: Closer[] = [];
 	const stop = new AbortController();
-	const ended = untilSignal(io.env).then(() => stop.abort());
+	const signalled = untilSignal(io.env).then(() => stop.abort());
 
 	try {
-		const started = start(options, io, opened, stop.signal);
-		await Promise.race([started, ended]);
-		await ended;
+		const started = start(options, io, closers, stop.signal);
+		await Promise.race([started, signalled]);
+		await signalled;
 
 		io.stdout("\nStopping all programs ...\n");
 		// The signal may have arrived during startup. Wait for startup to finish, so that a program that is just starting
@@ -41,20 +41,20 @@ export async function runDev(options: DevOptions, io: CommandIo): Promise<number
 		await Promise.allSettled([started]);
 		return 0;
 	} finally {
-		for (let closer = opened.pop(); closer !== undefined; closer = opened.pop()) {
+		for (let closer = closers.pop(); closer !== undefined; closer = closers.pop()) {
 			await Promise.resolve(closer()).catch((error: unknown) => io.stderr(`${errorMessage(error)}\n`));
 		}
 	}
 }
 
-async function start(options: DevOptions, io: CommandIo, opened: Closer[], stopped: AbortSignal): Promise<void> {
+async function start(options: DevOptions, io: CommandIo, closers: Closer[], stopped: AbortSignal): Promise<void> {
 	const startedAtMs = nodeClock.monotonicMs();
 	const journal = createJournal(io);
 
-	const dir = takeDir(options.dir);
-	opened.push(() => dir.release());
+	const dir = claimDirectory(options.dir);
+	closers.push(() => dir.release());
 	const guard = startGuard(dir);
-	opened.push(() => guard.close());
+	closers.push(() => guard.close());
 
 	let instances: Instances | undefined;
 	let proxy: DevProxy | undefined;
@@ -64,26 +64,26 @@ async function start(options: DevOptions, io: CommandIo, opened: Closer[], stopp
 		Proxy: proxy?.status() ?? null,
 		Events: [...journal.events],
 	}));
-	opened.push(() => agent.close());
+	closers.push(() => agent.close());
 
 	const client = createClient({ address: httpAddress });
-	opened.push(() => client.close());
+	closers.push(() => client.close());
 
 	proxy = createProxy(options, dir.data, guard, journal);
 	if (proxy.installed) await requireFreePort(options);
 
 	instances = createInstances({ ids: ["api-1", "api-2"], options, client, guard, journal });
 	const watching = new AbortController();
-	opened.push(() => watching.abort());
-	void tellHealth(client, "api", journal, watching.signal);
-	opened.push(() => instances?.stop());
+	closers.push(() => watching.abort());
+	void reportHealthChanges(client, "api", journal, watching.signal);
+	closers.push(() => instances?.stop());
 	await instances.start();
 
 	proxy.start();
-	opened.push(() => proxy?.stop());
+	closers.push(() => proxy?.stop());
 
 	const proxyAddress = `${hostInUrl(options.address)}:${options.proxyPort}`;
-	if (proxy.installed && !(await answersSoon(options, stopped))) {
+	if (proxy.installed && !(await waitForProxy(options, stopped))) {
 		if (stopped.aborted) return;
 		journal.report(
 			"note",
@@ -91,7 +91,7 @@ async function start(options: DevOptions, io: CommandIo, opened: Closer[], stopp
 		);
 	}
 
-	io.stdout(welcome(options, proxy, instances, journal, nodeClock.monotonicMs() - startedAtMs));
+	io.stdout(formatWelcome(options, proxy, instances, journal, nodeClock.monotonicMs() - startedAtMs));
 }
 
 async function startDevAgent(options: DevOptions, io: CommandIo, devStatus: () => unknown) {
@@ -135,11 +135,11 @@ async function requireFreePort({ address, proxyPort }: DevOptions): Promise<void
 	await once(server, "close");
 }
 
-function welcome(options: DevOptions, proxy: DevProxy, instances: Instances, journal: Journal, tookMs: number): string {
+function formatWelcome(options: DevOptions, proxy: DevProxy, instances: Instances, journal: Journal, tookMs: number): string {
 	const host = hostInUrl(options.address);
 	const [first] = instances.status();
 	const dig = `dig @${options.address} -p ${options.dnsPort}`;
-	const disco =
+	const envPrefix =
 		options.httpPort === 8500 && options.address === "127.0.0.1" ? "" : `DISCO_HTTP_ADDR=${host}:${options.httpPort} `;
 	// After `npm start` in a clone, the programs are not on the PATH.
 	const program = process.argv[1] === resolve("dist/disco.js") ? "node dist/disco.js" : "disco";
@@ -157,12 +157,12 @@ function welcome(options: DevOptions, proxy: DevProxy, instances: Instances, jou
 		["File", `${options.dir}/haproxy.cfg`],
 	];
 
-	const tries = [
+	const suggestions = [
 		...(proxy.installed ? [`curl http://${host}:${options.proxyPort}/`] : []),
 		`curl http://${host}:${options.httpPort}/v1/health/service/api?passing`,
 		`${dig} api.service.consul SRV`,
 		...(proxy.installed ? [`${dig} api.haproxy.service.consul`] : []),
-		`${disco}${program} kv put greeting hello`,
+		`${envPrefix}${program} kv put greeting hello`,
 		`kill ${first?.PID ?? "PID"}    (stops api-1; it restarts after 10 s)`,
 	];
 
@@ -173,14 +173,14 @@ function welcome(options: DevOptions, proxy: DevProxy, instances: Instances, jou
 		...rows.map(([label = "", text = ""]) => `  ${label.padEnd(10)}${text}`),
 		"",
 		"Try, in another terminal:",
-		...tries.map((text) => `  ${text}`),
+		...suggestions.map((text) => `  ${text}`),
 		"",
 		"",
 	].join("\n");
 }
 
 /** How often to check whether npm's shell is still running. */
-const parentLookMs = 500;
+const parentCheckMs = 500;
 
 /**
  * Resolves on the first signal. The handlers stay installed until the process exits, so that a second Ctrl-C does not
@@ -193,10 +193,10 @@ function untilSignal(env: CommandIo["env"]): Promise<void> {
 		// npm runs this program in a shell that exits on SIGTERM without forwarding the signal.
 		if (env["npm_lifecycle_event"] === undefined) return;
 		const parent = process.ppid;
-		const look = setInterval(() => {
+		const parentCheck = setInterval(() => {
 			if (process.ppid !== parent) resolve();
-		}, parentLookMs);
+		}, parentCheckMs);
 		// If the start fails, this timer must not keep the process alive.
-		look.unref();
+		parentCheck.unref();
 	});
 }

@@ -1,9 +1,9 @@
 import { Resolver } from "node:dns/promises";
-import type { DnsAnswer } from "../../../lib/api/verdict/facts.ts";
+import type { DnsLookupResult } from "../../../lib/api/verdict/facts.ts";
 import { errorCode } from "../../../lib/errors.ts";
 
 /** Queries the DNS server at `host:port` for the address of a name. */
-export async function askDns(server: string, name: string): Promise<DnsAnswer> {
+export async function queryDns(server: string, name: string): Promise<DnsLookupResult> {
 	const resolver = new Resolver({ timeout: 1_000, tries: 2 });
 	resolver.setServers([server]);
 

@@ -1,26 +1,26 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import type { AgentCheck, ProblemCode, Tool } from "../../../lib/api/index.ts";
-import type { Facts, Unanswered } from "../../../lib/api/verdict/facts.ts";
+import type { Facts, FailedRequest } from "../../../lib/api/verdict/facts.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { balancersOf, mergeRoutes } from "../../../lib/routes/index.ts";
-import { ifUnanswered } from "../unanswered.ts";
+import { findBalancers, mergeRoutes } from "../../../lib/routes/index.ts";
+import { fallbackOnFailure } from "../unanswered.ts";
 
 /** Collects the things that could not be read, so that they are reported as unknown. */
 export class Gaps {
-	readonly unanswered: Unanswered[] = [];
+	readonly unanswered: FailedRequest[] = [];
 	readonly unchecked: string[] = [];
 
 	/** Returns an error handler for a request. The handler records the failure and returns `fallback`. */
 	note<Fallback>(code: ProblemCode, subject: string, fallback: Fallback): (error: unknown) => Fallback {
 		return (error) => {
-			const result = ifUnanswered(fallback)(error);
+			const result = fallbackOnFailure(fallback)(error);
 			this.unanswered.push({ code, subject, error: errorMessage(error) });
 			return result;
 		};
 	}
 }
 
-interface Read {
+interface ReadOptions {
 	readonly timeoutMs: number;
 	readonly consistency?: "stale";
 }
@@ -31,7 +31,7 @@ interface Read {
  */
 export async function readCatalog(
 	client: Client,
-	{ own, read, gaps }: { readonly own: readonly AgentCheck[]; readonly read: Read; readonly gaps: Gaps },
+	{ own, read, gaps }: { readonly own: readonly AgentCheck[]; readonly read: ReadOptions; readonly gaps: Gaps },
 ): Promise<Pick<Facts, "unhealthy" | "summaries" | "tools" | "balancers" | "knowsAllTools" | "routes" | "isFiltered">> {
 	const [checks, services, tools] = await Promise.all([
 		Promise.all([client.health.state("critical", read), client.health.state("warning", read)]).catch(
@@ -44,12 +44,12 @@ export async function readCatalog(
 		readTools(client, read).catch((error: unknown) => {
 			// Consul, and agents that run with `-compat`, have no balancers.
 			if (!isHttpStatus(error, 404)) gaps.unchecked.push("routes");
-			return ifUnanswered(undefined)(error);
+			return fallbackOnFailure(undefined)(error);
 		}),
 	]);
 	if (tools?.filteredByAcls === true) gaps.unchecked.push("the tools and routes that the token is not allowed to read");
 
-	const balancers = balancersOf(tools?.value ?? []);
+	const balancers = findBalancers(tools?.value ?? []);
 	return {
 		unhealthy: checks?.flatMap(({ value }) => value) ?? own.filter(({ Status }) => Status !== "passing"),
 		summaries: checks === undefined ? undefined : services?.value,
@@ -61,7 +61,7 @@ export async function readCatalog(
 	};
 }
 
-async function readTools(client: Client, { timeoutMs }: Read) {
+async function readTools(client: Client, { timeoutMs }: ReadOptions) {
 	const { body, headers } = await client.call({ path: "/v1/disco/tools", timeoutMs });
 	const value = JSON.parse(body.toString("utf8")) as readonly Tool[];
 	return { value, filteredByAcls: headers["x-consul-results-filtered-by-acls"] === "true" };

@@ -1,7 +1,7 @@
 import { type AgentSelf, type Client, createClient } from "../../../client/index.ts";
 import type { AgentMember } from "../../../lib/api/index.ts";
 import type { ClockFact } from "../../../lib/api/verdict/facts.ts";
-import { inTurns } from "./in-turns.ts";
+import { mapConcurrently } from "./in-turns.ts";
 
 const responseMsMax = 1_000;
 /** Limits the number of servers whose clocks are read. Reading more would not help. */
@@ -11,30 +11,30 @@ const serversMax = 9;
  * Returns how far a response's `Date` header is ahead of this machine's clock, in milliseconds. The header has a
  * resolution of one second, so a smaller difference counts as 0.
  */
-export function clockAhead(date: string | undefined, askedAtMs: number, answeredAtMs: number): number | undefined {
+export function clockAhead(date: string | undefined, sentAtMs: number, receivedAtMs: number): number | undefined {
 	const theirsMs = Date.parse(date ?? "");
 	if (Number.isNaN(theirsMs)) return undefined;
-	if (theirsMs > answeredAtMs) return theirsMs - answeredAtMs;
-	return theirsMs + 1_000 < askedAtMs ? theirsMs + 1_000 - askedAtMs : 0;
+	if (theirsMs > receivedAtMs) return theirsMs - receivedAtMs;
+	return theirsMs + 1_000 < sentAtMs ? theirsMs + 1_000 - sentAtMs : 0;
 }
 
 /**
  * Reads the clocks of the other servers, assuming that their HTTP API uses the same port as the queried agent's.
  * Servers that do not respond there are skipped (most listen only on loopback). No token is sent.
  */
-export async function serverClocks(
-	asked: Client,
+export async function readServerClocks(
+	agentClient: Client,
 	members: readonly AgentMember[],
 	self: AgentSelf,
 	nowMs: () => number,
 ): Promise<readonly ClockFact[]> {
-	const port = /^http:\/\/.*?:(\d+)/.exec(asked.address)?.[1];
+	const port = /^http:\/\/.*?:(\d+)/.exec(agentClient.address)?.[1];
 	if (port === undefined) return [];
 
 	const others = members.filter(
 		({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === 1 && Name !== self.Member.Name,
 	);
-	const found = await inTurns(others.slice(0, serversMax), async ({ Name, Addr }): Promise<ClockFact | undefined> => {
+	const found = await mapConcurrently(others.slice(0, serversMax), async ({ Name, Addr }): Promise<ClockFact | undefined> => {
 		const client = createClient({
 			address: `http://${Addr.includes(":") ? `[${Addr}]` : Addr}:${port}`,
 			connectTimeoutMs: responseMsMax,
@@ -43,9 +43,9 @@ export async function serverClocks(
 		});
 
 		try {
-			const askedAtMs = nowMs();
+			const sentAtMs = nowMs();
 			const { headers } = await client.request({ path: "/v1/status/leader" });
-			const aheadMs = clockAhead(headers.date, askedAtMs, nowMs());
+			const aheadMs = clockAhead(headers.date, sentAtMs, nowMs());
 			return aheadMs === undefined ? undefined : { name: Name, aheadMs };
 		} catch {
 			return undefined;

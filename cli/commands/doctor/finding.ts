@@ -25,7 +25,7 @@ export function warning(code: string, text: string, advice: string): Finding {
 }
 
 /** Formats a code the way that commands print it, which is also its heading in docs/reference/problems.md. */
-export function codeInCapitals(code: ProblemCode): string {
+export function formatProblemCode(code: ProblemCode): string {
 	return code.toUpperCase().replaceAll("-", "_");
 }
 
@@ -33,8 +33,8 @@ export function codeInCapitals(code: ProblemCode): string {
  * Converts a problem to a finding. All route problems share one code, because scripts written for older versions expect
  * that.
  */
-export function findingOf({ Code, Severity, Text, Advice = "" }: Problem): Finding {
-	const code = routeCodes.includes(Code) ? "ROUTE_PROBLEM" : codeInCapitals(Code);
+export function toFinding({ Code, Severity, Text, Advice = "" }: Problem): Finding {
+	const code = routeCodes.includes(Code) ? "ROUTE_PROBLEM" : formatProblemCode(Code);
 	return (Severity === "failure" ? critical : warning)(code, Text, Advice);
 }
 
@@ -42,6 +42,6 @@ export function findingOf({ Code, Severity, Text, Advice = "" }: Problem): Findi
  * Returns the problems as findings. Each failing check has its own finding, so the problems that summarize a service
  * are omitted.
  */
-export function findingsOf({ Problems }: Verdict): readonly Finding[] {
-	return Problems.filter(({ Code }) => !serviceCodes.includes(Code)).map(findingOf);
+export function listFindings({ Problems }: Verdict): readonly Finding[] {
+	return Problems.filter(({ Code }) => !serviceCodes.includes(Code)).map(toFinding);
 }

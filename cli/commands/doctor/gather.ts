@@ -1,28 +1,28 @@
 import { readFileSync } from "node:fs";
 import { type AgentSelf, type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
 import type { AgentMember, AgentService, Verdict } from "../../../lib/api/index.ts";
-import { isOnEtcd, securedServers, selfFacts, texts } from "../../../lib/api/verdict/agent-facts.ts";
+import { isOnEtcd, tlsServers, selfFacts, toStrings } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, NodeFact, NoFacts } from "../../../lib/api/verdict/facts.ts";
 import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
 import {
 	type CertificateFact,
-	certificateFact,
-	servedCertificate,
+	parseCertificateFact,
+	readServedCertificate,
 } from "../../../lib/api/verdict/machine/certificates.ts";
-import { diskOf } from "../../../lib/api/verdict/machine/disk.ts";
-import { processOf } from "../../../lib/api/verdict/machine/process.ts";
-import { verdictOf, verdictWithoutFacts } from "../../../lib/api/verdict/verdict.ts";
+import { inspectDisk } from "../../../lib/api/verdict/machine/disk.ts";
+import { inspectProcess } from "../../../lib/api/verdict/machine/process.ts";
+import { buildVerdict, verdictWithoutFacts } from "../../../lib/api/verdict/verdict.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
-import { fileReason } from "../../output/file-reason.ts";
-import { ifUnanswered } from "../unanswered.ts";
-import { askDns } from "./ask-dns.ts";
+import { describeFileError } from "../../output/file-reason.ts";
+import { fallbackOnFailure } from "../unanswered.ts";
+import { queryDns } from "./ask-dns.ts";
 import { Gaps, readCatalog } from "./catalog.ts";
-import { clockAhead, serverClocks } from "./clocks.ts";
-import { inTurns } from "./in-turns.ts";
+import { clockAhead, readServerClocks } from "./clocks.ts";
+import { mapConcurrently } from "./in-turns.ts";
 import { isOpen } from "./is-open.ts";
 import { gatherKeyrings, readLostServers, readServers } from "./servers.ts";
-import { takenPort } from "./taken-port.ts";
+import { findPortConflict } from "./taken-port.ts";
 
 export interface GatherOptions {
 	readonly nowMs: () => number;
@@ -42,17 +42,17 @@ const responseMsMax = 5_000;
  */
 export async function gatherVerdict(client: Client, options: GatherOptions): Promise<Verdict> {
 	try {
-		return verdictOf(await gather(client, options), options.nowMs());
+		return buildVerdict(await gather(client, options), options.nowMs());
 	} catch (error) {
-		const found = noFacts(error);
+		const found = classifyError(error);
 		if (found === undefined) throw error;
 
-		const taken = found.code === "agent-unreachable" ? await takenPort(client.address) : undefined;
+		const taken = found.code === "agent-unreachable" ? await findPortConflict(client.address) : undefined;
 		return verdictWithoutFacts(taken === undefined ? found : { code: "port-taken", text: taken }, options.nowMs());
 	}
 }
 
-function noFacts(error: unknown): NoFacts | undefined {
+function classifyError(error: unknown): NoFacts | undefined {
 	const text = errorMessage(error);
 	if (error instanceof HttpStatusError) {
 		if (error.status === 401 || error.status === 403) return { code: "token-refused", text };
@@ -68,17 +68,17 @@ function noFacts(error: unknown): NoFacts | undefined {
 /** Reads the first certificate of a PEM file. Fails with `FILE_UNREADABLE`. */
 function readCertificate(file: string): CertificateFact {
 	try {
-		return certificateFact(file, readFileSync(file));
+		return parseCertificateFact(file, readFileSync(file));
 	} catch (error) {
-		throw new DiscoError("FILE_UNREADABLE", `cannot read -certificate ${file}: ${fileReason(error)}`);
+		throw new DiscoError("FILE_UNREADABLE", `cannot read -certificate ${file}: ${describeFileError(error)}`);
 	}
 }
 
 async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 	const limit = { timeoutMs: responseMsMax };
-	const askedAtMs = options.nowMs();
-	const { leader, date } = await askLeader(client, limit);
-	const ownClock = clockAhead(date, askedAtMs, options.nowMs());
+	const sentAtMs = options.nowMs();
+	const { leader, date } = await readLeader(client, limit);
+	const ownClock = clockAhead(date, sentAtMs, options.nowMs());
 
 	const self = await client.agent.self(limit);
 	if (self.Config?.NodeName === undefined) {
@@ -93,24 +93,24 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 
 	const own = selfFacts(self);
 	const { dataDir, domain } = own;
-	const runningHere = dataDir === "" ? undefined : await processOf(dataDir);
+	const runningHere = dataDir === "" ? undefined : await inspectProcess(dataDir);
 	const read = { ...limit, ...(leader === "" ? { consistency: "stale" as const } : {}) };
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
 
 	const gaps = new Gaps();
 	const [servers, lostServers, catalog, clocks, certificates, keyrings] = await Promise.all([
-		readServers(client, members, { hasLeader: leader !== "", ...limit }).catch(failureOf),
-		leader === "" ? { error: "the cluster has no leader" } : readLostServers(client, limit).catch(failureOf),
+		readServers(client, members, { hasLeader: leader !== "", ...limit }).catch(toFailure),
+		leader === "" ? { error: "the cluster has no leader" } : readLostServers(client, limit).catch(toFailure),
 		readCatalog(client, { own: checks, read, gaps }),
-		options.isThorough ? serverClocks(client, members, self, options.nowMs) : [],
-		servedCertificates(client, self, members, gaps),
+		options.isThorough ? readServerClocks(client, members, self, options.nowMs) : [],
+		readServedCertificates(client, self, members, gaps),
 		options.isThorough && isEncrypted && leader !== "" ? keyringsIfAllowed(client, gaps) : [],
 	]);
 
 	const nodes =
 		leader === "" || !options.isThorough
 			? []
-			: await nodesOf(client, limit).catch(gaps.note("nodes-unknown", "the nodes of the catalog", []));
+			: await readNodes(client, limit).catch(gaps.note("nodes-unknown", "the nodes of the catalog", []));
 
 	if (options.isThorough)
 		gaps.unchecked.push(
@@ -145,9 +145,9 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 		isFiltered: catalog.isFiltered || !members.some(({ Name }) => Name === self.Member.Name) || isConsulServiceHidden,
 		unanswered: gaps.unanswered,
 		unchecked: gaps.unchecked,
-		closedPorts: options.isThorough ? await closedPorts(services, self.Member.Addr) : [],
+		closedPorts: options.isThorough ? await findClosedPorts(services, self.Member.Addr) : [],
 		nodes,
-		disk: dataDir === "" ? undefined : await diskOf(dataDir),
+		disk: dataDir === "" ? undefined : await inspectDisk(dataDir),
 		process: runningHere,
 		certificates: [...certificates, ...options.certificates.map(readCertificate)],
 	};
@@ -180,21 +180,21 @@ function uncheckedHere(
 }
 
 /** Returns the reason why a request failed. Rethrows any other error. */
-function failureOf(error: unknown): { readonly error: string } {
-	return ifUnanswered({ error: errorMessage(error) })(error);
+function toFailure(error: unknown): { readonly error: string } {
+	return fallbackOnFailure({ error: errorMessage(error) })(error);
 }
 
 /**
  * Returns the leader's address. An agent that cannot reach a server returns 500, which counts as no leader. Later
  * requests show whether it really is an agent.
  */
-async function askLeader(
+async function readLeader(
 	client: Client,
 	limit: { readonly timeoutMs: number },
 ): Promise<{ readonly leader: string; readonly date?: string | undefined }> {
 	try {
 		const { body, headers } = await client.call({ path: "/v1/status/leader", ...limit });
-		return { leader: leaderOf(body), date: headers.date };
+		return { leader: parseLeader(body), date: headers.date };
 	} catch (error) {
 		if (error instanceof HttpStatusError && error.status >= 500) return { leader: "" };
 		throw error;
@@ -202,7 +202,7 @@ async function askLeader(
 }
 
 /** Parses the leader's address. If a different program responded, the body may be anything. */
-function leaderOf(body: Buffer): string {
+function parseLeader(body: Buffer): string {
 	try {
 		const leader: unknown = JSON.parse(body.toString("utf8"));
 		if (typeof leader === "string") return leader;
@@ -221,15 +221,15 @@ async function gatherDns(
 	domain: string,
 	{ resolver, isThorough }: GatherOptions,
 ): Promise<Pick<Facts, "dns" | "resolver">> {
-	const [address] = texts(self.DebugConfig?.["DNSAddrs"]).filter((each) => each.startsWith("udp://"));
+	const [address] = toStrings(self.DebugConfig?.["DNSAddrs"]).filter((each) => each.startsWith("udp://"));
 	const name = `${self.Config.NodeName}.node.${domain}`;
 
 	return {
 		dns:
 			address === undefined || !isThorough
 				? undefined
-				: await askDns(reachable(address.replace("udp://", ""), client.address), name),
-		resolver: resolver === undefined ? undefined : { address: resolver, answer: await askDns(resolver, name) },
+				: await queryDns(reachableAddress(address.replace("udp://", ""), client.address), name),
+		resolver: resolver === undefined ? undefined : { address: resolver, answer: await queryDns(resolver, name) },
 	};
 }
 
@@ -237,52 +237,52 @@ async function gatherDns(
  * Returns the address at which to query a listener. A wildcard such as `0.0.0.0:8600` covers every address of the
  * agent's machine, so the host of its HTTP API is used instead.
  */
-function reachable(listening: string, httpAddress: string): string {
-	return listening.replace(/^(?:0\.0\.0\.0|\[::\])(?=:)/, hostOf(httpAddress));
+function reachableAddress(listening: string, httpAddress: string): string {
+	return listening.replace(/^(?:0\.0\.0\.0|\[::\])(?=:)/, parseHost(httpAddress));
 }
 
-function hostOf(httpAddress: string): string {
+function parseHost(httpAddress: string): string {
 	return /^(?:https?:\/\/)?(\[[^\]]+\]|[^:/]+)/.exec(httpAddress)?.[1] ?? "127.0.0.1";
 }
 
 /**
  * Reads the certificates that the agent presents to HTTPS clients, and those that the servers present to other agents.
  */
-async function servedCertificates(
+async function readServedCertificates(
 	client: Client,
 	self: AgentSelf,
 	members: readonly AgentMember[],
 	gaps: Gaps,
 ): Promise<readonly CertificateFact[]> {
-	const https = texts(self.DebugConfig?.["HTTPSAddrs"]).flatMap((address) => {
+	const https = toStrings(self.DebugConfig?.["HTTPSAddrs"]).flatMap((address) => {
 		const [, host, port] = /^tcp:\/\/(.+):(\d+)$/.exec(reachableUrl(address, client.address)) ?? [];
-		return host === undefined ? [] : [{ host: bare(host), port: Number(port), isServerPort: false }];
+		return host === undefined ? [] : [{ host: withoutBrackets(host), port: Number(port), isServerPort: false }];
 	});
-	const rpc = securedServers(members).map((server) => ({ ...server, isServerPort: true }));
+	const rpc = tlsServers(members).map((server) => ({ ...server, isServerPort: true }));
 
-	const found = await inTurns([...https, ...rpc], async ({ host, port, isServerPort }) => {
+	const found = await mapConcurrently([...https, ...rpc], async ({ host, port, isServerPort }) => {
 		const source = `the certificate at ${hostPort(host, port)}`;
-		const certificate = await servedCertificate(host, port, { source, isServerPort });
+		const certificate = await readServedCertificate(host, port, { source, isServerPort });
 		if (certificate === undefined) gaps.unchecked.push(source);
 		return certificate;
 	});
 
 	// A client agent has no port that presents the certificate that it uses to connect to the servers.
-	const shown = self.Config.Server
+	const clientCertificates = self.Config.Server
 		? []
-		: await ownCertificates(client, self.Config.NodeName, rpc.length > 0 ? gaps : undefined);
-	return [...found.filter((each) => each !== undefined), ...shown];
+		: await readOwnCertificates(client, self.Config.NodeName, rpc.length > 0 ? gaps : undefined);
+	return [...found.filter((each) => each !== undefined), ...clientCertificates];
 }
 
 /**
  * Reads the certificate that an agent presents to servers. Consul's agents do not report it, which is recorded in
  * `gaps` if the servers use TLS.
  */
-async function ownCertificates(client: Client, node: string, gaps?: Gaps): Promise<readonly CertificateFact[]> {
+async function readOwnCertificates(client: Client, node: string, gaps?: Gaps): Promise<readonly CertificateFact[]> {
 	const source = `the certificate that ${node} presents to servers`;
 	const certificates = await client.agent.certificates({ timeoutMs: responseMsMax }).catch((error: unknown) => {
 		gaps?.unchecked.push(source);
-		return ifUnanswered([])(error);
+		return fallbackOnFailure([])(error);
 	});
 
 	return certificates
@@ -295,10 +295,10 @@ async function ownCertificates(client: Client, node: string, gaps?: Gaps): Promi
 }
 
 function reachableUrl(address: string, httpAddress: string): string {
-	return `tcp://${reachable(address.replace(/^tcp:\/\//, ""), httpAddress)}`;
+	return `tcp://${reachableAddress(address.replace(/^tcp:\/\//, ""), httpAddress)}`;
 }
 
-function bare(host: string): string {
+function withoutBrackets(host: string): string {
 	return host.replace(/^\[(.*)\]$/, "$1");
 }
 
@@ -306,23 +306,23 @@ function bare(host: string): string {
  * Returns the IDs of services that refuse connections. Only TCP can be tested, so services with `udp` in their ID or
  * tags are left out.
  */
-async function closedPorts(services: readonly AgentService[], nodeAddress: string): Promise<readonly string[]> {
+async function findClosedPorts(services: readonly AgentService[], nodeAddress: string): Promise<readonly string[]> {
 	const tcp = services.filter(
 		({ ID, Port, Service, Tags }) =>
 			Port > 0 && Service !== "consul" && !/\budp\b/i.test(ID) && !(Tags ?? []).some((tag) => /^udp$/i.test(tag)),
 	);
-	const tried = await inTurns(tcp, async ({ ID, Address, Port }) =>
+	const tried = await mapConcurrently(tcp, async ({ ID, Address, Port }) =>
 		(await isOpen(Address || nodeAddress, Port)) ? undefined : ID,
 	);
 	return tried.filter((id) => id !== undefined);
 }
 
-async function nodesOf(client: Client, limit: { readonly timeoutMs: number }): Promise<readonly NodeFact[]> {
+async function readNodes(client: Client, limit: { readonly timeoutMs: number }): Promise<readonly NodeFact[]> {
 	const nodes = (await client.catalog.nodes(limit)).value;
 	const checks = (await client.health.state("any", limit)).value;
 	const withAgent = new Set(checks.filter(({ CheckID }) => CheckID === "serfHealth").map(({ Node }) => Node));
 
-	return inTurns(nodes, async ({ Node: node, Address: address, Meta: meta }) => {
+	return mapConcurrently(nodes, async ({ Node: node, Address: address, Meta: meta }) => {
 		const services = Object.values((await client.catalog.node(node, limit)).value?.Services ?? {});
 		return {
 			node,

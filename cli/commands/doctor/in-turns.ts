@@ -1,8 +1,8 @@
 /** Limits concurrency: high enough to hide the round trips, but low enough not to overload the agent. */
-const atOnceMax = 16;
+const concurrencyMax = 16;
 
 /** Maps `items` with limited concurrency. The results keep the order of the items. */
-export async function inTurns<Item, Result>(
+export async function mapConcurrently<Item, Result>(
 	items: readonly Item[],
 	map: (item: Item) => Promise<Result>,
 ): Promise<readonly Result[]> {
@@ -10,11 +10,11 @@ export async function inTurns<Item, Result>(
 	let next = 0;
 	const work = async () => {
 		while (next < items.length) {
-			const at = next++;
-			results[at] = await map(items[at] as Item);
+			const index = next++;
+			results[index] = await map(items[index] as Item);
 		}
 	};
 
-	await Promise.all(Array.from({ length: Math.min(atOnceMax, items.length) }, work));
+	await Promise.all(Array.from({ length: Math.min(concurrencyMax, items.length) }, work));
 	return results;
 }

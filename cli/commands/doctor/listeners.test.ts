@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, Server } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { hasListener } from "./listeners.ts";
-import { takenPort } from "./taken-port.ts";
+import { findPortConflict } from "./taken-port.ts";
 
 it.each(["tcp", "udp"] as const)("finds a %s port only at the address that has it", async (protocol) => {
 	const host = "127.0.0.1";
@@ -20,6 +20,6 @@ it.each(["tcp", "udp"] as const)("finds a %s port only at the address that has i
 it("binds no port, so that an agent can start at the same time", async () => {
 	const spies = [vi.spyOn(Server.prototype, "listen"), vi.spyOn(Socket.prototype, "bind")];
 	onTestFinished(() => void vi.restoreAllMocks());
-	await takenPort("http://127.0.0.1:8500");
+	await findPortConflict("http://127.0.0.1:8500");
 	for (const spy of spies) expect(spy).not.toHaveBeenCalled();
 });

@@ -16,17 +16,17 @@ export async function hasListener(host: string | undefined, port: number, protoc
 	if (tables.length === 0) return protocol === "tcp" && isOpen(host ?? "127.0.0.1", port);
 
 	const text = (await Promise.all(tables.map((path) => readFile(path, "latin1")))).join("");
-	const covering = host?.includes(":") ? [host, "::"] : [host, `::ffff:${host}`, "0.0.0.0", "::"];
+	const matchingAddresses = host?.includes(":") ? [host, "::"] : [host, `::ffff:${host}`, "0.0.0.0", "::"];
 	return [...text.matchAll(/^ *\d+: (\w+):(\w+) \S+ (\w+)/gm)].some(
 		([, address = "", hexPort = "", state]) =>
 			Number.parseInt(hexPort, 16) === port &&
 			(protocol === "udp" || state === listenState) &&
-			(host === undefined || covering.includes(addressOf(address))),
+			(host === undefined || matchingAddresses.includes(parseTableAddress(address))),
 	);
 }
 
 /** Parses an address from the socket tables, which print 32-bit words in the CPU's byte order. */
-function addressOf(hex: string): string {
+function parseTableAddress(hex: string): string {
 	const bytes = Buffer.from(hex, "hex");
 	if (endianness() === "LE") bytes.swap32();
 	if (bytes.length === 4) return bytes.join(".");

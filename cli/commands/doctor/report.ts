@@ -1,30 +1,30 @@
 import { showInvisible } from "../../../lib/text/index.ts";
 import { oneLine } from "../../output/columns.ts";
-import { wrapped } from "../../output/wrap.ts";
+import { wrapText } from "../../output/wrap.ts";
 import type { Finding } from "./finding.ts";
 
 /** Limits how many findings with the same code are printed. The others are only counted. */
 const shownPerCodeMax = 5;
 
 /** Formats the findings as text, each with its code, description and advice. */
-export function findingsText(found: readonly Finding[], width: number): string {
+export function formatFindings(found: readonly Finding[], width: number): string {
 	const counts = new Map<string, number>();
 	let text = "";
 	// Findings with the same advice form one block, and a blank line separates blocks.
 	let isNewBlock = false;
 
-	for (const [at, { code, text: fault, advice }] of found.entries()) {
+	for (const [index, { code, text: description, advice }] of found.entries()) {
 		const count = (counts.get(code) ?? 0) + 1;
 		counts.set(code, count);
 		if (count <= shownPerCodeMax) {
 			if (isNewBlock) text += "\n";
-			text += wrapped(`${code}: ${oneLine(fault)}`, { indent: "", width });
+			text += wrapText(`${code}: ${oneLine(description)}`, { indent: "", width });
 
 			// Consecutive findings with the same advice print it only once.
-			const next = found[at + 1];
+			const next = found[index + 1];
 			const isRepeated = next?.code === code && next.advice === advice && count < shownPerCodeMax;
 			isNewBlock = !isRepeated;
-			if (!isRepeated) text += wrapped(advice.split("\n").map(showInvisible).join("\n"), { indent: "    ", width });
+			if (!isRepeated) text += wrapText(advice.split("\n").map(showInvisible).join("\n"), { indent: "    ", width });
 		}
 	}
 
@@ -37,9 +37,9 @@ export function findingsText(found: readonly Finding[], width: number): string {
 }
 
 /** Formats the list of things that could not be checked from here. Returns an empty string if there are none. */
-export function uncheckedText(unchecked: readonly string[], width: number): string {
+export function formatUnchecked(unchecked: readonly string[], width: number): string {
 	if (unchecked.length === 0) return "";
-	return `Unknown, because it cannot be checked from here:\n${unchecked.map((text) => wrapped(text, { indent: "    ", width })).join("")}`;
+	return `Unknown, because it cannot be checked from here:\n${unchecked.map((text) => wrapText(text, { indent: "    ", width })).join("")}`;
 }
 
 /** Returns the findings for `-format=json`. */

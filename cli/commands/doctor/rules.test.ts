@@ -2,13 +2,13 @@ import { expect, it } from "vitest";
 import type { HealthCheck } from "../../../lib/api/index.ts";
 import type { Facts } from "../../../lib/api/verdict/facts.ts";
 import { healthy, member, server, serverMember } from "../../../lib/api/verdict/testing/facts.ts";
-import { verdictOf } from "../../../lib/api/verdict/verdict.ts";
-import { statusText } from "../status/text.ts";
-import { findingsOf } from "./finding.ts";
-import { findingsText } from "./report.ts";
+import { buildVerdict } from "../../../lib/api/verdict/verdict.ts";
+import { formatClusterStatus } from "../status/text.ts";
+import { listFindings } from "./finding.ts";
+import { formatFindings } from "./report.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);
-const findings = (facts: Facts, atMs: number) => findingsOf(verdictOf(facts, atMs));
+const findings = (facts: Facts, atMs: number) => listFindings(buildVerdict(facts, atMs));
 
 const etcd = {
 	endpoint: "etcd:2379",
@@ -226,7 +226,7 @@ it("says that any server can lead on etcd", () => {
 	const lost = { ...cluster(["n1", "n2", "n3"], ["n2", "n3"]), leader: "n1:8300", isOnEtcd: true, etcd };
 	const found = findings({ ...healthy, ...lost }, nowMs);
 	expect(found.map(({ code }) => code)).toEqual(["SERVER_FAILED", "SERVER_FAILED", "NO_SPARE_SERVER"]);
-	expect(findingsText(found, 80)).not.toContain("data directory");
+	expect(formatFindings(found, 80)).not.toContain("data directory");
 });
 
 it("hides passwords in the output of checks", () => {
@@ -236,7 +236,7 @@ it("hides passwords in the output of checks", () => {
 
 it("counts findings of one kind instead of printing hundreds, and fits 80 columns", () => {
 	const many = Array.from({ length: 300 }, (_, at) => check({ ServiceID: `web-${at}` }).unhealthy[0] as HealthCheck);
-	const text = findingsText(findings({ ...healthy, unhealthy: many }, nowMs), 80);
+	const text = formatFindings(findings({ ...healthy, unhealthy: many }, nowMs), 80);
 	expect(text).toContain("SERVICE_CRITICAL: 295 more; use -format=json to list them all");
 	expect(text.split("\n").length).toBeLessThan(30);
 	expect(Math.max(...text.split("\n").map((line) => line.length))).toBeLessThanOrEqual(80);
@@ -244,12 +244,12 @@ it("counts findings of one kind instead of printing hundreds, and fits 80 column
 
 it("names expired certificates as the cause if no server leads", () => {
 	const expired = { source: "n1:8300", notBeforeMs: 0, notAfterMs: nowMs - 1 };
-	const adviceFor = (isOfServer: boolean) => {
+	const adviceFor = (isServerCertificate: boolean) => {
 		const facts = {
 			...healthy,
 			...cluster(["n1", "n2", "n3"]),
 			leader: "",
-			certificates: [{ ...expired, isOfServer }],
+			certificates: [{ ...expired, isServerCertificate }],
 		};
 		return findings(facts, nowMs).find(({ code }) => code === "NO_LEADER")?.advice;
 	};
@@ -278,7 +278,7 @@ it.each<[string, Partial<Facts>]>([
 
 const textOf = (change: Partial<Facts>) => {
 	const facts = { ...healthy, ...change };
-	return statusText(verdictOf(facts, nowMs), { width: 80, nowMs });
+	return formatClusterStatus(buildVerdict(facts, nowMs), { width: 80, nowMs });
 };
 
 it("prints the verdict first, and one line for each service that is not healthy", () => {

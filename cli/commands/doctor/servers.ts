@@ -2,7 +2,7 @@ import type { Client } from "../../../client/index.ts";
 import type { AgentMember, AutopilotState, LostServer } from "../../../lib/api/index.ts";
 import { serverFacts } from "../../../lib/api/verdict/agent-facts.ts";
 import type { KeyringFact, ServerFact } from "../../../lib/api/verdict/facts.ts";
-import { ifUnanswered } from "../unanswered.ts";
+import { fallbackOnFailure } from "../unanswered.ts";
 
 /**
  * Reads the Raft servers. Without a leader, the queried server responds from its own log, which shows whether the
@@ -15,7 +15,7 @@ export async function readServers(
 ): Promise<readonly ServerFact[]> {
 	const options = { timeoutMs, ...(hasLeader ? {} : { stale: true }) };
 	const configuration = await client.operator.raftConfiguration(options);
-	const health = hasLeader ? await client.operator.autopilotHealth(options).catch(ifUnanswered(undefined)) : undefined;
+	const health = hasLeader ? await client.operator.autopilotHealth(options).catch(fallbackOnFailure(undefined)) : undefined;
 	return serverFacts(configuration.Servers, health?.Servers ?? [], members);
 }
 

@@ -16,9 +16,9 @@ const ports = [
  * Checks whether another program uses one of the agent's default ports, so that an agent cannot start at this address.
  * Returns a description of the conflict, or undefined if all ports are free or the address belongs to another machine.
  */
-export async function takenPort(httpAddress: string): Promise<string | undefined> {
+export async function findPortConflict(httpAddress: string): Promise<string | undefined> {
 	const host = /^https?:\/\/(\[[^\]]+\]|[^:/]+)/.exec(httpAddress)?.[1]?.replace(/^\[(.*)\]$/, "$1");
-	if (host === undefined || !isHere(host)) return undefined;
+	if (host === undefined || !isLocalAddress(host)) return undefined;
 	const address = host === "localhost" ? "127.0.0.1" : host;
 
 	// If the gossip port is in use, an agent is running or starting on this machine, with its HTTP API at another
@@ -32,7 +32,7 @@ export async function takenPort(httpAddress: string): Promise<string | undefined
 	return undefined;
 }
 
-function isHere(host: string): boolean {
+function isLocalAddress(host: string): boolean {
 	if (host === "localhost" || host.startsWith("127.") || host === "::1") return true;
 	return Object.values(networkInterfaces()).some((all) => (all ?? []).some(({ address }) => address === host));
 }

@@ -40,26 +40,26 @@ function copyCommand(name: string, about: string, move: boolean): Command {
 			}
 
 			return withClient(values, io, async (client) => {
-				const pairs = recurse ? (await client.kv.list(from)).value : await one(client, from);
+				const pairs = recurse ? (await client.kv.list(from)).value : await readSingleKey(client, from);
 				if (pairs.length === 0) {
 					const hasMore = !recurse && (await client.kv.keys(from, { separator: "/" })).value.length > 0;
 					const hint = hasMore ? `; -recurse ${move ? "renames" : "copies"} the keys that begin with it` : "";
 					throw new DiscoError("KV_NOT_FOUND", recurse ? `no key begins with ${from}` : `no key ${from} exists${hint}`);
 				}
 
-				if (pairs.length > 1 && (await copyAtOnce(client, { from, to, move, force: values.force === true }))) {
+				if (pairs.length > 1 && (await copyAtomically(client, { from, to, move, force: values.force === true }))) {
 					for (const { Key } of pairs) io.stdout(doneLine(move, Key, to + Key.slice(from.length)));
 					return 0;
 				}
 
 				// A copy takes up to two operations per key, and a move three. All operations for one key must be in the same
 				// transaction.
-				const step = Math.floor(operationsMax / (move ? 3 : 2));
-				for (let start = 0; start < pairs.length; start += step) {
-					const slice = pairs
-						.slice(start, start + step)
+				const batchSize = Math.floor(operationsMax / (move ? 3 : 2));
+				for (let start = 0; start < pairs.length; start += batchSize) {
+					const batch = pairs
+						.slice(start, start + batchSize)
 						.map((pair) => ({ pair, to: to + pair.Key.slice(from.length) }));
-					const operations = slice.flatMap((each) => operationsOf(each, { move, force: values.force === true }));
+					const operations = batch.flatMap((each) => buildOperations(each, { move, force: values.force === true }));
 
 					const result = await client.txn.kv(operations);
 					if (!result.committed) {
@@ -68,7 +68,7 @@ function copyCommand(name: string, about: string, move: boolean): Command {
 						throw new DiscoError("KV_CONFLICT", `${reasons} (${done}); -force overwrites existing keys`);
 					}
 
-					for (const each of slice) io.stdout(doneLine(move, each.pair.Key, each.to));
+					for (const each of batch) io.stdout(doneLine(move, each.pair.Key, each.to));
 				}
 				return 0;
 			});
@@ -80,7 +80,7 @@ function copyCommand(name: string, about: string, move: boolean): Command {
  * Copies all keys atomically. Returns false if the agent cannot do that, because Consul's agents have no such endpoint,
  * and the size of an atomic copy is limited.
  */
-async function copyAtOnce(
+async function copyAtomically(
 	client: Client,
 	{
 		from,
@@ -112,7 +112,7 @@ function doneLine(move: boolean, from: string, to: string): string {
 	return `${move ? "Moved" : "Copied"}: ${from} -> ${to}\n`;
 }
 
-async function one(client: Client, key: string): Promise<readonly KvPair[]> {
+async function readSingleKey(client: Client, key: string): Promise<readonly KvPair[]> {
 	const { value } = await client.kv.get(key);
 	return value === undefined ? [] : [value];
 }
@@ -121,7 +121,7 @@ async function one(client: Client, key: string): Promise<readonly KvPair[]> {
  * Returns the operations for one key. A move deletes the source only if it has not changed since it was read, so that
  * no write is lost.
  */
-function operationsOf(
+function buildOperations(
 	{ pair, to }: { readonly pair: KvPair; readonly to: string },
 	{ move, force }: { readonly move: boolean; readonly force: boolean },
 ): TxnKvOperation[] {

@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 
-const neighboursShownMax = 20;
+const siblingsShownMax = 20;
 
 export const kvDelete = simpleCommand({
 	usage: "[options] KEY or PREFIX",
@@ -30,7 +30,7 @@ matches "app-old/". It is not an error if no key matches.`,
 		return withClient(values, io, async (client) => {
 			// Consul does not check whether the key exists, and neither does this command with DISCO_COMPAT=1.
 			const found =
-				isCompatible(io) || values.cas === true ? [key] : await existing(client, key, values.recurse === true);
+				isCompatible(io) || values.cas === true ? [key] : await findExisting(client, key, values.recurse === true);
 
 			const deleted = await client.kv.delete(key, {
 				...(values.recurse === true ? { recurse: true } : {}),
@@ -48,28 +48,28 @@ matches "app-old/". It is not an error if no key matches.`,
 				io.stdout(`Nothing to remove: ${problem}\n`);
 				return 0;
 			}
-			io.stdout(values.recurse === true ? removedText(key, found) : `Removed: ${key}\n`);
+			io.stdout(values.recurse === true ? describeRemoval(key, found) : `Removed: ${key}\n`);
 			return 0;
 		});
 	},
 });
 
 /** Returns the key, or the keys and directories that begin with the prefix. */
-async function existing(client: Client, key: string, isPrefix: boolean): Promise<readonly string[]> {
+async function findExisting(client: Client, key: string, isPrefix: boolean): Promise<readonly string[]> {
 	if (isPrefix) return (await client.kv.keys(key, { separator: "/" })).value;
 	return (await client.kv.get(key)).value === undefined ? [] : [key];
 }
 
 /** Describes a recursive delete. If the prefix has no trailing slash, it also lists the siblings that matched. */
-function removedText(prefix: string, removed: readonly string[]): string {
+function describeRemoval(prefix: string, removed: readonly string[]): string {
 	const own = cleanKey(prefix);
 	const isDirectory = own === "" || own.endsWith("/");
-	const neighbours = isDirectory ? [] : removed.filter((key) => ![prefix, own, `${own}/`].includes(key));
+	const siblings = isDirectory ? [] : removed.filter((key) => ![prefix, own, `${own}/`].includes(key));
 
-	const lines = neighbours
-		.slice(0, neighboursShownMax)
+	const lines = siblings
+		.slice(0, siblingsShownMax)
 		.map((key) => `Also removed, because it begins with ${own}: ${key}\n`);
-	if (neighbours.length > lines.length) lines.push(`and ${neighbours.length - lines.length} more\n`);
+	if (siblings.length > lines.length) lines.push(`and ${siblings.length - lines.length} more\n`);
 	return `Removed everything below: ${prefix}\n${lines.join("")}`;
 }
 

@@ -6,10 +6,10 @@ import { readBytes } from "../../../lib/node/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { fileReason } from "../../output/file-reason.ts";
+import { describeFileError } from "../../output/file-reason.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { isPrintedJson, parsePrinted } from "./printed.ts";
-import { shownValue } from "./shown.ts";
+import { previewValue } from "./shown.ts";
 
 const exitCodeDifferent = 1;
 
@@ -35,28 +35,28 @@ The exit code is 0 if they are equal and 1 if they differ. Lines begin with - (o
 		const [from = "", to = ""] = rest.map((each) => (each.startsWith("@") ? each : cleanKey(each)));
 
 		return withClient(values, io, async (client, read) => {
-			const list = async (given: string): Promise<Entries | undefined> => {
-				if (given.startsWith("@")) return undefined;
-				const { value } = await client.kv.list(given, read);
+			const list = async (argument: string): Promise<Entries | undefined> => {
+				if (argument.startsWith("@")) return undefined;
+				const { value } = await client.kv.list(argument, read);
 				return new Map(value.map(({ Key, Value }) => [Key, Value ?? ""]));
 			};
 
 			const [storedLeft, storedRight] = [await list(from), await list(to)];
 			const isBase64 = values.base64 === true;
-			const left = storedLeft ?? (await fileEntries(from.slice(1), { other: to, stored: storedRight, isBase64 }));
-			const right = storedRight ?? (await fileEntries(to.slice(1), { other: from, stored: storedLeft, isBase64 }));
+			const left = storedLeft ?? (await readFileEntries(from.slice(1), { other: to, stored: storedRight, isBase64 }));
+			const right = storedRight ?? (await readFileEntries(to.slice(1), { other: from, stored: storedLeft, isBase64 }));
 
-			for (const [at, stored] of [storedLeft, storedRight].entries()) {
-				if (stored?.size === 0) io.stderr(`${nothingBelow(rest[at] ?? "")}\n`);
+			for (const [index, stored] of [storedLeft, storedRight].entries()) {
+				if (stored?.size === 0) io.stderr(`${emptyPrefixWarning(rest[index] ?? "")}\n`);
 			}
 
 			// When two prefixes are compared, strip them from the keys. A file contains full keys, so the other side then
 			// keeps its prefix too.
-			const whole = from.startsWith("@") || to.startsWith("@");
-			const changes = difference(whole ? left : below(left, from), whole ? right : below(right, to));
+			const usesFullKeys = from.startsWith("@") || to.startsWith("@");
+			const changes = difference(usesFullKeys ? left : withoutPrefix(left, from), usesFullKeys ? right : withoutPrefix(right, to));
 
 			if (values.quiet !== true) {
-				io.stdout(json ? jsonText(changes.map(changeJson)) : changes.map((change) => `${lineOf(change)}\n`).join(""));
+				io.stdout(json ? jsonText(changes.map(changeJson)) : changes.map((change) => `${formatChange(change)}\n`).join(""));
 			}
 			return changes.length === 0 ? 0 : exitCodeDifferent;
 		});
@@ -78,17 +78,17 @@ export function difference(left: Entries, right: Entries): readonly Change[] {
 		.filter(({ before, after }) => before !== after);
 }
 
-function lineOf({ key, before, after }: Change): string {
-	if (after === undefined) return `- ${key}: ${shownValue(before)}`;
-	if (before === undefined) return `+ ${key}: ${shownValue(after)}`;
-	return `~ ${key}: ${shownValue(before)} -> ${shownValue(after)}`;
+function formatChange({ key, before, after }: Change): string {
+	if (after === undefined) return `- ${key}: ${previewValue(before)}`;
+	if (before === undefined) return `+ ${key}: ${previewValue(after)}`;
+	return `~ ${key}: ${previewValue(before)} -> ${previewValue(after)}`;
 }
 
 function changeJson({ key, before, after }: Change): object {
 	return { Key: key, From: before ?? null, To: after ?? null };
 }
 
-function below(entries: Entries, prefix: string): Entries {
+function withoutPrefix(entries: Entries, prefix: string): Entries {
 	return new Map([...entries].map(([key, value]) => [key.slice(prefix.length), value]));
 }
 
@@ -96,7 +96,7 @@ function below(entries: Entries, prefix: string): Entries {
  * Returns the warning for a prefix that has no keys. A mistyped prefix would otherwise look like a real difference, or
  * like a match.
  */
-function nothingBelow(prefix: string): string {
+function emptyPrefixWarning(prefix: string): string {
 	return `No key begins with ${prefix}${existsSync(prefix) ? `; use @${prefix} to read the file` : ""}`;
 }
 
@@ -108,18 +108,18 @@ interface FileOptions {
 	readonly isBase64: boolean;
 }
 
-async function fileEntries(path: string, { other, stored, isBase64 }: FileOptions): Promise<Entries> {
+async function readFileEntries(path: string, { other, stored, isBase64 }: FileOptions): Promise<Entries> {
 	const bytes = await readBytes(path, { maxBytes: exportBytesMax }).catch((error: unknown) => {
 		if (errorCode(error) === "FILE_TOO_LARGE") throw error;
-		throw new DiscoError("FILE_UNREADABLE", `cannot read file ${path}: ${fileReason(error)}`);
+		throw new DiscoError("FILE_UNREADABLE", `cannot read file ${path}: ${describeFileError(error)}`);
 	});
 
-	const { text, encoding } = textOf(bytes, path);
-	const inText = (name: string) => Buffer.from(name).toString(encoding);
+	const { text, encoding } = decodeFile(bytes, path);
+	const toFileEncoding = (name: string) => Buffer.from(name).toString(encoding);
 	const entries = parsePrinted(text, {
 		name: path,
-		prefix: stored === undefined ? "" : inText(other),
-		known: new Set([...(stored?.keys() ?? [])].map(inText)),
+		prefix: stored === undefined ? "" : toFileEncoding(other),
+		known: new Set([...(stored?.keys() ?? [])].map(toFileEncoding)),
 		encoding,
 	});
 
@@ -141,7 +141,7 @@ async function fileEntries(path: string, { other, stored, isBase64 }: FileOption
  * Decodes a file. `kv get -recurse` also prints binary values, so a file that is not UTF-8 is decoded as Latin-1 to
  * preserve its bytes.
  */
-function textOf(bytes: Buffer, path: string): { readonly text: string; readonly encoding: "utf8" | "latin1" } {
+function decodeFile(bytes: Buffer, path: string): { readonly text: string; readonly encoding: "utf8" | "latin1" } {
 	try {
 		return { text: decodeText(bytes, path), encoding: "utf8" };
 	} catch (error) {

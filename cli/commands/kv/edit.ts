@@ -24,8 +24,8 @@ no other client changed it in the meantime.`,
 		const editor = io.env["VISUAL"] || io.env["EDITOR"] || "vi";
 
 		return withClient(values, io, async (client) => {
-			const present = (await client.kv.get(key)).value;
-			const before = present === undefined ? Buffer.alloc(0) : kvBytes(present);
+			const current = (await client.kv.get(key)).value;
+			const before = current === undefined ? Buffer.alloc(0) : kvBytes(current);
 
 			// Only this user can read the directory, because the value may be a secret.
 			const dir = await mkdtemp(join(tmpdir(), "disco-edit-"));
@@ -38,15 +38,15 @@ no other client changed it in the meantime.`,
 				await runEditor(editor, file);
 				const after = await readBytes(file);
 
-				isDone = present !== undefined && after.equals(before);
+				isDone = current !== undefined && after.equals(before);
 				if (isDone) {
 					io.stdout(`Unchanged: ${key}\n`);
 					return 0;
 				}
 
 				isDone = await client.kv.put(key, after, {
-					cas: present?.ModifyIndex ?? 0,
-					...(present === undefined ? {} : { flags: present.Flags }),
+					cas: current?.ModifyIndex ?? 0,
+					...(current === undefined ? {} : { flags: current.Flags }),
 				});
 				if (!isDone) throw new DiscoError("KV_CONFLICT", `another client changed ${key} in the meantime`);
 				io.stdout(`Written: ${key}\n`);

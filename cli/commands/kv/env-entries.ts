@@ -2,9 +2,9 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { KvEntry } from "../../../lib/formats/kv-export.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { type Assignment, readAssignments } from "../../../registrator/sources/compose/env-file.ts";
-import { fillIn, type Lookup } from "../../../registrator/sources/compose/variables.ts";
+import { interpolate, type Lookup } from "../../../registrator/sources/compose/variables.ts";
 import type { CommandIo } from "../../command.ts";
-import { dataArgument } from "../../input/data-argument.ts";
+import { readDataArgument } from "../../input/data-argument.ts";
 
 const fileBytesMax = 1024 * 1024;
 const quotingAdvice = "to keep a dollar sign, put the value in single quotes";
@@ -17,7 +17,7 @@ const quotingAdvice = "to keep a dollar sign, put the value in single quotes";
  */
 export async function readEnvEntries(given: string, io: CommandIo): Promise<readonly KvEntry[]> {
 	const name = given === "-" ? "standard input" : given.replace(/^@/, "");
-	const data = await dataArgument(given === "-" ? given : `@${name}`, io, { maxBytes: fileBytesMax });
+	const data = await readDataArgument(given === "-" ? given : `@${name}`, io, { maxBytes: fileBytesMax });
 	const text = decodeText(data, name);
 
 	try {
@@ -43,9 +43,9 @@ export function parseVariables(
 	const lookUp: Lookup = (name) => environment.get(name) ?? variables.get(name);
 
 	for (const assignment of readAssignments(text)) {
-		const { name, line, text: written } = assignment;
+		const { name, line, text: rawValue } = assignment;
 		const { value, warning } =
-			written === undefined ? inheritValue(environment.get(name)) : expandValue(assignment, written, lookUp);
+			rawValue === undefined ? inheritValue(environment.get(name)) : expandValue(assignment, rawValue, lookUp);
 
 		if (value !== undefined) variables.set(name, value);
 		if (warning !== undefined) warnings.push(`line ${line}: ${warning}`);
@@ -63,14 +63,14 @@ function inheritValue(value: string | undefined): Expanded {
 	return { warning: "skipped, because it has no value; use NAME=value, and put quotes around a multi-line value" };
 }
 
-function expandValue({ name, line, isLiteral, hasTail }: Assignment, written: string, lookUp: Lookup): Expanded {
-	const refuse = (problem: string) =>
+function expandValue({ name, line, isLiteral, hasTail }: Assignment, rawValue: string, lookUp: Lookup): Expanded {
+	const invalidValue = (problem: string) =>
 		new DiscoError("ARGUMENT_INVALID", `line ${line}: the value of ${name} ${problem}`);
-	if (hasTail) throw refuse("continues after its closing quote; use a backslash to escape quotes inside the value");
-	if (isLiteral) return { value: written };
+	if (hasTail) throw invalidValue("continues after its closing quote; use a backslash to escape quotes inside the value");
+	if (isLiteral) return { value: rawValue };
 
 	// Braces show that a variable is intended, but `$word` and `$$` also occur in passwords and password hashes.
-	let mayBeAccident = written.includes("$$");
+	let mayBeAccident = rawValue.includes("$$");
 	let lacksVariable = false;
 	const recordingLookUp: Lookup = (variable, reference) => {
 		const found = lookUp(variable);
@@ -81,13 +81,13 @@ function expandValue({ name, line, isLiteral, hasTail }: Assignment, written: st
 
 	let value: string;
 	try {
-		value = fillIn(written, recordingLookUp);
+		value = interpolate(rawValue, recordingLookUp);
 	} catch {
 		// The original error quotes the value.
-		throw refuse(`has a variable that is malformed, too long, or required but not set; ${quotingAdvice}`);
+		throw invalidValue(`has a variable that is malformed, too long, or required but not set; ${quotingAdvice}`);
 	}
 
-	if (lacksVariable) throw refuse(`uses a variable that is not set; set it or, ${quotingAdvice}`);
+	if (lacksVariable) throw invalidValue(`uses a variable that is not set; set it or, ${quotingAdvice}`);
 	if (!mayBeAccident) return { value };
 	return { value, warning: `$NAME or $$ in the value of ${name} was replaced; ${quotingAdvice}` };
 }

@@ -21,30 +21,30 @@ export const kvGet = simpleCommand({
 	},
 	async run({ values, rest }, io) {
 		const json = wantsJson(values.format);
-		const many = values.keys === true || values.recurse === true;
-		requireArguments(rest, many ? 0 : 1, 1, many ? "at most one PREFIX" : "one KEY");
+		const isPrefix = values.keys === true || values.recurse === true;
+		requireArguments(rest, isPrefix ? 0 : 1, 1, isPrefix ? "at most one PREFIX" : "one KEY");
 
 		const key = rest[0] ?? "";
-		const shown = (pair: KvPair) => (values.base64 === true ? (pair.Value ?? "") : kvBytes(pair));
+		const printableValue = (pair: KvPair) => (values.base64 === true ? (pair.Value ?? "") : kvBytes(pair));
 		// An empty list may be correct, so the exit code stays 0.
-		const noKeys = () => io.stderr(key === "" ? "No keys exist\n" : `No key begins with ${key}\n`);
+		const warnNoKeys = () => io.stderr(key === "" ? "No keys exist\n" : `No key begins with ${key}\n`);
 
 		return withClient(values, io, async (client, read) => {
 			if (values.keys === true) {
 				const names = await client.kv.keys(key, { ...read, separator: values.separator ?? "/" });
-				if (names.value.length === 0) noKeys();
+				if (names.value.length === 0) warnNoKeys();
 				io.stdout(json ? jsonText(names.value) : names.value.map((name) => `${name}\n`).join(""));
 				return 0;
 			}
 
 			if (values.recurse === true) {
 				const entries = (await client.kv.list(key, read)).value;
-				if (entries.length === 0) noKeys();
+				if (entries.length === 0) warnNoKeys();
 				if (json) io.stdout(jsonText(entries));
 				else
 					entries.forEach((pair, index) => {
-						if (values.detailed === true) line(io.stdout, `${index > 0 ? "\n" : ""}${details(pair)}`, shown(pair));
-						else line(io.stdout, `${pair.Key}:`, shown(pair));
+						if (values.detailed === true) printValue(io.stdout, `${index > 0 ? "\n" : ""}${formatDetails(pair)}`, printableValue(pair));
+						else printValue(io.stdout, `${pair.Key}:`, printableValue(pair));
 					});
 				return 0;
 			}
@@ -57,20 +57,20 @@ export const kvGet = simpleCommand({
 			}
 
 			if (json) io.stdout(jsonText(found));
-			else if (values.detailed === true) line(io.stdout, details(found), shown(found));
-			else line(io.stdout, "", shown(found));
+			else if (values.detailed === true) printValue(io.stdout, formatDetails(found), printableValue(found));
+			else printValue(io.stdout, "", printableValue(found));
 			return 0;
 		});
 	},
 });
 
 /** Writes a value unchanged, because values are bytes and not always text. */
-function line(stdout: (text: string | Uint8Array) => void, before: string, value: string | Uint8Array): void {
-	stdout(Buffer.concat([Buffer.from(before), Buffer.from(value), Buffer.from("\n")]));
+function printValue(stdout: (text: string | Uint8Array) => void, label: string, value: string | Uint8Array): void {
+	stdout(Buffer.concat([Buffer.from(label), Buffer.from(value), Buffer.from("\n")]));
 }
 
 /** Formats all fields of a key except the value, which the caller prints in the last column. */
-function details(pair: KvPair): string {
+function formatDetails(pair: KvPair): string {
 	const rows = columns([
 		["CreateIndex", String(pair.CreateIndex)],
 		["Flags", String(pair.Flags)],

@@ -5,8 +5,8 @@ import { exportBytesMax, type KvEntry, parseExport } from "../../../lib/formats/
 import { decodeText } from "../../../lib/text/index.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { dataArgument } from "../../input/data-argument.ts";
-import { adviceFor } from "../../output/error-advice.ts";
+import { readDataArgument } from "../../input/data-argument.ts";
+import { messageWithAdvice } from "../../output/error-advice.ts";
 import { createProgress } from "../../output/progress.ts";
 
 export const kvImport = simpleCommand({
@@ -39,18 +39,18 @@ With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments a
 		if (entries.length === 0 && !isCompatible(io)) io.stderr("Nothing was written: the data has no keys\n");
 
 		return withClient(values, io, async (client) => {
-			if (await importAtOnce(client, entries)) {
+			if (await importAtomically(client, entries)) {
 				for (const { key } of entries) io.stdout(`Written: ${key}\n`);
 				return 0;
 			}
 
-			await tryDoubtful(client, entries);
+			await precheckRiskyEntries(client, entries);
 			const progress = createProgress("keys written", entries.length);
 
-			for (const [at, { key, flags, value }] of entries.entries()) {
+			for (const [index, { key, flags, value }] of entries.entries()) {
 				await client.kv.put(key, value, { flags }).catch((error: unknown) => {
 					progress.end();
-					throw stopped(key, error, at === 0 ? "nothing was written" : `${at} of ${entries.length} keys were written`);
+					throw importError(key, error, index === 0 ? "nothing was written" : `${index} of ${entries.length} keys were written`);
 				});
 				io.stdout(`Written: ${key}\n`);
 				progress.add(1);
@@ -70,7 +70,7 @@ async function readEntries(given: string, format: string, io: CommandIo): Promis
 		throw new DiscoError("ARGUMENT_INVALID", `DATA is the name of a file; use @${given} to read it`);
 
 	const name = given.startsWith("@") ? given.slice(1) : "the data";
-	const text = decodeText(await dataArgument(given, io, { maxBytes: exportBytesMax }), name);
+	const text = decodeText(await readDataArgument(given, io, { maxBytes: exportBytesMax }), name);
 	if (/^(?:export )?\w+=/m.test(text))
 		throw new DiscoError("ARGUMENT_INVALID", `${name} contains NAME=value lines instead of JSON; add -format env`);
 	return parseExport(text, name);
@@ -80,9 +80,9 @@ async function readEntries(given: string, format: string, io: CommandIo): Promis
  * Writes all keys atomically. Returns false if that is impossible, because the agent is Consul or the data is too
  * large.
  */
-async function importAtOnce(client: Client, entries: readonly KvEntry[]): Promise<boolean> {
+async function importAtomically(client: Client, entries: readonly KvEntry[]): Promise<boolean> {
 	const sizeBytes = entries.reduce((sum, { value }) => sum + value.length, 0);
-	if (entries.length < 2 || entries.length > entriesAtOnceMax || sizeBytes > bytesAtOnceMax) return false;
+	if (entries.length < 2 || entries.length > atomicEntriesMax || sizeBytes > atomicBytesMax) return false;
 
 	const pairs = entries.map(({ key, value, flags }) => ({ Key: key, Value: value.toString("base64"), Flags: flags }));
 	try {
@@ -100,32 +100,32 @@ async function importAtOnce(client: Client, entries: readonly KvEntry[]): Promis
 }
 
 /** The agent never writes more keys or bytes than this atomically, so a larger request is not even sent. */
-const entriesAtOnceMax = 4_096;
-const bytesAtOnceMax = 2 * 1024 * 1024;
+const atomicEntriesMax = 4_096;
+const atomicBytesMax = 2 * 1024 * 1024;
 
 /** An index that no key has, so the agent validates the request but writes nothing. */
-const indexOfNoKey = Number.MAX_SAFE_INTEGER;
+const impossibleIndex = Number.MAX_SAFE_INTEGER;
 
 /**
  * Checks whether the agent accepts the entries that it is most likely to reject: the largest value, and a key with
  * control characters. This way, an import fails before the first key is written, not halfway through.
  */
-async function tryDoubtful(client: Client, entries: readonly KvEntry[]): Promise<void> {
+async function precheckRiskyEntries(client: Client, entries: readonly KvEntry[]): Promise<void> {
 	if (entries.length < 2) return;
 
 	const largest = entries.reduce((found, each) => (each.value.length > found.value.length ? each : found));
 	const unprintable = entries.find(({ key }) => /\p{Cc}/u.test(key));
 	for (const { key, value } of new Set([largest, ...(unprintable === undefined ? [] : [unprintable])])) {
-		await client.kv.put(key, value, { cas: indexOfNoKey }).catch((error: unknown) => {
-			throw stopped(key, error, "nothing was written");
+		await client.kv.put(key, value, { cas: impossibleIndex }).catch((error: unknown) => {
+			throw importError(key, error, "nothing was written");
 		});
 	}
 }
 
-function stopped(key: string, error: unknown, done: string): DiscoError {
+function importError(key: string, error: unknown, progressNote: string): DiscoError {
 	return new DiscoError(
 		"KV_IMPORT_STOPPED",
-		`failed to write key ${JSON.stringify(key)}: ${adviceFor(error)}; ${done}`,
+		`failed to write key ${JSON.stringify(key)}: ${messageWithAdvice(error)}; ${progressNote}`,
 		{ cause: error },
 	);
 }

@@ -5,7 +5,7 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { fittedColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { shownValue } from "./shown.ts";
+import { previewValue } from "./shown.ts";
 
 export const kvLog = simpleCommand({
 	usage: "[options] KEY",
@@ -21,7 +21,7 @@ export const kvLog = simpleCommand({
 		requireArguments(rest, 1, 1, "one KEY");
 		const json = wantsJson(values.format);
 
-		const revisions = await withClient(values, io, (client) => kvRevisions(client, rest[0] ?? ""));
+		const revisions = await withClient(values, io, (client) => readKvRevisions(client, rest[0] ?? ""));
 		if (json) {
 			io.stdout(jsonText(revisions));
 			return 0;
@@ -30,7 +30,7 @@ export const kvLog = simpleCommand({
 		if (revisions.length === 0) io.stderr(`No earlier value of ${rest[0]} is stored; ${historyAdvice}\n`);
 		else
 			io.stdout(
-				fittedColumns(withNotes([["Index", "Time", "Author", "Value"], ...revisions.map(row)], revisions), {
+				fittedColumns(withNotes([["Index", "Time", "Author", "Value"], ...revisions.map(formatRow)], revisions), {
 					width: io.columns,
 					expendable: ["Author"],
 				}),
@@ -44,7 +44,7 @@ export const historyAdvice =
 	'agents keep 10 values of each key, unless their kv_history setting overrides that, as in kv_history { "app/" = "20" }';
 
 /** Reads the revisions of a key. Fails with `NOT_SUPPORTED` if the agent keeps no history, like Consul's agents. */
-export async function kvRevisions(client: Client, key: string): Promise<readonly KvRevision[]> {
+export async function readKvRevisions(client: Client, key: string): Promise<readonly KvRevision[]> {
 	try {
 		return (await client.kv.history(key)).value;
 	} catch (error) {
@@ -59,10 +59,10 @@ function withNotes(
 	revisions: readonly KvRevision[],
 ): readonly (readonly string[])[] {
 	if (!revisions.some(({ Note }) => Note)) return rows;
-	return rows.map((cells, at) => [...cells, at === 0 ? "Note" : revisions[at - 1]?.Note || "-"]);
+	return rows.map((cells, index) => [...cells, index === 0 ? "Note" : revisions[index - 1]?.Note || "-"]);
 }
 
-function row({ Index, Time, Author, Deleted, Value }: KvRevision): readonly string[] {
+function formatRow({ Index, Time, Author, Deleted, Value }: KvRevision): readonly string[] {
 	const time = Time.startsWith("1970-") ? "-" : Time;
-	return [String(Index), time, Author || "-", Deleted ? "(deleted)" : shownValue(Value)];
+	return [String(Index), time, Author || "-", Deleted ? "(deleted)" : previewValue(Value)];
 }

@@ -97,8 +97,8 @@ const colonsMax = 32;
 function colonAfterKey(line: string, start: number, known: ReadonlySet<string>): number {
 	const first = line.indexOf(":", start);
 	let found = first;
-	for (let at = first, count = 0; at >= 0 && count < colonsMax; at = line.indexOf(":", at + 1), count++)
-		if (known.has(line.slice(0, at))) found = at;
+	for (let position = first, count = 0; position >= 0 && count < colonsMax; position = line.indexOf(":", position + 1), count++)
+		if (known.has(line.slice(0, position))) found = position;
 	return found;
 }
 

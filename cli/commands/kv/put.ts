@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { fromBase64 } from "../../../lib/formats/kv-export.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { dataArgument } from "../../input/data-argument.ts";
+import { readDataArgument } from "../../input/data-argument.ts";
 
 export const kvPut = simpleCommand({
 	usage: "[options] KEY [VALUE]",
@@ -37,11 +37,11 @@ export const kvPut = simpleCommand({
 		if (locking && values.session === undefined) {
 			throw new DiscoError("ARGUMENT_INVALID", "-acquire and -release need a session ID; add -session");
 		}
-		if (rest.length === 1 && !locking && !isCompatible(io)) refuseAssignment(key);
+		if (rest.length === 1 && !locking && !isCompatible(io)) rejectAssignment(key);
 
-		const given = await dataArgument(valueText, io);
-		const value = values.base64 === true ? decoded(given, io) : given;
-		const flags = flagsNumber(values.flags ?? "0");
+		const given = await readDataArgument(valueText, io);
+		const value = values.base64 === true ? decodeBase64Value(given, io) : given;
+		const flags = parseKeyFlags(values.flags ?? "0");
 
 		return withClient(values, io, async (client) => {
 			const written = await client.kv.put(key, value, {
@@ -67,7 +67,7 @@ export const kvPut = simpleCommand({
 });
 
 /** Rejects `KEY=VALUE`, which would put the value, often a password, into the name of an empty key. */
-function refuseAssignment(word: string): void {
+function rejectAssignment(word: string): void {
 	const [, key] = /^([^=]+)=[^=]/.exec(word) ?? [];
 	if (key === undefined) return;
 	throw new DiscoError(
@@ -76,7 +76,7 @@ function refuseAssignment(word: string): void {
 	);
 }
 
-function decoded(given: Buffer, io: CommandIo): Buffer {
+function decodeBase64Value(given: Buffer, io: CommandIo): Buffer {
 	const bytes = fromBase64(given.toString("latin1").trim());
 	if (bytes !== undefined) return bytes;
 
@@ -87,7 +87,7 @@ function decoded(given: Buffer, io: CommandIo): Buffer {
 	return Buffer.alloc(0);
 }
 
-function flagsNumber(text: string): bigint {
+function parseKeyFlags(text: string): bigint {
 	const value = /^\d{1,20}$/.test(text) ? BigInt(text) : -1n;
 	if (value < 0n || value > 0xffff_ffff_ffff_ffffn) {
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -flags: "${text}" is not a whole number from 0 to 2^64-1`);

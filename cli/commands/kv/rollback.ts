@@ -2,7 +2,7 @@ import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { historyAdvice, kvRevisions } from "./log.ts";
+import { historyAdvice, readKvRevisions } from "./log.ts";
 
 export const kvRollback = simpleCommand({
 	usage: "[options] KEY",
@@ -19,26 +19,26 @@ export const kvRollback = simpleCommand({
 		const [key = ""] = rest;
 
 		return withClient(values, io, async (client) => {
-			const present = (await client.kv.get(key)).value;
-			const presentIndex = present?.ModifyIndex ?? 0;
-			const revisions = await kvRevisions(client, key);
+			const current = (await client.kv.get(key)).value;
+			const currentIndex = current?.ModifyIndex ?? 0;
+			const revisions = await readKvRevisions(client, key);
 
 			// Without an index, find the newest earlier value. Skip deletions, because they have no value.
 			const wanted =
 				values.index === undefined
-					? revisions.findLast(({ Index, Deleted }) => Index !== presentIndex && !Deleted)
+					? revisions.findLast(({ Index, Deleted }) => Index !== currentIndex && !Deleted)
 					: revisions.findLast(({ Index }) => Index <= (values.index ?? 0));
 			if (wanted === undefined) {
-				const hasEarlier = revisions.some(({ Index }) => Index !== presentIndex);
+				const hasEarlier = revisions.some(({ Index }) => Index !== currentIndex);
 				const next = !hasEarlier ? historyAdvice : `disco kv log ${shellWord(key)} lists the stored values`;
 				throw new DiscoError("KV_NOT_FOUND", `no such value of ${key} is stored; ${next}`);
 			}
 
 			const done = wanted.Deleted
-				? present === undefined || (await client.kv.delete(key, { cas: presentIndex }))
+				? current === undefined || (await client.kv.delete(key, { cas: currentIndex }))
 				: await client.kv.put(key, Buffer.from(wanted.Value ?? "", "base64"), {
 						flags: wanted.Flags,
-						cas: presentIndex,
+						cas: currentIndex,
 					});
 			if (!done)
 				throw new DiscoError(

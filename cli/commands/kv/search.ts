@@ -30,9 +30,9 @@ printed. The search is case-insensitive. The exit code is 1 if no key was found.
 			for (let after: string | null = ""; after !== null; ) {
 				const page: ReadResult<KvPage> = await client.kv
 					.page(values.prefix ?? "", { ...options, after })
-					.catch(refuseOther);
+					.catch(explainUnsupported);
 				found.push(...page.value.Entries);
-				if (!json) for (const entry of page.value.Entries) io.stdout(lineOf(entry));
+				if (!json) for (const entry of page.value.Entries) io.stdout(formatEntry(entry));
 				after = page.value.Next;
 			}
 			return 0;
@@ -43,12 +43,12 @@ printed. The search is case-insensitive. The exit code is 1 if no key was found.
 	},
 });
 
-function lineOf({ Name, Line }: KvPageEntry): string {
+function formatEntry({ Name, Line }: KvPageEntry): string {
 	// A value can contain control characters, which the terminal would interpret.
 	return `${Name}${Line === undefined ? "" : `: ${Line.replace(/\p{Cc}/gu, "\ufffd")}`}\n`;
 }
 
-function refuseOther(error: unknown): never {
+function explainUnsupported(error: unknown): never {
 	if (!isHttpStatus(error, 404)) throw error;
 	throw new DiscoError("NOT_SUPPORTED", "this agent cannot search keys; list all names with kv get -keys");
 }

@@ -12,7 +12,7 @@ const profileFile = `${configDir}/disco/profile.json`;
 const timeoutMs = 30_000;
 const retryMs = 500;
 
-interface Inspected {
+interface InspectedContainer {
 	readonly State: { readonly Running: boolean };
 	readonly Config: { readonly Env: readonly string[] | null };
 	readonly HostConfig: { readonly NetworkMode: string };
@@ -45,16 +45,16 @@ async function requireEdge(container: string, io: CommandIo): Promise<void> {
 	const text = await docker(["container", "inspect", "--format={{json .}}", "--", container], io).catch(
 		(error: unknown) => {
 			if (!/no such/i.test(errorMessage(error)) || /connect/i.test(errorMessage(error))) throw error;
-			throw failed(`no container "${container}" exists; start disco-edge, or specify its name with -container`);
+			throw loginError(`no container "${container}" exists; start disco-edge, or specify its name with -container`);
 		},
 	);
-	const { State, Config, HostConfig } = JSON.parse(text) as Inspected;
+	const { State, Config, HostConfig } = JSON.parse(text) as InspectedContainer;
 
 	if (!Config.Env?.includes(`XDG_CONFIG_HOME=${configDir}`))
-		throw failed(`container "${container}" is not disco-edge; specify the right one with -container`);
-	if (!State.Running) throw failed(`container "${container}" is not running; run: docker start ${container}`);
+		throw loginError(`container "${container}" is not disco-edge; specify the right one with -container`);
+	if (!State.Running) throw loginError(`container "${container}" is not running; run: docker start ${container}`);
 	if (HostConfig.NetworkMode !== "host")
-		throw failed(
+		throw loginError(
 			`this machine cannot reach the agent, because "${container}" runs without --network host; use docker exec ${container} disco`,
 		);
 }
@@ -71,7 +71,7 @@ async function awaitProfile(container: string, io: CommandIo) {
 			return { profile, kind: await tokenKind(profile) };
 		} catch (error) {
 			if (nodeClock.monotonicMs() > endMs)
-				throw failed(`${errorMessage(error)}; docker logs ${container} may show why`);
+				throw loginError(`${errorMessage(error)}; docker logs ${container} may show why`);
 			await pause(retryMs, nodeClock);
 		}
 	}
@@ -83,7 +83,7 @@ async function readContainerProfile(container: string, io: CommandIo): Promise<P
 		return JSON.parse(text.trim()) as Profile;
 	} catch {
 		// The parser's message would quote the token.
-		throw failed(`${profileFile} in the container is not JSON`);
+		throw loginError(`${profileFile} in the container is not JSON`);
 	}
 }
 
@@ -92,17 +92,17 @@ function docker(args: readonly string[], { env }: CommandIo): Promise<string> {
 	return new Promise((resolve, reject) => {
 		execFile("docker", args, { env, timeout: timeoutMs }, (error, stdout, stderr) => {
 			if (error === null) return resolve(stdout);
-			if (error.code === "ENOENT") return reject(failed("docker is not on the PATH"));
+			if (error.code === "ENOENT") return reject(loginError("docker is not on the PATH"));
 
 			const reason = stderr.trim().replace(/^Error: /, "") || error.message;
 			const advice = /permission denied while/i.test(reason)
 				? "; add your user to the docker group, or run disco with sudo"
 				: "";
-			reject(failed(reason + advice));
+			reject(loginError(reason + advice));
 		});
 	});
 }
 
-function failed(message: string): DiscoError {
+function loginError(message: string): DiscoError {
 	return new DiscoError("LOGIN_FAILED", message);
 }

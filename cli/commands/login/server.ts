@@ -5,7 +5,7 @@ import { loginProofPath, readIdentity } from "../../../agent/security/identity/i
 import { createClient, type Profile, readProfile } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { CommandIo } from "../../command.ts";
-import { fileReason } from "../../output/file-reason.ts";
+import { describeFileError } from "../../output/file-reason.ts";
 import { defaultDataDir } from "../cluster/agent-arguments.ts";
 import { writeProfile } from "../profile.ts";
 import { reportLogin, requireReplaceable, tokenKind } from "./profiles.ts";
@@ -36,9 +36,9 @@ export async function loginAtServer(
 
 	const { node, tokens, authorities } = identity;
 	const present = readProfile(io.env);
-	const ofCluster = present?.authorities?.some((each) => authorities.includes(each)) ? present : undefined;
+	const clusterProfile = present?.authorities?.some((each) => authorities.includes(each)) ? present : undefined;
 
-	if (ofCluster === undefined || (await tokenKind(ofCluster)) !== "management") {
+	if (clusterProfile === undefined || (await tokenKind(clusterProfile)) !== "management") {
 		const login = `server:${node}`;
 		requireReplaceable(
 			io,
@@ -60,7 +60,7 @@ async function requestToken(dir: string, { address, authorities = [] }: Omit<Pro
 	await writeFile(path, "", { mode: 0o600, flag: "wx" }).catch((error: unknown) => {
 		throw new DiscoError(
 			"FILE_UNWRITABLE",
-			`cannot write to ${dir}: ${fileReason(error)}; run this as the agent's user`,
+			`cannot write to ${dir}: ${describeFileError(error)}; run this as the agent's user`,
 		);
 	});
 

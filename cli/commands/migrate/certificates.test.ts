@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { distrust, type ServerCertificate } from "./certificates.ts";
+import { findTrustProblems, type ServerCertificate } from "./certificates.ts";
 
 const old: ServerCertificate = {
 	issuer: "CN=Consul Agent CA 1",
@@ -14,7 +14,7 @@ it.each([
 	[{ names: ["DNS:localhost"] }, ["CERTIFICATE_NAME_MISSING"]],
 ])("agents that trust the old servers may refuse a certificate with %j: %j", (changed, codes) => {
 	const found = (trustsBoth: boolean) =>
-		[...distrust(old, { ...old, ...changed }, { nowMs: 1_000, trustsBoth })].map(({ code }) => code);
+		[...findTrustProblems(old, { ...old, ...changed }, { nowMs: 1_000, trustsBoth })].map(({ code }) => code);
 	expect(found(false)).toEqual(codes);
 	expect(found(true)).toEqual(codes.filter((code) => code !== "AUTHORITY_DIFFERENT"));
 });

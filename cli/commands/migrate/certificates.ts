@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import { connect } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { critical, type Finding, warning } from "../doctor/finding.ts";
-import { hostOf, portOf, type Side } from "./side.ts";
+import { parseHost, parsePort, type Side } from "./side.ts";
 
 const connectMsMax = 3_000;
 /** Tells a server of Consul or disco that TLS follows on its RPC port. */
@@ -24,7 +24,7 @@ export async function* certificateObstacles(
 ): AsyncGenerator<Finding> {
 	if (!from.usesTls || !to.usesTls) return;
 
-	const [old, fresh] = await Promise.all([from, to].map((side) => certificateOf(side)));
+	const [old, fresh] = await Promise.all([from, to].map((side) => readLeaderCertificate(side)));
 	if (old === undefined || fresh === undefined) {
 		const { leaderAddress } = old === undefined ? from : to;
 		yield warning(
@@ -32,11 +32,11 @@ export async function* certificateObstacles(
 			`cannot read the certificate of the server at ${leaderAddress} from this machine`,
 			"make sure that all agents trust the CA of the new servers' certificates; otherwise they will reject the new servers",
 		);
-	} else yield* distrust(old, fresh, { nowMs, trustsBoth });
+	} else yield* findTrustProblems(old, fresh, { nowMs, trustsBoth });
 }
 
 /** Returns the reasons why agents that trust the old certificate may reject the new one. */
-export function* distrust(
+export function* findTrustProblems(
 	old: ServerCertificate,
 	fresh: ServerCertificate,
 	{ nowMs, trustsBoth }: { readonly nowMs: number; readonly trustsBoth: boolean },
@@ -65,12 +65,12 @@ export function* distrust(
 }
 
 /** Reads the leader's certificate from its RPC port. Returns undefined if it cannot be read. */
-function certificateOf({ leaderAddress, datacenter }: Side): Promise<ServerCertificate | undefined> {
+function readLeaderCertificate({ leaderAddress, datacenter }: Side): Promise<ServerCertificate | undefined> {
 	return new Promise((resolve) => {
-		const socket = connect({ host: hostOf(leaderAddress), port: portOf(leaderAddress) });
+		const socket = connect({ host: parseHost(leaderAddress), port: parsePort(leaderAddress) });
 		const end = (found?: X509Certificate) => {
 			socket.destroy();
-			resolve(found === undefined ? undefined : partsOf(found));
+			resolve(found === undefined ? undefined : toServerCertificate(found));
 		};
 
 		socket.setTimeout(connectMsMax, () => end());
@@ -85,7 +85,7 @@ function certificateOf({ leaderAddress, datacenter }: Side): Promise<ServerCerti
 	});
 }
 
-function partsOf({ issuer, subjectAltName, validTo }: X509Certificate): ServerCertificate {
+function toServerCertificate({ issuer, subjectAltName, validTo }: X509Certificate): ServerCertificate {
 	return {
 		issuer: issuer.replaceAll("\n", ", "),
 		names: (subjectAltName ?? "").split(", "),

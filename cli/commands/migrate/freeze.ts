@@ -1,8 +1,8 @@
 import type { RaftServer } from "../../../lib/api/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { Move } from "./move.ts";
-import { hostOf, portOf } from "./side.ts";
+import type { Migration } from "./move.ts";
+import { parseHost, parsePort } from "./side.ts";
 
 const pollMs = 50;
 /** How long the user has to stop the servers. */
@@ -14,9 +14,9 @@ const stoppedMsMax = 600_000;
 const unreachedMs = 15_000;
 
 /** Returns the servers whose RPC port accepts connections from here. */
-export async function reachedServers({ portState }: Pick<Move, "portState">, servers: readonly RaftServer[]) {
-	const states = await Promise.all(servers.map(({ Address }) => portState(hostOf(Address), portOf(Address))));
-	return servers.filter((_, at) => states[at] === "open");
+export async function findReachableServers({ portState }: Pick<Migration, "portState">, servers: readonly RaftServer[]) {
+	const states = await Promise.all(servers.map(({ Address }) => portState(parseHost(Address), parsePort(Address))));
+	return servers.filter((_, index) => states[index] === "open");
 }
 
 /**
@@ -31,15 +31,15 @@ export function stopOrder(servers: readonly RaftServer[], leader: string) {
 }
 
 /** Resolves when the ports of these servers are closed. */
-export async function waitUntilStopped(parts: Move, reached: readonly RaftServer[]): Promise<void> {
-	const endMs = parts.clock.monotonicMs() + stoppedMsMax;
-	while ((await reachedServers(parts, reached)).length > 0) {
-		if (parts.clock.monotonicMs() > endMs)
+export async function waitUntilStopped(migration: Migration, reached: readonly RaftServer[]): Promise<void> {
+	const endMs = migration.clock.monotonicMs() + stoppedMsMax;
+	while ((await findReachableServers(migration, reached)).length > 0) {
+		if (migration.clock.monotonicMs() > endMs)
 			throw new DiscoError(
 				"MIGRATION_TIMEOUT",
 				`waited too long for ${reached.map(({ Node }) => Node).join(", ")} to stop`,
 			);
-		await pause(pollMs, parts.clock);
+		await pause(pollMs, migration.clock);
 	}
 }
 
@@ -47,7 +47,7 @@ export async function waitUntilStopped(parts: Move, reached: readonly RaftServer
  * Returns the term of the newest entry in the old leader's log, and the index of the newest applied entry. A different
  * leader would have added an entry with a higher term.
  */
-export async function logEnd({ fromClient }: Move): Promise<{ readonly term: string; readonly appliedIndex: string }> {
+export async function readLogEnd({ fromClient }: Migration): Promise<{ readonly term: string; readonly appliedIndex: string }> {
 	const raft = (await fromClient.agent.self()).Stats?.["raft"] ?? {};
 	// disco has no `last_log_term`, but its term increases only if a quorum votes for another leader.
 	return { term: raft["last_log_term"] ?? raft["term"] ?? "", appliedIndex: raft["applied_index"] ?? "" };
@@ -59,20 +59,20 @@ export async function logEnd({ fromClient }: Move): Promise<{ readonly term: str
  * servers whose port was open before they were stopped.
  */
 export async function waitUntilFrozen(
-	parts: Move,
+	migration: Migration,
 	{ others, reached }: { readonly others: readonly RaftServer[]; readonly reached: readonly RaftServer[] },
 ): Promise<void> {
-	const { clock } = parts;
+	const { clock } = migration;
 	const endMs = clock.monotonicMs() + stoppedMsMax;
 	const neededMs = reached.length === others.length ? 0 : unreachedMs;
 
 	let sinceMs: number | undefined;
 	for (;;) {
-		const running = await reachedServers(parts, reached);
+		const running = await findReachableServers(migration, reached);
 		const nowMs = clock.monotonicMs();
 
 		// Query the leader after checking the ports, because only then is its response final.
-		if ((await assertSameLeader(parts)) !== "" || running.length > 0) sinceMs = undefined;
+		if ((await assertSameLeader(migration)) !== "" || running.length > 0) sinceMs = undefined;
 		else {
 			sinceMs ??= nowMs;
 			if (nowMs - sinceMs >= neededMs) return;
@@ -88,13 +88,13 @@ export async function waitUntilFrozen(
  * Returns the current leader according to the old leader: its own address, or an empty string. Fails if another server
  * leads, because that one may have writes that the old leader lacks.
  */
-export async function assertSameLeader({ from, fromClient }: Move): Promise<string> {
+export async function assertSameLeader({ from, fromClient }: Migration): Promise<string> {
 	const leader = (await fromClient.status.leader()) ?? "";
-	if (leader !== "" && leader !== from.leaderAddress) throw leaderChanged(from);
+	if (leader !== "" && leader !== from.leaderAddress) throw leaderChangedError(from);
 	return leader;
 }
 
-export function leaderChanged({ node }: Move["from"]): DiscoError {
+export function leaderChangedError({ node }: Migration["from"]): DiscoError {
 	return new DiscoError(
 		"LEADER_CHANGED",
 		`${node} is no longer the leader of the old servers, so it may be missing the latest writes; start over with the address of the new leader`,

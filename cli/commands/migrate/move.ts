@@ -4,7 +4,7 @@ import type { PortState } from "../port-state.ts";
 import type { Side } from "./side.ts";
 
 /** The context that every step of a migration needs. */
-export interface Move {
+export interface Migration {
 	readonly from: Side;
 	readonly to: Side;
 	readonly fromClient: Client;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { RaftServer } from "../../../lib/api/index.ts";
-import { obstacles } from "./obstacles.ts";
+import { findObstacles } from "./obstacles.ts";
 import type { Side } from "./side.ts";
 
 const server = (Node: string, Leader = false): RaftServer => {
@@ -41,7 +41,7 @@ const codes = (
 	changed: { readonly from?: Partial<Side>; readonly to?: Partial<Side> },
 	leftOut: readonly [string, number][] = [],
 ) =>
-	obstacles({ ...from, ...changed.from }, { ...to, ...changed.to }, new Map(leftOut)).map(({ code, severity }) =>
+	findObstacles({ ...from, ...changed.from }, { ...to, ...changed.to }, new Map(leftOut)).map(({ code, severity }) =>
 		severity === "critical" ? code : `${code}?`,
 	);
 

@@ -1,20 +1,20 @@
 import type { RaftServer } from "../../../lib/api/index.ts";
 import { critical, type Finding, warning } from "../doctor/finding.ts";
 import { sharedAgents } from "./pools.ts";
-import { hostOf, programOf, type Side } from "./side.ts";
+import { parseHost, productName, type Side } from "./side.ts";
 
 /** Maps each record type that the new servers do not support to its count in the old servers' state. */
-export type LeftOut = ReadonlyMap<string, number>;
+export type OmittedRecords = ReadonlyMap<string, number>;
 
 /** disco's own record types that no program needs: previous values of keys, and the CA for agent certificates. */
-const harmless: ReadonlySet<string> = new Set(["kv-history-rule", "kv-revision", "authority"]);
+const harmlessKinds: ReadonlySet<string> = new Set(["kv-history-rule", "kv-revision", "authority"]);
 
 /** Returns everything that prevents or endangers the migration. It must not start while any finding is critical. */
-export function obstacles(from: Side, to: Side, leftOut: LeftOut): readonly Finding[] {
-	return [...differences(from, to), ...serversOf(from, to), ...contentOf(from, to, leftOut)];
+export function findObstacles(from: Side, to: Side, leftOut: OmittedRecords): readonly Finding[] {
+	return [...settingsObstacles(from, to), ...serverObstacles(from, to), ...contentObstacles(from, to, leftOut)];
 }
 
-function* differences(from: Side, to: Side): Generator<Finding> {
+function* settingsObstacles(from: Side, to: Side): Generator<Finding> {
 	if (from.datacenter !== to.datacenter) {
 		const text = `the old servers belong to datacenter ${from.datacenter}, the new ones to ${to.datacenter}`;
 		yield critical("DATACENTER_DIFFERENT", text, `start the new servers with -datacenter=${from.datacenter}`);
@@ -53,11 +53,11 @@ function* differences(from: Side, to: Side): Generator<Finding> {
 	}
 }
 
-function* serversOf(from: Side, to: Side): Generator<Finding> {
+function* serverObstacles(from: Side, to: Side): Generator<Finding> {
 	if (!from.isLeader) {
 		const leader = from.servers.find(({ Leader }) => Leader);
 		const text = `${from.node} is not the leader of the old servers, so it may be missing the latest writes`;
-		const advice = `pass the leader's HTTP address with -from${leader === undefined ? "" : `: ${leader.Node} (${hostOf(leader.Address)})`}`;
+		const advice = `pass the leader's HTTP address with -from${leader === undefined ? "" : `: ${leader.Node} (${parseHost(leader.Address)})`}`;
 		yield critical("OLD_LEADER_NEEDED", text, advice);
 	}
 
@@ -132,7 +132,7 @@ function* serversOf(from: Side, to: Side): Generator<Finding> {
  * Warns about old servers whose ports this machine cannot reach, because it then takes longer to detect that they have
  * stopped.
  */
-export function* unreached(others: readonly RaftServer[], reached: readonly RaftServer[]): Generator<Finding> {
+export function* unreachableServerWarnings(others: readonly RaftServer[], reached: readonly RaftServer[]): Generator<Finding> {
 	const names = others.filter((server) => !reached.includes(server)).map(({ Node, Address }) => `${Node} (${Address})`);
 	if (names.length === 0) return;
 	const text = `this machine cannot connect to ${names.join(", ")}, so writes will be paused 15 s longer to make sure that these servers have stopped`;
@@ -143,9 +143,9 @@ export function* unreached(others: readonly RaftServer[], reached: readonly Raft
 	);
 }
 
-function* contentOf(from: Side, to: Side, leftOut: LeftOut): Generator<Finding> {
-	const lost = [...leftOut].filter(([kind]) => !harmless.has(kind)).map(([kind, count]) => `${kind}=${count}`);
+function* contentObstacles(from: Side, to: Side, leftOut: OmittedRecords): Generator<Finding> {
+	const lost = [...leftOut].filter(([kind]) => !harmlessKinds.has(kind)).map(([kind, count]) => `${kind}=${count}`);
 	if (lost.length === 0) return;
-	const text = `${programOf(to)} does not support these records from ${programOf(from)}: ${lost.join(", ")}`;
+	const text = `${productName(to)} does not support these records from ${productName(from)}: ${lost.join(", ")}`;
 	yield warning("CONTENT_LEFT_OUT", text, "do not continue if programs need them; they belong to the service mesh");
 }

@@ -1,7 +1,7 @@
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { Move } from "./move.ts";
-import { hostOf, type Side } from "./side.ts";
+import type { Migration } from "./move.ts";
+import { parseHost, type Side } from "./side.ts";
 
 const alive = 1;
 
@@ -18,7 +18,7 @@ export function sharedAgents(from: Pick<Side, "members">, to: Pick<Side, "member
  * Fails if an agent has found the new servers since the initial checks. Its writes would be overwritten by the old
  * servers' state.
  */
-export async function assertSeparate({ from }: Pick<Move, "from">, client: Client): Promise<void> {
+export async function assertSeparate({ from }: Pick<Migration, "from">, client: Client): Promise<void> {
 	const members = await client.agent.members();
 	const shared = sharedAgents(from, {
 		members: members.filter(({ Status }) => Status === alive).map(({ Name }) => Name),
@@ -32,17 +32,17 @@ export async function assertSeparate({ from }: Pick<Move, "from">, client: Clien
  * three days, and would find them as soon as they are restarted for a rollback. The request goes to the old leader,
  * because the new servers may not know the servers that were stopped first.
  */
-export async function forgetOldServers({ from, fromClient, print }: Move): Promise<void> {
+export async function forgetOldServers({ from, fromClient, print }: Migration): Promise<void> {
 	for (const { Node, Address } of from.servers) {
 		if (Node === from.node) continue;
 		await fromClient.agent.forceLeave(Node).catch(() => {
-			print(`Failed to remove ${Node} (${hostOf(Address)}) from the member list; run: disco force-leave ${Node}\n`);
+			print(`Failed to remove ${Node} (${parseHost(Address)}) from the member list; run: disco force-leave ${Node}\n`);
 		});
 	}
 }
 
 /** Marks the old leader as having left the gossip pool. */
-export async function forgetOldLeader({ from, movedClient, print }: Move): Promise<void> {
+export async function forgetOldLeader({ from, movedClient, print }: Migration): Promise<void> {
 	const members = await movedClient.agent.members();
 	if (!members.some(({ Name }) => Name === from.node)) return;
 	await movedClient.agent.forceLeave(from.node).catch(() => {
@@ -54,7 +54,7 @@ export async function forgetOldLeader({ from, movedClient, print }: Move): Promi
  * Marks agents that did not join as failed. The snapshot for Consul's servers does not include agent health, so they
  * would count as healthy forever. Once they are marked, Consul removes them after a minute.
  */
-export async function reportMissing({ from, to, movedClient }: Move, names: readonly string[]): Promise<void> {
+export async function reportMissing({ from, to, movedClient }: Migration, names: readonly string[]): Promise<void> {
 	if (!to.isConsul || from.isConsul) return;
 
 	const addresses = new Map(from.clients.map(({ Name, Addr }) => [Name, Addr]));

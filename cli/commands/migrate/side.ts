@@ -58,11 +58,11 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 
 	// Without encryption, Consul responds to a keyring query with an error.
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
-	const rings = isEncrypted ? await keyrings(client) : [];
+	const rings = isEncrypted ? await readKeyrings(client) : [];
 
 	const servers = raft.Servers.filter(({ Voter }) => Voter);
 	const names = new Set(servers.map(({ Node }) => Node));
-	const own = members.filter(({ Name }) => names.has(Name));
+	const serverMembers = members.filter(({ Name }) => names.has(Name));
 	const keys = Object.keys(rings.find(({ WAN }) => !WAN)?.PrimaryKeys ?? {});
 
 	return {
@@ -75,11 +75,11 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 		leavesWhenStopped: self.DebugConfig?.["LeaveOnTerm"] === true,
 		hasAcls: self.Stats?.["consul"]?.["acl"] === "enabled" || self.DebugConfig?.["ACLsEnabled"] === true,
 		// Only servers have this tag, and the agent that responded may be a client.
-		usesTls: own.some(({ Tags }) => Tags["use_tls"] === "1"),
-		isOnEtcd: own.some(({ Tags }) => Tags["disco_engine"] === "etcd"),
+		usesTls: serverMembers.some(({ Tags }) => Tags["use_tls"] === "1"),
+		isOnEtcd: serverMembers.some(({ Tags }) => Tags["disco_engine"] === "etcd"),
 		servers,
 		leaderAddress: leaderAddress ?? "",
-		joinAddresses: own.map(placeOf),
+		joinAddresses: serverMembers.map(gossipAddress),
 		remoteServers: wanMembers.filter(({ Tags, Status }) => Tags["dc"] !== self.Config.Datacenter && Status === alive),
 		hasData: keyNames.value.length > 0 || Object.keys(services.value).some((name) => name !== "consul"),
 		members: members.filter(({ Status }) => Status === alive).map(({ Name }) => Name),
@@ -93,15 +93,15 @@ export async function readSide(client: Client, address: string): Promise<Side> {
  * Makes an agent exchange member lists with the servers, so that it knows every agent. It may not yet have heard of
  * agents that joined in the last 30 seconds, and the migration would not connect those to the new servers.
  */
-export async function completeMembers(client: Client): Promise<void> {
+export async function syncMembers(client: Client): Promise<void> {
 	const members = await client.agent.members();
 	const servers = members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === alive);
 	// The checks will detect a server that does not respond.
-	await Promise.all(servers.map((server) => client.agent.join(placeOf(server)).catch(() => undefined)));
+	await Promise.all(servers.map((server) => client.agent.join(gossipAddress(server)).catch(() => undefined)));
 }
 
 /** Reads the keyrings. Retries if some members do not respond, which happens in the first seconds after a start. */
-async function keyrings(client: Client): Promise<readonly Keyring[]> {
+async function readKeyrings(client: Client): Promise<readonly Keyring[]> {
 	for (let attempt = 1; ; attempt++) {
 		try {
 			return await client.operator.keyrings({ localOnly: true });
@@ -113,21 +113,21 @@ async function keyrings(client: Client): Promise<readonly Keyring[]> {
 }
 
 /** Returns the product name that messages use for a group of servers. */
-export function programOf({ isConsul, version }: Side): string {
+export function productName({ isConsul, version }: Side): string {
 	return isConsul ? `Consul ${version}` : "disco";
 }
 
 /** Returns a member's gossip address, in the form that `retry_join` and `disco join` accept. */
-export function placeOf({ Addr, Port }: AgentMember): string {
+export function gossipAddress({ Addr, Port }: AgentMember): string {
 	const host = Addr.includes(":") ? `[${Addr}]` : Addr;
 	return `${host}:${Port}`;
 }
 
-export function portOf(address: string): number {
+export function parsePort(address: string): number {
 	return Number(address.slice(address.lastIndexOf(":") + 1));
 }
 
 /** Returns the host of `host:port` or `[host]:port`. */
-export function hostOf(address: string): string {
+export function parseHost(address: string): string {
 	return address.slice(0, address.lastIndexOf(":")).replaceAll(/[[\]]/g, "");
 }

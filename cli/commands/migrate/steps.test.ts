@@ -4,8 +4,8 @@ import type { RaftServer } from "../../../lib/api/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { withFromToken } from "../migrate.ts";
 import { stopOrder } from "./freeze.ts";
-import { hostOf, type Side } from "./side.ts";
-import { move } from "./steps.ts";
+import { parseHost, type Side } from "./side.ts";
+import { runMigration } from "./steps.ts";
 
 const server = (Node: string, Address: string, Leader = false): RaftServer => {
 	return { ID: Node, Node, Address, Leader, ProtocolVersion: "3", Voter: true };
@@ -27,7 +27,7 @@ const side = {
 } as unknown as Side;
 
 /** Runs a migration between fake servers that only record the calls they receive. */
-async function tried({
+async function tryMigration({
 	leaders,
 	stopCommand,
 	strangers = [],
@@ -97,7 +97,7 @@ async function tried({
 	};
 	let printed = "";
 	let probes = 0;
-	const error = await move({
+	const error = await runMigration({
 		...clients,
 		from: side,
 		to: side,
@@ -121,7 +121,7 @@ async function tried({
 }
 
 it("keeps the state, restores it although the leader changes, and connects the new servers with agents and other datacenters", async () => {
-	const { done, error } = await tried({ leaders: [led, led], stopCommand: "true" });
+	const { done, error } = await tryMigration({ leaders: [led, led], stopCommand: "true" });
 	expect(error).toBeUndefined();
 	const joined = ["join [fd00::4]:8301 false", "join [fd00::8]:8301 false", "join 10.0.0.1:8302 true"];
 	const copied = ["restore state", "restore the final state", "keep state"];
@@ -130,27 +130,27 @@ it("keeps the state, restores it although the leader changes, and connects the n
 
 it("restores nothing if an agent has found the new servers meanwhile, because they may have its writes", async () => {
 	const strangers = [member("new-1", "fd00::9", 8301), member("app", "fd00::4", 8301)];
-	const { done, printed, error } = await tried({ leaders: [led, led], stopCommand: "true", strangers });
+	const { done, printed, error } = await tryMigration({ leaders: [led, led], stopCommand: "true", strangers });
 	expect(error).toMatchObject({ code: "AGENTS_USE_BOTH", message: expect.stringContaining(": app") });
 	expect(done).toEqual([]);
 	expect(printed).toContain("nothing is lost. Empty the data directories");
 });
 
 it("copies nothing while a server is still stopping, because the old leader can be elected again until then", async () => {
-	const { done, error } = await tried({ leaders: [led, led], stopCommand: "true", isStopping: true });
+	const { done, error } = await tryMigration({ leaders: [led, led], stopCommand: "true", isStopping: true });
 	expect(error).toBeUndefined();
 	const stillRuns = "old-2 still runs";
 	expect(done.slice(0, 4)).toEqual(["restore state", stillRuns, stillRuns, "restore the final state"]);
 });
 
 it("keeps no state if another server has led while the others were stopped, because its last writes may not be applied", async () => {
-	const { done, error } = await tried({ leaders: [led, led], stopCommand: "true", terms: ["6"] });
+	const { done, error } = await tryMigration({ leaders: [led, led], stopCommand: "true", terms: ["6"] });
 	expect(error).toMatchObject({ code: "LEADER_CHANGED" });
 	expect(done).toEqual(["restore state", "restore the final state"]);
 });
 
 it("copies the state again if a write was applied after the copy", async () => {
-	const { done, error } = await tried({ leaders: [led, led], stopCommand: "true", savedIndexes: ["7", "8"] });
+	const { done, error } = await tryMigration({ leaders: [led, led], stopCommand: "true", savedIndexes: ["7", "8"] });
 	expect(error).toBeUndefined();
 	expect(done.slice(0, 4)).toEqual([
 		"restore state",
@@ -177,17 +177,17 @@ it("stops as many servers as possible before writes wait", () => {
 
 it("keeps no state if another server has become the leader, which may have newer writes", async () => {
 	const leaders = [led, "[fd00::2]:8300"];
-	const { done, printed, error } = await tried({ leaders, stopCommand: "true" });
+	const { done, printed, error } = await tryMigration({ leaders, stopCommand: "true" });
 	expect(error).toMatchObject({ code: "LEADER_CHANGED" });
 	expect(done).toEqual(["restore state"]);
 	expect(printed).toContain("nothing is lost. Now start Consul 1.14.4 on old-2 (fd00::2) again");
 });
 
 it("says how to go back if the first server cannot be stopped, and how to continue if the last one cannot", async () => {
-	const first = await tried({ leaders: [led, led], stopCommand: "test $NODE = old-1" });
+	const first = await tryMigration({ leaders: [led, led], stopCommand: "test $NODE = old-1" });
 	expect(first.error).toMatchObject({ code: "COMMAND_FAILED" });
 	expect(first.printed).toContain("nothing is lost. Now start Consul 1.14.4 on old-2");
-	const last = await tried({ leaders: [led, led], stopCommand: "test $ADDRESS = fd00::2" });
+	const last = await tryMigration({ leaders: [led, led], stopCommand: "test $ADDRESS = fd00::2" });
 	expect(last.error).toMatchObject({ code: "COMMAND_FAILED" });
 	expect(last.printed).toContain("The new servers are in use. Stop Consul 1.14.4 on old-1 (fd00::1)");
 });
@@ -196,5 +196,5 @@ it("uses the token for the old servers instead of any other one", () => {
 	expect(withFromToken({ "token-file": "new", "from-token": "old" })).toEqual({ token: "old" });
 	expect(withFromToken({ token: "new", "from-token-file": "old" })).toEqual({ "token-file": "old" });
 	expect(withFromToken({ token: "both" })).toEqual({ token: "both" });
-	expect(hostOf("10.0.0.1:8300")).toBe("10.0.0.1");
+	expect(parseHost("10.0.0.1:8300")).toBe("10.0.0.1");
 });

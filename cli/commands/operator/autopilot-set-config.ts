@@ -43,14 +43,14 @@ export const autopilotSetConfig = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 
-		const changes = without({
-			CleanupDeadServers: truth("cleanup-dead-servers", values["cleanup-dead-servers"]),
-			LastContactThreshold: duration(values["last-contact-threshold"]),
-			MaxTrailingLogs: count("max-trailing-logs", values["max-trailing-logs"]),
-			MinQuorum: count("min-quorum", values["min-quorum"]),
-			ServerStabilizationTime: duration(values["server-stabilization-time"]),
+		const changes = omitUndefined({
+			CleanupDeadServers: parseBooleanFlag("cleanup-dead-servers", values["cleanup-dead-servers"]),
+			LastContactThreshold: formatOptionalDuration(values["last-contact-threshold"]),
+			MaxTrailingLogs: requireNonNegative("max-trailing-logs", values["max-trailing-logs"]),
+			MinQuorum: requireNonNegative("min-quorum", values["min-quorum"]),
+			ServerStabilizationTime: formatOptionalDuration(values["server-stabilization-time"]),
 			RedundancyZoneTag: values["redundancy-zone-tag"],
-			DisableUpgradeMigration: truth("disable-upgrade-migration", values["disable-upgrade-migration"]),
+			DisableUpgradeMigration: parseBooleanFlag("disable-upgrade-migration", values["disable-upgrade-migration"]),
 			UpgradeVersionTag: values["upgrade-version-tag"],
 		});
 
@@ -76,17 +76,17 @@ export const autopilotSetConfig = simpleCommand({
 	},
 });
 
-function duration(ms: number | undefined): string | undefined {
+function formatOptionalDuration(ms: number | undefined): string | undefined {
 	return ms === undefined ? undefined : formatDuration(ms);
 }
 
-function count(flag: string, value: number | undefined): number | undefined {
+function requireNonNegative(flag: string, value: number | undefined): number | undefined {
 	if (value !== undefined && value < 0)
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -${flag} must not be negative (got ${value})`);
 	return value;
 }
 
-function truth(flag: string, text: string | undefined): boolean | undefined {
+function parseBooleanFlag(flag: string, text: string | undefined): boolean | undefined {
 	if (text === undefined) return undefined;
 	if (text !== "true" && text !== "false") {
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -${flag} must be true or false (got "${text}")`);
@@ -94,6 +94,6 @@ function truth(flag: string, text: string | undefined): boolean | undefined {
 	return text === "true";
 }
 
-function without(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
+function omitUndefined(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
 	return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }

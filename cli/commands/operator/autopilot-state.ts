@@ -46,12 +46,12 @@ export const autopilotState = simpleCommand({
 		);
 
 		const state = JSON.parse(response.body.toString("utf8")) as AutopilotState;
-		io.stdout(json ? `${JSON.stringify(state, null, "   ")}\n` : pretty(state));
+		io.stdout(json ? `${JSON.stringify(state, null, "   ")}\n` : formatState(state));
 		return 0;
 	},
 });
 
-function pretty(state: AutopilotState): string {
+function formatState(state: AutopilotState): string {
 	const list = (title: string, ids: readonly string[]) =>
 		ids.length === 0 ? [] : [`${title}:`, ...ids.map((id) => `   ${id}`)];
 	const servers = Object.entries(state.Servers ?? {}).sort(([, a], [, b]) => (a.Name < b.Name ? -1 : 1));

@@ -3,7 +3,7 @@ import { isCompatible, requireArguments, simpleCommand } from "../../command.ts"
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { fittedColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { ifUnanswered } from "../unanswered.ts";
+import { fallbackOnFailure } from "../unanswered.ts";
 
 export const raftListPeers = simpleCommand({
 	usage: "[options]",
@@ -18,7 +18,7 @@ export const raftListPeers = simpleCommand({
 		const [{ Servers }, health] = await withClient(values, io, async ({ operator }) => [
 			await operator.raftConfiguration(options),
 			// Consul 1.14 does not print how far the servers are behind.
-			isCompatible(io) || json ? undefined : await operator.autopilotHealth().catch(ifUnanswered(undefined)),
+			isCompatible(io) || json ? undefined : await operator.autopilotHealth().catch(fallbackOnFailure(undefined)),
 		]);
 
 		if (json) {
@@ -34,7 +34,7 @@ export const raftListPeers = simpleCommand({
 			server.Leader ? "leader" : "follower",
 			String(server.Voter),
 			server.ProtocolVersion,
-			...(health === undefined ? [] : distance(server, health)),
+			...(health === undefined ? [] : formatLagColumns(server, health)),
 		]);
 
 		io.stdout(
@@ -48,12 +48,12 @@ export const raftListPeers = simpleCommand({
 });
 
 /** Returns a server's last log index and how far it trails the leader, formatted as in newer versions of Consul. */
-function distance(server: RaftConfiguration["Servers"][number], { Servers }: AutopilotHealth): readonly string[] {
-	const indexOf = (wanted: (each: AutopilotHealth["Servers"][number]) => boolean) => Servers.find(wanted)?.LastIndex;
-	const own = indexOf(({ ID }) => ID === server.ID);
-	if (own === undefined) return ["-", "-"];
-	if (server.Leader) return [String(own), "-"];
+function formatLagColumns(server: RaftConfiguration["Servers"][number], { Servers }: AutopilotHealth): readonly string[] {
+	const findLastIndex = (wanted: (each: AutopilotHealth["Servers"][number]) => boolean) => Servers.find(wanted)?.LastIndex;
+	const serverIndex = findLastIndex(({ ID }) => ID === server.ID);
+	if (serverIndex === undefined) return ["-", "-"];
+	if (server.Leader) return [String(serverIndex), "-"];
 
-	const behind = Math.max(0, (indexOf(({ Leader }) => Leader) ?? own) - own);
-	return [String(own), `${behind} ${behind === 1 ? "commit" : "commits"}`];
+	const behind = Math.max(0, (findLastIndex(({ Leader }) => Leader) ?? serverIndex) - serverIndex);
+	return [String(serverIndex), `${behind} ${behind === 1 ? "commit" : "commits"}`];
 }

@@ -44,13 +44,13 @@ export const usageInstances = simpleCommand({
 		}
 
 		const rows = Object.entries(Usage).sort(([a], [b]) => (a < b ? -1 : 1));
-		if (values.connect !== true) io.stdout(`${ordinary(rows)}\n`);
-		if (values.billable !== true) io.stdout(mesh(rows));
+		if (values.connect !== true) io.stdout(`${formatBillableUsage(rows)}\n`);
+		if (values.billable !== true) io.stdout(formatMeshUsage(rows));
 		return 0;
 	},
 });
 
-function ordinary(rows: Rows): string {
+function formatBillableUsage(rows: Rows): string {
 	const total = (count: (usage: ServiceUsage) => number) =>
 		String(rows.reduce((sum, [, usage]) => sum + count(usage), 0));
 	const instances = total(({ BillableServiceInstances }) => BillableServiceInstances);
@@ -74,7 +74,7 @@ function ordinary(rows: Rows): string {
 	].join("");
 }
 
-function mesh(rows: Rows): string {
+function formatMeshUsage(rows: Rows): string {
 	const found = rows.flatMap(([name, usage]) =>
 		Object.entries(usage.ConnectServiceInstances).map(([kind, count]) => [name, kind, String(count)]),
 	);

@@ -27,7 +27,7 @@ failed server is also removed from the Raft configuration, so do this only if it
 
 			const isMember = await leavePool(client, node, options);
 			const wasLost = !options.wan && (await forgetLostServer(client, node, io));
-			if (!isMember && !wasLost) throw await unknownMember(client, node, options);
+			if (!isMember && !wasLost) throw await unknownMemberError(client, node, options);
 		});
 		return 0;
 	},
@@ -53,35 +53,35 @@ async function leavePool(
  * dropped it long ago.
  */
 async function forgetLostServer(client: Client, node: string, io: CommandIo): Promise<boolean> {
-	const limit = { timeoutMs: responseMsMax };
+	const limit = { timeoutMs: requestTimeoutMs };
 	const read = async () => ((await client.status.leader(limit)) === "" ? [] : readLostServers(client, limit));
-	const all = await read().catch((error: unknown) => {
+	const lostServers = await read().catch((error: unknown) => {
 		// Members can be removed even when no server responds, so this does not fail the command.
 		if (!isCompatible(io))
 			io.stderr(`Warning: failed to check whether ${node} is a lost server: ${errorMessage(error)}\n`);
 		return [];
 	});
 
-	const lost = all.find(({ Name }) => Name === node);
+	const lost = lostServers.find(({ Name }) => Name === node);
 	if (lost === undefined) return false;
 	await client.call({ method: "DELETE", path: "/v1/operator/raft/peer", query: { id: lost.ID }, ...limit });
 	return true;
 }
 
-const responseMsMax = 5_000;
-const failed = 4;
+const requestTimeoutMs = 5_000;
+const failedStatus = 4;
 
 /**
  * Returns the error for an unknown node. It only suggests failed agents, so that a typo cannot lead to removing a
  * healthy one.
  */
-async function unknownMember(client: Client, node: string, { wan }: { readonly wan: boolean }): Promise<DiscoError> {
+async function unknownMemberError(client: Client, node: string, { wan }: { readonly wan: boolean }): Promise<DiscoError> {
 	const members = await client.agent.members({ wan });
 	const similar = nearest(
 		node,
-		members.filter(({ Status }) => Status === failed).map(({ Name }) => Name),
+		members.filter(({ Status }) => Status === failedStatus).map(({ Name }) => Name),
 	);
-	const next =
+	const hint =
 		similar === undefined ? `disco members${wan ? " -wan" : ""} lists all members` : `did you mean ${similar}?`;
-	return new DiscoError("MEMBER_UNKNOWN", `the pool has no agent named ${JSON.stringify(node)}; ${next}`);
+	return new DiscoError("MEMBER_UNKNOWN", `the pool has no agent named ${JSON.stringify(node)}; ${hint}`);
 }

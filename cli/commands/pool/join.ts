@@ -1,6 +1,6 @@
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { adviceFor } from "../../output/error-advice.ts";
+import { messageWithAdvice } from "../../output/error-advice.ts";
 
 export const join = simpleCommand({
 	usage: "[options] ADDRESS ...",
@@ -18,7 +18,7 @@ export const join = simpleCommand({
 					await client.agent.join(address, { wan: values.wan === true });
 					joined++;
 				} catch (error) {
-					io.stderr(`Error: failed to join ${address}: ${adviceFor(error)}\n`);
+					io.stderr(`Error: failed to join ${address}: ${messageWithAdvice(error)}\n`);
 				}
 			}
 

@@ -40,35 +40,35 @@ old one.`,
 		if (relay < 0 || relay > 5)
 			throw new DiscoError("FLAG_VALUE_INVALID", `option -relay-factor must be between 0 and 5 (got ${relay})`);
 
-		const given = (["install", "use", "remove"] as const).filter((each) => values[each] !== undefined);
-		const listing = values.list === true || values["list-primary"] === true;
-		const actions = given.length + (values.list === true ? 1 : 0) + (values["list-primary"] === true ? 1 : 0);
-		if (actions !== 1) {
+		const keyActions = (["install", "use", "remove"] as const).filter((each) => values[each] !== undefined);
+		const isListing = values.list === true || values["list-primary"] === true;
+		const actionCount = keyActions.length + (values.list === true ? 1 : 0) + (values["list-primary"] === true ? 1 : 0);
+		if (actionCount !== 1) {
 			throw new DiscoError(
 				"ARGUMENT_INVALID",
 				"specify exactly one of -install, -use, -remove, -list and -list-primary",
 			);
 		}
-		if (values["local-only"] === true && !listing) {
+		if (values["local-only"] === true && !isListing) {
 			throw new DiscoError("ARGUMENT_INVALID", "-local-only can only be used with -list or -list-primary");
 		}
 
 		const query = { "relay-factor": relay === 0 ? undefined : relay, "local-only": values["local-only"] };
 		return withClient(values, io, async (client) => {
-			const [action] = given;
+			const [action] = keyActions;
 			if (action === undefined) {
 				if (wantsJson(values.format)) {
-					io.stdout(jsonText(await list(client, query)));
+					io.stdout(jsonText(await readKeyrings(client, query)));
 					return 0;
 				}
 				io.stdout("==> Gathering the keys ...\n");
-				io.stdout(shown(await list(client, query), values["list-primary"] === true));
+				io.stdout(formatKeyrings(await readKeyrings(client, query), values["list-primary"] === true));
 				return 0;
 			}
 
 			io.stdout(`==> ${{ install: "Installing", use: "Changing", remove: "Removing" }[action]} the key ...\n`);
 			const method = { install: "POST", use: "PUT", remove: "DELETE" }[action];
-			await client.call({ method, path, query, json: { Key: values[action] } }).catch(explain);
+			await client.call({ method, path, query, json: { Key: values[action] } }).catch(rethrowKeyringError);
 			return 0;
 		});
 	},
@@ -78,7 +78,7 @@ old one.`,
  * Rethrows the agent's error. If gossip is not encrypted, throws a shorter error instead, because the agent's repeats
  * the same line for every member.
  */
-function explain(error: unknown): never {
+function rethrowKeyringError(error: unknown): never {
 	if (!/Keyring is empty/.test(errorMessage(error))) throw error;
 	throw new DiscoError(
 		"GOSSIP_NOT_ENCRYPTED",
@@ -86,17 +86,17 @@ function explain(error: unknown): never {
 	);
 }
 
-async function list(client: Client, query: Parameters<Client["call"]>[0]["query"]): Promise<readonly Keyring[]> {
-	const response = await client.call({ path, query }).catch(explain);
+async function readKeyrings(client: Client, query: Parameters<Client["call"]>[0]["query"]): Promise<readonly Keyring[]> {
+	const response = await client.call({ path, query }).catch(rethrowKeyringError);
 	return JSON.parse(response.body.toString("utf8")) as readonly Keyring[];
 }
 
-function shown(rings: readonly Keyring[], primary: boolean): string {
+function formatKeyrings(rings: readonly Keyring[], primary: boolean): string {
 	return rings
 		.map((ring) => {
 			const pool = ring.WAN ? "WAN" : `${ring.Datacenter} (LAN)${ring.Segment === "" ? "" : ` [${ring.Segment}]`}`;
 			const keys = Object.entries((primary ? ring.PrimaryKeys : ring.Keys) ?? {});
-			return `\n${pool}:\n${keys.map(([key, have]) => `  ${key} [${have}/${ring.NumNodes}]\n`).join("")}`;
+			return `\n${pool}:\n${keys.map(([key, nodeCount]) => `  ${key} [${nodeCount}/${ring.NumNodes}]\n`).join("")}`;
 		})
 		.join("");
 }

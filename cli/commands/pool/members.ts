@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { type CommandIo, isCompatible, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { fittedColumns, pairs } from "../../output/columns.ts";
+import { fittedColumns, formatPairs } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
 const statusNames: Readonly<Record<number, string>> = { 1: "alive", 2: "leaving", 3: "left", 4: "failed" };
@@ -27,18 +27,18 @@ export const members = simpleCommand({
 	},
 	async run({ values }, io) {
 		const json = wantsJson(values.format);
-		const status = anchored(values.status ?? ".*");
+		const status = parseStatusPattern(values.status ?? ".*");
 
 		const query = { wan: values.wan === true ? "1" : undefined, filter: values.filter };
 		const response = await withClient(values, io, (client) => client.call({ path: "/v1/agent/members", query }));
 		// An agent that is not in the WAN pool returns null.
 		const all = (JSON.parse(response.body.toString("utf8")) as readonly AgentMember[] | null) ?? [];
-		const shown = all
+		const listed = all
 			.filter((member) => status.test(statusNames[member.Status] ?? "none"))
-			.map((member) => ({ member, segment: segmentOf(member) }))
+			.map((member) => ({ member, segment: segmentName(member) }))
 			.sort((a, b) => compare(a.segment, b.segment) || compare(a.member.Name, b.member.Name));
 
-		if (shown.length === 0) {
+		if (listed.length === 0) {
 			// Every agent lists at least itself, so an empty unfiltered list means that ACLs hid the members.
 			const isDenied = all.length === 0 && values.wan !== true && values.filter === undefined;
 			io.stderr(
@@ -50,7 +50,7 @@ export const members = simpleCommand({
 		}
 
 		if (json) {
-			io.stdout(jsonText(shown.map(({ member }) => member)));
+			io.stdout(jsonText(listed.map(({ member }) => member)));
 			return 0;
 		}
 
@@ -59,37 +59,37 @@ export const members = simpleCommand({
 				? fittedColumns(
 						[
 							["Node", "Address", "Status", "Tags"],
-							...shown.map(({ member, segment }) => [
+							...listed.map(({ member, segment }) => [
 								member.Name,
-								addressOf(member),
+								formatAddress(member),
 								statusNames[member.Status] ?? "none",
-								pairs({ ap: "default", ...member.Tags, segment }, io.columns === undefined ? "," : ", "),
+								formatPairs({ ap: "default", ...member.Tags, segment }, io.columns === undefined ? "," : ", "),
 							]),
 						],
 						{ width: io.columns, expendable: [] },
 					)
-				: table(shown, io),
+				: formatMembers(listed, io),
 		);
 		return 0;
 	},
 });
 
-interface Shown {
+interface ListedMember {
 	readonly member: AgentMember;
 	readonly segment: string;
 }
 
 /** Formats the members as a table. With DISCO_COMPAT=1, the table has only Consul's columns. */
-function table(shown: readonly Shown[], io: CommandIo): string {
-	const withOwnVersion = !isCompatible(io);
+function formatMembers(listed: readonly ListedMember[], io: CommandIo): string {
+	const showsDiscoVersion = !isCompatible(io);
 	const titles = ["Node", "Address", "Status", "Type", "Build", "Protocol", "DC", "Partition", "Segment"];
 
 	return fittedColumns(
 		[
-			withOwnVersion ? [...titles, "Disco"] : titles,
-			...shown.map(({ member, segment }) => [
+			showsDiscoVersion ? [...titles, "Disco"] : titles,
+			...listed.map(({ member, segment }) => [
 				member.Name,
-				addressOf(member),
+				formatAddress(member),
 				statusNames[member.Status] ?? "none",
 				member.Tags["role"] === "consul" ? "server" : "client",
 				(member.Tags["build"] ?? "").split(":")[0] ?? "",
@@ -97,7 +97,7 @@ function table(shown: readonly Shown[], io: CommandIo): string {
 				member.Tags["dc"] ?? "",
 				member.Tags["ap"] ?? "default",
 				segment,
-				...(withOwnVersion ? [ownVersion(member)] : []),
+				...(showsDiscoVersion ? [discoVersion(member)] : []),
 			]),
 		],
 		{ width: io.columns, expendable: ["Partition", "Protocol", "Segment", "DC", "Build"] },
@@ -105,12 +105,12 @@ function table(shown: readonly Shown[], io: CommandIo): string {
 }
 
 /** Returns the disco version, which follows the API version in the `build` tag, or "-" for a Consul agent. */
-function ownVersion({ Tags }: AgentMember): string {
-	const [, own = ""] = (Tags["build"] ?? "").split(":");
-	return /^\d/.test(own) ? own : "-";
+function discoVersion({ Tags }: AgentMember): string {
+	const [, version = ""] = (Tags["build"] ?? "").split(":");
+	return /^\d/.test(version) ? version : "-";
 }
 
-function anchored(pattern: string): RegExp {
+function parseStatusPattern(pattern: string): RegExp {
 	try {
 		return new RegExp(`^(?:${pattern})$`);
 	} catch {
@@ -119,11 +119,11 @@ function anchored(pattern: string): RegExp {
 }
 
 /** Returns the segment of a member. Servers are in every segment. */
-function segmentOf(member: AgentMember): string {
+function segmentName(member: AgentMember): string {
 	return member.Tags["role"] === "consul" ? "<all>" : member.Tags["segment"] || "<default>";
 }
 
-function addressOf(member: AgentMember): string {
+function formatAddress(member: AgentMember): string {
 	return hostPort(member.Addr, member.Port);
 }
 

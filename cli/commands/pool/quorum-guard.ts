@@ -1,12 +1,12 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { isOnEtcd } from "../../../lib/api/verdict/agent-facts.ts";
 import type { ServerFact } from "../../../lib/api/verdict/facts.ts";
-import { quorumOf, recoveryAdvice } from "../../../lib/api/verdict/rules/server-rules.ts";
+import { requiredServerCount, recoveryAdvice } from "../../../lib/api/verdict/rules/server-rules.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import { type CommandIo, isCompatible } from "../../command.ts";
 import { readServers } from "../doctor/servers.ts";
-import { ifUnanswered } from "../unanswered.ts";
+import { fallbackOnFailure } from "../unanswered.ts";
 
 /** The `-force` flag, shared by the commands that remove a server from the cluster. */
 export const forceFlags = {
@@ -15,9 +15,9 @@ export const forceFlags = {
 
 const limit = { timeoutMs: 5_000 };
 
-type Named = Pick<ServerFact, "id" | "name" | "address">;
+type ServerIdentity = Pick<ServerFact, "id" | "name" | "address">;
 
-interface Seen {
+interface ClusterView {
 	readonly servers: readonly ServerFact[];
 	readonly isOnEtcd: boolean;
 }
@@ -33,13 +33,13 @@ interface Seen {
  */
 export async function guardQuorum(
 	client: Client,
-	isMeant: (server: Named) => boolean,
+	isTarget: (server: ServerIdentity) => boolean,
 	options: { readonly io: CommandIo; readonly force: boolean | undefined; readonly isElsewhere?: boolean },
 ): Promise<void> {
 	const { io, force, isElsewhere = false } = options;
 	if (force === true || isCompatible(io)) return;
 
-	const seen = await (isElsewhere ? seenByLeader(client) : seenHere(client, isMeant)).catch((error: unknown) => {
+	const view = await (isElsewhere ? readLeaderView(client) : readLocalView(client, isTarget)).catch((error: unknown) => {
 		throw new DiscoError(
 			"QUORUM_UNKNOWN",
 			`failed to check whether enough servers would be left: ${errorMessage(error)}; nothing was changed. ` +
@@ -48,16 +48,16 @@ export async function guardQuorum(
 		);
 	});
 
-	const { servers } = seen;
-	const meant = servers.find(isMeant);
-	if (meant === undefined) return;
+	const { servers } = view;
+	const target = servers.find(isTarget);
+	if (target === undefined) return;
 
 	// With etcd there are no Raft elections, so any remaining server can lead.
-	if (seen.isOnEtcd) return guardLast(servers, meant, io);
+	if (view.isOnEtcd) return warnIfLastServer(servers, target, io);
 
 	const voters = servers.filter(({ isVoter }) => isVoter);
 	const lost = voters.filter(({ isAlive }) => !isAlive);
-	if (voters.length - lost.length < quorumOf(voters.length, { isOnEtcd: false })) {
+	if (voters.length - lost.length < requiredServerCount(voters.length, { isOnEtcd: false })) {
 		const self = await client.agent.self(limit);
 		const dataDir = String(self.DebugConfig?.["DataDir"] ?? "DATA_DIR");
 		throw new DiscoError(
@@ -66,18 +66,18 @@ export async function guardQuorum(
 		);
 	}
 
-	const after = voters.filter((server) => server !== meant);
-	const aliveAfter = after.filter(({ isAlive }) => isAlive).length;
-	if (after.length > 0 && aliveAfter < quorumOf(after.length, { isOnEtcd: false })) {
-		const names = lost.filter((server) => server !== meant).map(({ name }) => name);
+	const votersAfter = voters.filter((server) => server !== target);
+	const aliveAfter = votersAfter.filter(({ isAlive }) => isAlive).length;
+	if (votersAfter.length > 0 && aliveAfter < requiredServerCount(votersAfter.length, { isOnEtcd: false })) {
+		const names = lost.filter((server) => server !== target).map(({ name }) => name);
 		throw new DiscoError(
 			"QUORUM_ENDANGERED",
-			`removing ${meant.name} would block all writes: only ${aliveAfter} of ${after.length} servers would be alive. ` +
+			`removing ${target.name} would block all writes: only ${aliveAfter} of ${votersAfter.length} servers would be alive. ` +
 				`Restart ${names.join(", ")} or add a server (-server -retry-join) first. Remove failed servers before running ones; -force skips this check`,
 		);
 	}
 
-	if (after.length > 1 && aliveAfter === quorumOf(after.length, { isOnEtcd: false }))
+	if (votersAfter.length > 1 && aliveAfter === requiredServerCount(votersAfter.length, { isOnEtcd: false }))
 		io.stderr(`Warning: ${aliveAfter} servers are left; if one more fails, writes will be blocked\n`);
 }
 
@@ -85,13 +85,13 @@ export async function guardQuorum(
  * Reads the servers of the agent's datacenter. Returns no servers if the target is a client agent, because that can be
  * removed even when no server responds.
  */
-async function seenHere(client: Client, isMeant: (server: Named) => boolean): Promise<Seen> {
+async function readLocalView(client: Client, isTarget: (server: ServerIdentity) => boolean): Promise<ClusterView> {
 	const members = await client.agent.members(limit);
-	const meant = members.filter(({ Name: name, Tags }) => isMeant({ id: Tags["id"] ?? "", name, address: "" }));
-	if (meant.length > 0 && meant.every(({ Tags }) => Tags["role"] !== "consul")) return { servers: [], isOnEtcd: false };
+	const target = members.filter(({ Name: name, Tags }) => isTarget({ id: Tags["id"] ?? "", name, address: "" }));
+	if (target.length > 0 && target.every(({ Tags }) => Tags["role"] !== "consul")) return { servers: [], isOnEtcd: false };
 
 	// If this request gets no response, assume that there is no leader and use the agent's own list of servers.
-	const leader = await client.status.leader(limit).catch(ifUnanswered(""));
+	const leader = await client.status.leader(limit).catch(fallbackOnFailure(""));
 	return {
 		servers: await readServers(client, members, { hasLeader: leader !== "", ...limit }),
 		isOnEtcd: isOnEtcd(members),
@@ -101,7 +101,7 @@ async function seenHere(client: Client, isMeant: (server: Named) => boolean): Pr
 /**
  * Asks a datacenter's leader which servers are alive, because an agent knows only the members of its own datacenter.
  */
-async function seenByLeader(client: Client): Promise<Seen> {
+async function readLeaderView(client: Client): Promise<ClusterView> {
 	const { Servers: all } = await client.operator.autopilotHealth(limit);
 	const servers = all.map((server) => ({
 		id: server.ID,
@@ -117,7 +117,7 @@ async function seenByLeader(client: Client): Promise<Seen> {
 }
 
 /** Warns before the last server leaves. Its data stays in etcd. */
-function guardLast(servers: readonly ServerFact[], meant: ServerFact, io: CommandIo): void {
-	if (servers.some((server) => server !== meant && server.isAlive)) return;
+function warnIfLastServer(servers: readonly ServerFact[], target: ServerFact, io: CommandIo): void {
+	if (servers.some((server) => server !== target && server.isAlive)) return;
 	io.stderr("Warning: no other server is alive; nothing can be read or written until a server is started\n");
 }

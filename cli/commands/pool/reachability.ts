@@ -4,8 +4,8 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
-const exitCodeNotAll = 2;
-const alive = 1;
+const mismatchExitCode = 2;
+const aliveStatus = 1;
 
 export const reachability = simpleCommand({
 	usage: "[options]",
@@ -30,47 +30,47 @@ that means. The exit code is 0 if all live agents and no others acknowledged it,
 			}),
 		);
 
-		const living = Members.filter(({ Status }) => Status === alive);
-		const silent = living.filter(({ AckMs }) => AckMs === null);
-		const gone = Members.filter(({ Status, AckMs }) => Status !== alive && AckMs !== null);
-		const isWhole = silent.length === 0 && gone.length === 0 && Unknown.length === 0;
+		const liveMembers = Members.filter(({ Status }) => Status === aliveStatus);
+		const silent = liveMembers.filter(({ AckMs }) => AckMs === null);
+		const gone = Members.filter(({ Status, AckMs }) => Status !== aliveStatus && AckMs !== null);
+		const isConsistent = silent.length === 0 && gone.length === 0 && Unknown.length === 0;
 
 		if (json) {
 			io.stdout(jsonText({ Members, Unknown }));
-			return isWhole ? 0 : exitCodeNotAll;
+			return isConsistent ? 0 : mismatchExitCode;
 		}
 
-		if (values.verbose === true) io.stdout(lines(Members.filter(({ AckMs }) => AckMs !== null).sort(byTime)));
-		io.stdout(`${living.length - silent.length} of ${living.length} live members acknowledged.\n`);
-		if (silent.length > 0) io.stdout(`\nNo acknowledgement from:\n${lines(silent)}${silentMeans}`);
-		if (gone.length > 0) io.stdout(`\nAcknowledged, but marked as failed or left:\n${lines(gone)}${goneMeans}`);
+		if (values.verbose === true) io.stdout(formatMembers(Members.filter(({ AckMs }) => AckMs !== null).sort(compareAckTimes)));
+		io.stdout(`${liveMembers.length - silent.length} of ${liveMembers.length} live members acknowledged.\n`);
+		if (silent.length > 0) io.stdout(`\nNo acknowledgement from:\n${formatMembers(silent)}${silentExplanation}`);
+		if (gone.length > 0) io.stdout(`\nAcknowledged, but marked as failed or left:\n${formatMembers(gone)}${goneExplanation}`);
 		if (Unknown.length > 0)
 			io.stdout(
-				`\nAcknowledged, but not in the pool:\n${Unknown.map((name) => `  ${name}\n`).join("")}${unknownMeans}`,
+				`\nAcknowledged, but not in the pool:\n${Unknown.map((name) => `  ${name}\n`).join("")}${unknownExplanation}`,
 			);
-		return isWhole ? 0 : exitCodeNotAll;
+		return isConsistent ? 0 : mismatchExitCode;
 	},
 });
 
-const silentMeans = `
+const silentExplanation = `
 They are marked as alive, but the message or their reply was lost. Either they
 failed in the last few seconds ("disco members" will show it soon), or packets
 are being dropped. Look for a firewall that allows TCP but not UDP, an
 advertised address that some members cannot reach, or overloaded members.
 `;
 
-const goneMeans = `
+const goneExplanation = `
 They receive gossip and reply to it, but failed their probes. Either they have
 just come back, or packets are being dropped in one direction. Compare the
 address above with the one they listen on, and check for UDP packet loss.
 `;
 
-const unknownMeans = `
+const unknownExplanation = `
 Either two members have the same name, or a member was just removed from the list
 ("disco force-leave -prune").
 `;
 
-function lines(members: readonly MemberReachability[]): string {
+function formatMembers(members: readonly MemberReachability[]): string {
 	return members
 		.map(({ Name, Addr, Port, AckMs }) => {
 			return `  ${Name}  ${hostPort(Addr, Port)}${AckMs === null ? "" : `  ${AckMs.toFixed(1)} ms`}\n`;
@@ -78,6 +78,6 @@ function lines(members: readonly MemberReachability[]): string {
 		.join("");
 }
 
-function byTime(a: MemberReachability, b: MemberReachability): number {
+function compareAckTimes(a: MemberReachability, b: MemberReachability): number {
 	return (a.AckMs ?? 0) - (b.AckMs ?? 0);
 }

@@ -19,31 +19,31 @@ export const rtt = simpleCommand({
 		return withClient(values, io, async (client) => {
 			const [first = "", given] = rest;
 
-			const places = new Map<string, Coordinate>();
-			let own: string;
+			const coordinates = new Map<string, Coordinate>();
+			let ownNode: string;
 			if (values.wan === true) {
 				const { NodeName, Datacenter } = (await client.agent.self()).Config;
-				own = `${NodeName}.${Datacenter}`;
+				ownNode = `${NodeName}.${Datacenter}`;
 				for (const each of await client.coordinate.datacenters()) {
-					for (const { Node, Coord } of each.Coordinates ?? []) places.set(`${Node}.${each.Datacenter}`, Coord);
+					for (const { Node, Coord } of each.Coordinates ?? []) coordinates.set(`${Node}.${each.Datacenter}`, Coord);
 				}
 			} else {
-				own = given === undefined ? (await client.agent.self()).Config.NodeName : "";
-				for (const { Node, Coord } of (await client.coordinate.nodes()).value) places.set(Node, Coord);
+				ownNode = given === undefined ? (await client.agent.self()).Config.NodeName : "";
+				for (const { Node, Coord } of (await client.coordinate.nodes()).value) coordinates.set(Node, Coord);
 			}
 
-			const second = given ?? own;
+			const second = given ?? ownNode;
 			const [from, to] = [first, second].map((node) => {
-				const place = places.get(node);
-				if (place === undefined) {
-					const similar = nearest(node, places.keys());
-					const next =
+				const coordinate = coordinates.get(node);
+				if (coordinate === undefined) {
+					const similar = nearest(node, coordinates.keys());
+					const hint =
 						similar === undefined
 							? "a new agent takes a few seconds to compute its coordinate"
 							: `did you mean ${similar}?`;
-					throw new DiscoError("COORDINATE_MISSING", `no coordinate is known for node "${node}"; ${next}`);
+					throw new DiscoError("COORDINATE_MISSING", `no coordinate is known for node "${node}"; ${hint}`);
 				}
-				return place;
+				return coordinate;
 			}) as [Coordinate, Coordinate];
 
 			const ms = roundTripSeconds(from, to) * 1000;

@@ -1,10 +1,10 @@
 import type { Client, TxnOperation } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { externalNode, parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
-import { optionNamed, parseOptions, placeOf, readAssignments } from "../../../template/balancer/index.ts";
+import { optionNamed, parseOptions, placeName, readAssignments } from "../../../template/balancer/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { externalInstances, externalRoute, replacing } from "./external.ts";
+import { externalInstances, externalRouteOperations, withStaleInstancesRemoved } from "./external.ts";
 import { projectFlag, removeVacantRoute } from "./owners.ts";
 
 type Meta = Readonly<Record<string, string>>;
@@ -55,10 +55,10 @@ export const routesAdd = simpleCommand({
 		const meta = { route, ...Object.fromEntries([...options].map(([name, value]) => [`route_${name}`, value])) };
 
 		const name = await withClient(values, io, async (client) => {
-			const { changes, emptied } = await withdrawal(client, address);
+			const { changes, emptied } = await planRemoval(client, address);
 			// Reuse the service that already has this address, so that the route is not interrupted.
-			const name = emptied[0] ?? (await freeName(client, address));
-			await apply(client, [name, ...emptied], [...changes, ...externalRoute({ name, urls, meta })]);
+			const name = emptied[0] ?? (await pickServiceName(client, address));
+			await applyChanges(client, [name, ...emptied], [...changes, ...externalRouteOperations({ name, urls, meta })]);
 			return name;
 		});
 
@@ -78,8 +78,8 @@ export const routesRemove = simpleCommand({
 		const route = routeAddressText(address);
 
 		await withClient(values, io, async (client) => {
-			const { changes, emptied } = await withdrawal(client, address);
-			if (changes.length + emptied.length > 0) await apply(client, emptied, changes);
+			const { changes, emptied } = await planRemoval(client, address);
+			if (changes.length + emptied.length > 0) await applyChanges(client, emptied, changes);
 			else if (!(await removeVacantRoute(client, address, values.project)))
 				throw new DiscoError(
 					"ROUTE_UNKNOWN",
@@ -92,14 +92,14 @@ export const routesRemove = simpleCommand({
 	},
 });
 
-async function apply(client: Client, replaced: readonly string[], operations: readonly TxnOperation[]): Promise<void> {
-	const result = await client.txn.apply(await replacing(client, replaced, operations));
+async function applyChanges(client: Client, replaced: readonly string[], operations: readonly TxnOperation[]): Promise<void> {
+	const result = await client.txn.apply(await withStaleInstancesRemoved(client, replaced, operations));
 	if (!result.committed) throw new DiscoError("ROUTE_REFUSED", `nothing was changed: ${result.errors[0]?.What}`);
 }
 
 /** Returns an unused service name that is also valid in DNS, such as `nas-example-com`. */
-async function freeName(client: Client, address: RouteAddress): Promise<string> {
-	const stem = placeOf(address)
+async function pickServiceName(client: Client, address: RouteAddress): Promise<string> {
+	const stem = placeName(address)
 		.replace(/^:/, "tcp-")
 		.replace("*", "any")
 		.replaceAll(/[^a-z0-9]+/g, "-")
@@ -115,12 +115,12 @@ async function freeName(client: Client, address: RouteAddress): Promise<string> 
  * Plans the removal of an address. `emptied` lists the services that have no other address, and `changes` removes the
  * address from the rest.
  */
-async function withdrawal(client: Client, address: RouteAddress) {
+async function planRemoval(client: Client, address: RouteAddress) {
 	const changes: TxnOperation[] = [];
 	const emptied = new Set<string>();
 
 	for (const service of await externalInstances(client)) {
-		const Meta = without(service.Meta ?? {}, placeOf(address));
+		const Meta = removeAddress(service.Meta ?? {}, placeName(address));
 		if (Meta === undefined) continue;
 		if ("route" in Meta) changes.push({ service: { verb: "cas", node: externalNode, service: { ...service, Meta } } });
 		else emptied.add(service.Service);
@@ -133,8 +133,8 @@ async function withdrawal(client: Client, address: RouteAddress) {
  * Returns the metadata without the address `place`, with the remaining routes renumbered. Returns undefined if the
  * metadata does not contain the address.
  */
-function without(meta: Meta, place: string): Meta | undefined {
-	const isAt = (text: string) =>
+function removeAddress(meta: Meta, place: string): Meta | undefined {
+	const matchesPlace = (text: string) =>
 		text
 			.toLowerCase()
 			.replace(/^\w+:\/\//, "")
@@ -143,15 +143,15 @@ function without(meta: Meta, place: string): Meta | undefined {
 	const lists = Object.entries(meta).flatMap(([key, text]) =>
 		/^route(?:_\d+)?$/.test(key) ? { key, addresses: text.split(/[\s,]+/) } : [],
 	);
-	if (!lists.some(({ addresses }) => addresses.some(isAt))) return undefined;
+	if (!lists.some(({ addresses }) => addresses.some(matchesPlace))) return undefined;
 
-	const left = lists.filter(({ addresses }) => !addresses.every(isAt));
+	const remaining = lists.filter(({ addresses }) => !addresses.every(matchesPlace));
 	const entries = Object.entries(meta).flatMap(([key, value]) => {
 		const prefix = /(?<=^|^warning_|^translated_order_)route(?:_\d+)?(?=_|$)/.exec(key)?.[0];
 		if (prefix === undefined) return [[key, value]];
 
-		const at = left.findIndex((list) => list.key === prefix);
-		const text = key === prefix ? left[at]?.addresses.filter((each) => !isAt(each)).join(",") : value;
+		const at = remaining.findIndex((list) => list.key === prefix);
+		const text = key === prefix ? remaining[at]?.addresses.filter((each) => !matchesPlace(each)).join(",") : value;
 		return at < 0 ? [] : [[key.replace(prefix, at === 0 ? "route" : `route_${at + 1}`), text]];
 	});
 	return Object.fromEntries(entries);

@@ -12,7 +12,7 @@ const pollMs = 200;
  * Permission to adopt expires with this session, so that an interrupted command does not cause records to be replaced
  * days later.
  */
-const permission = { Name: "disco routes adopt", TTL: "60s", LockDelay: "0s", Behavior: "delete" } as const;
+const adoptionSession = { Name: "disco routes adopt", TTL: "60s", LockDelay: "0s", Behavior: "delete" } as const;
 
 export const routesAdopt = simpleCommand({
 	usage: "[options] HOST...",
@@ -28,12 +28,12 @@ export const routesAdopt = simpleCommand({
 			const { Foreign, Names } = parseLedger((await kv.raw(recordKeys.ledger)).value?.toString() ?? "");
 			const unknown = hosts.find((host) => !Foreign.includes(host) && !Names.includes(host));
 			if (unknown !== undefined)
-				throw failed(
+				throw adoptionError(
 					unknown,
 					"no balancer has found records to replace; the host needs a route in a domain listed in DISCO_DNS_RECORDS",
 				);
 
-			const acquire = await session.create(permission);
+			const acquire = await session.create(adoptionSession);
 			try {
 				for (const host of hosts) await kv.put(recordKeys.adopt + host, "", { acquire });
 
@@ -41,12 +41,12 @@ export const routesAdopt = simpleCommand({
 				for (const host of hosts) {
 					while ((await kv.get(recordKeys.adopt + host)).value !== undefined) {
 						if (nodeClock.monotonicMs() > untilMs)
-							throw failed(host, `no balancer replaced its records within ${waitMs / 1_000} s; disco routes shows why`);
+							throw adoptionError(host, `no balancer replaced its records within ${waitMs / 1_000} s; disco routes shows why`);
 						await pause(pollMs, nodeClock);
 					}
 
 					if ((await session.info(acquire)).value === undefined)
-						throw failed(host, "the command's session has expired; try again");
+						throw adoptionError(host, "the command's session has expired; try again");
 					io.stdout(`The records of ${host} are now managed by disco and point at the machines\n`);
 				}
 			} finally {
@@ -57,6 +57,6 @@ export const routesAdopt = simpleCommand({
 	},
 });
 
-function failed(host: string, why: string): DiscoError {
-	return new DiscoError("NOT_ADOPTED", `failed to adopt ${host}: ${why}`);
+function adoptionError(host: string, reason: string): DiscoError {
+	return new DiscoError("NOT_ADOPTED", `failed to adopt ${host}: ${reason}`);
 }

@@ -2,7 +2,7 @@ import { type Client, kvBytes } from "../../../client/index.ts";
 import type { KvPair } from "../../../lib/api/index.ts";
 import { crc32 } from "../../../lib/checksum/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { type Bans, bansText, parseBans, routeKeys } from "../../../lib/routes/index.ts";
+import { type Bans, formatBans, parseBans, routeKeys } from "../../../lib/routes/index.ts";
 
 /**
  * The number of KV keys that the bans are spread over. Each change then writes little data, and even a long list needs
@@ -11,7 +11,7 @@ import { type Bans, bansText, parseBans, routeKeys } from "../../../lib/routes/i
 const keyCount = 64;
 const bansPerKeyMax = 4_000;
 
-const keyOf = (network: string) => routeKeys.bans + String(crc32(Buffer.from(network)) % keyCount).padStart(2, "0");
+const banKey = (network: string) => routeKeys.bans + String(crc32(Buffer.from(network)) % keyCount).padStart(2, "0");
 
 function activeBans(pair: KvPair | undefined): Bans {
 	const { bans } = parseBans(pair === undefined ? "" : kvBytes(pair).toString());
@@ -31,20 +31,20 @@ export async function readBans({ kv }: Client): Promise<ReadonlyMap<string, Bans
 export async function addBans(client: Client, networks: readonly string[], endMs: number): Promise<void> {
 	const byKey = new Map<string, string[]>();
 	for (const network of networks) {
-		const key = keyOf(network);
+		const key = banKey(network);
 		if (!byKey.has(key)) byKey.set(key, []);
 		byKey.get(key)?.push(network);
 	}
 
 	let added = 0;
-	for (const [key, own] of byKey) {
+	for (const [key, keyNetworks] of byKey) {
 		await changeKey(client, key, (bans) => {
-			for (const network of own) bans.set(network, endMs);
+			for (const network of keyNetworks) bans.set(network, endMs);
 			if (bans.size <= bansPerKeyMax) return;
 			const limit = `the list is limited to about ${keyCount * bansPerKeyMax}; remove some, or ban wider networks`;
 			throw new DiscoError("BANS_TOO_MANY", `banned only ${added} of ${networks.length} networks, because ${limit}`);
 		});
-		added += own.length;
+		added += keyNetworks.length;
 	}
 }
 
@@ -55,10 +55,10 @@ export async function removeBans(
 	stored: ReadonlyMap<string, Bans>,
 ): Promise<void> {
 	for (const [key, present] of stored) {
-		const own = [...present.keys()].filter((network) => networks.has(network));
-		if (own.length === 0) continue;
+		const keyNetworks = [...present.keys()].filter((network) => networks.has(network));
+		if (keyNetworks.length === 0) continue;
 		await changeKey(client, key, (bans) => {
-			for (const network of own) bans.delete(network);
+			for (const network of keyNetworks) bans.delete(network);
 		});
 	}
 }
@@ -73,6 +73,6 @@ async function changeKey({ kv }: Client, key: string, change: (bans: Bans) => vo
 		const bans = activeBans(pair);
 		change(bans);
 		const options = { cas: pair?.ModifyIndex ?? 0 };
-		if (await (bans.size === 0 ? kv.delete(key, options) : kv.put(key, bansText(bans, 0), options))) return;
+		if (await (bans.size === 0 ? kv.delete(key, options) : kv.put(key, formatBans(bans, 0), options))) return;
 	}
 }

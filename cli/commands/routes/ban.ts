@@ -1,7 +1,7 @@
 import { type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
 import { formatDuration } from "../../../lib/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { bannedNetwork, networkOf, networksOverlap } from "../../../lib/routes/index.ts";
+import { bannedNetwork, parseCidr, networksOverlap } from "../../../lib/routes/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
@@ -9,7 +9,7 @@ import { columns, oneLine } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { addBans, readBans, removeBans } from "./ban-store.ts";
 
-const forMsMax = 3_653 * 24 * 3_600_000;
+const durationMsMax = 3_653 * 24 * 3_600_000;
 const flags = { datacenter: serverFlags.datacenter, ...clientFlags };
 
 export const routesBan = simpleCommand({
@@ -27,19 +27,19 @@ per line. Trusted proxies and networks wider than /8 cannot be banned.`,
 	},
 	async run({ values, rest }, io) {
 		const { for: forMs = Number.POSITIVE_INFINITY } = values;
-		if (values.for !== undefined && (forMs <= 0 || forMs > forMsMax))
+		if (values.for !== undefined && (forMs <= 0 || forMs > durationMsMax))
 			throw new DiscoError(
 				"FLAG_VALUE_INVALID",
 				"option -for must be positive and at most ten years; omit it for a permanent ban",
 			);
 
-		const networks = await givenNetworks(rest, io);
+		const networks = await readNetworks(rest, io);
 		await withClient(values, io, async (client) => {
 			for (const warning of await checkWithBalancers(client, networks)) io.stderr(`Warning: ${oneLine(warning)}\n`);
 			await addBans(client, networks, Date.now() + forMs);
 		});
 
-		io.stdout(`Banned ${named(networks)}${Number.isFinite(forMs) ? ` for ${formatDuration(forMs)}` : ""}\n`);
+		io.stdout(`Banned ${describeNetworks(networks)}${Number.isFinite(forMs) ? ` for ${formatDuration(forMs)}` : ""}\n`);
 		return 0;
 	},
 });
@@ -50,20 +50,20 @@ export const routesUnban = simpleCommand({
 	examples: ["disco routes unban 198.51.100.7"],
 	flags,
 	async run({ values, rest }, io) {
-		const networks = new Set(await givenNetworks(rest, io));
-		const before = await withClient(values, io, async (client) => {
+		const networks = new Set(await readNetworks(rest, io));
+		const previouslyBanned = await withClient(values, io, async (client) => {
 			const stored = await readBans(client);
 			await removeBans(client, networks, stored);
 			return [...stored.values()].flatMap((bans) => [...bans.keys()]);
 		});
 
-		const removed = before.filter((network) => networks.has(network));
-		const [only] = networks.size === 1 ? [...networks].map(networkOf) : [];
-		const other = only && before.find((network) => !networks.has(network) && networksOverlap(only, networkOf(network)));
-		const remark = other === undefined ? "" : `; ${other} overlaps it and is still banned`;
-		if (removed.length === 0) throw new DiscoError("NOT_BANNED", `no ban exists for ${named([...networks])}${remark}`);
+		const removed = previouslyBanned.filter((network) => networks.has(network));
+		const [only] = networks.size === 1 ? [...networks].map(parseCidr) : [];
+		const overlapping = only && previouslyBanned.find((network) => !networks.has(network) && networksOverlap(only, parseCidr(network)));
+		const remark = overlapping === undefined ? "" : `; ${overlapping} overlaps it and is still banned`;
+		if (removed.length === 0) throw new DiscoError("NOT_BANNED", `no ban exists for ${describeNetworks([...networks])}${remark}`);
 
-		io.stdout(`Lifted the ban on ${named(removed)}${remark}\n`);
+		io.stdout(`Lifted the ban on ${describeNetworks(removed)}${remark}\n`);
 		return 0;
 	},
 });
@@ -78,7 +78,7 @@ export const routesBans = simpleCommand({
 		const json = wantsJson(values.format) || values.json;
 
 		const bans = [...(await withClient(values, io, readBans)).values()]
-			.flatMap((own) => [...own])
+			.flatMap((keyBans) => [...keyBans])
 			.sort(([a], [b]) => (a < b ? -1 : 1))
 			.map(([Network, endMs]) => ({ Network, Ends: Number.isFinite(endMs) ? new Date(endMs).toISOString() : null }));
 
@@ -95,14 +95,14 @@ export const routesBans = simpleCommand({
 	},
 });
 
-const named = (networks: readonly string[]) =>
+const describeNetworks = (networks: readonly string[]) =>
 	networks.length === 1 ? networks.join() : `${networks.length} networks`;
 
 /**
  * Reads the networks from the arguments, and from standard input for `-`. Strips comments after `#` or `;`, which
  * published blocklists often have. Error: `NETWORK_INVALID`.
  */
-async function givenNetworks(words: readonly string[], io: CommandIo): Promise<readonly string[]> {
+async function readNetworks(words: readonly string[], io: CommandIo): Promise<readonly string[]> {
 	requireArguments(words, 1, Number.POSITIVE_INFINITY, "at least one NETWORK");
 	const input = words.includes("-") ? decodeText(await io.stdin(), "standard input") : "";
 	const all = [...words.filter((word) => word !== "-"), ...(input.replaceAll(/[#;].*/g, "").match(/\S+/g) ?? [])];
@@ -128,9 +128,9 @@ async function checkWithBalancers(client: Client, networks: readonly string[]): 
 	});
 	if (log === undefined || log.Balancers.length === 0) return [`no balancer responded, ${unchecked}`];
 
-	const parsed = networks.map(networkOf);
+	const parsed = networks.map(parseCidr);
 	for (const proxy of new Set(log.Balancers.flatMap(({ TrustedProxies }) => TrustedProxies))) {
-		const trusted = networkOf(proxy);
+		const trusted = parseCidr(proxy);
 		const network = networks[parsed.findIndex((each) => networksOverlap(each, trusted))];
 		if (network !== undefined)
 			throw new DiscoError(

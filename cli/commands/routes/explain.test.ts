@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { RouteReport, Tool } from "../../../lib/api/index.ts";
-import { balancersOf, mergeRoutes } from "../../../lib/routes/index.ts";
+import { findBalancers, mergeRoutes } from "../../../lib/routes/index.ts";
 import { matchRoutes } from "./explain.ts";
 
 const Traffic = { Requests: 2, Errors: 0, RequestsPerSecond: 0.1, ErrorsPerSecond: 0 };
@@ -53,7 +53,7 @@ test("sums the balancers, names those that disagree, and ignores a balancer's pr
 		balancer("two", [failing]),
 		balancer("one", [route("gone.test")]),
 	];
-	expect(mergeRoutes(balancersOf(tools))).toMatchObject([
+	expect(mergeRoutes(findBalancers(tools))).toMatchObject([
 		{
 			Address: "a.test",
 			State: "degraded",

@@ -6,8 +6,8 @@ import {
 	type MergedRoute,
 	parseRouteAddress,
 	type RouteAddress,
-	waysOf,
-	wildcardOf,
+	describeRequestPaths,
+	wildcardForHost,
 } from "../../../lib/routes/index.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import { lookupPath, matchRoute, routeKey } from "../../../template/balancer/index.ts";
@@ -26,7 +26,7 @@ export interface RouteMatch {
  * The route schemes that a request can reach. HTTP may be redirected to HTTPS, and an HTTPS connection may be passed
  * through by its server name (SNI).
  */
-const reachedSchemes = { http: ["http", "https"], https: ["https", "tls"], tls: ["tls"], tcp: ["tcp"] } as const;
+const reachableSchemes = { http: ["http", "https"], https: ["https", "tls"], tls: ["tls"], tcp: ["tcp"] } as const;
 
 interface Candidate {
 	readonly route: MergedRoute;
@@ -38,30 +38,30 @@ interface Candidate {
  * Error: `ROUTE_INVALID`.
  */
 export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteMatch {
-	const asked = askedAddress(url);
+	const requested = parseRequestedAddress(url);
 	const schemes: readonly RouteAddress["scheme"][] = url.includes("://")
-		? reachedSchemes[asked.scheme]
+		? reachableSchemes[requested.scheme]
 		: ["https", "http", "tls"];
 
-	const ofHost = routes.flatMap((route): Candidate[] => {
-		const address = addressOf(route);
-		const isOfHost = address?.port === asked.port && [asked.host, wildcardOf(asked.host)].includes(address.host);
-		return isOfHost ? [{ route, address }] : [];
+	const candidates = routes.flatMap((route): Candidate[] => {
+		const address = tryParseAddress(route);
+		const matchesHost = address?.port === requested.port && [requested.host, wildcardForHost(requested.host)].includes(address.host);
+		return matchesHost ? [{ route, address }] : [];
 	});
 
 	// If several projects share an address, the first one is shown.
-	const served = ofHost.filter(({ route }) => route.State !== "refused").reverse();
-	const winner = matchRoute(new Map(served.map((one) => [routeKey(one.address), one])), asked, schemes);
+	const served = candidates.filter(({ route }) => route.State !== "refused").reverse();
+	const winner = matchRoute(new Map(served.map((one) => [routeKey(one.address), one])), requested, schemes);
 
-	const obstacle = ({ route, address }: Candidate) => {
+	const explainMismatch = ({ route, address }: Candidate) => {
 		if (route.State === "refused") return route.Problems[0] ?? "it was rejected";
-		if (!`${asked.path}/`.startsWith(`${address.path}/`)) return "its path does not match";
-		if (route.WholePath !== undefined && route.WholePath !== (asked.path || "/"))
+		if (!`${requested.path}/`.startsWith(`${address.path}/`)) return "its path does not match";
+		if (route.WholePath !== undefined && route.WholePath !== (requested.path || "/"))
 			return "it serves only its exact path";
 		return schemes.includes(address.scheme) ? undefined : `it serves only ${address.scheme}://`;
 	};
 
-	const loss = ({ address }: Candidate) => {
+	const explainPrecedence = ({ address }: Candidate) => {
 		if (address.host !== winner?.address.host) return "an exact host beats a wildcard";
 		if (address.path !== (winner.route.WholePath ?? winner.address.path)) return "a longer path wins";
 		return address.scheme === winner.address.scheme ? "it serves other callers" : "it uses a different scheme";
@@ -70,15 +70,15 @@ export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteM
 	return {
 		URL: url,
 		Route: winner?.route ?? null,
-		Redirected: asked.scheme === "http" && winner?.address.scheme === "https",
-		Others: ofHost
+		Redirected: requested.scheme === "http" && winner?.address.scheme === "https",
+		Others: candidates
 			.filter((one) => one !== winner)
-			.map((one) => ({ Address: one.route.Address, Service: one.route.Service, Reason: obstacle(one) ?? loss(one) })),
+			.map((one) => ({ Address: one.route.Address, Service: one.route.Service, Reason: explainMismatch(one) ?? explainPrecedence(one) })),
 	};
 }
 
 /** Parses a URL the same way as the balancer's route lookup. */
-function askedAddress(url: string): RouteAddress {
+function parseRequestedAddress(url: string): RouteAddress {
 	if (/^tcp:/i.test(url)) return parseRouteAddress(url);
 
 	const [, origin = "", path = ""] = /^((?:\w+:\/\/)?[^/?#]*)([^?#]*)/s.exec(url) ?? [];
@@ -89,7 +89,7 @@ function askedAddress(url: string): RouteAddress {
 }
 
 /** Parses the address of a route. Returns undefined if it is invalid. */
-function addressOf({ Address, WholePath }: MergedRoute): RouteAddress | undefined {
+function tryParseAddress({ Address, WholePath }: MergedRoute): RouteAddress | undefined {
 	try {
 		return { ...parseRouteAddress(Address), ...(WholePath !== undefined && { wholePath: WholePath }) };
 	} catch (error) {
@@ -98,7 +98,7 @@ function addressOf({ Address, WholePath }: MergedRoute): RouteAddress | undefine
 	}
 }
 
-export function explanationText({ URL: url, Route: route, Redirected, Others }: RouteMatch, nowMs: number): string {
+export function formatRouteMatch({ URL: url, Route: route, Redirected, Others }: RouteMatch, nowMs: number): string {
 	const section = (title: string, rows: readonly (readonly string[])[]) =>
 		rows.length === 0 ? "" : `\n${title}\n${columns(rows.map((row) => ["", ...row.map(showInvisible)]))}`;
 	const others = section(
@@ -126,26 +126,26 @@ export function explanationText({ URL: url, Route: route, Redirected, Others }: 
 		section("Certificate:", certificate === "" ? [] : [[certificate, route.Certificate?.Source ?? ""]]),
 		section(
 			"Balancers:",
-			route.Balancers.map(({ Host, State, Traffic }) => [Host, State, trafficText(Traffic)]),
+			route.Balancers.map(({ Host, State, Traffic }) => [Host, State, formatTraffic(Traffic)]),
 		),
 		section(
 			"Instances:",
-			route.Instances.map((one) => [shortInstanceName(one), one.Address, stateText(one), trafficText(one.Traffic)]),
+			route.Instances.map((one) => [shortInstanceName(one), one.Address, formatInstanceState(one), formatTraffic(one.Traffic)]),
 		),
 		section(
 			"Request paths:",
-			route.Instances.flatMap((one) => waysOf(one).map((way) => [shortInstanceName(one), way])),
+			route.Instances.flatMap((one) => describeRequestPaths(one).map((way) => [shortInstanceName(one), way])),
 		),
 		others,
 	].join("");
 }
 
-function stateText({ State, Reachable, Ejected }: RouteInstanceReport): string {
+function formatInstanceState({ State, Reachable, Ejected }: RouteInstanceReport): string {
 	if (Ejected) return "ejected";
 	return Reachable === undefined ? State : `${State}, ${Reachable ? "reachable" : "not reachable"}`;
 }
 
-function trafficText({ Requests, Errors, RequestsPerSecond, ClientErrors, MeanMs, Open }: RouteTraffic): string {
+function formatTraffic({ Requests, Errors, RequestsPerSecond, ClientErrors, MeanMs, Open }: RouteTraffic): string {
 	const parts = [`${Requests} requests (${RequestsPerSecond}/s)`, `${Errors} errors`];
 	if (ClientErrors) parts.push(`${ClientErrors} with 4xx`);
 	if (MeanMs !== undefined) parts.push(`mean ${MeanMs} ms`);

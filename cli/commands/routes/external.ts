@@ -13,10 +13,10 @@ export interface ExternalRoute {
 const defaultPorts: Readonly<Record<string, string>> = { http: "80", h2c: "80", https: "443" };
 
 /** Returns the operations that register an instance for each URL. Error: `ROUTE_INVALID`. */
-export function externalRoute({ name, urls, meta }: ExternalRoute): readonly TxnOperation[] {
-	const targets = urls.map(targetOf);
+export function externalRouteOperations({ name, urls, meta }: ExternalRoute): readonly TxnOperation[] {
+	const targets = urls.map(parseTarget);
 	const [scheme, other] = new Set(targets.map((target) => target.scheme));
-	if (other !== undefined) throw invalid(`all targets must use the same scheme (got ${scheme} and ${other})`);
+	if (other !== undefined) throw invalidRoute(`all targets must use the same scheme (got ${scheme} and ${other})`);
 
 	const routes = Object.keys(meta).filter(
 		(key) => /^route(?:_\d+)?$/.test(key) && !/^(?:tcp|tls):/i.test(meta[key] ?? ""),
@@ -25,9 +25,9 @@ export function externalRoute({ name, urls, meta }: ExternalRoute): readonly Txn
 	const Meta = { ...Object.fromEntries(protocols), ...meta };
 
 	for (const [key, value] of Object.entries(meta))
-		if (value.length > 512) throw invalid(`${key} is longer than 512 characters; use an option set for longer values`);
+		if (value.length > 512) throw invalidRoute(`${key} is longer than 512 characters; use an option set for longer values`);
 	const problem = metaProblem(Meta);
-	if (problem !== undefined) throw invalid(problem);
+	if (problem !== undefined) throw invalidRoute(problem);
 
 	return targets.map(({ Address, Port }) => ({
 		service: {
@@ -38,9 +38,9 @@ export function externalRoute({ name, urls, meta }: ExternalRoute): readonly Txn
 	}));
 }
 
-function targetOf(url: string) {
+function parseTarget(url: string) {
 	if (url.includes("@"))
-		throw invalid(
+		throw invalidRoute(
 			"a target cannot contain a user or password; set request_header_authorization in an option set instead",
 		);
 
@@ -48,8 +48,8 @@ function targetOf(url: string) {
 	const [, scheme = "http", name, v6, givenPort, path = "/"] = pattern.exec(url.trim().toLowerCase()) ?? [];
 	const [Address, port] = [v6 ?? name, givenPort ?? defaultPorts[scheme]];
 	if (Address === undefined || !(Number(port) >= 1) || !URL.canParse(`http://${name ?? `[${Address}]`}:${port}`))
-		throw invalid(`${JSON.stringify(url)} is not a target such as http://192.168.1.20:8080 or https://nas.lan`);
-	if (path !== "/") throw invalid(`the target ${JSON.stringify(url)} has a path; use the option rewrite=PATH instead`);
+		throw invalidRoute(`${JSON.stringify(url)} is not a target such as http://192.168.1.20:8080 or https://nas.lan`);
+	if (path !== "/") throw invalidRoute(`the target ${JSON.stringify(url)} has a path; use the option rewrite=PATH instead`);
 
 	return { scheme, Address, Port: Number(port) };
 }
@@ -60,7 +60,7 @@ export async function externalInstances(client: Client) {
 }
 
 /** Prepends operations that create the external node and delete every other instance of the named services. */
-export async function replacing(
+export async function withStaleInstancesRemoved(
 	client: Client,
 	names: readonly string[],
 	operations: readonly TxnOperation[],
@@ -83,6 +83,6 @@ export async function replacing(
 	];
 }
 
-function invalid(text: string): DiscoError {
+function invalidRoute(text: string): DiscoError {
 	return new DiscoError("ROUTE_INVALID", text);
 }

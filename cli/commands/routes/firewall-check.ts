@@ -4,13 +4,13 @@ import { errorMessage } from "../../../lib/errors.ts";
 import { type MergedRoute, parseRouteAddress } from "../../../lib/routes/index.ts";
 import { edgeBalancerDir } from "../../../lib/routes/local-routes.ts";
 import { dockerAddress } from "../../../registrator/docker/address.ts";
-import { dockerClient } from "../../../registrator/docker/client.ts";
+import { createDockerClient } from "../../../registrator/docker/client.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
 const containersPath = `${edgeBalancerDir}/${localContainersFile}`;
-const blockedCode = 42;
-const connect = `const fail = () => process.exit(${blockedCode});
+const blockedExitCode = 42;
+const connectScript = `const fail = () => process.exit(${blockedExitCode});
 net.connect(process.argv[2], process.argv[1], () => process.exit()).setTimeout(3000, fail).on("error", fail)`;
 
 /**
@@ -27,7 +27,7 @@ export async function withFirewallCheck(route: MergedRoute, env: Environment): P
 	const what = `containers on this machine can connect to ${gateway}:${port}`;
 
 	try {
-		if (gateway === undefined || (await connects(gateway, String(port), env))) return route;
+		if (gateway === undefined || (await canContainerConnect(gateway, String(port), env))) return route;
 	} catch (error) {
 		return {
 			...route,
@@ -41,15 +41,15 @@ export async function withFirewallCheck(route: MergedRoute, env: Environment): P
 
 const readText = (path: string) => readFileSync(path, "utf8");
 
-async function connects(host: string, port: string, env: Environment): Promise<boolean> {
-	const docker = await dockerClient(dockerAddress(env, { exists: existsSync, readText }, false));
+async function canContainerConnect(host: string, port: string, env: Environment): Promise<boolean> {
+	const docker = await createDockerClient(dockerAddress(env, { exists: existsSync, readText }, false));
 	const [, ownId] = /containers\/([0-9a-f]{64})\//.exec(readText("/proc/self/mountinfo")) ?? [];
 	if (ownId === undefined) throw new Error("failed to determine the ID of this container");
 
 	const limit = { abortSignal: AbortSignal.timeout(30_000) };
 	const container = await docker.createContainer({
 		Image: (await docker.getContainer(ownId).inspect(limit)).Image,
-		Entrypoint: ["node", "-e", connect, host, port],
+		Entrypoint: ["node", "-e", connectScript, host, port],
 		User: "65534",
 		Healthcheck: { Test: ["NONE"] },
 		Labels: { "disco.balancer": "false" },
@@ -60,7 +60,7 @@ async function connects(host: string, port: string, env: Environment): Promise<b
 	try {
 		await container.start(limit);
 		const { StatusCode } = await container.wait(limit);
-		if (StatusCode !== 0 && StatusCode !== blockedCode)
+		if (StatusCode !== 0 && StatusCode !== blockedExitCode)
 			throw new Error(`the test container exited with code ${StatusCode}`);
 		return StatusCode === 0;
 	} finally {

@@ -1,8 +1,8 @@
 import type { Client } from "../../../client/index.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
-import { readTraefikStore, storeImport, timeText } from "../../../template/balancer/index.ts";
+import { readTraefikStore, storeImport, formatUtcTime } from "../../../template/balancer/index.ts";
 import type { CommandIo } from "../../command.ts";
-import { usualKeyFiles } from "./key-files.ts";
+import { defaultKeyFiles } from "./key-files.ts";
 
 interface Context {
 	readonly client: Client;
@@ -21,12 +21,12 @@ export async function importAcme(
 	{ client, io, dry, keyFile }: Context,
 ): Promise<{ imported: readonly string[]; leftOut: readonly string[] }> {
 	const { certificates, leftOut } = readTraefikStore(document, nodeClock.nowMs());
-	const keyFiles = keyFile === undefined ? usualKeyFiles(io.env) : [keyFile];
+	const keyFiles = keyFile === undefined ? defaultKeyFiles(io.env) : [keyFile];
 	if (certificates.length > 0)
 		await storeImport(certificates, { client, clock: nodeClock, random: nodeRandom, keyFiles, dry });
 
 	const imported = certificates.map(
-		({ names, notAfterMs }) => `certificate for ${names.join(", ")}, valid until ${timeText(notAfterMs)}`,
+		({ names, notAfterMs }) => `certificate for ${names.join(", ")}, valid until ${formatUtcTime(notAfterMs)}`,
 	);
 	return { imported, leftOut };
 }

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { balancerCodes, type Problem } from "../../../lib/api/index.ts";
-import { balancersOf, certificateText, type MergedRoute, mergeRoutes } from "../../../lib/routes/index.ts";
+import { findBalancers, certificateText, type MergedRoute, mergeRoutes } from "../../../lib/routes/index.ts";
 import { edgeBalancerDir, type LocalRoutes, localRoutesFile } from "../../../lib/routes/local-routes.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
@@ -9,9 +9,9 @@ import { clientFlags, serverFlags, withClient } from "../../input/client-flags.t
 import { fittedColumns, oneLine } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { readVerdict } from "../status/read-verdict.ts";
-import { explanationText, matchRoutes, type RouteMatch } from "./explain.ts";
+import { formatRouteMatch, matchRoutes, type RouteMatch } from "./explain.ts";
 
-const problemsCode = 2;
+const problemsExitCode = 2;
 const localRoutesAgeMsMax = 10_000;
 
 export const routesList = simpleCommand({
@@ -34,7 +34,7 @@ failed, and ban, unban and bans keep clients out. move points a database's inter
 		requireArguments(rest, 0, 1, "at most one URL");
 		const json = wantsJson(values.format);
 
-		const { routes, problems, balancers } = await withClient(values, io, readRoutes).catch(localRoutes);
+		const { routes, problems, balancers } = await withClient(values, io, readRoutes).catch(readLocalRoutes);
 		for (const problem of problems) io.stderr(problem);
 		for (const { Host, RoutesLeftOut = 0 } of balancers) {
 			if (RoutesLeftOut > 0)
@@ -47,27 +47,27 @@ failed, and ban, unban and bans keep clients out. move points a database's inter
 			io.stderr(
 				'No balancer is reporting, or the token lacks permission to read its agent. "disco-template balancer" starts a balancer.\n',
 			);
-		const isFine = balancers.length > 0 && problems.length === 0;
+		const isHealthy = balancers.length > 0 && problems.length === 0;
 
 		const [url] = rest;
 		if (url !== undefined) {
-			const match = await checked(matchRoutes(url, routes), io);
+			const match = await checkFirewall(matchRoutes(url, routes), io);
 			if (json) io.stdout(jsonText(match));
 			// The route may exist although no balancer reports it.
-			else if (match.Route === null && !isFine) io.stdout(`Cannot determine which route serves ${oneLine(url)}.\n`);
-			else io.stdout(explanationText(match, Date.now()));
-			return isFine && match.Route?.State === "ok" ? 0 : problemsCode;
+			else if (match.Route === null && !isHealthy) io.stdout(`Cannot determine which route serves ${oneLine(url)}.\n`);
+			else io.stdout(formatRouteMatch(match, Date.now()));
+			return isHealthy && match.Route?.State === "ok" ? 0 : problemsExitCode;
 		}
 
 		if (json) io.stdout(jsonText(routes));
-		else if (routes.length > 0) io.stdout(table(routes, io) + warningsText(routes));
-		else if (isFine) io.stdout("No routes yet. Add one: docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE\n");
-		return isFine && routes.every(({ State }) => State === "ok") ? 0 : problemsCode;
+		else if (routes.length > 0) io.stdout(formatRoutes(routes, io) + formatWarnings(routes));
+		else if (isHealthy) io.stdout("No routes yet. Add one: docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE\n");
+		return isHealthy && routes.every(({ State }) => State === "ok") ? 0 : problemsExitCode;
 	},
 });
 
 /** Checks the firewall if the matched route is internal to a project. */
-async function checked(match: RouteMatch, { env }: CommandIo): Promise<RouteMatch> {
+async function checkFirewall(match: RouteMatch, { env }: CommandIo): Promise<RouteMatch> {
 	if (match.Route?.Project === undefined) return match;
 	const { withFirewallCheck } = await import("./firewall-check.ts");
 	return { ...match, Route: await withFirewallCheck(match.Route, env) };
@@ -90,16 +90,16 @@ async function readRoutes(client: Client): Promise<RoutesState> {
 		// Without a leader, only the queried agent's balancers are known. An empty list may also mean that the token lacks
 		// permission.
 		const codes = [...balancerCodes, "no-leader", ...(routes.length === 0 ? ["token-limited"] : [])];
-		return { routes, balancers, problems: all.filter(({ Code }) => codes.includes(Code)).map(problemLines) };
+		return { routes, balancers, problems: all.filter(({ Code }) => codes.includes(Code)).map(formatProblem) };
 	} catch (error) {
 		if (!isHttpStatus(error, 404)) throw error;
 	}
 
 	// Agents up to 0.3.0 do not have the verdict endpoint.
-	const balancers = balancersOf(await client.consumers.tools());
+	const balancers = findBalancers(await client.consumers.tools());
 	const problems = balancers
 		.filter(({ Ready }) => !Ready)
-		.map(({ Host, Summary }) => problemLines({ Text: `the balancer on ${Host} is not ready: ${Summary}` }));
+		.map(({ Host, Summary }) => formatProblem({ Text: `the balancer on ${Host} is not ready: ${Summary}` }));
 	return { routes: mergeRoutes(balancers), balancers, problems };
 }
 
@@ -107,15 +107,15 @@ async function readRoutes(client: Client): Promise<RoutesState> {
  * Falls back to the report that the balancer in this disco-edge container writes while it has no quorum. Rethrows the
  * agent's error if no recent report exists.
  */
-function localRoutes(error: unknown): RoutesState {
+function readLocalRoutes(error: unknown): RoutesState {
 	const path = `${edgeBalancerDir}/${localRoutesFile}`;
 	if (!existsSync(path) || Date.now() - statSync(path).mtimeMs > localRoutesAgeMsMax) throw error;
 
-	const own = JSON.parse(readFileSync(path, "utf8")) as LocalRoutes;
-	return { routes: mergeRoutes([own]), balancers: [own], problems: own.Causes.map(problemLines) };
+	const report = JSON.parse(readFileSync(path, "utf8")) as LocalRoutes;
+	return { routes: mergeRoutes([report]), balancers: [report], problems: report.Causes.map(formatProblem) };
 }
 
-function problemLines({ Text: text, Advice: advice = "" }: Pick<Problem, "Text" | "Advice">): string {
+function formatProblem({ Text: text, Advice: advice = "" }: Pick<Problem, "Text" | "Advice">): string {
 	const steps = advice === "" ? [] : advice.split("\n").map((line) => `    ${oneLine(line)}\n`);
 	return `${oneLine(`${text.charAt(0).toUpperCase()}${text.slice(1)}`)}\n${steps.join("")}`;
 }
@@ -123,14 +123,14 @@ function problemLines({ Text: text, Advice: advice = "" }: Pick<Problem, "Text" 
 /**
  * Formats one line per warning. Warnings go below the table, because they are long and do not affect a route's state.
  */
-function warningsText(routes: readonly MergedRoute[]): string {
+function formatWarnings(routes: readonly MergedRoute[]): string {
 	const lines = routes.flatMap(({ Address, Service, Warnings = [] }) =>
 		Warnings.map((warning) => `Warning: ${oneLine(`${Address || Service}: ${warning}`)}\n`),
 	);
 	return lines.length === 0 ? "" : `\n${lines.join("")}`;
 }
 
-function table(routes: readonly MergedRoute[], { columns: width }: CommandIo): string {
+function formatRoutes(routes: readonly MergedRoute[], { columns: width }: CommandIo): string {
 	const nowMs = Date.now();
 	const rows = routes.map((route) => {
 		const [problem = "", ...more] = route.Problems;

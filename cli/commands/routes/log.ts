@@ -12,7 +12,7 @@ import { untilSignals } from "../../signals.ts";
 
 const pollMs = 300;
 /** How many past failures `-follow` prints from each balancer when it starts. */
-const earlierMax = 10;
+const backlogMax = 10;
 /** Maximum column width. Longer cells overflow instead of widening their column. */
 const widthMax = 48;
 
@@ -36,12 +36,12 @@ export const routesLog = simpleCommand({
 		const showsHost = address === "" || parseRouteAddress(address).host.startsWith("*");
 		const print: Print = values.json
 			? (requests) => io.stdout(requests.map((each) => `${JSON.stringify(each)}\n`).join(""))
-			: tablePrinter(io, showsHost);
+			: createTablePrinter(io, showsHost);
 
 		return withClient(values, io, async (client) => {
 			const first = await client.consumers
-				.requests({ address, ...(values.follow && { follow: true, limit: earlierMax }) })
-				.catch(explainUnknown);
+				.requests({ address, ...(values.follow && { follow: true, limit: backlogMax }) })
+				.catch(rethrowRequestLogError);
 
 			for (const notice of logNotices(first)) io.stderr(`${oneLine(notice)}\n`);
 			print(first.Requests);
@@ -53,7 +53,7 @@ export const routesLog = simpleCommand({
 	},
 });
 
-function explainUnknown(error: unknown): never {
+function rethrowRequestLogError(error: unknown): never {
 	if (!isHttpStatus(error, 404)) throw error;
 	throw new DiscoError("REQUEST_LOG_UNKNOWN", "the agent is Consul or an older disco, which has no request log", {
 		cause: error,
@@ -71,10 +71,10 @@ async function follow(
 	const { address, first, print } = start;
 
 	const { signal, release } = untilSignals();
-	let [after, shown] = [first.Cursor, logNotices(first)];
+	let [after, printedNotices] = [first.Cursor, logNotices(first)];
 	const notify = (notices: readonly string[]) => {
-		for (const notice of notices) if (!shown.includes(notice)) io.stderr(`${oneLine(notice)}\n`);
-		shown = notices;
+		for (const notice of notices) if (!printedNotices.includes(notice)) io.stderr(`${oneLine(notice)}\n`);
+		printedNotices = notices;
 	};
 
 	io.stderr("Following all requests. Press Ctrl-C to stop.\n");
@@ -101,12 +101,12 @@ async function follow(
  * Returns a function that appends rows to a single table. Columns never shrink, so that later rows line up with earlier
  * ones.
  */
-function tablePrinter(io: CommandIo, showsHost: boolean): Print {
+function createTablePrinter(io: CommandIo, showsHost: boolean): Print {
 	const titles = [["TIME", "CLIENT", "REQUEST", "STATUS", "TIME", "INSTANCE", "CAUSE"]];
 	const widths: number[] = [];
 	return (requests) => {
 		if (requests.length === 0) return;
-		const rows = [...titles.splice(0), ...requests.map((request) => cellsOf(request, showsHost).map(oneLine))];
+		const rows = [...titles.splice(0), ...requests.map((request) => formatRow(request, showsHost).map(oneLine))];
 		for (const row of rows)
 			for (const [at, cell] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, Math.min(cell.length, widthMax));
 
@@ -115,16 +115,16 @@ function tablePrinter(io: CommandIo, showsHost: boolean): Print {
 	};
 }
 
-function cellsOf(request: LoggedRequest, showsHost: boolean): string[] {
+function formatRow(request: LoggedRequest, showsHost: boolean): string[] {
 	const { Time, Client: client, Method, Host, Path, Status, DurationMs, Instance, Cause } = request;
 	const time = new Date(Time);
 	const day = time.toDateString() === new Date().toDateString() ? "" : time.toDateString().slice(4, 11);
-	const asked = Method === "" ? Host : `${Method} ${showsHost ? Host : ""}${Path}`;
+	const requestLine = Method === "" ? Host : `${Method} ${showsHost ? Host : ""}${Path}`;
 
 	return [
 		day + time.toTimeString().slice(0, 8),
 		client,
-		asked || "-",
+		requestLine || "-",
 		String(Status || "-"),
 		`${DurationMs} ms`,
 		Instance,

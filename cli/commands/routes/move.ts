@@ -2,10 +2,10 @@ import type { Client } from "../../../client/index.ts";
 import type { MergedRoute } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { parseRouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
-import { asPrimary, ownerKey, placeOf } from "../../../template/balancer/index.ts";
+import { asPrimary, ownerKey, placeName } from "../../../template/balancer/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
-import { projectFlag, routesAt } from "./owners.ts";
+import { projectFlag, readRoutesAt } from "./owners.ts";
 
 export const routesMove = simpleCommand({
 	usage: "[options] ADDRESS INSTANCE",
@@ -25,12 +25,12 @@ an instance's ID. Open connections stay on the previous instance, and no data is
 			);
 
 		await withClient(values, io, async (client) => {
-			const routes = await routesAt(client, address, values.project);
-			const { route, primary, title, obstacle } = choose(await readCandidates(client, routes), wanted, text);
+			const routes = await readRoutesAt(client, address, values.project);
+			const { route, primary, title, obstacle } = selectInstance(await readCandidates(client, routes), wanted, text);
 			if (obstacle !== undefined) throw new DiscoError("ROUTE_REFUSED", `cannot move ${text} to ${title}: ${obstacle}`);
 
 			const { Service, Project = "-" } = route;
-			const key = ownerKey(placeOf({ ...address, scope: Project }));
+			const key = ownerKey(placeName({ ...address, scope: Project }));
 			await client.kv.put(key, JSON.stringify({ Service, Address: text, Project, Primary: primary }));
 			io.stdout(
 				`New connections to ${text} now go to ${title}. Stop the previous instance to close existing connections\n`,
@@ -80,7 +80,7 @@ function findObstacle({ Address, Cause, Options, Problems }: MergedRoute, meta: 
 	return isStandby ? "it has ROUTE_WEIGHT=0; remove that label first" : undefined;
 }
 
-function choose(candidates: Awaited<ReturnType<typeof readCandidates>>, wanted: string, address: string) {
+function selectInstance(candidates: Awaited<ReturnType<typeof readCandidates>>, wanted: string, address: string) {
 	const matching = candidates.filter(({ names }) => names.includes(wanted));
 	const [only] = matching;
 	if (only !== undefined && matching.length === 1) return only;

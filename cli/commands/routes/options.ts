@@ -2,7 +2,7 @@ import { kvBytes } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { routeKeys } from "../../../lib/routes/index.ts";
 import { decodeText, showInvisible } from "../../../lib/text/index.ts";
-import { defaultSet, parseSet, readAssignments, setLines, setText } from "../../../template/balancer/index.ts";
+import { defaultSet, parseSet, readAssignments, optionSetLines, formatOptionSet } from "../../../template/balancer/index.ts";
 import { type Command, commandGroup, isHelp, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 
@@ -12,7 +12,7 @@ const flags = { datacenter: serverFlags.datacenter, ...clientFlags };
  * Matches the sets that an import adds to `default`. They may protect every route, so changing another option must not
  * drop them.
  */
-const imported = /^(?:traefik-entry-points|traefik-catch-all|tls-default)$/;
+const importedSetPattern = /^(?:traefik-entry-points|traefik-catch-all|tls-default)$/;
 
 const list = simpleCommand({
 	usage: "[options]",
@@ -28,16 +28,16 @@ const list = simpleCommand({
 				"No option sets yet, or the token lacks permission to read them. Add one: disco routes options set home allow=lan\n",
 			);
 
-		let code = 0;
+		let exitCode = 0;
 		for (const pair of pairs) {
 			const text = decodeText(kvBytes(pair), pair.Key);
 			const { problem } = parseSet(text);
 
 			// Hide the values of request headers, because they often carry secrets for the application.
-			const lines = setLines(text).flatMap((line) =>
+			const lines = optionSetLines(text).flatMap((line) =>
 				line.startsWith("problem=") ? [] : line.replace(/^(\s*(?:route.)?request.header[^=]*=)\s*\S.*/i, "$1<hidden>"),
 			);
-			if (problem !== undefined) code = 2;
+			if (problem !== undefined) exitCode = 2;
 
 			const all = [
 				pair.Key.slice(routeKeys.options.length),
@@ -47,7 +47,7 @@ const list = simpleCommand({
 			io.stdout(`${all.map(showInvisible).join("\n  ")}\n`);
 		}
 
-		return code;
+		return exitCode;
 	},
 });
 
@@ -63,16 +63,16 @@ const set = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 2, Number.POSITIVE_INFINITY, "a NAME and at least one OPTION=VALUE");
 		const [name = "", ...items] = rest;
-		const [key, options] = [keyOf(name), readAssignments(items)];
-		const { problem, options: parsed } = parseSet(setText(options));
+		const [key, options] = [optionSetKey(name), readAssignments(items)];
+		const { problem, options: parsed } = parseSet(formatOptionSet(options));
 		if (problem !== undefined) throw new DiscoError("ROUTE_INVALID", problem);
 
 		await withClient(values, io, async ({ kv }) => {
 			const previous = decodeText((await kv.raw(key)).value ?? new Uint8Array(), key);
 
-			const kept = (name === defaultSet && parseSet(previous).options.use?.filter((each) => imported.test(each))) || [];
+			const kept = (name === defaultSet && parseSet(previous).options.use?.filter((each) => importedSetPattern.test(each))) || [];
 			if (kept.length > 0) options.set("use", [...new Set([...kept, ...(parsed.use ?? [])])].join(","));
-			await kv.put(key, setText(options));
+			await kv.put(key, formatOptionSet(options));
 			if (kept.length > 0) io.stdout(`Kept use=${kept.join(",")} from the import; to drop it, delete the set first\n`);
 
 			const dropped = (previous.match(/^\w+(?==)/gm) ?? []).filter((option) => !options.has(option));
@@ -96,9 +96,9 @@ const remove = simpleCommand({
 		const [name = ""] = rest;
 
 		await withClient(values, io, async ({ kv }) => {
-			if ((await kv.get(keyOf(name))).value === undefined)
+			if ((await kv.get(optionSetKey(name))).value === undefined)
 				throw new DiscoError("SET_UNKNOWN", `no option set is named ${name}`);
-			await kv.delete(keyOf(name));
+			await kv.delete(optionSetKey(name));
 		});
 
 		io.stdout(`Deleted the set ${name}${name === defaultSet ? "" : "; routes that still use it return 503"}\n`);
@@ -107,7 +107,7 @@ const remove = simpleCommand({
 });
 
 /** Validates the name of an option set and returns its KV key. */
-function keyOf(name: string): string {
+function optionSetKey(name: string): string {
 	if (name !== defaultSet && name.toLowerCase() === defaultSet)
 		throw new DiscoError("ARGUMENT_INVALID", `the name ${defaultSet} must be lowercase`);
 	if (/^\w[\w.-]{0,63}$/.test(name)) return routeKeys.options + name;

@@ -1,7 +1,7 @@
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
-import { placeOf, readOwners } from "../../../template/balancer/index.ts";
+import { placeName, readOwners } from "../../../template/balancer/index.ts";
 import { readVerdict } from "../status/read-verdict.ts";
 
 export const projectFlag = {
@@ -9,13 +9,13 @@ export const projectFlag = {
 } as const;
 
 /** Returns the routes that the balancers report at an address, with any scheme. */
-export async function routesAt(client: Client, address: RouteAddress, project: string | undefined) {
+export async function readRoutesAt(client: Client, address: RouteAddress, project: string | undefined) {
 	const { Routes: routes = [] } = await readVerdict(client, { routes: true });
-	return routes.filter(({ Address, Project }) => isAt(Address, address) && (!project || Project === project));
+	return routes.filter(({ Address, Project }) => matchesAddress(Address, address) && (!project || Project === project));
 }
 
-function isAt(text: string, address: RouteAddress): boolean {
-	return text !== "" && placeOf(parseRouteAddress(text)) === placeOf(address);
+function matchesAddress(text: string, address: RouteAddress): boolean {
+	return text !== "" && placeName(parseRouteAddress(text)) === placeName(address);
 }
 
 /** Removes a route that has no instances left by deleting its owner record. Returns false if no such route exists. */
@@ -24,10 +24,10 @@ export async function removeVacantRoute(
 	address: RouteAddress,
 	project: string | undefined,
 ): Promise<boolean> {
-	const records = (await readOwners(client)).filter(({ owner }) => isAt(owner.Address, address));
+	const records = (await readOwners(client)).filter(({ owner }) => matchesAddress(owner.Address, address));
 	if (records.length === 0) return false;
 
-	const vacant = (await routesAt(client, address, project)).filter(({ Total }) => Total === 0);
+	const vacant = (await readRoutesAt(client, address, project)).filter(({ Total }) => Total === 0);
 	const removable = records.filter(({ owner }) => vacant.some(({ Project }) => Project === owner.Project));
 	if (removable.length > 1) {
 		const projects = removable.flatMap(({ owner }) => owner.Project ?? []).join(", ");

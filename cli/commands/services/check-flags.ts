@@ -26,42 +26,42 @@ export const checkFlags = {
  * which clients reach the service. An empty value is an error, because a service without its check would count as
  * healthy.
  */
-export async function checkOf(
+export async function buildCheck(
 	values: ParsedFlags<typeof checkFlags>["values"] & { readonly port?: number },
 	host: () => Promise<string>,
 ): Promise<AgentServiceRegistration["Check"]> {
 	const { "check-http": http, "check-tcp": tcp, "check-interval": intervalMs, "check-timeout": timeoutMs } = values;
 	if (http !== undefined && tcp !== undefined)
-		throw invalid("specify either -check-http or -check-tcp; to define several checks, use a file");
+		throw invalidArgument("specify either -check-http or -check-tcp; to define several checks, use a file");
 	for (const name of ["check-interval", "check-timeout"] as const) {
 		if (values[name] === undefined) continue;
-		if (http === undefined && tcp === undefined) throw invalid(`-${name} needs -check-http or -check-tcp`);
-		if (values[name] <= 0) throw invalid(`option -${name} must be greater than 0`);
+		if (http === undefined && tcp === undefined) throw invalidArgument(`-${name} needs -check-http or -check-tcp`);
+		if (values[name] <= 0) throw invalidArgument(`option -${name} must be greater than 0`);
 	}
 
-	const times = {
+	const timing = {
 		Interval: formatDuration(intervalMs ?? intervalMsDefault),
 		...(timeoutMs === undefined ? {} : { Timeout: formatDuration(timeoutMs) }),
 	};
-	if (http !== undefined) return { HTTP: await urlOf(http, values.port, host), ...times };
-	return tcp === undefined ? undefined : { TCP: await targetOf(tcp, host), ...times };
+	if (http !== undefined) return { HTTP: await resolveHttpUrl(http, values.port, host), ...timing };
+	return tcp === undefined ? undefined : { TCP: await resolveTcpTarget(tcp, host), ...timing };
 }
 
-async function urlOf(given: string, port: number | undefined, host: () => Promise<string>): Promise<string> {
+async function resolveHttpUrl(given: string, port: number | undefined, host: () => Promise<string>): Promise<string> {
 	if (/^https?:\/\//i.test(given) && URL.canParse(given)) return given;
 	if (!given.startsWith("/"))
-		throw invalid(`option -check-http: "${given}" is not a path such as /health, or an http:// or https:// URL`);
-	if (!port) throw invalid(`-check-http ${given} needs -port; alternatively, specify a full URL`);
+		throw invalidArgument(`option -check-http: "${given}" is not a path such as /health, or an http:// or https:// URL`);
+	if (!port) throw invalidArgument(`-check-http ${given} needs -port; alternatively, specify a full URL`);
 	return `http://${hostPort(await host(), port)}${given}`;
 }
 
-async function targetOf(given: string, host: () => Promise<string>): Promise<string> {
-	const [, named = "", digits] = /^(?:(\[[^\]]+\]|[^\s:/]*):)?(\d{1,5})$/.exec(given) ?? [];
+async function resolveTcpTarget(given: string, host: () => Promise<string>): Promise<string> {
+	const [, givenHost = "", digits] = /^(?:(\[[^\]]+\]|[^\s:/]*):)?(\d{1,5})$/.exec(given) ?? [];
 	const port = Number(digits);
-	if (!(port >= 1 && port <= 65_535)) throw invalid(`option -check-tcp: "${given}" is not a port or host:port`);
-	return named === "" ? hostPort(await host(), port) : given;
+	if (!(port >= 1 && port <= 65_535)) throw invalidArgument(`option -check-tcp: "${given}" is not a port or host:port`);
+	return givenHost === "" ? hostPort(await host(), port) : given;
 }
 
-function invalid(text: string): DiscoError {
+function invalidArgument(text: string): DiscoError {
 	return new DiscoError("ARGUMENT_INVALID", text);
 }

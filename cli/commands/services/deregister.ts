@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { existingFiles } from "../../input/late-options.ts";
-import { unknownService } from "../../output/unknown-service.ts";
+import { unknownServiceError } from "../../output/unknown-service.ts";
 import { readDefinitions, requireFiles, tokenOptions } from "./files.ts";
 
 export const servicesDeregister = simpleCommand({
@@ -30,10 +30,10 @@ export const servicesDeregister = simpleCommand({
 		}
 		requireFiles(rest, "-id");
 
-		const inFiles = readDefinitions(rest, io);
+		const definitions = readDefinitions(rest, io);
 		const services =
 			values.id === undefined
-				? inFiles.services.map(({ registration, token }) => ({
+				? definitions.services.map(({ registration, token }) => ({
 						id: registration.ID ?? registration.Name,
 						token,
 					}))
@@ -45,13 +45,13 @@ export const servicesDeregister = simpleCommand({
 				if (values.node !== undefined) await client.agents.deregisterService(values.node, id, options);
 				else {
 					await client.agent.deregisterService(id, options).catch(async (error: unknown) => {
-						throw isHttpStatus(error, 404) ? await unknownService(client, id) : error;
+						throw isHttpStatus(error, 404) ? await unknownServiceError(client, id) : error;
 					});
 				}
 				io.stdout(`Removed: ${id}\n`);
 			}
 
-			for (const { id, token } of inFiles.checks) {
+			for (const { id, token } of definitions.checks) {
 				if (values.node !== undefined)
 					io.stderr(`Warning: with -node, check "${id}" is removed only together with its service\n`);
 				else if (Object.hasOwn(await client.agent.checks(tokenOptions(token)), id)) {

@@ -1,7 +1,7 @@
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { CommandIo } from "../../command.ts";
-import { adviceFor } from "../../output/error-advice.ts";
+import { messageWithAdvice } from "../../output/error-advice.ts";
 import { type FileDefinitions, type FileService, tokenOptions } from "./files.ts";
 
 /**
@@ -15,7 +15,7 @@ export async function applyFileChecks(
 ): Promise<void> {
 	for (const { id, registration, token } of checks) {
 		await client.agent.registerCheck(registration, tokenOptions(token)).catch((error: unknown) => {
-			throw new DiscoError("SERVICE_INVALID", `failed to register check "${id}": ${adviceFor(error)}`, {
+			throw new DiscoError("SERVICE_INVALID", `failed to register check "${id}": ${messageWithAdvice(error)}`, {
 				cause: error,
 			});
 		});

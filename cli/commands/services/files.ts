@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import {
 	type CheckDefinition,
-	checkFieldsOf,
+	toCheckFields,
 	readFragments,
 	type ServiceDefinition,
-	serviceFieldsOf,
+	toServiceFields,
 } from "../../../agent/config/index.ts";
-import { writtenCheck, writtenService } from "../../../agent/registration/index.ts";
+import { toApiCheck, toApiService } from "../../../agent/registration/index.ts";
 import type { AgentCheckRegistration, AgentServiceRegistration } from "../../../lib/api/index.ts";
 import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
@@ -65,12 +65,12 @@ export function readDefinitions(paths: readonly string[], io: CommandIo): FileDe
 
 	for (const path of paths) {
 		const countBefore = services.length + checks.length;
-		for (const fragment of fragmentsOf(path, warn)) {
+		for (const fragment of loadFragments(path, warn)) {
 			services.push(
-				...[...(fragment.service ?? []), ...(fragment.services ?? [])].map((each) => fileService(each, path)),
+				...[...(fragment.service ?? []), ...(fragment.services ?? [])].map((each) => toFileService(each, path)),
 			);
 			if (isCompatible(io)) continue;
-			checks.push(...[...(fragment.check ?? []), ...(fragment.checks ?? [])].map((each) => fileCheck(each, path)));
+			checks.push(...[...(fragment.check ?? []), ...(fragment.checks ?? [])].map((each) => toFileCheck(each, path)));
 
 			const ignored = Object.keys(fragment).filter((key) => !definitionKeys.includes(key));
 			if (ignored.length > 0)
@@ -91,30 +91,30 @@ export function readDefinitions(paths: readonly string[], io: CommandIo): FileDe
 	return { services, checks };
 }
 
-function fileService(definition: ServiceDefinition, path: string): FileService {
+function toFileService(definition: ServiceDefinition, path: string): FileService {
 	const { name = "", token = "" } = definition;
 	if (name === "") throw new DiscoError("SERVICE_INVALID", `${path}: a service has no name; set its name field`);
-	return { registration: { ...fieldsOf(definition, `${path}: service "${name}"`), Name: name }, token };
+	return { registration: { ...toRegistrationFields(definition, `${path}: service "${name}"`), Name: name }, token };
 }
 
-function fileCheck(definition: CheckDefinition, path: string): FileCheck {
-	const fields = checkFieldsOf(definition);
+function toFileCheck(definition: CheckDefinition, path: string): FileCheck {
+	const fields = toCheckFields(definition);
 	const id = fields.ID || fields.CheckID || fields.Name;
 	if (!id) throw new DiscoError("SERVICE_INVALID", `${path}: a check has no name; set its name field`);
 
-	const registration = { ...writtenCheck(fields), Name: fields.Name || id } as AgentCheckRegistration;
+	const registration = { ...toApiCheck(fields), Name: fields.Name || id } as AgentCheckRegistration;
 	return { id, registration, token: fields.Token ?? "" };
 }
 
-function fieldsOf(definition: ServiceDefinition, where: string): Readonly<Record<string, unknown>> {
+function toRegistrationFields(definition: ServiceDefinition, where: string): Readonly<Record<string, unknown>> {
 	try {
-		return writtenService(serviceFieldsOf(definition));
+		return toApiService(toServiceFields(definition));
 	} catch (error) {
 		throw new DiscoError("SERVICE_INVALID", `${where}: ${errorMessage(error)}`, { cause: error });
 	}
 }
 
-function fragmentsOf(path: string, warn: (text: string) => void): ReturnType<typeof readFragments> {
+function loadFragments(path: string, warn: (text: string) => void): ReturnType<typeof readFragments> {
 	try {
 		return readFragments(path, undefined, warn);
 	} catch (error) {

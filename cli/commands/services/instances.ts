@@ -7,10 +7,10 @@ import {
 	stateOfCheck,
 	worstOf,
 } from "../../../lib/api/index.ts";
-import { causeFirst, type ServiceCounts } from "../../../lib/api/verdict/service-rows.ts";
+import { extractCause, type ServiceCounts } from "../../../lib/api/verdict/service-rows.ts";
 
 /** The label that is printed for each instance state. */
-const stateWords = {
+const stateLabels = {
 	critical: "DOWN",
 	warning: "warning",
 	maintenance: "maint",
@@ -24,15 +24,15 @@ export interface Instance {
 	readonly Node: string;
 	readonly Address: string;
 	readonly Port: number;
-	readonly State: (typeof stateWords)[HealthState];
+	readonly State: (typeof stateLabels)[HealthState];
 	readonly Tags: readonly string[];
 	/** The reasons why its checks fail, worst first. */
 	readonly Causes: readonly string[];
 }
 
 /** Returns the instances, worst first. */
-export function instancesOf(entries: readonly ServiceEntry[]): readonly Instance[] {
-	const order: readonly string[] = Object.values(stateWords);
+export function listInstances(entries: readonly ServiceEntry[]): readonly Instance[] {
+	const order: readonly string[] = Object.values(stateLabels);
 
 	return entries
 		.map(({ Node, Service, Checks }) => ({
@@ -41,9 +41,9 @@ export function instancesOf(entries: readonly ServiceEntry[]): readonly Instance
 			Address: Service.Address || Node.Address,
 			// The API omits port 0.
 			Port: Service.Port || 0,
-			State: stateWords[stateOf(Checks)],
+			State: stateLabels[instanceState(Checks)],
 			Tags: Service.Tags ?? [],
-			Causes: failing(Checks).map(causeOf),
+			Causes: failingChecks(Checks).map(describeFailure),
 		}))
 		.sort(
 			(a, b) => order.indexOf(a.State) - order.indexOf(b.State) || (`${a.ID} ${a.Node}` < `${b.ID} ${b.Node}` ? -1 : 1),
@@ -51,9 +51,9 @@ export function instancesOf(entries: readonly ServiceEntry[]): readonly Instance
 }
 
 /** Summarizes the instances of a service as disco's servers do. */
-export function countsOf(name: string, entries: readonly ServiceEntry[]): ServiceCounts {
-	const counts = countStates(entries.map(({ Checks }) => stateOf(Checks)));
-	const [worst] = failing(entries.flatMap(({ Checks }) => Checks));
+export function summarizeService(name: string, entries: readonly ServiceEntry[]): ServiceCounts {
+	const counts = countStates(entries.map(({ Checks }) => instanceState(Checks)));
+	const [worst] = failingChecks(entries.flatMap(({ Checks }) => Checks));
 
 	return {
 		Name: name,
@@ -70,22 +70,22 @@ type Check = ServiceEntry["Checks"][number];
 
 const checkState = ({ CheckID, Status }: Check) => stateOfCheck(CheckID, Status);
 
-function stateOf(checks: readonly Check[]): HealthState {
+function instanceState(checks: readonly Check[]): HealthState {
 	return worstOf(
 		checks.map(checkState),
 		checks.some(({ ServiceID }) => ServiceID !== ""),
 	);
 }
 
-function failing(checks: readonly Check[]): readonly Check[] {
+function failingChecks(checks: readonly Check[]): readonly Check[] {
 	return checks
 		.filter(({ Status }) => Status !== "passing")
 		.sort((a, b) => severity[checkState(a)] - severity[checkState(b)]);
 }
 
-function causeOf(check: Check): string {
+function describeFailure(check: Check): string {
 	const { CheckID, Output, Notes, ServiceID } = check;
-	const cause = causeFirst(reasonOfCheck(Output, Notes, "no output yet"));
+	const cause = extractCause(reasonOfCheck(Output, Notes, "no output yet"));
 	if (checkState(check) === "maintenance") return `${cause} (${ServiceID === "" ? "node " : ""}maintenance)`;
 	if (CheckID === "serfHealth") return "the node's agent is not responding";
 	return `${cause} (${ServiceID === "" ? "the node's check" : "check"} ${CheckID})`;

@@ -30,7 +30,7 @@ datacenter.`,
 				Service: service.Service,
 				Address: service.Address || address,
 				Port: service.Port || 0,
-				Status: worst(checks.filter(({ ServiceID }) => ServiceID === service.ID)),
+				Status: worstStatus(checks.filter(({ ServiceID }) => ServiceID === service.ID)),
 				Tags: service.Tags ?? [],
 			}))
 			.sort((a, b) => (a.Service === b.Service ? compare(a.ID, b.ID) : compare(a.Service, b.Service)));
@@ -41,7 +41,7 @@ datacenter.`,
 			const rows = found.map((each) => [
 				each.ID,
 				each.Service,
-				place(each.Address, each.Port),
+				formatAddress(each.Address, each.Port),
 				each.Status,
 				each.Tags.join(","),
 			]);
@@ -57,11 +57,11 @@ datacenter.`,
 });
 
 /** Returns the address of a service, with the port if it has one. */
-function place(address: string, port: number): string {
+function formatAddress(address: string, port: number): string {
 	return port === 0 ? address : hostPort(address, port);
 }
 
-function worst(checks: readonly AgentCheck[]): string {
+function worstStatus(checks: readonly AgentCheck[]): string {
 	return states[Math.max(0, ...checks.map(({ Status }) => states.indexOf(Status)))] ?? "passing";
 }
 

@@ -3,7 +3,7 @@ import type { ServiceEntry } from "../../../lib/api/index.ts";
 import { containerKey } from "../../../lib/catalog/container-instances.ts";
 import { portZeroAdvice } from "../../../lib/net/port-zero.ts";
 import { oneLine } from "../../output/columns.ts";
-import { inTurns } from "../doctor/in-turns.ts";
+import { mapConcurrently } from "../doctor/in-turns.ts";
 import type { RoutedService } from "./text.ts";
 
 /** Limits how many services are checked. The summaries do not include ports, so each service costs one request. */
@@ -14,14 +14,14 @@ const servicesMax = 50;
  * reached.
  */
 export function portZeroWarnings({ name, routes }: RoutedService, entries: readonly ServiceEntry[]): readonly string[] {
-	const hidden = entries.find(
+	const unreachable = entries.find(
 		({ Node, Service }) =>
 			!Service.Port && Service.Address === Node.Address && Service.Meta?.[containerKey] !== undefined,
 	);
-	if (hidden === undefined || routes.length > 0) return [];
+	if (unreachable === undefined || routes.length > 0) return [];
 
-	const [, innerPort = "<port>"] = /:(\d+)$/.exec(hidden.Service.ID) ?? [];
-	return innerPort === "0" ? [] : [oneLine(portZeroAdvice(name, hidden.Node.Address, innerPort))];
+	const [, innerPort = "<port>"] = /:(\d+)$/.exec(unreachable.Service.ID) ?? [];
+	return innerPort === "0" ? [] : [oneLine(portZeroAdvice(name, unreachable.Node.Address, innerPort))];
 }
 
 /** Collects the port 0 warnings for the first `servicesMax` services that have no routes. */
@@ -31,7 +31,7 @@ export async function readPortZeroWarnings(
 	read: ReadOptions,
 ): Promise<readonly string[]> {
 	const unrouted = services.filter(({ routes }) => routes.length === 0).slice(0, servicesMax);
-	const warnings = await inTurns(unrouted, async (service) => {
+	const warnings = await mapConcurrently(unrouted, async (service) => {
 		const { value } = await client.health.service(service.name, { ...read, filter: "Service.Port == 0" });
 		return portZeroWarnings(service, value);
 	});

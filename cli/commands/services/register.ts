@@ -5,8 +5,8 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { isCompatible, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { existingFiles } from "../../input/late-options.ts";
-import { keyValues } from "../../input/node-meta.ts";
-import { checkFlags, checkOf } from "./check-flags.ts";
+import { parseKeyValues } from "../../input/node-meta.ts";
+import { checkFlags, buildCheck } from "./check-flags.ts";
 import { applyFileChecks } from "./file-checks.ts";
 import { type FileService, readDefinitions, requireFiles, tokenOptions } from "./files.ts";
 
@@ -57,25 +57,25 @@ export const servicesRegister = simpleCommand({
 			...(tag === undefined ? {} : { Tags: tag }),
 			...(address === undefined ? {} : { Address: address.trim() }),
 			...(port === undefined ? {} : { Port: port }),
-			...(meta === undefined ? {} : { Meta: keyValues(meta, "meta") }),
+			...(meta === undefined ? {} : { Meta: parseKeyValues(meta, "meta") }),
 			...(kind === undefined ? {} : { Kind: kind }),
 			...(socket === undefined ? {} : { SocketPath: socket }),
-			...(tagged === undefined ? {} : { TaggedAddresses: taggedAddresses(tagged) }),
+			...(tagged === undefined ? {} : { TaggedAddresses: parseTaggedAddresses(tagged) }),
 		};
-		const inFiles = readDefinitions(rest, io);
+		const definitions = readDefinitions(rest, io);
 
 		return withClient(values, io, async (client) => {
-			const check = await checkOf(values, async () => address?.trim() || (await nodeAddress(client)));
+			const check = await buildCheck(values, async () => address?.trim() || (await nodeAddress(client)));
 			const services: readonly FileService[] = fromOptions
 				? [{ registration: { ...registration, ...(check === undefined ? {} : { Check: check }) }, token: "" }]
-				: inFiles.services;
+				: definitions.services;
 
 			for (const service of services) {
 				await client.agent.registerService(service.registration, tokenOptions(service.token));
 				io.stdout(`Registered: ${service.registration.Name}\n`);
 			}
 
-			if (!isCompatible(io)) await applyFileChecks(client, inFiles, io);
+			if (!isCompatible(io)) await applyFileChecks(client, definitions, io);
 			if (check !== undefined)
 				io.stdout(`Check: ${hidePasswords(check.HTTP ?? check.TCP ?? "")} every ${check.Interval}\n`);
 			return 0;
@@ -108,9 +108,9 @@ function requireReachable(address: string | undefined, port: number | undefined)
 	}
 }
 
-function taggedAddresses(words: readonly string[]): Readonly<Record<string, ServiceAddress>> {
+function parseTaggedAddresses(words: readonly string[]): Readonly<Record<string, ServiceAddress>> {
 	return Object.fromEntries(
-		Object.entries(keyValues(words, "tagged-address")).map(([name, text]) => {
+		Object.entries(parseKeyValues(words, "tagged-address")).map(([name, text]) => {
 			const match = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(text);
 			if (match === null) {
 				throw new DiscoError("FLAG_VALUE_INVALID", `option -tagged-address: "${text}" is not of the form address:port`);

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import type { ServiceEntry } from "../../../lib/api/index.ts";
-import { rowsOf } from "../../../lib/api/verdict/service-rows.ts";
+import { buildServiceRows } from "../../../lib/api/verdict/service-rows.ts";
 import { servicesCommand } from "../../../lib/api/verdict/services-command.ts";
-import { checkOf } from "./check-flags.ts";
-import { countsOf, instancesOf } from "./instances.ts";
-import { servicesText, serviceText } from "./text.ts";
+import { buildCheck } from "./check-flags.ts";
+import { summarizeService, listInstances } from "./instances.ts";
+import { formatServiceList, formatServiceDetails } from "./text.ts";
 
 function entry(ID: string, Status?: string, Output = "", Tags = ["prod"]): ServiceEntry {
 	const Checks = Status === undefined ? [] : [{ CheckID: "c", ServiceID: ID, Status, Output, Notes: "", Name: "" }];
@@ -22,9 +22,9 @@ const api = [
 const longest = (text: string) => Math.max(...text.split("\n").map((line) => line.length));
 
 it("lists services worst first, with those of lost servers", () => {
-	const rows = rowsOf([countsOf("docs", [entry("d", "passing", "", [])]), countsOf("api", api)], lost);
+	const rows = buildServiceRows([summarizeService("docs", [entry("d", "passing", "", [])]), summarizeService("api", api)], lost);
 	const services = rows.map((row) => ({ ...row, routes: row.name === "api" ? ["a.test", "b.test"] : [] }));
-	expect(servicesText(services, 80)).toBe(`SERVICE  STATE     SERVING  ROUTE      TAGS
+	expect(formatServiceList(services, 80)).toBe(`SERVICE  STATE     SERVING  ROUTE      TAGS
 cron     DOWN      0        -          -
 api      degraded  2/3      a.test +1  prod
 docs     healthy   1/1      -          -
@@ -34,9 +34,9 @@ docs     healthy   1/1      -          -
 });
 
 it("lists instances worst first, each with its cause", () => {
-	const services = rowsOf([countsOf("api", api)], []).map((row) => ({ ...row, routes: ["a.test"] }));
+	const services = buildServiceRows([summarizeService("api", api)], []).map((row) => ({ ...row, routes: ["a.test"] }));
 	const texts = services.map((each) =>
-		serviceText(each, { instances: instancesOf(api), lost, width: 80, nowMs: 240_000 }),
+		formatServiceDetails(each, { instances: listInstances(api), lost, width: 80, nowMs: 240_000 }),
 	);
 	expect(texts.join()).toBe(`api is degraded: 2 of 3 instances serving.
 
@@ -55,10 +55,10 @@ Routes: a.test
 it("fits long names into 80 columns, keeps their ends, and escapes line breaks", () => {
 	const name = `${"x".repeat(90)}\nend`;
 	const entries = [entry(name, "passing", "", ["t".repeat(90)])];
-	const services = rowsOf([countsOf(name, entries)], []).map((row) => ({ ...row, routes: [] }));
-	const instances = instancesOf(entries);
-	const one = services.map((each) => serviceText({ ...each, name: "a" }, { instances, lost: [], width: 80, nowMs: 0 }));
-	for (const text of [servicesText(services, 80), ...one]) {
+	const services = buildServiceRows([summarizeService(name, entries)], []).map((row) => ({ ...row, routes: [] }));
+	const instances = listInstances(entries);
+	const one = services.map((each) => formatServiceDetails({ ...each, name: "a" }, { instances, lost: [], width: 80, nowMs: 0 }));
+	for (const text of [formatServiceList(services, 80), ...one]) {
 		expect(longest(text)).toBe(80);
 		expect(text).toMatch(/^…x+\\nend {2}healthy/m);
 	}
@@ -73,7 +73,7 @@ it("writes a command for every name of a service", () => {
 	]);
 });
 
-const check = (values: Parameters<typeof checkOf>[0]) => checkOf(values, async () => "::1");
+const check = (values: Parameters<typeof buildCheck>[0]) => buildCheck(values, async () => "::1");
 
 it.each([
 	[{}, undefined],

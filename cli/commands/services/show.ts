@@ -2,24 +2,24 @@ import { type Client, isHttpStatus, type ReadOptions } from "../../../client/ind
 import type { LostServer } from "../../../lib/api/index.ts";
 import {
 	hasCounts,
-	isOfUser,
-	rowsOf,
+	isUserService,
+	buildServiceRows,
 	type ServiceCounts,
 	type ServiceRow,
 } from "../../../lib/api/verdict/service-rows.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { balancersOf, mergeRoutes } from "../../../lib/routes/index.ts";
+import { findBalancers, mergeRoutes } from "../../../lib/routes/index.ts";
 import type { CommandIo } from "../../command.ts";
 import { withClient } from "../../input/client-flags.ts";
 import { jsonText } from "../../output/format.ts";
-import { missingService } from "../../output/unknown-service.ts";
-import { labelled, outputWidth } from "../../output/wrap.ts";
-import { inTurns } from "../doctor/in-turns.ts";
+import { describeMissingService } from "../../output/unknown-service.ts";
+import { wrapWithLabel, outputWidth } from "../../output/wrap.ts";
+import { mapConcurrently } from "../doctor/in-turns.ts";
 import { readLostServers } from "../doctor/servers.ts";
-import { ifUnanswered } from "../unanswered.ts";
-import { countsOf, instancesOf } from "./instances.ts";
+import { fallbackOnFailure } from "../unanswered.ts";
+import { summarizeService, listInstances } from "./instances.ts";
 import { portZeroWarnings, readPortZeroWarnings } from "./port-zero.ts";
-import { type RoutedService, servicesText, serviceText } from "./text.ts";
+import { type RoutedService, formatServiceList, formatServiceDetails } from "./text.ts";
 
 /** Limits the wait for lost servers and routes, because the list is still useful without them. */
 const limit = { timeoutMs: 3_000 };
@@ -44,17 +44,17 @@ export function showServices(
 	},
 ): Promise<number> {
 	const width = outputWidth(io);
-	const warn = (text: string) => io.stderr(labelled("Warning: ", text, width));
+	const warn = (text: string) => io.stderr(wrapWithLabel("Warning: ", text, width));
 
 	return withClient(values, io, async (client, read) => {
 		if (name === undefined) {
 			const { counts, isFiltered } = await readCounts(client, read);
 			const { lost, routed, hasBalancers } = await readContext(client, warn);
-			const services = rowsOf(counts, lost).map(routed);
+			const services = buildServiceRows(counts, lost).map(routed);
 
 			if (isFiltered) warn(hiddenWarning);
 			if (json) io.stdout(jsonText(services.map(serviceJson)));
-			else if (services.length > 0 || !isFiltered) io.stdout(servicesText(services, width));
+			else if (services.length > 0 || !isFiltered) io.stdout(formatServiceList(services, width));
 			if (hasBalancers) for (const text of await readPortZeroWarnings(client, services, read)) warn(text);
 			return 0;
 		}
@@ -63,14 +63,14 @@ export function showServices(
 		const context = await readContext(client, warn);
 
 		// Service names are case-insensitive in the catalog.
-		const spelled = entries[0]?.Service.Service ?? name;
-		const lost = context.lost.filter(({ Services }) => Services.includes(spelled));
-		const row = rowsOf(entries.length === 0 ? [] : [countsOf(spelled, entries)], lost).find(
-			(each) => each.name === spelled,
+		const canonicalName = entries[0]?.Service.Service ?? name;
+		const lost = context.lost.filter(({ Services }) => Services.includes(canonicalName));
+		const row = buildServiceRows(entries.length === 0 ? [] : [summarizeService(canonicalName, entries)], lost).find(
+			(each) => each.name === canonicalName,
 		);
 
 		if (row === undefined) {
-			const missing = await missingService(client, name, { read, otherwise });
+			const missing = await describeMissingService(client, name, { read, otherwise });
 			throw new DiscoError(
 				"SERVICE_UNKNOWN",
 				missing ?? `no instance of "${name}" is visible; the token needs node:read`,
@@ -79,10 +79,10 @@ export function showServices(
 
 		if (filteredByAcls) warn(hiddenWarning);
 		const service = context.routed(row);
-		const instances = instancesOf(entries);
+		const instances = listInstances(entries);
 
 		if (json) io.stdout(jsonText({ ...serviceJson(service), Instances: instances }));
-		else io.stdout(serviceText(service, { instances, lost, width, nowMs: Date.now() }));
+		else io.stdout(formatServiceDetails(service, { instances, lost, width, nowMs: Date.now() }));
 		for (const text of portZeroWarnings(service, entries)) warn(text);
 		return 0;
 	});
@@ -94,10 +94,10 @@ async function readCounts(
 	read: ReadOptions,
 ): Promise<{ readonly counts: readonly ServiceCounts[]; readonly isFiltered: boolean }> {
 	const { value, filteredByAcls } = await client.summaries.briefServices(read);
-	const summaries = value.filter(isOfUser);
+	const summaries = value.filter(isUserService);
 	const counts = hasCounts(summaries)
 		? summaries
-		: await inTurns(summaries, async ({ Name }) => countsOf(Name, (await client.health.service(Name, read)).value));
+		: await mapConcurrently(summaries, async ({ Name }) => summarizeService(Name, (await client.health.service(Name, read)).value));
 	return { counts: counts.filter(({ InstanceCount }) => InstanceCount > 0), isFiltered: filteredByAcls === true };
 }
 
@@ -110,22 +110,22 @@ async function readContext(
 	readonly hasBalancers: boolean;
 	readonly routed: (row: ServiceRow) => RoutedService;
 }> {
-	const without = (subject: string) => (error: unknown) => {
-		const none = ifUnanswered([])(error);
+	const warnAndSkip = (subject: string) => (error: unknown) => {
+		const fallback = fallbackOnFailure([])(error);
 		// Consul, and agents with `-compat`, do not know about balancers.
 		if (!isHttpStatus(error, 404))
 			warn(
 				`failed to read ${subject}: ${isHttpStatus(error, 403) ? "the token lacks permission" : errorMessage(error)}`,
 			);
-		return none;
+		return fallback;
 	};
 
 	const [lost, tools] = await Promise.all([
-		readLostServers(client, limit).catch(without("lost servers")),
-		client.consumers.tools(limit).catch(without("routes")),
+		readLostServers(client, limit).catch(warnAndSkip("lost servers")),
+		client.consumers.tools(limit).catch(warnAndSkip("routes")),
 	]);
 
-	const balancers = balancersOf(tools);
+	const balancers = findBalancers(tools);
 	const routes = new Map<string, readonly string[]>();
 	for (const { Service, Address, State } of mergeRoutes(balancers)) {
 		if (State !== "refused") routes.set(Service, [...(routes.get(Service) ?? []), Address]);

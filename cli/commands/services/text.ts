@@ -1,9 +1,9 @@
 import type { LostServer } from "../../../lib/api/index.ts";
-import { type ServiceRow, servingText } from "../../../lib/api/verdict/service-rows.ts";
+import { type ServiceRow, formatServingCount } from "../../../lib/api/verdict/service-rows.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { clippedLines, oneLine } from "../../output/columns.ts";
-import { labelled, wrapped } from "../../output/wrap.ts";
-import { lostLine } from "../status/lost-text.ts";
+import { wrapWithLabel, wrapText } from "../../output/wrap.ts";
+import { formatLostServer } from "../status/lost-text.ts";
 import type { Instance } from "./instances.ts";
 
 /** A service with the addresses of its routes. */
@@ -12,13 +12,13 @@ export interface RoutedService extends ServiceRow {
 }
 
 /** Formats the output of `disco services`: one line per service, followed by the totals. */
-export function servicesText(services: readonly RoutedService[], width: number): string {
+export function formatServiceList(services: readonly RoutedService[], width: number): string {
 	if (services.length === 0) return 'No services yet. Add one: "disco services register -name api -port 8080"\n';
 
 	const rows = services.map((each) => {
 		const [route = "-", ...more] = each.routes;
 		const routes = more.length === 0 ? route : `${route} +${more.length}`;
-		return [each.name, each.state, servingText(each), routes, each.tags.join(",") || "-"];
+		return [each.name, each.state, formatServingCount(each), routes, each.tags.join(",") || "-"];
 	});
 	const lines = clippedLines([["SERVICE", "STATE", "SERVING", "ROUTE", "TAGS"], ...rows], {
 		width,
@@ -41,7 +41,7 @@ export function servicesText(services: readonly RoutedService[], width: number):
  * Formats the output of `disco services NAME`: the overall status, the lost servers, the instances with their causes,
  * and the routes.
  */
-export function serviceText(
+export function formatServiceDetails(
 	service: RoutedService,
 	{
 		instances,
@@ -62,16 +62,16 @@ export function serviceText(
 			: `${servingCount} of ${instanceCount} ${instanceCount === 1 ? "instance" : "instances"} serving`;
 
 	const blocks = [
-		wrapped(`${oneLine(name)} is ${state === "maint" ? "in maintenance" : state}: ${serving}.`, { indent: "", width }),
-		lost.map((each) => lostLine({ ...each, Instances: 0 }, { width, nowMs })).join(""),
-		instancesText(instances, width),
-		routes.length === 0 ? "" : labelled("Routes: ", oneLine(routes.join(", ")), width),
+		wrapText(`${oneLine(name)} is ${state === "maint" ? "in maintenance" : state}: ${serving}.`, { indent: "", width }),
+		lost.map((each) => formatLostServer({ ...each, Instances: 0 }, { width, nowMs })).join(""),
+		formatInstances(instances, width),
+		routes.length === 0 ? "" : wrapWithLabel("Routes: ", oneLine(routes.join(", ")), width),
 	];
 	return blocks.filter((block) => block !== "").join("\n");
 }
 
 /** Formats one line per instance. Its causes go on the lines below, so that they are never truncated. */
-function instancesText(instances: readonly Instance[], width: number): string {
+function formatInstances(instances: readonly Instance[], width: number): string {
 	if (instances.length === 0) return "";
 
 	const rows = instances.map(({ ID, State, Node, Address, Port, Tags }) => [
@@ -92,7 +92,7 @@ function instancesText(instances: readonly Instance[], width: number): string {
 	});
 
 	const causes = instances.map(({ Causes }) =>
-		Causes.map((cause) => wrapped(oneLine(cause), { indent: "    ", width })).join(""),
+		Causes.map((cause) => wrapText(oneLine(cause), { indent: "    ", width })).join(""),
 	);
 	return `${titles}${lines.map((line, at) => `${line}${causes[at]}`).join("")}`;
 }

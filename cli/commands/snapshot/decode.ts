@@ -3,7 +3,7 @@ import type { Value } from "../../../lib/msgpack/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { consulRecords } from "./consul-records.ts";
 import { readSnapshot } from "./read-snapshot.ts";
-import { contentOf, isDiscoState, stateRecords } from "./state-records.ts";
+import { decodeRecord, isDiscoState, stateRecords } from "./state-records.ts";
 
 export const snapshotDecode = simpleCommand({
 	usage: "FILE",
@@ -18,10 +18,10 @@ are base64-encoded. The command does not contact an agent.`,
 		requireArguments(rest, 1, 1, "one FILE");
 		const { meta, state } = await readSnapshot(rest[0] ?? "");
 
-		const line = (Type: string, Data: unknown) => io.stdout(`${encodeJson({ Type, Data } as Encodable)}\n`);
-		line("SnapshotHeader", meta);
-		if (isDiscoState(state)) for (const record of stateRecords(state)) line(record.name, contentOf(record));
-		else for (const { name, value } of consulRecords(state)) line(name, readable(value));
+		const printRecord = (Type: string, Data: unknown) => io.stdout(`${encodeJson({ Type, Data } as Encodable)}\n`);
+		printRecord("SnapshotHeader", meta);
+		if (isDiscoState(state)) for (const record of stateRecords(state)) printRecord(record.name, decodeRecord(record));
+		else for (const { name, value } of consulRecords(state)) printRecord(name, toEncodable(value));
 		return 0;
 	},
 });
@@ -29,12 +29,12 @@ are base64-encoded. The command does not contact an agent.`,
 /** Fields that contain bytes. Other raw values are text. */
 const byteFields = new Set(["Value", "Peers", "Payload"]);
 
-function readable(value: Value, field = ""): Encodable {
+function toEncodable(value: Value, field = ""): Encodable {
 	if (value instanceof Uint8Array) {
 		const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
 		return byteFields.has(field) ? bytes.toString("base64") : bytes.toString("utf8");
 	}
-	if (Array.isArray(value)) return value.map((each: Value) => readable(each, field));
+	if (Array.isArray(value)) return value.map((each: Value) => toEncodable(each, field));
 	if (typeof value !== "object" || value === null) return value as Encodable;
-	return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, readable(each, name)]));
+	return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, toEncodable(each, name)]));
 }

@@ -2,7 +2,7 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { formatFlags, wantsJson } from "../../output/format.ts";
 import { consulRecords } from "./consul-records.ts";
 import { readSnapshot, type SnapshotMeta } from "./read-snapshot.ts";
-import { isDiscoState, keyOf, stateRecords } from "./state-records.ts";
+import { isDiscoState, readKvKey, stateRecords } from "./state-records.ts";
 
 interface Sum {
 	readonly Name: string;
@@ -35,22 +35,22 @@ export const snapshotInspect = simpleCommand({
 		const types = new Map<string, Sum>();
 		const keys = new Map<string, Sum>();
 		const depth = values.kvdepth ?? kvDepthDefault;
-		for (const { name, sizeBytes, key } of recordsOf(state, values.kvdetails === true)) {
-			add(types, name, sizeBytes);
-			if (key?.startsWith(values.kvfilter ?? "")) add(keys, key.split("/").slice(0, depth).join("/"), sizeBytes);
+		for (const { name, sizeBytes, key } of readRecords(state, values.kvdetails === true)) {
+			addToSum(types, name, sizeBytes);
+			if (key?.startsWith(values.kvfilter ?? "")) addToSum(keys, key.split("/").slice(0, depth).join("/"), sizeBytes);
 		}
 
-		const details = values.kvdetails === true ? sorted(keys) : undefined;
-		io.stdout(asJson ? json(meta, sorted(types), details) : pretty(meta, sorted(types), details));
+		const details = values.kvdetails === true ? sortBySize(keys) : undefined;
+		io.stdout(asJson ? formatJson(meta, sortBySize(types), details) : formatPretty(meta, sortBySize(types), details));
 		return 0;
 	},
 });
 
 /** Yields the records of a disco or Consul state. With `withKeys`, KV records include their key. */
-function* recordsOf(state: Uint8Array, withKeys: boolean) {
+function* readRecords(state: Uint8Array, withKeys: boolean) {
 	if (isDiscoState(state)) {
 		for (const { name, sizeBytes, content } of stateRecords(state))
-			yield { name, sizeBytes, key: withKeys && name === "kv" ? keyOf(content) : undefined };
+			yield { name, sizeBytes, key: withKeys && name === "kv" ? readKvKey(content) : undefined };
 		return;
 	}
 
@@ -65,7 +65,7 @@ function* recordsOf(state: Uint8Array, withKeys: boolean) {
 	}
 }
 
-function add(sums: Map<string, Sum>, name: string, sizeBytes: number): void {
+function addToSum(sums: Map<string, Sum>, name: string, sizeBytes: number): void {
 	const sum = sums.get(name) ?? { Name: name, Sum: 0, Count: 0 };
 	sum.Sum += sizeBytes;
 	sum.Count++;
@@ -73,49 +73,49 @@ function add(sums: Map<string, Sum>, name: string, sizeBytes: number): void {
 }
 
 /** Returns the sums, largest first. */
-function sorted(sums: ReadonlyMap<string, Sum>): readonly Sum[] {
+function sortBySize(sums: ReadonlyMap<string, Sum>): readonly Sum[] {
 	return [...sums.values()].sort((a, b) => b.Sum - a.Sum || (a.Name < b.Name ? -1 : 1));
 }
 
-function total(sums: readonly Sum[]): number {
+function totalSize(sums: readonly Sum[]): number {
 	return sums.reduce((sum, each) => sum + each.Sum, 0);
 }
 
-function json(meta: SnapshotMeta, types: readonly Sum[], keys: readonly Sum[] | undefined): string {
+function formatJson(meta: SnapshotMeta, types: readonly Sum[], keys: readonly Sum[] | undefined): string {
 	const { ID, Size, Index, Term, Version } = meta;
 	const body = {
 		Meta: { ID, Size, Index, Term, Version },
 		Stats: types,
 		...(keys === undefined ? {} : { StatsKV: keys }),
-		TotalSize: total(types),
-		...(keys === undefined ? {} : { TotalSizeKV: total(keys) }),
+		TotalSize: totalSize(types),
+		...(keys === undefined ? {} : { TotalSizeKV: totalSize(keys) }),
 	};
 	return `${JSON.stringify(body, null, "   ")}\n`;
 }
 
-function pretty(meta: SnapshotMeta, types: readonly Sum[], keys: readonly Sum[] | undefined): string {
+function formatPretty(meta: SnapshotMeta, types: readonly Sum[], keys: readonly Sum[] | undefined): string {
 	const head = (["ID", "Size", "Index", "Term", "Version"] as const).map(
 		(name) => ` ${name.padEnd(12)} ${meta[name]}\n`,
 	);
-	return `${head.join("")}\n${table("Type", types)}${keys === undefined ? "" : `\n${table("Key Name", keys)}`}`;
+	return `${head.join("")}\n${formatTable("Type", types)}${keys === undefined ? "" : `\n${formatTable("Key Name", keys)}`}`;
 }
 
-function table(title: string, sums: readonly Sum[]): string {
+function formatTable(title: string, sums: readonly Sum[]): string {
 	const width = Math.max(title.length, ...sums.map(({ Name }) => Name.length)) + 4;
 	const row = (name: string, count: string, size: string) => ` ${name.padEnd(width)}${count.padEnd(11)}${size}\n`;
-	const line = row("----", "----", "----");
+	const separator = row("----", "----", "----");
 
 	return [
 		row(title, "Count", "Size"),
-		line,
-		...sums.map((sum) => row(sum.Name, String(sum.Count), sizeText(sum.Sum))),
-		line,
-		row("Total", "", sizeText(total(sums))),
+		separator,
+		...sums.map((sum) => row(sum.Name, String(sum.Count), formatSize(sum.Sum))),
+		separator,
+		row("Total", "", formatSize(totalSize(sums))),
 	].join("");
 }
 
 /** Returns a size such as `559B`, `1.2KB` or `3MB`. */
-function sizeText(bytes: number): string {
+function formatSize(bytes: number): string {
 	const units = ["B", "KB", "MB", "GB"];
 	let value = bytes;
 	let unit = 0;

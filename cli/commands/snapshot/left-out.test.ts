@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { encode, struct, u64, type Value, Writer, writeValue } from "../../../lib/msgpack/index.ts";
-import { leftOutOf, unusableOf } from "./left-out.ts";
+import { countLeftOutRecords, findUnusableRecords } from "./left-out.ts";
 
 function bytes(...values: readonly Value[]): Uint8Array {
 	const writer = new Writer(256);
@@ -9,7 +9,7 @@ function bytes(...values: readonly Value[]): Uint8Array {
 }
 
 /** Encodes the state of a Consul snapshot from these pairs of type and record. */
-function stateOf(...records: readonly (readonly [number, Value])[]): Uint8Array {
+function encodeState(...records: readonly (readonly [number, Value])[]): Uint8Array {
 	const head = encode(struct({ LastIndex: u64 }), { LastIndex: 9 });
 	return Buffer.concat([head, ...records.flatMap(([type, value]) => [Uint8Array.of(type), bytes(value)])]);
 }
@@ -17,13 +17,13 @@ function stateOf(...records: readonly (readonly [number, Value])[]): Uint8Array 
 it("counts what belongs to the service mesh by kind, and nothing that each Consul creates for itself", () => {
 	const register = (Service: Value, PeerName = "") => [0, { Node: "n", PeerName, Service }] as const;
 	const entry = (kind: string) => [22, bytes(kind, { Kind: kind })] as const;
-	const state = stateOf(
+	const state = encodeState(
 		...[register(null), register({ ID: "web", Kind: "" }), register({ ID: "proxy", Kind: "connect-proxy" })],
 		...[register({ ID: "far" }, "other"), entry("service-defaults"), entry("service-defaults"), entry("mesh")],
 		...[13, 14, 15, 30, 31, 32, 33, 42].map((type) => [type, {}] as const),
 		...[[35, new Uint8Array(3)] as const, [17, { AccessorID: "" }] as const, [17, { AccessorID: "a" }] as const],
 	);
-	expect(Object.fromEntries(leftOutOf(state))).toEqual({
+	expect(Object.fromEntries(countLeftOutRecords(state))).toEqual({
 		"settings of connect-proxy": 1,
 		"Register of a peer": 1,
 		"ConfigEntry service-defaults": 2,
@@ -36,7 +36,7 @@ it("counts what belongs to the service mesh by kind, and nothing that each Consu
 it("names the auth methods, tokens and roles that will not work", () => {
 	const method = (Name: string, Type: string, Config: Value = null) => [27, { Name, Type, Config }] as const;
 	const templated = (...names: string[]) => ({ TemplatedPolicies: names.map((TemplateName) => ({ TemplateName })) });
-	const state = stateOf(
+	const state = encodeState(
 		...[method("k1", "kubernetes"), method("k2", "kubernetes"), method("keys", "jwt", { JWKSURL: "https://a" })],
 		method("open", "jwt", { oidcdiscoveryurl: "https://a", BoundAudiences: [] }),
 		method("bound", "jwt", { OIDCDiscoveryURL: "https://a", boundaudiences: ["consul"] }),
@@ -44,7 +44,7 @@ it("names the auth methods, tokens and roles that will not work", () => {
 		[17, { AccessorID: "t2", ...templated("builtin/service") }],
 		[23, { Name: "edge", ...templated("builtin/api-gateway") }],
 	);
-	expect(unusableOf(state).map(({ code, text }) => `${code} ${text}`)).toEqual([
+	expect(findUnusableRecords(state).map(({ code, text }) => `${code} ${text}`)).toEqual([
 		expect.stringMatching(/^AUTH_METHOD_UNSUPPORTED .*"kubernetes": "k1", "k2"$/),
 		expect.stringMatching(/^AUTH_METHOD_AUDIENCES .*: "open"$/),
 		expect.stringMatching(/^TEMPLATE_UNKNOWN these tokens .*"builtin\/api-gateway".*: "t1"$/),

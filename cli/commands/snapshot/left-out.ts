@@ -1,5 +1,5 @@
 import { policyTemplates } from "../../../agent/security/policy/index.ts";
-import { consulRecordsOfServers, consulRecordsRestored } from "../../../lib/formats/consul-records.ts";
+import { consulInternalRecords, consulRecordsRestored } from "../../../lib/formats/consul-records.ts";
 import { Reader, readValue, type Value } from "../../../lib/msgpack/index.ts";
 import { consulRecords } from "./consul-records.ts";
 import { isDiscoState } from "./state-records.ts";
@@ -8,19 +8,19 @@ import { isDiscoState } from "./state-records.ts";
  * Counts, by kind, the records that disco leaves out when it restores a Consul snapshot. Records that Consul's servers
  * create for their own use are not counted.
  */
-export function leftOutOf(state: Uint8Array): ReadonlyMap<string, number> {
+export function countLeftOutRecords(state: Uint8Array): ReadonlyMap<string, number> {
 	const counts = new Map<string, number>();
 	if (isDiscoState(state)) return counts;
 
 	for (const { name, value } of consulRecords(state)) {
-		const kind = lostKind(name, value);
+		const kind = leftOutKind(name, value);
 		if (kind !== undefined) counts.set(kind, (counts.get(kind) ?? 0) + 1);
 	}
 	return counts;
 }
 
 /** A Consul record that disco restores, but that will not work as it did before. */
-export interface Unusable {
+export interface UnusableRecord {
 	readonly code: string;
 	readonly text: string;
 	readonly advice: string;
@@ -32,14 +32,14 @@ const namesMax = 5;
 /**
  * Returns the auth methods, tokens and roles in a Consul snapshot that will no longer work, with one entry per cause.
  */
-export function unusableOf(state: Uint8Array): readonly Unusable[] {
+export function findUnusableRecords(state: Uint8Array): readonly UnusableRecord[] {
 	if (isDiscoState(state)) return [];
 
-	const found = new Map<string, { readonly cause: Unusable; readonly names: string[] }>();
+	const found = new Map<string, { readonly cause: UnusableRecord; readonly names: string[] }>();
 	for (const { name: type, value } of consulRecords(state)) {
-		for (const cause of causesOf(type, value)) {
+		for (const cause of findCauses(type, value)) {
 			const entry = found.get(cause.text) ?? { cause, names: [] };
-			entry.names.push(JSON.stringify(textIn(value, type === "ACLToken" ? "AccessorID" : "Name")));
+			entry.names.push(JSON.stringify(stringField(value, type === "ACLToken" ? "AccessorID" : "Name")));
 			found.set(cause.text, entry);
 		}
 	}
@@ -50,12 +50,12 @@ export function unusableOf(state: Uint8Array): readonly Unusable[] {
 	});
 }
 
-function* causesOf(type: string, value: Value): Generator<Unusable> {
+function* findCauses(type: string, value: Value): Generator<UnusableRecord> {
 	if (type === "ACLAuthMethod") yield* authMethodCauses(value);
 	if (type !== "ACLToken" && type !== "ACLRole") return;
 
-	for (const link of listOf(fieldOf(value, "TemplatedPolicies"))) {
-		const template = textIn(link, "TemplateName");
+	for (const link of asList(fieldOf(value, "TemplatedPolicies"))) {
+		const template = stringField(link, "TemplateName");
 		if (policyTemplates.some(({ name }) => name === template)) continue;
 		yield {
 			code: "TEMPLATE_UNKNOWN",
@@ -65,8 +65,8 @@ function* causesOf(type: string, value: Value): Generator<Unusable> {
 	}
 }
 
-function* authMethodCauses(method: Value): Generator<Unusable> {
-	const type = textIn(method, "Type");
+function* authMethodCauses(method: Value): Generator<UnusableRecord> {
+	const type = stringField(method, "Type");
 	if (type !== "jwt") {
 		yield {
 			code: "AUTH_METHOD_UNSUPPORTED",
@@ -77,10 +77,10 @@ function* authMethodCauses(method: Value): Generator<Unusable> {
 	}
 
 	// Consul ignores the case of these keys.
-	const config = Object.entries(mapOf(fieldOf(method, "Config")));
+	const config = Object.entries(asMap(fieldOf(method, "Config")));
 	const setting = (wanted: string) => config.find(([key]) => key.toLowerCase() === wanted)?.[1];
 	const audiences = setting("boundaudiences");
-	if (textOf(setting("oidcdiscoveryurl")) === "" || listOf(audiences).length > 0 || textOf(audiences) !== "") return;
+	if (asString(setting("oidcdiscoveryurl")) === "" || asList(audiences).length > 0 || asString(audiences) !== "") return;
 
 	yield {
 		code: "AUTH_METHOD_AUDIENCES",
@@ -90,54 +90,54 @@ function* authMethodCauses(method: Value): Generator<Unusable> {
 }
 
 /** Returns a line for each part of a snapshot that disco leaves out, or that will not work. */
-export function lossesText(state: Uint8Array): string {
-	const kinds = [...leftOutOf(state)].map(([name, count]) => `${name}=${count}`).join(", ");
+export function formatRestoreWarnings(state: Uint8Array): string {
+	const kinds = [...countLeftOutRecords(state)].map(([name, count]) => `${name}=${count}`).join(", ");
 	return [
 		...(kinds === "" ? [] : [`Left out, because disco has no service mesh: ${kinds}\n`]),
-		...unusableOf(state).map(({ text, advice }) => `Warning: ${text}; ${advice}\n`),
+		...findUnusableRecords(state).map(({ text, advice }) => `Warning: ${text}; ${advice}\n`),
 	].join("");
 }
 
-function lostKind(name: string, value: Value): string | undefined {
-	if (name === "Register") return lostRegistration(value);
-	if (name === "ConfigEntry") return `ConfigEntry ${kindOfEntry(value)}`;
+function leftOutKind(name: string, value: Value): string | undefined {
+	if (name === "Register") return leftOutRegistration(value);
+	if (name === "ConfigEntry") return `ConfigEntry ${readConfigEntryKind(value)}`;
 	// Tokens from Consul versions before 1.4 have no accessor ID.
-	if (name === "ACLToken") return textIn(value, "AccessorID") === "" ? "legacy ACLToken" : undefined;
-	return consulRecordsRestored.has(name) || consulRecordsOfServers.has(name) ? undefined : name;
+	if (name === "ACLToken") return stringField(value, "AccessorID") === "" ? "legacy ACLToken" : undefined;
+	return consulRecordsRestored.has(name) || consulInternalRecords.has(name) ? undefined : name;
 }
 
 /**
  * Returns the part of a registration that is left out: services of peered clusters, and the settings of proxies and
  * gateways.
  */
-function lostRegistration(value: Value): string | undefined {
-	if (textIn(value, "PeerName") !== "") return "Register of a peer";
-	const kind = textIn(fieldOf(value, "Service"), "Kind");
+function leftOutRegistration(value: Value): string | undefined {
+	if (stringField(value, "PeerName") !== "") return "Register of a peer";
+	const kind = stringField(fieldOf(value, "Service"), "Kind");
 	return kind === "" ? undefined : `settings of ${kind}`;
 }
 
 /** A configuration entry is encoded as bytes that begin with its kind. */
-function kindOfEntry(value: Value): string {
-	return value instanceof Uint8Array ? textOf(readValue(new Reader(value))) : "";
+function readConfigEntryKind(value: Value): string {
+	return value instanceof Uint8Array ? asString(readValue(new Reader(value))) : "";
 }
 
 function fieldOf(value: Value | undefined, name: string): Value | undefined {
-	return mapOf(value)[name];
+	return asMap(value)[name];
 }
 
-function listOf(value: Value | undefined): readonly Value[] {
+function asList(value: Value | undefined): readonly Value[] {
 	return Array.isArray(value) ? value : [];
 }
 
-function mapOf(value: Value | undefined): { readonly [key: string]: Value } {
+function asMap(value: Value | undefined): { readonly [key: string]: Value } {
 	const isMap = typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
 	return isMap ? (value as { readonly [key: string]: Value }) : {};
 }
 
-function textIn(value: Value | undefined, name: string): string {
-	return textOf(fieldOf(value, name));
+function stringField(value: Value | undefined, name: string): string {
+	return asString(fieldOf(value, name));
 }
 
-function textOf(value: Value | undefined): string {
+function asString(value: Value | undefined): string {
 	return value instanceof Uint8Array ? Buffer.from(value).toString() : "";
 }

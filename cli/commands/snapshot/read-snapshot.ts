@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { fileReason } from "../../output/file-reason.ts";
+import { describeFileError } from "../../output/file-reason.ts";
 
 /** The content of `meta.json` in a snapshot's archive. */
 export interface SnapshotMeta {
@@ -24,16 +24,16 @@ const unpackedBytesMax = 2 * 1024 * 1024 * 1024;
  */
 export async function readSnapshot(file: string): Promise<{ readonly meta: SnapshotMeta; readonly state: Uint8Array }> {
 	const packed = await readFile(file).catch((error: unknown) => {
-		throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${fileReason(error)}`);
+		throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${describeFileError(error)}`);
 	});
 
-	const invalid = (why: string) =>
-		new DiscoError("SNAPSHOT_INVALID", `${file} is not a snapshot, or it is damaged: ${why}`);
+	const invalid = (reason: string) =>
+		new DiscoError("SNAPSHOT_INVALID", `${file} is not a snapshot, or it is damaged: ${reason}`);
 	const unpacked = await promisify(gunzip)(packed, { maxOutputLength: unpackedBytesMax }).catch((error: unknown) => {
 		throw invalid(errorCode(error) === "Z_DATA_ERROR" ? "it is not a gzip archive" : errorMessage(error));
 	});
 
-	const files = tarFiles(unpacked);
+	const files = readTarFiles(unpacked);
 	const [meta, state, sums] = ["meta.json", "state.bin", "SHA256SUMS"].map((name) => files.get(name));
 	if (meta === undefined || state === undefined || sums === undefined) {
 		throw invalid("meta.json, state.bin or SHA256SUMS is missing");
@@ -60,7 +60,7 @@ const blockBytes = 512;
  * Returns the files in a POSIX ustar archive. Each file has a header block with its name (at byte 0) and octal size (at
  * byte 124), followed by its content, padded to whole blocks.
  */
-function tarFiles(bytes: Buffer): ReadonlyMap<string, Uint8Array> {
+function readTarFiles(bytes: Buffer): ReadonlyMap<string, Uint8Array> {
 	const files = new Map<string, Uint8Array>();
 	for (let at = 0; at + blockBytes <= bytes.length && bytes[at] !== 0; ) {
 		const name = bytes.toString("utf8", at, at + 100).replace(/\0[\s\S]*$/, "");

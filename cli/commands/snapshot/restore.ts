@@ -6,9 +6,9 @@ import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { fileReason } from "../../output/file-reason.ts";
-import { createWaiting } from "../../output/progress.ts";
-import { lossesText } from "./left-out.ts";
+import { describeFileError } from "../../output/file-reason.ts";
+import { showElapsedTime } from "../../output/progress.ts";
+import { formatRestoreWarnings } from "./left-out.ts";
 import { readSnapshot } from "./read-snapshot.ts";
 import { saveState } from "./save-state.ts";
 
@@ -26,29 +26,29 @@ export const snapshotRestore = simpleCommand({
 		requireArguments(rest, 1, 1, "one FILE");
 		const [file = ""] = rest;
 		const content = await readFile(file).catch((error: unknown) => {
-			throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${fileReason(error)}`);
+			throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${describeFileError(error)}`);
 		});
 
-		io.stderr(lossesText((await readSnapshot(file)).state));
+		io.stderr(formatRestoreWarnings((await readSnapshot(file)).state));
 		if (values["dry-run"] === true) {
 			io.stdout(`${file} can be restored.\n`);
 			return 0;
 		}
 
 		// Restoring a large state can take a long time, so there is no timeout.
-		const waiting = createWaiting(`restoring ${content.length} bytes`);
-		const revived = await withClient(values, io, async (client) => {
-			const before = await accessorsOf(client);
-			if (!isCompatible(io)) io.stderr(await savePresent(client, file));
+		const waiting = showElapsedTime(`restoring ${content.length} bytes`);
+		const revivedTokenCount = await withClient(values, io, async (client) => {
+			const before = await readAccessorIds(client);
+			if (!isCompatible(io)) io.stderr(await saveCurrentState(client, file));
 			await client.snapshot.restore(content, { timeoutMs: 0 });
-			const after = await accessorsOf(client);
+			const after = await readAccessorIds(client);
 			return before === undefined ? 0 : (after ?? []).filter((id) => !before.includes(id)).length;
 		}).finally(waiting.end);
 
 		io.stdout(`Restored: ${file}\n`);
-		if (revived > 0) {
+		if (revivedTokenCount > 0) {
 			io.stderr(
-				`Tokens that were deleted after the snapshot are valid again: ${revived}. List them with disco acl token list\n`,
+				`Tokens that were deleted after the snapshot are valid again: ${revivedTokenCount}. List them with disco acl token list\n`,
 			);
 		}
 		return 0;
@@ -60,7 +60,7 @@ export const snapshotRestore = simpleCommand({
  * line that says where. It never throws, because a restore must work even if neither directory is writable or the
  * datacenter has lost its state.
  */
-async function savePresent(client: Client, file: string): Promise<string> {
+async function saveCurrentState(client: Client, file: string): Promise<string> {
 	const time = new Date().toISOString().replaceAll(/[:.]/g, "-");
 	let reason = "";
 	for (const dir of [dirname(file), tmpdir()]) {
@@ -80,7 +80,7 @@ async function savePresent(client: Client, file: string): Promise<string> {
  * Returns the accessor IDs of all tokens, or undefined if ACLs are disabled or the caller is not allowed to list
  * tokens.
  */
-async function accessorsOf(client: Client): Promise<readonly string[] | undefined> {
+async function readAccessorIds(client: Client): Promise<readonly string[] | undefined> {
 	try {
 		return (await client.acl.tokens()).value.map(({ AccessorID }) => AccessorID);
 	} catch {

@@ -1,7 +1,7 @@
 import { open, rename, unlink } from "node:fs/promises";
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { fileReason } from "../../output/file-reason.ts";
+import { describeFileError } from "../../output/file-reason.ts";
 import { createProgress } from "../../output/progress.ts";
 import { readSnapshot } from "./read-snapshot.ts";
 import { isDiscoState } from "./state-records.ts";
@@ -33,7 +33,7 @@ export async function saveState(
 	try {
 		const handle = await open(unfinished, "w", 0o600).catch((error: unknown) => {
 			response.cancel();
-			throw new DiscoError("FILE_UNWRITABLE", `${file} cannot be written: ${fileReason(error)}`);
+			throw new DiscoError("FILE_UNWRITABLE", `${file} cannot be written: ${describeFileError(error)}`);
 		});
 
 		try {

@@ -23,13 +23,13 @@ export const snapshotSave = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "one FILE");
 		const [given = ""] = rest;
-		const parts = partsOf(values["append-filename"]);
+		const parts = parsePartNames(values["append-filename"]);
 		const { format } = values;
 		if (format !== undefined && format !== "consul")
 			throw new DiscoError("FLAG_VALUE_INVALID", `option -format only accepts consul (got "${format}")`);
 
 		return withClient(values, io, async (client) => {
-			const file = parts.length === 0 ? given : withParts(given, await fileParts(client), parts);
+			const file = parts.length === 0 ? given : appendParts(given, await readFileParts(client), parts);
 			const { index, leftOut } = await saveState(client, file, { stale: values.stale === true, format });
 			io.stdout(`Saved: ${file} (index ${index})\n`);
 			if (leftOut !== undefined)
@@ -42,7 +42,7 @@ export const snapshotSave = simpleCommand({
 const partNames = ["version", "dc", "node", "status"] as const;
 type FileParts = Readonly<Record<(typeof partNames)[number], string>>;
 
-function partsOf(text: string | undefined): readonly (keyof FileParts)[] {
+function parsePartNames(text: string | undefined): readonly (keyof FileParts)[] {
 	const given = (text ?? "").split(",").filter((each) => each !== "");
 	const unknown = given.find((each) => !partNames.some((name) => name === each));
 	if (unknown !== undefined) {
@@ -56,7 +56,7 @@ function partsOf(text: string | undefined): readonly (keyof FileParts)[] {
 	return partNames.filter((name) => given.includes(name));
 }
 
-async function fileParts(client: Client): Promise<FileParts> {
+async function readFileParts(client: Client): Promise<FileParts> {
 	const { Config, Stats } = await client.agent.self();
 	const isLeader = Stats?.["consul"]?.["leader"] === "true";
 	return {
@@ -68,8 +68,8 @@ async function fileParts(client: Client): Promise<FileParts> {
 }
 
 /** Adds the parts to a file name: `backup.snap` becomes `backup-1.14.4-dc1.snap`. */
-function withParts(file: string, values: FileParts, deps: readonly (keyof FileParts)[]): string {
+function appendParts(file: string, values: FileParts, parts: readonly (keyof FileParts)[]): string {
 	const extension = extname(file);
 	const stem = extension === "" ? file : file.slice(0, -extension.length);
-	return `${[stem, ...deps.map((part) => values[part].replaceAll("/", "_"))].join("-")}${extension}`;
+	return `${[stem, ...parts.map((part) => values[part].replaceAll("/", "_"))].join("-")}${extension}`;
 }

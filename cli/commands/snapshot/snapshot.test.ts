@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { encodeSnapshot } from "../../../agent/fsm/snapshot-form.ts";
 import { recordTypes } from "../../../agent/fsm/snapshot-records.ts";
 import type { StateSnapshot } from "../../../agent/state/index.ts";
-import { contentOf, isDiscoState, keyOf, recordNames, stateRecords } from "./state-records.ts";
+import { decodeRecord, isDiscoState, readKvKey, recordNames, stateRecords } from "./state-records.ts";
 
 it("names the records as the state machine writes them", () => {
 	expect(Object.fromEntries(recordNames.map((name, type) => [name, type]))).toEqual(recordTypes);
@@ -18,7 +18,7 @@ it("reads keys and sizes of a state, and tells one that is cut short", () => {
 	const state = Buffer.concat([...encodeSnapshot(snapshot)]);
 	expect(isDiscoState(state)).toBe(true);
 	const records = [...stateRecords(state)];
-	expect(records.map(({ name, content }) => `${name} ${keyOf(content)}`)).toEqual(["kv a/b", `kv ${long}`]);
+	expect(records.map(({ name, content }) => `${name} ${readKvKey(content)}`)).toEqual(["kv a/b", `kv ${long}`]);
 	// The other two bytes are the leading version and the end marker.
 	expect(records.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)).toBe(state.length - 2);
 	expect(() => [...stateRecords(state.subarray(0, -10))]).toThrow(/truncated/);
@@ -43,7 +43,7 @@ it("reads every field that the state machine writes", () => {
 		{ kind: "authority", value: { trustDomain: "a.consul", privateKey: "secret" } },
 	];
 	const state = Buffer.concat([...encodeSnapshot({ records } as unknown as StateSnapshot)]);
-	expect([...stateRecords(state)].map(contentOf)).toEqual([
+	expect([...stateRecords(state)].map(decodeRecord)).toEqual([
 		{ Key: "a", Flags: 2n ** 63n, Value: "AQI=", Session: "s", CreateIndex: 300, ModifyIndex: 70_000, LockIndex: 3 },
 		{ Key: "a", Index: 9, Time: "1970-01-01T00:00:01.000Z", Author: "ops", Flags: 5n, Deleted: true, Value: null },
 		{ node: "läuft" },

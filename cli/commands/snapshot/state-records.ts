@@ -54,7 +54,7 @@ export function* stateRecords(state: Uint8Array): Generator<StateRecord> {
 		const type = state[at] ?? 0;
 		if (type === 0) return;
 
-		const { value: sizeBytes, end } = varint(state, at + 1);
+		const { value: sizeBytes, end } = readVarint(state, at + 1);
 		if (end + sizeBytes > state.length) break;
 		const content = state.subarray(end, end + sizeBytes);
 		yield { name: recordNames[type] ?? `type ${type}`, sizeBytes: end + sizeBytes - at, content };
@@ -70,14 +70,14 @@ const secretFields: ReadonlySet<string> = new Set(["privateKey", "secretId"]);
  * Decodes a record's content. KV records use the API's field names. All others are returned as stored, with private
  * keys and token secrets hidden.
  */
-export function contentOf({ name, content }: StateRecord): unknown {
+export function decodeRecord({ name, content }: StateRecord): unknown {
 	if (name !== "kv" && name !== "kv-revision") {
-		const { value: sizeBytes, end } = varint(content, 0);
+		const { value: sizeBytes, end } = readVarint(content, 0);
 		const text = Buffer.from(content.subarray(end, end + sizeBytes)).toString("utf8");
 		return JSON.parse(text, (field, value) => (secretFields.has(field) ? "(hidden)" : value));
 	}
 
-	const fields = new Fields(content);
+	const fields = new FieldReader(content);
 	const Key = fields.bytes().toString("utf8");
 	if (name === "kv") {
 		const [CreateIndex, ModifyIndex, LockIndex] = [fields.number(), fields.number(), fields.number()];
@@ -96,7 +96,7 @@ export function contentOf({ name, content }: StateRecord): unknown {
 }
 
 /** Reads the fields of a record in the order in which agent/fsm writes them. */
-class Fields {
+class FieldReader {
 	readonly #content: Buffer;
 	#at = 0;
 
@@ -109,7 +109,7 @@ class Fields {
 	}
 
 	number(): number {
-		const { value, end } = varint(this.#content, this.#at);
+		const { value, end } = readVarint(this.#content, this.#at);
 		this.#at = end;
 		return value;
 	}
@@ -129,13 +129,13 @@ class Fields {
 }
 
 /** Returns the key of a `kv` record, which is its first field: a length-prefixed string. */
-export function keyOf(content: Uint8Array): string {
-	const { value: sizeBytes, end } = varint(content, 0);
+export function readKvKey(content: Uint8Array): string {
+	const { value: sizeBytes, end } = readVarint(content, 0);
 	return Buffer.from(content.subarray(end, end + sizeBytes)).toString("utf8");
 }
 
 /** Reads a varint: seven bits per byte, least significant first. */
-function varint(bytes: Uint8Array, start: number): { readonly value: number; readonly end: number } {
+function readVarint(bytes: Uint8Array, start: number): { readonly value: number; readonly end: number } {
 	let value = 0;
 	let scale = 1;
 	for (let at = start; at < bytes.length; at++) {

@@ -1,10 +1,10 @@
 import { summarizeSnapshot } from "../../../agent/runtime/index.ts";
-import { duration } from "../../../lib/api/verdict/duration.ts";
+import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { columns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { previousCluster, readBackup } from "../cluster/previous-cluster.ts";
-import { lossesText } from "./left-out.ts";
+import { readPreviousCluster, readBackup } from "../cluster/previous-cluster.ts";
+import { formatRestoreWarnings } from "./left-out.ts";
 import { readSnapshot } from "./read-snapshot.ts";
 
 export const snapshotVerify = simpleCommand({
@@ -26,10 +26,10 @@ export const snapshotVerify = simpleCommand({
 		const asJson = wantsJson(values.format);
 
 		const { meta, state } = await readSnapshot(file);
-		io.stderr(lossesText(state));
+		io.stderr(formatRestoreWarnings(state));
 		const content = await readBackup(file);
 		const summary = summarizeSnapshot(content);
-		if (values.identity !== undefined) await previousCluster(values.identity, content, { mustMatch: true });
+		if (values.identity !== undefined) await readPreviousCluster(values.identity, content, { mustMatch: true });
 
 		// The ID has the form TERM-INDEX-TIME, as in Consul.
 		const savedMs = Number(/^\d+-\d+-(\d{1,15})$/.exec(meta.ID)?.[1]);
@@ -40,7 +40,7 @@ export const snapshotVerify = simpleCommand({
 		}
 
 		const rows = [
-			["Saved", saved === null ? "unknown" : `${saved}, ${duration(Math.max(0, Date.now() - savedMs))} ago`],
+			["Saved", saved === null ? "unknown" : `${saved}, ${describeDuration(Math.max(0, Date.now() - savedMs))} ago`],
 			["Index", String(meta.Index)],
 			["Servers", summary.Servers.map(({ Node, Address }) => `${Node} (${Address})`).join(", ") || "none"],
 			["Nodes", String(summary.Nodes)],

@@ -1,5 +1,5 @@
 /** Formats a duration in a single unit, rounded down, such as `12 min`. Returns a dash for NaN. */
-export function ageText(ms: number): string {
+export function formatAge(ms: number): string {
 	if (Number.isNaN(ms)) return "-";
 	const minutes = Math.floor(ms / 60_000);
 	if (minutes < 1) return `${Math.max(0, Math.floor(ms / 1_000))} s`;

@@ -1,24 +1,24 @@
 import type { LostServer, Problem } from "../../../lib/api/index.ts";
 import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { oneLine } from "../../output/columns.ts";
-import { labelled, wrapped } from "../../output/wrap.ts";
-import { ageText } from "./age.ts";
+import { wrapWithLabel, wrapText } from "../../output/wrap.ts";
+import { formatAge } from "./age.ts";
 
 const label = "LOST  ";
 const namesMax = 10;
 
 /** Returns the line that says when a server was lost. */
-export function lostLine(
+export function formatLostServer(
 	{ Name, Removed, Instances }: LostServer,
 	{ width, nowMs }: { readonly width: number; readonly nowMs: number },
 ): string {
 	const instances = Instances === 0 ? "" : `, with ${Instances} ${Instances === 1 ? "instance" : "instances"} on it`;
-	const age = ageText(nowMs - Date.parse(Removed));
-	return labelled(label, `${oneLine(Name)}  failed and was removed ${age} ago${instances}.`, width);
+	const age = formatAge(nowMs - Date.parse(Removed));
+	return wrapWithLabel(label, `${oneLine(Name)}  failed and was removed ${age} ago${instances}.`, width);
 }
 
 /** Returns a line for each lost server, followed by the risk and the advice. */
-export function lostText(
+export function formatLostServers(
 	lost: readonly LostServer[],
 	{ hasNoSpare, width, nowMs }: { readonly hasNoSpare: boolean; readonly width: number; readonly nowMs: number },
 ): string {
@@ -26,34 +26,34 @@ export function lostText(
 
 	const names = lost.map(({ Name }) => oneLine(Name));
 	const advice = [
-		`${hasNoSpare ? "The cluster stops if another server fails. " : ""}Start ${listText(names)} again.`,
+		`${hasNoSpare ? "The cluster stops if another server fails. " : ""}Start ${formatList(names)} again.`,
 		'Or add a replacement ("disco cluster token create server", or -server -retry-join in an open cluster), and then run',
 		...names.map((name) => `"disco force-leave ${shellWord(name)}".`),
 	];
 
-	const lines = lost.map((each) => lostLine(each, { width, nowMs }));
-	return `${lines.join("")}${wrapped(advice.join(" "), { indent: " ".repeat(label.length), width })}`;
+	const lines = lost.map((each) => formatLostServer(each, { width, nowMs }));
+	return `${lines.join("")}${wrapText(advice.join(" "), { indent: " ".repeat(label.length), width })}`;
 }
 
 /**
  * Lists the services that lost an instance but whose remaining instances are all healthy. They get no row in the table.
  */
-export function reducedText(lost: readonly LostServer[], rows: readonly Problem[], width: number): string {
+export function formatDegradedByLoss(lost: readonly LostServer[], rows: readonly Problem[], width: number): string {
 	const hasTable = rows.some(({ IsDetail }) => !IsDetail);
 	return lost
 		.map(({ Name, Services }) => {
 			const names = rows
 				.filter(({ Subject, IsDetail }) => IsDetail && Services.includes(Subject.Name))
 				.map(({ Subject }) => Subject.Name);
-			const text = `Losing ${Name} ${hasTable ? "also " : ""}degrades ${listText(names)}.`;
-			return names.length === 0 ? "" : wrapped(oneLine(text), { indent: "", width });
+			const text = `Losing ${Name} ${hasTable ? "also " : ""}degrades ${formatList(names)}.`;
+			return names.length === 0 ? "" : wrapText(oneLine(text), { indent: "", width });
 		})
 		.join("");
 }
 
 /** Joins names as `a, b and c`. */
-function listText(names: readonly string[]): string {
-	const shown =
+function formatList(names: readonly string[]): string {
+	const listed =
 		names.length > namesMax + 1 ? [...names.slice(0, namesMax), `${names.length - namesMax} others`] : names;
-	return shown.length < 2 ? shown.join("") : `${shown.slice(0, -1).join(", ")} and ${shown.at(-1)}`;
+	return listed.length < 2 ? listed.join("") : `${listed.slice(0, -1).join(", ")} and ${listed.at(-1)}`;
 }

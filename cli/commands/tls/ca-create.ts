@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { createCertificate, type NamePart } from "../../../lib/x509/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
-import { certificateMode, keyMode, requireAbsent, writeNew } from "./files.ts";
+import { certificateMode, keyMode, requireAbsent, writeNewFile } from "./files.ts";
 
 export const caCreate = simpleCommand({
 	usage: "[options]",
@@ -36,13 +36,13 @@ export const caCreate = simpleCommand({
 		requireAbsent(certificateFile, keyFile);
 
 		const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
-		const mark = createHash("sha256")
+		const keyFingerprint = createHash("sha256")
 			.update(publicKey.export({ type: "spki", format: "der" }))
 			.digest("hex")
 			.slice(0, 16);
 		const subject: readonly NamePart[] = [
 			["O", "disco"],
-			["CN", values["common-name"] ?? `disco Agent CA ${mark}`],
+			["CN", values["common-name"] ?? `disco Agent CA ${keyFingerprint}`],
 		];
 		const permittedDomains = values["name-constraint"] === true ? [domain, "localhost", ...additional] : [];
 
@@ -57,8 +57,8 @@ export const caCreate = simpleCommand({
 			privateKey,
 		);
 
-		writeNew(keyFile, privateKey.export({ type: "sec1", format: "pem" }).toString(), keyMode);
-		writeNew(certificateFile, certificate, certificateMode);
+		writeNewFile(keyFile, privateKey.export({ type: "sec1", format: "pem" }).toString(), keyMode);
+		writeNewFile(certificateFile, certificate, certificateMode);
 		io.stdout(`Written: ${certificateFile}\nWritten: ${keyFile}\n`);
 		return 0;
 	},

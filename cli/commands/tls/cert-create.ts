@@ -3,13 +3,13 @@ import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { keyFault } from "../../../lib/tls/key-fault.ts";
+import { findKeyProblem } from "../../../lib/tls/key-fault.ts";
 import { certificateBlocks, certificatesIn, readPemText } from "../../../lib/tls/pem.ts";
 import { createCertificate } from "../../../lib/x509/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
-import { fileReason } from "../../output/file-reason.ts";
+import { describeFileError } from "../../output/file-reason.ts";
 import { requireDays, requireName } from "./ca-create.ts";
-import { certificateMode, keyMode, requireAbsent, writeNew } from "./files.ts";
+import { certificateMode, keyMode, requireAbsent, writeNewFile } from "./files.ts";
 
 export const certCreate = simpleCommand({
 	usage: "[options]",
@@ -56,7 +56,7 @@ export const certCreate = simpleCommand({
 		const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
 		const name = `${kind}.${dc}.${domain}`;
 		const nodeNames = values.node === undefined ? [] : [`${values.node}.${name}`];
-		const local = kind === "cli" ? [] : ["127.0.0.1"];
+		const loopback = kind === "cli" ? [] : ["127.0.0.1"];
 		const certificate = createCertificate(
 			{
 				subject: [["CN", name]],
@@ -65,7 +65,7 @@ export const certCreate = simpleCommand({
 				days,
 				nowMs: nodeClock.nowMs(),
 				dnsNames: [...(values["additional-dnsname"] ?? []), ...nodeNames, name, "localhost"],
-				ipAddresses: [...ipAddresses, ...local],
+				ipAddresses: [...ipAddresses, ...loopback],
 				// A client agent also uses its certificate to serve its HTTPS API.
 				usages: kind === "cli" ? ["client"] : ["server", "client"],
 			},
@@ -79,8 +79,8 @@ export const certCreate = simpleCommand({
 		const keyFile = `${prefix}-${number}-key.pem`;
 		requireAbsent(certificateFile, keyFile);
 
-		writeNew(keyFile, privateKey.export({ type: "sec1", format: "pem" }).toString(), keyMode);
-		writeNew(certificateFile, certificate, certificateMode);
+		writeNewFile(keyFile, privateKey.export({ type: "sec1", format: "pem" }).toString(), keyMode);
+		writeNewFile(certificateFile, certificate, certificateMode);
 		io.stdout(`Written: ${certificateFile}\nWritten: ${keyFile}\n`);
 		return 0;
 	},
@@ -94,17 +94,17 @@ function readCa(
 	certificateFile: string,
 	keyFile: string,
 ): { readonly certificate: X509Certificate; readonly key: KeyObject } {
-	const certificates = load(certificateFile, "certificate", certificatesIn);
+	const certificates = readCaFile(certificateFile, "certificate", certificatesIn);
 	if (certificates === undefined)
-		throw unreadable(`${certificateFile} does not contain a CA certificate in PEM format`);
+		throw unreadableError(`${certificateFile} does not contain a CA certificate in PEM format`);
 
-	const text = load(keyFile, "key", readPemText);
-	const fault = keyFault({ path: keyFile, text });
-	if (fault !== undefined) throw unreadable(fault);
+	const text = readCaFile(keyFile, "key", readPemText);
+	const keyProblem = findKeyProblem({ path: keyFile, text });
+	if (keyProblem !== undefined) throw unreadableError(keyProblem);
 
 	const key = createPrivateKey(text);
 	if (!["rsa", "ec", "ed25519"].includes(key.asymmetricKeyType ?? ""))
-		throw unreadable(
+		throw unreadableError(
 			`${keyFile} contains a key of type ${key.asymmetricKeyType}; use a CA with an RSA, EC or Ed25519 key`,
 		);
 
@@ -113,20 +113,20 @@ function readCa(
 		.map((block) => new X509Certificate(block))
 		.find((each) => each.checkPrivateKey(key));
 	if (certificate === undefined)
-		throw unreadable(`${keyFile} is not the key for ${certificateFile}; specify a matching pair with -ca and -key`);
+		throw unreadableError(`${keyFile} is not the key for ${certificateFile}; specify a matching pair with -ca and -key`);
 	return { certificate, key };
 }
 
-function load<Value>(path: string, what: string, read: (path: string) => Value): Value {
+function readCaFile<Value>(path: string, what: string, read: (path: string) => Value): Value {
 	try {
 		return read(path);
 	} catch (error) {
-		throw unreadable(
-			`failed to read the CA ${what} ${path}: ${fileReason(error)}; create a CA with disco tls ca create`,
+		throw unreadableError(
+			`failed to read the CA ${what} ${path}: ${describeFileError(error)}; create a CA with disco tls ca create`,
 		);
 	}
 }
 
-function unreadable(text: string): DiscoError {
+function unreadableError(text: string): DiscoError {
 	return new DiscoError("TLS_FILE_UNREADABLE", text);
 }

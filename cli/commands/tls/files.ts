@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { DiscoError } from "../../../lib/errors.ts";
-import { fileReason } from "../../output/file-reason.ts";
+import { describeFileError } from "../../output/file-reason.ts";
 
 /** Certificates are readable by everyone, and keys only by their owner. */
 export const certificateMode = 0o644;
@@ -18,10 +18,10 @@ export function requireAbsent(...paths: readonly string[]): void {
 }
 
 /** Creates a new file. Fails with `FILE_UNWRITABLE` if it cannot be written or already exists. */
-export function writeNew(path: string, text: string, mode: number): void {
+export function writeNewFile(path: string, text: string, mode: number): void {
 	try {
 		writeFileSync(path, text, { mode, flag: "wx" });
 	} catch (error) {
-		throw new DiscoError("FILE_UNWRITABLE", `${path} cannot be written: ${fileReason(error)}`);
+		throw new DiscoError("FILE_UNWRITABLE", `${path} cannot be written: ${describeFileError(error)}`);
 	}
 }

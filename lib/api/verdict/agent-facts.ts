@@ -4,7 +4,7 @@ import type { EtcdFact, Facts, MemberFact, ServerFact } from "./facts.ts";
 
 // Converts API responses into facts. Both the agent and the commands that query it use this module.
 
-const alive = 1;
+const aliveStatus = 1;
 /** The name of a configured server that matches no gossip member, as in Consul. */
 const unknownNode = "(unknown)";
 
@@ -12,7 +12,7 @@ const unknownNode = "(unknown)";
  * Empty values for the facts that only `disco doctor` collects, because they are slow to read or require the user's
  * machine.
  */
-export const unexamined = {
+export const emptyDoctorFacts = {
 	dns: undefined,
 	resolver: undefined,
 	keyrings: [],
@@ -44,17 +44,17 @@ export function selfFacts({ Config: config, Member: member, Stats: stats = {}, D
 		dataDir: String(debug["DataDir"] ?? ""),
 		advertiseAddress: member.Addr,
 		isAddressGone: stats["serf_lan"]?.["address_gone"] === "true",
-		httpAddresses: [...texts(debug["HTTPAddrs"]), ...texts(debug["HTTPSAddrs"])],
+		httpAddresses: [...toStrings(debug["HTTPAddrs"]), ...toStrings(debug["HTTPSAddrs"])],
 		remoteScripts: debug["EnableRemoteScriptChecks"] === true,
 		remoteExec: debug["DisableRemoteExec"] === false,
-		writersAllowed: texts(debug["AllowWriteHTTPFrom"]),
-		deniesByDefault: stats["consul"]?.["acl"] === "enabled" && defaultPolicyOf(debug) !== "allow",
+		writersAllowed: toStrings(debug["AllowWriteHTTPFrom"]),
+		deniesByDefault: stats["consul"]?.["acl"] === "enabled" && readDefaultPolicy(debug) !== "allow",
 		domain: String(debug["DNSDomain"] ?? "consul."),
-		etcd: etcdOf(stats["etcd"]),
+		etcd: parseEtcdStats(stats["etcd"]),
 		nameConflicts: (stats["serf_lan"]?.["name_conflicts"] ?? "").split("; ").filter((each) => each !== ""),
-		joinFailure: joinFailureOf(stats["serf_lan"]),
+		joinFailure: parseJoinFailure(stats["serf_lan"]),
 		isLogStopped: stats["raft"]?.["state"] === "Shutdown",
-		leaderChanges: numberOf(stats["consul"]?.["leader_changes"]),
+		leaderChanges: parseCount(stats["consul"]?.["leader_changes"]),
 	} satisfies Partial<Facts>;
 }
 
@@ -74,58 +74,58 @@ export function serverFacts(
 	}[],
 	members: readonly MemberFact[],
 ): readonly ServerFact[] {
-	const judged = new Map(health.map((server) => [server.ID, server]));
+	const healthById = new Map(health.map((server) => [server.ID, server]));
 	const leaderIndex = Math.max(0, ...health.filter(({ Leader }) => Leader).map(({ LastIndex }) => LastIndex));
 
-	const status = new Map(members.map((member) => [member.Tags["id"] ?? member.Name, member.Status]));
-	const running = new Set(
-		members.filter(({ Status }) => Status === alive).map(({ Addr, Tags }) => hostPort(Addr, Number(Tags["port"]))),
+	const statusById = new Map(members.map((member) => [member.Tags["id"] ?? member.Name, member.Status]));
+	const aliveAddresses = new Set(
+		members.filter(({ Status }) => Status === aliveStatus).map(({ Addr, Tags }) => hostPort(Addr, Number(Tags["port"]))),
 	);
 
 	return configured.map((server) => {
-		const found = judged.get(server.ID);
+		const serverHealth = healthById.get(server.ID);
 		return {
 			id: server.ID,
 			name: server.Node === unknownNode ? "" : server.Node,
 			address: server.Address,
 			isVoter: server.Voter,
-			isAlive: status.get(server.ID) === alive,
-			isReplaced: status.get(server.ID) !== alive && running.has(server.Address),
-			isHealthy: found?.Healthy,
-			behindCount: found === undefined ? 0 : Math.max(0, leaderIndex - found.LastIndex),
+			isAlive: statusById.get(server.ID) === aliveStatus,
+			isReplaced: statusById.get(server.ID) !== aliveStatus && aliveAddresses.has(server.Address),
+			isHealthy: serverHealth?.Healthy,
+			behindCount: serverHealth === undefined ? 0 : Math.max(0, leaderIndex - serverHealth.LastIndex),
 		};
 	});
 }
 
 /** Returns whether the servers keep their log in etcd, which they announce in a gossip tag. */
 export function isOnEtcd(members: readonly MemberFact[]): boolean {
-	return members.some(({ Tags, Status }) => Status === alive && Tags["disco_engine"] === "etcd");
+	return members.some(({ Tags, Status }) => Status === aliveStatus && Tags["disco_engine"] === "etcd");
 }
 
 /** Returns the RPC addresses of the live servers that use TLS. */
-export function securedServers(members: readonly MemberFact[]) {
+export function tlsServers(members: readonly MemberFact[]) {
 	return members
-		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Tags["use_tls"] === "1" && Status === alive)
+		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Tags["use_tls"] === "1" && Status === aliveStatus)
 		.map(({ Name, Addr, Tags }) => ({ name: Name, host: Addr, port: Number(Tags["port"]) }));
 }
 
-export function texts(value: unknown): readonly string[] {
+export function toStrings(value: unknown): readonly string[] {
 	return Array.isArray(value) ? value.map(String) : [];
 }
 
-function joinFailureOf(stats: Readonly<Record<string, string>> = {}): Facts["joinFailure"] {
-	const { join_failure: given, join_failure_text: text = "", join_failure_advice: advice = "" } = stats;
-	if (given === undefined) return undefined;
+function parseJoinFailure(stats: Readonly<Record<string, string>> = {}): Facts["joinFailure"] {
+	const { join_failure: reportedCode, join_failure_text: text = "", join_failure_advice: advice = "" } = stats;
+	if (reportedCode === undefined) return undefined;
 
-	const code = joinCodes.find((each) => each === given.toLowerCase().replaceAll("_", "-")) ?? "join-failed";
+	const code = joinCodes.find((each) => each === reportedCode.toLowerCase().replaceAll("_", "-")) ?? "join-failed";
 	return { code, text, advice };
 }
 
-function numberOf(text: string | undefined): number | undefined {
+function parseCount(text: string | undefined): number | undefined {
 	return text === undefined || !/^\d+$/.test(text) ? undefined : Number(text);
 }
 
-function etcdOf(stats: Readonly<Record<string, string>> | undefined): EtcdFact | undefined {
+function parseEtcdStats(stats: Readonly<Record<string, string>> | undefined): EtcdFact | undefined {
 	if (stats === undefined) return undefined;
 
 	return {
@@ -139,7 +139,7 @@ function etcdOf(stats: Readonly<Record<string, string>> | undefined): EtcdFact |
 }
 
 /** Returns the default ACL policy, or "deny" if the agent does not report it. */
-function defaultPolicyOf(debug: Readonly<Record<string, unknown>>): unknown {
+function readDefaultPolicy(debug: Readonly<Record<string, unknown>>): unknown {
 	const settings = debug["ACLResolverSettings"];
 	return typeof settings === "object" && settings !== null && "ACLDefaultPolicy" in settings
 		? settings.ACLDefaultPolicy

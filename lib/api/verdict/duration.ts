@@ -1,5 +1,5 @@
 /** Formats a duration in the largest unit that fits into it at least twice, such as "90 minutes" or "3 hours". */
-export function duration(ms: number): string {
+export function describeDuration(ms: number): string {
 	const units = [
 		[86_400_000, "days"],
 		[3_600_000, "hours"],

@@ -23,7 +23,7 @@ export type CheckFact = Pick<
 >;
 
 /** `found`: the name resolves. `unknown`: it has no address. `silent`: the DNS server does not respond. */
-export type DnsAnswer = "found" | "unknown" | "silent";
+export type DnsLookupResult = "found" | "unknown" | "silent";
 
 /** A node in the catalog, with the fields that the rules need. */
 export interface NodeFact {
@@ -84,7 +84,7 @@ export interface ClockFact {
 }
 
 /** A request that failed, with the code of its problem. */
-export interface Unanswered {
+export interface FailedRequest {
 	readonly code: ProblemCode;
 	readonly subject: string;
 	readonly error: string;
@@ -126,9 +126,9 @@ export interface Facts {
 	readonly deniesByDefault: boolean;
 	readonly domain: string;
 	/** The result of looking up the agent's own node in the agent's DNS; undefined if DNS is off or was not queried. */
-	readonly dns: DnsAnswer | undefined;
+	readonly dns: DnsLookupResult | undefined;
 	/** The result of the same lookup through `-resolver`. */
-	readonly resolver: { readonly address: string; readonly answer: DnsAnswer } | undefined;
+	readonly resolver: { readonly address: string; readonly answer: DnsLookupResult } | undefined;
 	readonly members: readonly MemberFact[];
 	/** The servers in the Raft configuration; empty if no server could be queried. */
 	readonly servers: readonly ServerFact[];
@@ -174,7 +174,7 @@ export interface Facts {
 	readonly deployments?: ReadonlyMap<string, DeploymentProgress>;
 	/** Whether ACLs have filtered out any agents, nodes or services. */
 	readonly isFiltered: boolean;
-	readonly unanswered: readonly Unanswered[];
+	readonly unanswered: readonly FailedRequest[];
 	/** The things that cannot be checked from this machine or with this token. They are not failures. */
 	readonly unchecked: readonly string[];
 	/** IDs of the queried agent's services whose address refuses connections. */

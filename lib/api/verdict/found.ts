@@ -1,19 +1,19 @@
 import type { Problem, ProblemCode } from "../problems.ts";
 
 /** A problem as a rule returns it. `Subject` defaults to the cluster, and `Since` to the current time. */
-export interface Found extends Omit<Problem, "Subject" | "Since">, Partial<Pick<Problem, "Subject" | "Since">> {}
+export interface Finding extends Omit<Problem, "Subject" | "Since">, Partial<Pick<Problem, "Subject" | "Since">> {}
 
-type More = Omit<Found, "Code" | "Severity" | "Text" | "Advice">;
+type FindingDetails = Omit<Finding, "Code" | "Severity" | "Text" | "Advice">;
 
 /** The maximum number of problems per code in a verdict. Additional problems are only counted. */
 export const problemsPerCodeMax = 1_000;
 
-export function failure(code: ProblemCode, text: string, advice: string, more: More = {}): Found {
-	return { Code: code, Severity: "failure", Text: text, Advice: advice, ...more };
+export function failure(code: ProblemCode, text: string, advice: string, details: FindingDetails = {}): Finding {
+	return { Code: code, Severity: "failure", Text: text, Advice: advice, ...details };
 }
 
-export function warning(code: ProblemCode, text: string, advice: string, more: More = {}): Found {
-	return { ...failure(code, text, advice, more), Severity: "warning" };
+export function warning(code: ProblemCode, text: string, advice: string, details: FindingDetails = {}): Finding {
+	return { ...failure(code, text, advice, details), Severity: "warning" };
 }
 
 export function about(kind: Problem["Subject"]["Kind"], name: string): Pick<Problem, "Subject"> {

@@ -4,10 +4,10 @@ import { noAgentCodes, type Problem, type ProblemCode, unknownCodes, type Verdic
  * A kind of problem, with its singular phrase and, if that differs, its plural phrase. A severity in place of the codes
  * matches every code that no other kind lists.
  */
-type Kind = readonly [codes: readonly ProblemCode[] | Problem["Severity"], singular: string, plural?: string];
+type ProblemKind = readonly [codes: readonly ProblemCode[] | Problem["Severity"], singular: string, plural?: string];
 
 /** Ordered from worst to least severe. */
-const kinds: readonly Kind[] = [
+const kinds: readonly ProblemKind[] = [
 	[noAgentCodes, "the agent cannot be queried"],
 	[["two-incarnations"], "servers of two incarnations are running"],
 	[["no-leader"], "there is no leader"],
@@ -32,16 +32,16 @@ const kinds: readonly Kind[] = [
 	[["service-maintenance"], "a service is in maintenance", "services are in maintenance"],
 ];
 
-function kindOf(code: ProblemCode, severity: Problem["Severity"]): Kind | undefined {
-	const named = kinds.find(([codes]) => typeof codes !== "string" && codes.includes(code));
-	return named ?? kinds.find(([codes]) => codes === severity);
+function findKind(code: ProblemCode, severity: Problem["Severity"]): ProblemKind | undefined {
+	const byCode = kinds.find(([codes]) => typeof codes !== "string" && codes.includes(code));
+	return byCode ?? kinds.find(([codes]) => codes === severity);
 }
 
 /**
  * Builds a sentence that describes the two worst kinds of problems. `leftOut` counts the problems that were omitted
  * from `problems`.
  */
-export function headlineOf(
+export function buildHeadline(
 	problems: readonly Problem[],
 	{ leftOut, isAllChecked }: { readonly leftOut: Verdict["Counts"]; readonly isAllChecked: boolean },
 ): string {
@@ -49,19 +49,19 @@ export function headlineOf(
 		return isAllChecked ? "Everything is all right" : "No problem was found, but not everything could be checked";
 
 	// Checks and services are read one after the other, so a detail may be listed without the problem that covers it.
-	const main = problems.some(({ IsDetail }) => !IsDetail) ? problems.filter(({ IsDetail }) => !IsDetail) : problems;
+	const mainProblems = problems.some(({ IsDetail }) => !IsDetail) ? problems.filter(({ IsDetail }) => !IsDetail) : problems;
 
-	const counts = new Map<Kind | undefined, number>();
-	const count = (kind: Kind | undefined, by: number) => counts.set(kind, (counts.get(kind) ?? 0) + by);
-	for (const { Code, Severity } of main) count(kindOf(Code, Severity), 1);
-	for (const [code, number] of Object.entries(leftOut)) count(kindOf(code as ProblemCode, "warning"), number);
+	const counts = new Map<ProblemKind | undefined, number>();
+	const count = (kind: ProblemKind | undefined, by: number) => counts.set(kind, (counts.get(kind) ?? 0) + by);
+	for (const { Code, Severity } of mainProblems) count(findKind(Code, Severity), 1);
+	for (const [code, number] of Object.entries(leftOut)) count(findKind(code as ProblemCode, "warning"), number);
 
 	const sentence = kinds
 		.filter((kind) => counts.has(kind))
 		.slice(0, 2)
 		.map((kind) => {
-			const [, one, several] = kind;
-			return counts.get(kind) === 1 || several === undefined ? one : `${counts.get(kind)} ${several}`;
+			const [, singular, plural] = kind;
+			return counts.get(kind) === 1 || plural === undefined ? singular : `${counts.get(kind)} ${plural}`;
 		})
 		.join(", and ");
 

@@ -1,28 +1,28 @@
 import { hideUrlSecrets } from "../../net/url-secrets.ts";
 
 const hidden = "<hidden>";
-const words = String.raw`\w{0,40}pass(?:word|wd|phrase)|pass|pwd|\w{0,40}secret(?:[_-]?(?:access[_-]?)?(?:id|key))?|\w{0,40}token|credentials?|authorization|cookie|(?:api|access|private|encrypt(?:ion)?)[_-]?key|encrypt`;
+const secretWords = String.raw`\w{0,40}pass(?:word|wd|phrase)|pass|pwd|\w{0,40}secret(?:[_-]?(?:access[_-]?)?(?:id|key))?|\w{0,40}token|credentials?|authorization|cookie|(?:api|access|private|encrypt(?:ion)?)[_-]?key|encrypt`;
 
 /**
  * Matches names of fields whose value is a secret: `Authorization`, `X-Consul-Token`, `DB_PASSWORD`, `clientSecret`.
  */
-const secretName = new RegExp(`(?:^|[_.\\- ])(?:${words}|auth)s?$`, "i");
+const secretName = new RegExp(`(?:^|[_.\\- ])(?:${secretWords}|auth)s?$`, "i");
 
 /**
  * Matches secrets in a line of text: `Authorization: Basic ...`, `password=...`, `--password ...`. The authorization
  * scheme (`Basic`, `Bearer`) stays visible.
  */
 const secretInText = new RegExp(
-	String.raw`((?:^|[^a-z\d])(?:(?:${words})"?\s*[=:]\s*(?:(?:basic|bearer)\s+)?|--(?:[a-z]+-)*(?:${words})\s+))("[^"]*"|[^\s"',;&)\]}]+)`,
+	String.raw`((?:^|[^a-z\d])(?:(?:${secretWords})"?\s*[=:]\s*(?:(?:basic|bearer)\s+)?|--(?:[a-z]+-)*(?:${secretWords})\s+))("[^"]*"|[^\s"',;&)\]}]+)`,
 	"gi",
 );
 
 /** Matches an address without a scheme, such as `user:PASSWORD@host:80`. */
-const plainAddress = /(?<![\w.-])([\w.-]{1,255}):[^\s:@/"]{1,1000}@(?=[\w.[-]{1,255}:\d)/g;
+const addressWithoutScheme = /(?<![\w.-])([\w.-]{1,255}):[^\s:@/"]{1,1000}@(?=[\w.[-]{1,255}:\d)/g;
 
 /** Hides the passwords and tokens in addresses and leaves all other text intact, as error messages require. */
 export function hidePasswords(text: string): string {
-	return hideUrlSecrets(text).replace(plainAddress, "$1:***@");
+	return hideUrlSecrets(text).replace(addressWithoutScheme, "$1:***@");
 }
 
 /** Hides passwords, tokens and keys in text from other programs, such as logs and the output of checks. */
@@ -33,7 +33,7 @@ export function hideSecrets(text: string): string {
 /** Hides the secrets in a parsed JSON value: the values of fields with secret names, and secrets within any string. */
 export function hideSecretFields(value: unknown, name = ""): unknown {
 	if (typeof value === "string") return value !== "" && isSecretName(name) ? hidden : hideSecrets(value);
-	if (Array.isArray(value)) return value.map((each, at) => hideSecretFields(argument(each, value[at - 1]), name));
+	if (Array.isArray(value)) return value.map((each, at) => hideSecretFields(hideSecretArgument(each, value[at - 1]), name));
 	if (typeof value !== "object" || value === null) return value;
 	return Object.fromEntries(Object.entries(value).map(([field, each]) => [field, hideSecretFields(each, field)]));
 }
@@ -44,8 +44,8 @@ function isSecretName(name: string): boolean {
 }
 
 /** Hides a command-line argument if the preceding option takes a secret, as in `--password X` and `-u USER:X`. */
-function argument(word: unknown, before: unknown): unknown {
-	if (typeof word !== "string" || typeof before !== "string" || !/^--?[a-z]/i.test(before)) return word;
-	if (/^(?:-u|--user)$/.test(before)) return word.replace(/^([^:]*):.+$/s, "$1:***");
-	return isSecretName(before.replace(/^-+/, "")) ? hidden : word;
+function hideSecretArgument(word: unknown, previous: unknown): unknown {
+	if (typeof word !== "string" || typeof previous !== "string" || !/^--?[a-z]/i.test(previous)) return word;
+	if (/^(?:-u|--user)$/.test(previous)) return word.replace(/^([^:]*):.+$/s, "$1:***");
+	return isSecretName(previous.replace(/^-+/, "")) ? hidden : word;
 }

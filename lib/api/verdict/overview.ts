@@ -2,21 +2,21 @@ import type { VerdictOverview } from "../problems.ts";
 import { conditionTags } from "../server-condition.ts";
 import type { Facts } from "./facts.ts";
 import { backupOverview } from "./rules/backup-rules.ts";
-import { quorumOf } from "./rules/server-rules.ts";
+import { requiredServerCount } from "./rules/server-rules.ts";
 
 const memberStatus = { alive: 1, left: 3, failed: 4 } as const;
 
 /** Builds the figures that accompany the problems. `services` counts the healthy services. */
-export function overviewOf(
+export function buildOverview(
 	facts: Facts,
 	services: VerdictOverview["Healthy"]["Services"],
 	nowMs: number,
 ): VerdictOverview {
 	const { servers, members, routes, etcd, lostServers } = facts;
-	const named = (wanted: keyof typeof memberStatus) =>
+	const namesWithStatus = (wanted: keyof typeof memberStatus) =>
 		members.filter(({ Status }) => Status === memberStatus[wanted]).map(({ Name }) => Name);
-	const agents = { Alive: named("alive"), Failed: named("failed"), Left: named("left") };
-	const lost = "error" in lostServers ? [] : lostServers.map(({ Name }) => Name);
+	const agents = { Alive: namesWithStatus("alive"), Failed: namesWithStatus("failed"), Left: namesWithStatus("left") };
+	const lostNames = "error" in lostServers ? [] : lostServers.map(({ Name }) => Name);
 
 	const canWrite = (name: string) =>
 		members.every(({ Name, Tags }) => Name !== name || Tags[conditionTags.fault] === undefined);
@@ -56,8 +56,8 @@ export function overviewOf(
 			ValidUntil: new Date(notAfterMs).toISOString(),
 		})),
 		Healthy: {
-			Servers: { Ready: working.length, Total: servers.length === 0 ? 0 : servers.length + lost.length },
-			Nodes: { Ready: agents.Alive.length, Total: new Set([...agents.Alive, ...agents.Failed, ...lost]).size },
+			Servers: { Ready: working.length, Total: servers.length === 0 ? 0 : servers.length + lostNames.length },
+			Nodes: { Ready: agents.Alive.length, Total: new Set([...agents.Alive, ...agents.Failed, ...lostNames]).size },
 			Services: services,
 			Routes: { Ready: routes.filter(({ State }) => State === "ok").length, Total: routes.length },
 		},
@@ -68,5 +68,5 @@ export function overviewOf(
 function failureTolerance(facts: Facts): number {
 	const voters = facts.servers.filter(({ isVoter }) => isVoter);
 	if (facts.leader === "") return 0;
-	return Math.max(0, voters.filter(({ isAlive }) => isAlive).length - quorumOf(voters.length, facts));
+	return Math.max(0, voters.filter(({ isAlive }) => isAlive).length - requiredServerCount(voters.length, facts));
 }

@@ -38,16 +38,16 @@ export function hasCounts(summaries: readonly BriefServiceSummary[]): boolean {
 }
 
 /** Returns false for the service under which the servers register themselves. */
-export function isOfUser({ Name }: { readonly Name: string }): boolean {
+export function isUserService({ Name }: { readonly Name: string }): boolean {
 	return Name !== "consul";
 }
 
 /** Builds a row for each service, worst first, including the services that were lost with a server. */
-export function rowsOf(services: readonly ServiceCounts[], lost: readonly LostServer[]): readonly ServiceRow[] {
-	const rows = new Map(services.map((each) => [each.Name, rowOf(each)]));
+export function buildServiceRows(services: readonly ServiceCounts[], lost: readonly LostServer[]): readonly ServiceRow[] {
+	const rows = new Map(services.map((each) => [each.Name, buildRow(each)]));
 	for (const name of new Set(lost.flatMap(({ Services }) => Services))) {
 		const servers = lost.filter(({ Services }) => Services.includes(name));
-		rows.set(name, afterLoss(name, rows.get(name), servers));
+		rows.set(name, buildRowAfterLoss(name, rows.get(name), servers));
 	}
 
 	return [...rows.values()].sort(
@@ -56,20 +56,20 @@ export function rowsOf(services: readonly ServiceCounts[], lost: readonly LostSe
 }
 
 /** Formats how many of the instances receive traffic, such as `5/8`. */
-export function servingText({
+export function formatServingCount({
 	servingCount,
 	instanceCount,
 }: Pick<ServiceRow, "servingCount" | "instanceCount">): string {
 	return instanceCount === 0 ? "0" : `${servingCount}/${instanceCount}`;
 }
 
-export function stateOf(summary: ServiceCounts): ServiceRow["state"] {
+export function classifyService(summary: ServiceCounts): ServiceRow["state"] {
 	const { InstanceCount, InstancesCritical, InstancesWarning, InstancesMaintenance } = summary;
 	if (InstancesCritical + InstancesWarning === 0) return InstancesMaintenance > 0 ? "maint" : "healthy";
 	return InstanceCount === InstancesCritical + InstancesMaintenance ? "DOWN" : "degraded";
 }
 
-function rowOf(summary: ServiceCounts): ServiceRow {
+function buildRow(summary: ServiceCounts): ServiceRow {
 	const { Name, InstanceCount, InstancesCritical, InstancesWarning, InstancesMaintenance, Reason, ChangedAt } = summary;
 	const servingCount = InstanceCount - InstancesCritical - InstancesMaintenance;
 
@@ -80,18 +80,18 @@ function rowOf(summary: ServiceCounts): ServiceRow {
 
 	return {
 		name: Name,
-		state: stateOf(summary),
+		state: classifyService(summary),
 		servingCount,
 		instanceCount: InstanceCount,
 		tags: summary.Tags ?? [],
 		changedMs: Date.parse(ChangedAt ?? ""),
-		cause: `${prefix}${causeFirst(Reason)}`,
+		cause: `${prefix}${extractCause(Reason)}`,
 		isOnlyReduced: false,
 	};
 }
 
 /** Returns the row of a service that had instances on lost servers. `row` is undefined if it has no other instances. */
-function afterLoss(name: string, row: ServiceRow | undefined, servers: readonly LostServer[]): ServiceRow {
+function buildRowAfterLoss(name: string, row: ServiceRow | undefined, servers: readonly LostServer[]): ServiceRow {
 	const loss = `lost with ${servers.map(({ Name }) => Name).join(", ")}`;
 	if (row === undefined) {
 		const changedMs = Math.max(...servers.map(({ Removed }) => Date.parse(Removed)));
@@ -116,7 +116,7 @@ function afterLoss(name: string, row: ServiceRow | undefined, servers: readonly 
 }
 
 /** Removes secrets and the leading request description from a check's output, so that it begins with the cause. */
-export function causeFirst(reason: string): string {
+export function extractCause(reason: string): string {
 	return hideSecrets(reason)
 		.replace(/^(?:HTTP \w+ \S+|\w+ "[^"]*"): /, "")
 		.replace(/^dial \w+ \S+: (?:connect: )?/, "")

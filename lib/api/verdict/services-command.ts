@@ -6,6 +6,6 @@ export const reservedWords: readonly string[] = ["deregister", "help", "list", "
 
 /** Returns the command that lists a service's instances, even if its name looks like a flag or a subcommand. */
 export function servicesCommand(name: string): string {
-	const needsEnd = name.startsWith("-") || reservedWords.includes(name);
-	return `disco services ${needsEnd ? "-- " : ""}${oneLine(shellWord(name))}`;
+	const needsSeparator = name.startsWith("-") || reservedWords.includes(name);
+	return `disco services ${needsSeparator ? "-- " : ""}${oneLine(shellWord(name))}`;
 }

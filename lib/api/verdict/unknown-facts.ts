@@ -1,7 +1,7 @@
 import type { ProblemCode, Verdict } from "../problems.ts";
 
 /** With any of these problems, a balancer's routes are missing from the verdict. */
-const hidingRoutes: readonly ProblemCode[] = ["starting", "routes-unknown", "balancer-missing", "balancer-not-ready"];
+const codesThatHideRoutes: readonly ProblemCode[] = ["starting", "routes-unknown", "balancer-missing", "balancer-not-ready"];
 
 export function hasLeader({ Counts, Overview }: Verdict): boolean {
 	return Counts["no-leader"] === undefined && Overview?.Leader !== "";
@@ -12,9 +12,9 @@ export function hasLeader({ Counts, Overview }: Verdict): boolean {
  * verdict must have been requested with routes.
  */
 export function mayHideRoutes({ Counts, Balancers, Routes = [] }: Verdict): boolean {
-	if (Balancers?.length === 0 || hidingRoutes.some((code) => Counts[code] !== undefined)) return true;
+	if (Balancers?.length === 0 || codesThatHideRoutes.some((code) => Counts[code] !== undefined)) return true;
 
 	// When a report is too long, the healthy routes are dropped before any failing route.
-	const isCut = Balancers?.some(({ RoutesLeftOut }) => RoutesLeftOut > 0) === true;
-	return isCut && Routes.every(({ State }) => State !== "ok");
+	const isTruncated = Balancers?.some(({ RoutesLeftOut }) => RoutesLeftOut > 0) === true;
+	return isTruncated && Routes.every(({ State }) => State !== "ok");
 }

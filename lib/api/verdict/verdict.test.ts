@@ -3,10 +3,10 @@ import { expect, it } from "vitest";
 import { type BriefServiceSummary, type MergedRoute, problemCodes, type Tool, toolProblemCodes } from "../index.ts";
 import type { Facts } from "./facts.ts";
 import { healthy, server, serverMember } from "./testing/facts.ts";
-import { verdictOf } from "./verdict.ts";
+import { buildVerdict } from "./verdict.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);
-const judged = (change: Partial<Facts>) => verdictOf({ ...healthy, ...change }, nowMs);
+const judged = (change: Partial<Facts>) => buildVerdict({ ...healthy, ...change }, nowMs);
 
 const service = (Name: string, change: Partial<BriefServiceSummary> = {}) =>
 	({

@@ -1,8 +1,8 @@
 import { type Problem, type ProblemCode, unknownCodes, type Verdict } from "../problems.ts";
 import type { Facts, NoFacts } from "./facts.ts";
-import { about, type Found, failure, problemsPerCodeMax } from "./found.ts";
-import { headlineOf } from "./headline.ts";
-import { overviewOf } from "./overview.ts";
+import { about, type Finding, failure, problemsPerCodeMax } from "./found.ts";
+import { buildHeadline } from "./headline.ts";
+import { buildOverview } from "./overview.ts";
 import { accessRules } from "./rules/access-rules.ts";
 import { backupRules } from "./rules/backup-rules.ts";
 import { conditionRules } from "./rules/condition-rules.ts";
@@ -20,7 +20,7 @@ import { toolRules } from "./rules/tool-rules.ts";
 import { unknownRules } from "./rules/unknown-rules.ts";
 
 /** A rule returns the problems that it finds in the facts. It returns an empty list for a healthy datacenter. */
-type Rule = (facts: Facts, nowMs: number) => readonly Found[];
+type Rule = (facts: Facts, nowMs: number) => readonly Finding[];
 
 const rules: readonly Rule[] = [
 	...backupRules,
@@ -37,7 +37,7 @@ const rules: readonly Rule[] = [
 	...[...accessRules, ...machineRules].map(aboutOwnNode),
 ];
 
-const healthCodes: readonly Found["Code"][] = ["service-down", "service-degraded", "service-critical"];
+const healthCodes: readonly Finding["Code"][] = ["service-down", "service-degraded", "service-critical"];
 
 /** Makes the queried agent's node the default subject of a rule's problems. */
 function aboutOwnNode(rule: Rule): Rule {
@@ -47,21 +47,21 @@ function aboutOwnNode(rule: Rule): Rule {
 /**
  * Runs all rules on the facts and returns the verdict. Commands, the web UI and the metric only display this result.
  */
-export function verdictOf(facts: Facts, nowMs: number): Verdict {
+export function buildVerdict(facts: Facts, nowMs: number): Verdict {
 	const health = healthProblems(facts);
 	const defaults = { ...about("cluster", facts.datacenter), Since: new Date(nowMs).toISOString() };
 
-	const early = findEarlyServices(facts);
-	const isEarly = ({ Code, Subject }: Found) =>
-		Subject?.Kind === "service" && early.has(Subject.Name) && healthCodes.includes(Code);
+	const earlyServices = findEarlyServices(facts);
+	const isEarly = ({ Code, Subject }: Finding) =>
+		Subject?.Kind === "service" && earlyServices.has(Subject.Name) && healthCodes.includes(Code);
 	const found = [...rules.flatMap((rule) => rule(facts, nowMs)), ...health.found].filter((each) => !isEarly(each));
 
 	return {
-		...summarized(
+		...summarize(
 			found.map(({ Subject = defaults.Subject, Since = defaults.Since, ...rest }) => ({ ...rest, Subject, Since })),
 			{ leftOut: health.leftOut, unchecked: facts.unchecked },
 		),
-		...(facts.node === "" ? {} : { Overview: overviewOf(facts, health.share, nowMs) }),
+		...(facts.node === "" ? {} : { Overview: buildOverview(facts, health.share, nowMs) }),
 	};
 }
 
@@ -79,10 +79,10 @@ const adviceWithoutFacts: Readonly<Record<NoFacts["code"], string>> = {
 export function verdictWithoutFacts({ code, text }: NoFacts, nowMs: number): Verdict {
 	const found = failure(code, text, adviceWithoutFacts[code]);
 	const problem = { ...found, ...about("node", ""), Since: new Date(nowMs).toISOString() };
-	return summarized([problem], { leftOut: {}, unchecked: [] });
+	return summarize([problem], { leftOut: {}, unchecked: [] });
 }
 
-function summarized(
+function summarize(
 	all: readonly Problem[],
 	{ leftOut, unchecked }: { readonly leftOut: Verdict["Counts"]; readonly unchecked: readonly string[] },
 ): Verdict {
@@ -95,14 +95,14 @@ function summarized(
 
 	return {
 		Status: all.length === 0 ? "ok" : statusWithProblems,
-		Headline: headlineOf(all, { leftOut, isAllChecked: unchecked.length === 0 }),
+		Headline: buildHeadline(all, { leftOut, isAllChecked: unchecked.length === 0 }),
 		Problems: firstOfEachCode(sorted, problemsPerCodeMax),
-		Counts: countsOf(all, leftOut),
+		Counts: countByCode(all, leftOut),
 		Unchecked: unchecked,
 	};
 }
 
-function countsOf(problems: readonly Problem[], leftOut: Verdict["Counts"]): Verdict["Counts"] {
+function countByCode(problems: readonly Problem[], leftOut: Verdict["Counts"]): Verdict["Counts"] {
 	const counts = { ...leftOut };
 	for (const { Code } of problems) counts[Code] = (counts[Code] ?? 0) + 1;
 	return counts;

@@ -9,7 +9,7 @@ export class FakeClock implements Clock {
 	readonly #epochMs: number;
 	readonly #pending = new TimerHeap();
 	#nowMs = 0;
-	#made = 0;
+	#createdCount = 0;
 
 	constructor(epochMs = Date.UTC(2026, 0, 1)) {
 		this.#epochMs = epochMs;
@@ -25,7 +25,7 @@ export class FakeClock implements Clock {
 
 	after(delayMs: number, callback: () => void): Timer {
 		const dueMs = this.#nowMs + Math.max(0, delayMs);
-		const pending = { dueMs, order: this.#made++, callback, cancelled: false, taken: false };
+		const pending = { dueMs, order: this.#createdCount++, callback, cancelled: false, taken: false };
 		this.#pending.push(pending);
 		return { cancel: () => this.#pending.cancel(pending) };
 	}

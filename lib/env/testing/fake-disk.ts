@@ -25,7 +25,7 @@ export class FakeDisk implements Disk {
 	readonly #files = new Map<string, File>();
 	readonly #dirs = new Set<string>();
 	readonly #delay: (operation: DiskOperation) => Promise<void>;
-	#fault: ((operation: DiskOperation, path: string) => DiscoError | undefined) | undefined;
+	#injectError: ((operation: DiskOperation, path: string) => DiscoError | undefined) | undefined;
 	readonly #inFlight = new Set<() => void>();
 	#crashed = false;
 	/** Writes that would grow the total size of all files beyond this fail with `ENOSPC`. */
@@ -39,8 +39,8 @@ export class FakeDisk implements Disk {
 	 * Installs a function that is called before each operation. It returns the error with which the operation should
 	 * fail, or undefined. Pass undefined to remove the function.
 	 */
-	plant(fault: ((operation: DiskOperation, path: string) => DiscoError | undefined) | undefined): void {
-		this.#fault = fault;
+	injectErrors(injected: ((operation: DiskOperation, path: string) => DiscoError | undefined) | undefined): void {
+		this.#injectError = injected;
 	}
 
 	/**
@@ -51,11 +51,11 @@ export class FakeDisk implements Disk {
 		this.#crashed = true;
 		for (const effect of this.#inFlight) if (random.next() < 0.5) effect();
 
-		const found = new FakeDisk({ delay: this.#delay });
-		for (const [path, file] of this.#files) found.#files.set(path, whatIsLeft(file, random));
-		for (const dir of this.#dirs) found.#dirs.add(dir);
-		found.sizeBytesMax = this.sizeBytesMax;
-		return found;
+		const restarted = new FakeDisk({ delay: this.#delay });
+		for (const [path, file] of this.#files) restarted.#files.set(path, fileAfterCrash(file, random));
+		for (const dir of this.#dirs) restarted.#dirs.add(dir);
+		restarted.sizeBytesMax = this.sizeBytesMax;
+		return restarted;
 	}
 
 	/** Paths of all files, sorted. */
@@ -76,7 +76,7 @@ export class FakeDisk implements Disk {
 	 * the end of the synced part.
 	 */
 	damage(path: string, random: Random, lastBytes = Number.POSITIVE_INFINITY): boolean {
-		const file = this.#files.get(normal(path));
+		const file = this.#files.get(normalizePath(path));
 		if (file === undefined || file.syncedSizeBytes === 0) return false;
 
 		const at = between(random, Math.max(0, file.syncedSizeBytes - lastBytes), file.syncedSizeBytes - 1);
@@ -93,36 +93,36 @@ export class FakeDisk implements Disk {
 
 	/** Changes the bytes of a file, for tests that damage files. */
 	edit(path: string, change: (bytes: Uint8Array) => Uint8Array): void {
-		const file = this.#files.get(normal(path));
+		const file = this.#files.get(normalizePath(path));
 		if (file === undefined) throw new Error(`no such file: ${path}`);
 		file.bytes = change(file.bytes);
 		file.syncedSizeBytes = file.bytes.length;
 	}
 
 	read(path: string): Promise<Uint8Array | undefined> {
-		return this.#run("read", path, () => this.#files.get(normal(path))?.bytes.slice());
+		return this.#run("read", path, () => this.#files.get(normalizePath(path))?.bytes.slice());
 	}
 
 	writeAtomic(path: string, content: Uint8Array): Promise<void> {
 		return this.#run("write", path, () => {
 			if (content.length > this.#freeBytes) throw noSpace();
-			this.#files.set(normal(path), { bytes: content.slice(), syncedSizeBytes: content.length });
+			this.#files.set(normalizePath(path), { bytes: content.slice(), syncedSizeBytes: content.length });
 		});
 	}
 
 	rename(from: string, to: string): Promise<void> {
 		return this.#run("rename", from, () => {
-			const file = this.#files.get(normal(from));
+			const file = this.#files.get(normalizePath(from));
 			if (file === undefined) throw new DiscoError("ENOENT", `no such file: ${from}`);
-			this.#files.delete(normal(from));
-			this.#files.set(normal(to), file);
+			this.#files.delete(normalizePath(from));
+			this.#files.set(normalizePath(to), file);
 		});
 	}
 
 	async openAppend(path: string): Promise<AppendFile> {
 		const file = await this.#run("open", path, () => {
-			const existing = this.#files.get(normal(path)) ?? { bytes: new Uint8Array(), syncedSizeBytes: 0 };
-			this.#files.set(normal(path), existing);
+			const existing = this.#files.get(normalizePath(path)) ?? { bytes: new Uint8Array(), syncedSizeBytes: 0 };
+			this.#files.set(normalizePath(path), existing);
 			return existing;
 		});
 
@@ -166,7 +166,7 @@ export class FakeDisk implements Disk {
 
 	list(dir: string): Promise<string[]> {
 		return this.#run("list", dir, () => {
-			const inside = normal(dir) === "" ? "" : `${normal(dir)}/`;
+			const inside = normalizePath(dir) === "" ? "" : `${normalizePath(dir)}/`;
 			const paths = [...this.#files.keys(), ...this.#dirs];
 			const names = paths.filter((path) => path.startsWith(inside)).map((path) => path.slice(inside.length));
 			return [...new Set(names.map((name) => name.split("/")[0] as string).filter((name) => name !== ""))].sort();
@@ -174,12 +174,12 @@ export class FakeDisk implements Disk {
 	}
 
 	async makeDir(dir: string): Promise<void> {
-		this.#dirs.add(normal(dir));
+		this.#dirs.add(normalizePath(dir));
 	}
 
 	remove(path: string): Promise<void> {
 		return this.#run("remove", path, () => {
-			this.#files.delete(normal(path));
+			this.#files.delete(normalizePath(path));
 		});
 	}
 
@@ -189,10 +189,10 @@ export class FakeDisk implements Disk {
 
 	async #run<Value>(operation: DiskOperation, path: string, effect: () => Value): Promise<Value> {
 		if (this.#crashed) return new Promise(() => undefined);
-		const fault = this.#fault?.(operation, path);
-		if (fault !== undefined) throw fault;
+		const injected = this.#injectError?.(operation, path);
+		if (injected !== undefined) throw injected;
 
-		const quietly = () => {
+		const applyQuietly = () => {
 			try {
 				effect();
 			} catch {
@@ -200,10 +200,10 @@ export class FakeDisk implements Disk {
 			}
 		};
 
-		this.#inFlight.add(quietly);
+		this.#inFlight.add(applyQuietly);
 		await this.#delay(operation);
 		if (this.#crashed) return new Promise(() => undefined);
-		this.#inFlight.delete(quietly);
+		this.#inFlight.delete(applyQuietly);
 		return effect();
 	}
 }
@@ -233,18 +233,18 @@ function noSpace(): DiscoError {
  * Returns what remains of a file after a crash: the synced part and some of the rest, in which sectors can be missing
  * (filled with zeros) although later ones were written.
  */
-function whatIsLeft({ bytes, syncedSizeBytes, hasReserve = false }: File, random: Random): File {
+function fileAfterCrash({ bytes, syncedSizeBytes, hasReserve = false }: File, random: Random): File {
 	const cutAt = syncedSizeBytes + between(random, 0, bytes.length - syncedSizeBytes);
 	// This choice is not random, so that a seed produces the same events as on a disk that reserves nothing.
-	const reserves = hasReserve && cutAt % 3 > 0;
+	const keepsReserve = hasReserve && cutAt % 3 > 0;
 	// A file that does not grow loses whole sectors only.
-	const left = bytes.slice(0, reserves && cutAt > syncedSizeBytes ? nextSector(cutAt) : cutAt);
+	const left = bytes.slice(0, keepsReserve && cutAt > syncedSizeBytes ? nextSector(cutAt) : cutAt);
 
-	const holes = random.next() < 0.5;
-	for (let from = syncedSizeBytes; holes && from < left.length; from = nextSector(from))
+	const hasHoles = random.next() < 0.5;
+	for (let from = syncedSizeBytes; hasHoles && from < left.length; from = nextSector(from))
 		if (random.next() < 0.5) left.fill(0, from, Math.min(nextSector(from), left.length));
 
-	if (!reserves) return { bytes: left, syncedSizeBytes: left.length };
+	if (!keepsReserve) return { bytes: left, syncedSizeBytes: left.length };
 	const reserved = new Uint8Array(left.length + 2 * sectorSizeBytes);
 	reserved.set(left);
 	return { bytes: reserved, syncedSizeBytes: left.length };
@@ -254,7 +254,7 @@ function nextSector(at: number): number {
 	return (Math.floor(at / sectorSizeBytes) + 1) * sectorSizeBytes;
 }
 
-function normal(path: string): string {
+function normalizePath(path: string): string {
 	return path
 		.split("/")
 		.filter((part) => part !== "" && part !== ".")

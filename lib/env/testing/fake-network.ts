@@ -72,7 +72,7 @@ export class FakeNetwork {
 		wanted: Address,
 		onPacket: (packet: Uint8Array, from: Address) => void,
 	): DatagramSocket {
-		const local = take(host, host.datagramSockets, addresses, wanted);
+		const local = allocateAddress(host, host.datagramSockets, addresses, wanted);
 		host.datagramSockets.set(local.port, onPacket);
 		const isOpen = () => host.datagramSockets.get(local.port) === onPacket;
 
@@ -97,7 +97,7 @@ export class FakeNetwork {
 		wanted: Address,
 		onConnection: (connection: Connection) => void,
 	): Listener {
-		const local = take(host, host.listeners, addresses, wanted);
+		const local = allocateAddress(host, host.listeners, addresses, wanted);
 		host.listeners.set(local.port, onConnection);
 
 		return {
@@ -131,10 +131,10 @@ export class FakeNetwork {
 
 	#pair(host: Host, peer: Host, local: Address, remote: Address): readonly [Connection, Connection] {
 		const delay = (from: string, to: string) => () => this.#weather.stream(from, to);
-		const there = new Pipe(this.#clock, delay(local.host, remote.host));
-		const back = new Pipe(this.#clock, delay(remote.host, local.host));
+		const forward = new Pipe(this.#clock, delay(local.host, remote.host));
+		const backward = new Pipe(this.#clock, delay(remote.host, local.host));
 
-		for (const pipe of [there, back]) {
+		for (const pipe of [forward, backward]) {
 			host.connections.add(pipe);
 			peer.connections.add(pipe);
 			pipe.onDone = () => {
@@ -143,7 +143,7 @@ export class FakeNetwork {
 			};
 		}
 
-		return [connection(remote, there, back), connection(local, back, there)];
+		return [connection(remote, forward, backward), connection(local, backward, forward)];
 	}
 }
 
@@ -164,10 +164,10 @@ class Pipe {
 	readonly #clock: Clock;
 	readonly #delayMs: () => number | undefined;
 	/** Chunks in transit, in order; null marks the end of the stream. */
-	readonly #travelling: (Uint8Array | null)[] = [];
+	readonly #inTransit: (Uint8Array | null)[] = [];
 	readonly #arrived: (Uint8Array | null)[] = [];
 	#unreadBytes = 0;
-	#moving = false;
+	#isDelivering = false;
 	#ended = false;
 	#broken = false;
 	#onArrival: () => void = () => undefined;
@@ -184,8 +184,8 @@ class Pipe {
 		if (this.#broken || this.#ended) throw connectionLost();
 
 		this.#unreadBytes += bytes.length;
-		this.#travelling.push(bytes.slice());
-		this.#move();
+		this.#inTransit.push(bytes.slice());
+		this.#deliverNext();
 
 		if (this.#unreadBytes > bufferedBytesMax) await new Promise<void>((resolve) => this.#onDrain.push(resolve));
 		if (this.#broken) throw connectionLost();
@@ -194,8 +194,8 @@ class Pipe {
 	end(): void {
 		if (this.#ended) return;
 		this.#ended = true;
-		this.#travelling.push(null);
-		this.#move();
+		this.#inTransit.push(null);
+		this.#deliverNext();
 		this.#drain();
 	}
 
@@ -228,26 +228,26 @@ class Pipe {
 	}
 
 	/** Delivers chunks one at a time to keep them in order. A chunk that cannot be delivered is retried. */
-	#move(): void {
-		if (this.#moving || this.#travelling.length === 0 || this.#broken) return;
+	#deliverNext(): void {
+		if (this.#isDelivering || this.#inTransit.length === 0 || this.#broken) return;
 
-		this.#moving = true;
+		this.#isDelivering = true;
 		const delayMs = this.#delayMs();
 		this.#clock.after(delayMs ?? streamRetryMs, () => {
-			this.#moving = false;
+			this.#isDelivering = false;
 			if (delayMs !== undefined && !this.#broken) {
-				const chunk = this.#travelling.shift() ?? null;
+				const chunk = this.#inTransit.shift() ?? null;
 				this.#arrived.push(chunk);
 				this.#onArrival();
 				if (chunk === null) this.onDone();
 			}
-			this.#move();
+			this.#deliverNext();
 		});
 	}
 }
 
 /** Picks the local address for a new socket. Fails if the host does not have the address, or if the port is in use. */
-function take(host: Host, taken: Map<number, unknown>, addresses: readonly string[], wanted: Address): Address {
+function allocateAddress(host: Host, taken: Map<number, unknown>, addresses: readonly string[], wanted: Address): Address {
 	if (!addresses.includes(wanted.host)) {
 		const text = `${wanted.host}:${wanted.port}`;
 		throw new DiscoError("ADDRESS_NOT_AVAILABLE", `cannot listen on ${text}: this host has ${addresses.join(", ")}`);

@@ -1,5 +1,5 @@
 /** A timer of the fake clock. */
-export interface Pending {
+export interface PendingTimer {
 	readonly dueMs: number;
 	/** Creation order: if two timers are due at the same time, the one that was created first runs first. */
 	readonly order: number;
@@ -12,45 +12,45 @@ export interface Pending {
 
 /** A binary heap of timers, earliest first. Cancelled timers are skipped when they are due. */
 export class TimerHeap {
-	readonly #heap: Pending[] = [];
-	#cancelled = 0;
+	readonly #heap: PendingTimer[] = [];
+	#cancelledCount = 0;
 
 	/** Returns the number of timers that are not cancelled. */
 	get size(): number {
-		return this.#heap.length - this.#cancelled;
+		return this.#heap.length - this.#cancelledCount;
 	}
 
-	push(timer: Pending): void {
+	push(timer: PendingTimer): void {
 		const heap = this.#heap;
 		let at = heap.push(timer) - 1;
 
 		while (at > 0) {
 			const parent = (at - 1) >> 1;
-			if (!isBefore(timer, heap[parent] as Pending)) break;
-			heap[at] = heap[parent] as Pending;
+			if (!isBefore(timer, heap[parent] as PendingTimer)) break;
+			heap[at] = heap[parent] as PendingTimer;
 			at = parent;
 		}
 
 		heap[at] = timer;
 	}
 
-	cancel(timer: Pending): void {
+	cancel(timer: PendingTimer): void {
 		if (timer.cancelled || timer.taken) return;
 		timer.cancelled = true;
-		timer.callback = nothing;
-		this.#cancelled++;
+		timer.callback = noop;
+		this.#cancelledCount++;
 	}
 
-	peek(): Pending | undefined {
+	peek(): PendingTimer | undefined {
 		while (this.#heap[0]?.cancelled === true) {
 			this.#removeFirst();
-			this.#cancelled--;
+			this.#cancelledCount--;
 		}
 		return this.#heap[0];
 	}
 
 	/** Removes and returns the next timer. */
-	pop(): Pending | undefined {
+	pop(): PendingTimer | undefined {
 		const first = this.peek();
 		if (first === undefined) return undefined;
 		this.#removeFirst();
@@ -60,16 +60,16 @@ export class TimerHeap {
 
 	#removeFirst(): void {
 		const heap = this.#heap;
-		const last = heap.pop() as Pending;
+		const last = heap.pop() as PendingTimer;
 		if (heap.length === 0) return;
 
 		let at = 0;
 		for (;;) {
 			let child = 2 * at + 1;
 			if (child >= heap.length) break;
-			if (child + 1 < heap.length && isBefore(heap[child + 1] as Pending, heap[child] as Pending)) child++;
-			if (!isBefore(heap[child] as Pending, last)) break;
-			heap[at] = heap[child] as Pending;
+			if (child + 1 < heap.length && isBefore(heap[child + 1] as PendingTimer, heap[child] as PendingTimer)) child++;
+			if (!isBefore(heap[child] as PendingTimer, last)) break;
+			heap[at] = heap[child] as PendingTimer;
 			at = child;
 		}
 
@@ -77,10 +77,10 @@ export class TimerHeap {
 	}
 }
 
-function nothing(): void {
+function noop(): void {
 	// This replaces the callback of a cancelled timer.
 }
 
-function isBefore(a: Pending, b: Pending): boolean {
+function isBefore(a: PendingTimer, b: PendingTimer): boolean {
 	return a.dueMs < b.dueMs || (a.dueMs === b.dueMs && a.order < b.order);
 }

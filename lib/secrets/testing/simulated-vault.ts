@@ -40,7 +40,7 @@ export class SimulatedVault {
 		const connect = ({ tls }: ConnectionSettings) => ({
 			send: async (request: Request) => {
 				this.certificates.add(tls.certFile);
-				return this.#answer(request);
+				return this.#handle(request);
 			},
 			close() {},
 		});
@@ -75,8 +75,8 @@ export class SimulatedVault {
 		return { values, failures, stop: () => stop.abort() };
 	}
 
-	count(start: string): number {
-		return this.requests.filter(({ path }) => path.startsWith(start)).length;
+	count(pathPrefix: string): number {
+		return this.requests.filter(({ path }) => path.startsWith(pathPrefix)).length;
 	}
 
 	isValid(name: string | undefined): boolean {
@@ -87,7 +87,7 @@ export class SimulatedVault {
 		this.#grants.delete(name ?? "");
 	}
 
-	#answer({ target, headers, body: text = "{}", method }: Request): Response {
+	#handle({ target, headers, body: text = "{}", method }: Request): Response {
 		const path = target.slice("/v1/".length);
 		const [token, body] = [headers["X-Vault-Token"] ?? "", JSON.parse(text)];
 		this.requests.push({ path, token, body });

@@ -39,13 +39,13 @@ export function testCa(name: string, parent?: TestPair): TestCa {
 		key: pem(privateKey),
 		issue(names, options = {}) {
 			const { usages = ["server", "client"] as const, agedDays = 0 } = options;
-			const own = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
+			const keyPair = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
 
 			const issued = createCertificate(
 				{
 					subject: [["CN", names[0] ?? ""]],
 					issuer: new X509Certificate(cert),
-					publicKey: own.publicKey,
+					publicKey: keyPair.publicKey,
 					days: 2,
 					nowMs: Date.now() - agedDays * dayMs,
 					dnsNames: names,
@@ -54,7 +54,7 @@ export function testCa(name: string, parent?: TestPair): TestCa {
 				},
 				privateKey,
 			);
-			return { cert: issued, key: pem(own.privateKey) };
+			return { cert: issued, key: pem(keyPair.privateKey) };
 		},
 	};
 }

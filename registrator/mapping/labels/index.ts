@@ -5,9 +5,9 @@ import { nginxProxyRoutes } from "./nginx-proxy.ts";
 import { traefikRoutes } from "./traefik.ts";
 import type { Translation, TranslationContext } from "./translation.ts";
 
-export { type NearLabel, nearLabels, withNearLabels } from "./near-labels.ts";
+export { type NearLabel, findNearLabels, withNearLabels } from "./near-labels.ts";
 export { Neighbourhood } from "./neighbours.ts";
-export { traefikSettings, withLoginNames } from "./traefik-settings.ts";
+export { parseTraefikSettings, withForwardAuthNames } from "./traefik-settings.ts";
 export { metaByPort, type Neighbours, type TraefikSettings, type TranslatedCheck } from "./translation.ts";
 
 const translators = { "nginx-proxy": nginxProxyRoutes, traefik: traefikRoutes } as const;
@@ -35,12 +35,12 @@ export function translateLabels(
 ): Translation {
 	const translations = dialects.map((dialect) => translators[dialect](container, context));
 	const all = translations.filter(({ routes }) => routes.length > 0);
-	const addressed = all.filter(({ routes }) => routes.some(({ addresses }) => addresses.length > 0));
-	const chosen = addressed[0] ?? all[0] ?? { routes: [], notes: translations.flatMap(({ notes }) => notes ?? []) };
+	const withAddresses = all.filter(({ routes }) => routes.some(({ addresses }) => addresses.length > 0));
+	const chosen = withAddresses[0] ?? all[0] ?? { routes: [], notes: translations.flatMap(({ notes }) => notes ?? []) };
 
 	const problem = "the container has both nginx-proxy and Traefik labels; remove one of the two, or set SERVICE_ROUTE";
-	if (addressed.length > 1) return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, problem })) };
+	if (withAddresses.length > 1) return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, problem })) };
 
-	const others = all.flatMap((each) => (each === chosen ? [] : each.routes.flatMap((route) => route.problem ?? [])));
-	return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, warnings: [...route.warnings, ...others] })) };
+	const otherProblems = all.flatMap((each) => (each === chosen ? [] : each.routes.flatMap((route) => route.problem ?? [])));
+	return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, warnings: [...route.warnings, ...otherProblems] })) };
 }

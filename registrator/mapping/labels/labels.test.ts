@@ -3,8 +3,8 @@ import { parseContainer } from "../../docker/container.ts";
 import { type ContainerDraft, inspectResponse } from "../../testing/containers.ts";
 import { plainMapping } from "../../testing/mapping.ts";
 import { type MappingOptions, servicesFromContainer } from "../services-from-container.ts";
-import { parseDialects, traefikSettings } from "./index.ts";
-import { rowOf } from "./rows.ts";
+import { parseDialects, parseTraefikSettings } from "./index.ts";
+import { findRow } from "./rows.ts";
 import { table } from "./table.ts";
 
 /** Maps a container to services, omitting the Meta that only balancers read. */
@@ -36,7 +36,7 @@ test("notes where a login and a changed path stand between the sets", () => {
 
 test("no row of the table hides a name of a later one", () => {
 	const hidden = Object.values(table).flatMap((section) =>
-		section.rows.flatMap((row) => row.names.filter((name) => rowOf(section, name) !== row)),
+		section.rows.flatMap((row) => row.names.filter((name) => findRow(section, name) !== row)),
 	);
 	expect(hidden).toEqual([]);
 });
@@ -482,12 +482,12 @@ describe("Traefik", () => {
 		["{{ .Image }}", labelsOf({}), plain],
 	])("the default rule with %s", (name, own, meta) => {
 		const labels = { ...own, "com.docker.compose.project": "shop", "com.docker.compose.service": "web" };
-		const traefik = traefikSettings({ DISCO_TRAEFIK_DEFAULT_RULE: `Host("${name}.test")` });
+		const traefik = parseTraefikSettings({ DISCO_TRAEFIK_DEFAULT_RULE: `Host("${name}.test")` });
 		expect(map({ labels }, "traefik", { traefik }).services).toMatchObject([{ meta }]);
 	});
 
 	test("variables define additional entry points and forward auth services", () => {
-		const traefik = traefikSettings({
+		const traefik = parseTraefikSettings({
 			DISCO_TRAEFIK_ENTRY_POINTS: "Public=websecure",
 			DISCO_TRAEFIK_LOGINS: "sso=web:4181",
 		});
@@ -496,7 +496,7 @@ describe("Traefik", () => {
 			["foobar", { route: "a.test" }],
 			["sso", {}],
 		]);
-		expect(() => traefikSettings({ DISCO_TRAEFIK_LOGINS: "web" })).toThrow("SERVICE=CONTAINER:PORT");
+		expect(() => parseTraefikSettings({ DISCO_TRAEFIK_LOGINS: "web" })).toThrow("SERVICE=CONTAINER:PORT");
 	});
 
 	test.each<[Record<string, string>, object]>([
@@ -508,12 +508,12 @@ describe("Traefik", () => {
 			{ route: "http://a.test,http://b.test" },
 		],
 	])("serves only what Traefik 3 served of %j", (short, meta) => {
-		const traefik = traefikSettings({ DISCO_TRAEFIK_RULE_SYNTAX: "v3" });
+		const traefik = parseTraefikSettings({ DISCO_TRAEFIK_RULE_SYNTAX: "v3" });
 		expect(map({ labels: labelsOf(short) }, "traefik", { traefik }).services.map((each) => each.meta)).toEqual([meta]);
 	});
 
 	test.each(["{", "[]", '{"web":"a"}', '{"web":{"a":1}}'])("refuses DISCO_TRAEFIK_ROUTERS=%s", (text) => {
-		expect(() => traefikSettings({ DISCO_TRAEFIK_ROUTERS: text })).toThrow("copy it again");
+		expect(() => parseTraefikSettings({ DISCO_TRAEFIK_ROUTERS: text })).toThrow("copy it again");
 	});
 
 	test("too many routers are a problem", () => {

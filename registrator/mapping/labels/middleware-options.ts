@@ -3,16 +3,16 @@
  */
 import { tryParseDurationMs } from "../../../lib/duration.ts";
 import type { MiddlewareLabel } from "./rows.ts";
-import { isTrue, listOf, type Options, type Settings } from "./translation.ts";
+import { isTrue, splitList, type Options, type Settings } from "./translation.ts";
 
-export function strippedPrefix({ value, paths }: MiddlewareLabel): Options | undefined {
-	const prefixes = listOf(value).map((prefix) => prefix.replace(/\/$/, ""));
+export function translateStripPrefix({ value, paths }: MiddlewareLabel): Options | undefined {
+	const prefixes = splitList(value).map((prefix) => prefix.replace(/\/$/, ""));
 	const strips = (path: string) => prefixes.find((prefix) => path.startsWith(prefix)) === path.replace(/\/$/, "");
 	if (paths?.every(strips)) return { rewrite: "/" };
 	return prefixes.length > 0 && prefixes.every(isPlainPath) ? { strip: prefixes.join(",") } : undefined;
 }
 
-export function addedPrefix({ value, paths }: MiddlewareLabel): Options | undefined {
+export function translateAddPrefix({ value, paths }: MiddlewareLabel): Options | undefined {
 	const [path, ...others] = new Set(paths);
 	const prefix = value.replace(/\/$/, "");
 	return path === undefined || others.length > 0 || !isPlainPath(prefix) ? undefined : { rewrite: prefix + path };
@@ -22,33 +22,33 @@ function isPlainPath(text: string): boolean {
 	return /^(?:\/[\w.~@:+=-]+)+$/.test(text);
 }
 
-export function rateLimit({ settings }: MiddlewareLabel): Options {
+export function translateRateLimit({ settings }: MiddlewareLabel): Options {
 	const [average = "0", period = "1s"] = [settings.get("ratelimit.average"), settings.get("ratelimit.period")];
 	if (average === "0") return {};
 
-	const time = /^\d+$/.test(period) ? `${period}s` : period;
+	const periodText = /^\d+$/.test(period) ? `${period}s` : period;
 	// A small burst is preserved by using a shorter period with the same rate, but the period of a limit is at least one
 	// second. Rounding up to a second may halve the rate. An even lower rate would reject ordinary clients, so in that
 	// case the burst is ignored.
 	const burst = Number(settings.get("ratelimit.burst"));
-	const seconds = ((tryParseDurationMs(time) ?? 0) * burst) / Number(average) / 1000;
+	const seconds = ((tryParseDurationMs(periodText) ?? 0) * burst) / Number(average) / 1000;
 	const keepsBurst = burst < Number(average) && seconds >= 0.5;
-	return { limit: keepsBurst ? `${burst}/${Math.ceil(seconds)}s` : `${average}/${time}` };
+	return { limit: keepsBurst ? `${burst}/${Math.ceil(seconds)}s` : `${average}/${periodText}` };
 }
 
 /** Splits the address of a forward auth service. The host is undefined if the address cannot be translated. */
-export function loginAddress(settings: Settings) {
+export function parseForwardAuthAddress(settings: Settings) {
 	const address = settings.get("forwardauth.address") ?? "";
 	const [, host, port = "80", path = "/"] = /^http:\/\/([\w-]+)(?::(\d{1,5}))?(\/\S*)?$/.exec(address) ?? [];
 	return { host, port: Number(port), path };
 }
 
-export function loginService({ settings, neighbours }: MiddlewareLabel): Options | undefined {
-	const { host, port, path } = loginAddress(settings);
+export function translateForwardAuth({ settings, neighbours }: MiddlewareLabel): Options | undefined {
+	const { host, port, path } = parseForwardAuthAddress(settings);
 	if (host === undefined) return undefined;
 
-	const headers = listOf(settings.get("forwardauth.authresponseheaders")).join(",");
-	const sent = listOf(settings.get("forwardauth.authrequestheaders")).join(",");
+	const headers = splitList(settings.get("forwardauth.authresponseheaders")).join(",");
+	const sent = splitList(settings.get("forwardauth.authrequestheaders")).join(",");
 	return {
 		forward_auth: `${neighbours?.serviceAt(host, port) ?? host}${path}`,
 		...(headers !== "" && { forward_auth_headers: headers }),
@@ -57,12 +57,12 @@ export function loginService({ settings, neighbours }: MiddlewareLabel): Options
 }
 
 /** Returns the option that sets a response header. */
-export function header(name: string, value: string): Options {
+export function headerOption(name: string, value: string): Options {
 	return value === "" ? {} : { [`header_${name.replaceAll("-", "_")}`]: value };
 }
 
 /** Translates a custom request or response header. An empty value removes the header. */
-export function customHeader({ key, value }: MiddlewareLabel): Options | undefined {
+export function translateCustomHeader({ key, value }: MiddlewareLabel): Options | undefined {
 	const [, side, name] = /^headers\.custom(request|response)headers\.([a-z0-9-]+)$/.exec(key) ?? [];
 	if (name === undefined) return undefined;
 
@@ -75,8 +75,8 @@ export function customHeader({ key, value }: MiddlewareLabel): Options | undefin
  * Translates the CORS labels. By itself, `ROUTE_CORS` allows credentials and every method and header, so the CORS
  * headers are set explicitly to the values that Traefik sent.
  */
-export function crossOrigin({ settings }: MiddlewareLabel): Options {
-	const list = (name: string) => listOf(settings.get(`headers.accesscontrol${name}`));
+export function translateCors({ settings }: MiddlewareLabel): Options {
+	const list = (name: string) => splitList(settings.get(`headers.accesscontrol${name}`));
 	// Traefik compares origins literally, so an entry with a wildcard or a path never matches.
 	const origins = list("alloworiginlist").filter((each) => /^(?:\*|[a-z][a-z-]*:\/\/[^*/]+)$/.test(each));
 	if (origins.length === 0) return {};
@@ -86,8 +86,8 @@ export function crossOrigin({ settings }: MiddlewareLabel): Options {
 		header_access_control_allow_credentials: isTrue(list("allowcredentials")[0]) ? "true" : "",
 		header_access_control_allow_methods: list("allowmethods").join(","),
 		header_access_control_allow_headers: list("allowheaders").join(","),
-		...header("access-control-expose-headers", list("exposeheaders").join(",")),
-		...header("access-control-max-age", list("maxage").join(",")),
+		...headerOption("access-control-expose-headers", list("exposeheaders").join(",")),
+		...headerOption("access-control-max-age", list("maxage").join(",")),
 	};
 }
 
@@ -95,17 +95,17 @@ export function crossOrigin({ settings }: MiddlewareLabel): Options {
  * Returns the translator for a header that `label` turns on with `defaultValue`. The optional `custom` label supplies a
  * different value.
  */
-export function switchedHeader(name: string, usual: string, label: string, custom = "") {
+export function toggledHeader(name: string, defaultValue: string, label: string, custom = "") {
 	return ({ settings }: MiddlewareLabel) =>
-		header(name, settings.get(`headers.${custom}`) || (isTrue(settings.get(`headers.${label}`)) ? usual : ""));
+		headerOption(name, settings.get(`headers.${custom}`) || (isTrue(settings.get(`headers.${label}`)) ? defaultValue : ""));
 }
 
-export function strictTransport({ settings, isSecure }: MiddlewareLabel): Options | undefined {
+export function translateHsts({ settings, isSecure }: MiddlewareLabel): Options | undefined {
 	const seconds = settings.get("headers.stsseconds") ?? "0";
 	const isOn = (label: string) => isTrue(settings.get(`headers.${label}`));
 	if (!/^\d+$/.test(seconds)) return undefined;
 	if (Number(seconds) === 0 || !(isSecure || isOn("forcestsheader"))) return {};
 
-	const more = `${isOn("stsincludesubdomains") ? "; includeSubDomains" : ""}${isOn("stspreload") ? "; preload" : ""}`;
-	return header("strict-transport-security", `max-age=${seconds}${more}`);
+	const directives = `${isOn("stsincludesubdomains") ? "; includeSubDomains" : ""}${isOn("stspreload") ? "; preload" : ""}`;
+	return headerOption("strict-transport-security", `max-age=${seconds}${directives}`);
 }

@@ -2,8 +2,8 @@
 import { nearest } from "../../../lib/text/nearest.ts";
 import type { Container } from "../../docker/container.ts";
 import type { MetadataSpelling } from "../metadata.ts";
-import { isAddressKey, isRouteKey, problemOption, problemText, type RouteMeta, unquoted } from "../route-keys.ts";
-import { shownName } from "./rows.ts";
+import { isAddressKey, isRouteKey, problemOption, problemText, type RouteMeta, unquote } from "../route-keys.ts";
+import { displayName } from "./rows.ts";
 
 export interface NearLabel {
 	/** A message with the variable's name and its correct spelling. */
@@ -18,11 +18,11 @@ export interface NearLabel {
 }
 
 /** Names with a higher number are ordinary words, such as `route53`. */
-const numberMax = 49;
+const routeNumberMax = 49;
 const nameLengthMax = 200;
-const protecting = ["allow", "auth", "forward_auth", "limit", "use"];
-const options = [
-	...protecting,
+const protectingOptions = ["allow", "auth", "forward_auth", "limit", "use"];
+const knownOptions = [
+	...protectingOptions,
 	"forward_auth_headers",
 	"except",
 	"rewrite",
@@ -38,9 +38,9 @@ const options = [
  * option.
  */
 const squashedName = /^([a-z]*?)(\d*)(?:tcp|udp)?(?:routes?|rout|roue|rote|rute|rotue|ruote|roote)(\d*)([a-z0-9]*)$/;
-const address = /^(?:(?:https?|tls|tcp):\/\/.|(?:\*\.)?[\w-]+(?:\.[\w-]+)+(?:\/|$))/i;
+const addressPattern = /^(?:(?:https?|tls|tcp):\/\/.|(?:\*\.)?[\w-]+(?:\.[\w-]+)+(?:\/|$))/i;
 
-export function nearLabels(container: Container, spelling: MetadataSpelling): readonly NearLabel[] {
+export function findNearLabels(container: Container, spelling: MetadataSpelling): readonly NearLabel[] {
 	const { prefix, labelPrefix } = spelling;
 	const variables = container.environment.map((each) => {
 		const name = each.replace(/=.*/s, "");
@@ -52,29 +52,29 @@ export function nearLabels(container: Container, spelling: MetadataSpelling): re
 		prefixes: [prefix, labelPrefix],
 	}));
 
-	const stems = [prefix, labelPrefix, labelPrefix.replace(/[^.]+\.$/, "")].map(squashed);
+	const stems = [prefix, labelPrefix, labelPrefix.replace(/[^.]+\.$/, "")].map(removeSeparators);
 	return [...variables, ...labels].flatMap(({ name, value, prefixes }) => {
-		const [, stem, port, number = "", rest = ""] = squashedName.exec(squashed(name.slice(0, nameLengthMax))) ?? [];
-		if (stem === undefined || Number(number) > numberMax) return [];
+		const [, stem, port, number = "", rest = ""] = squashedName.exec(removeSeparators(name.slice(0, nameLengthMax))) ?? [];
+		if (stem === undefined || Number(number) > routeNumberMax) return [];
 
-		const metaKey = keyOf(name, prefixes);
+		const metaKey = toMetadataKey(name, prefixes);
 		if (isRouteKey(metaKey ?? "")) return [];
 
-		const text = unquoted(value);
-		const option = options.find((each) => squashed(each) === rest) ?? /^header(?=.)/.exec(rest)?.[0].concat("_NAME");
-		const isAddress = rest === "" && address.test(text.split(/[\s,]/, 1)[0] ?? "");
+		const text = unquote(value);
+		const option = knownOptions.find((each) => removeSeparators(each) === rest) ?? /^header(?=.)/.exec(rest)?.[0].concat("_NAME");
+		const isAddress = rest === "" && addressPattern.test(text.split(/[\s,]/, 1)[0] ?? "");
 
 		// Without a prefix, the value must look like a protection, because an application may have its own
 		// ROUTE_AUTH=/login.
 		const looksLikeProtection =
-			protecting.includes(option ?? "") && /^[^/](?!.*:\/\/)/s.test(text) && !/^(true|false)$/i.test(text);
+			protectingOptions.includes(option ?? "") && /^[^/](?!.*:\/\/)/s.test(text) && !/^(true|false)$/i.test(text);
 		const looksLikeRouteLabel = isAddress || option !== undefined || (number !== "" && rest === "");
 		const isMeant = stem === "" ? looksLikeProtection : nearest(stem, stems) !== undefined && looksLikeRouteLabel;
 		if (!isMeant) return [];
 
-		const meant = [port, "route", number, option].filter((part) => part).join("_");
+		const suggestion = [port, "route", number, option].filter((part) => part).join("_");
 		return {
-			problem: `${shownName(name.replaceAll(/[\s/]/g, "-"))} is not a route label; use ${prefix}${meant.toUpperCase()}`,
+			problem: `${displayName(name.replaceAll(/[\s/]/g, "-"))} is not a route label; use ${prefix}${suggestion.toUpperCase()}`,
 			metaKey,
 			port: port ? Number(port) : undefined,
 			route: number === "" ? undefined : `route_${Number(number)}`,
@@ -83,7 +83,7 @@ export function nearLabels(container: Container, spelling: MetadataSpelling): re
 	});
 }
 
-function squashed(name: string): string {
+function removeSeparators(name: string): string {
 	return name.toLowerCase().replaceAll(/[^a-z0-9]/g, "");
 }
 
@@ -91,7 +91,7 @@ function squashed(name: string): string {
  * Returns the metadata key of a name, without the prefix and any TCP ports. Returns undefined if the name has none of
  * the prefixes.
  */
-function keyOf(name: string, prefixes: readonly string[]): string | undefined {
+function toMetadataKey(name: string, prefixes: readonly string[]): string | undefined {
 	const prefix = prefixes.find((each) => each !== "" && name.startsWith(each));
 	if (prefix === undefined) return undefined;
 	const key = name.slice(prefix.length).toLowerCase();
@@ -107,26 +107,26 @@ export function withNearLabels(
 	near: readonly NearLabel[],
 ): ReadonlyMap<number, RouteMeta> {
 	return new Map(
-		[...ports].map(([port, given], at) => {
+		[...ports].map(([port, given], portIndex) => {
 			const meta = new Map(given);
 			const keys = [...given.keys()].filter(isAddressKey);
-			const own = near.filter((label) => label.port === port || !ports.has(label.port ?? 0));
+			const applicable = near.filter((label) => label.port === port || !ports.has(label.port ?? 0));
 
-			const close = (key: string, problem: string) => {
+			const disable = (key: string, problem: string) => {
 				if (!meta.has(`${key}_${problemOption}`)) meta.set(`${key}_${problemOption}`, problemText(problem));
 			};
 
-			const nearRoutes = new Set(own.flatMap(({ addresses, route }) => (addresses && route) || []));
+			const nearRoutes = new Set(applicable.flatMap(({ addresses, route }) => (addresses && route) || []));
 			let number = 100;
-			for (const label of own) {
+			for (const label of applicable) {
 				if (label.addresses === undefined) {
 					const named = keys.filter((key) => key === label.route);
-					const closed = named.length > 0 || nearRoutes.has(label.route ?? "") ? named : keys;
-					for (const key of closed) close(key, label.problem);
-				} else if (label.port === port || at === 0) {
+					const disabledKeys = named.length > 0 || nearRoutes.has(label.route ?? "") ? named : keys;
+					for (const key of disabledKeys) disable(key, label.problem);
+				} else if (label.port === port || portIndex === 0) {
 					while (meta.has(`route_${number}`)) number++;
 					meta.set(`route_${number}`, label.addresses);
-					close(`route_${number}`, label.problem);
+					disable(`route_${number}`, label.problem);
 				}
 			}
 			return [port, meta];

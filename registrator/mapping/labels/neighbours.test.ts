@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { parseContainer } from "../../docker/container.ts";
 import { inspectResponse } from "../../testing/containers.ts";
 import { plainMapping } from "../../testing/mapping.ts";
-import { serviceSource } from "../service-source.ts";
+import { createServiceSource } from "../service-source.ts";
 import { Neighbourhood } from "./neighbours.ts";
 
 const address = "traefik.http.middlewares.sso.forwardauth.address";
@@ -20,7 +20,7 @@ const login = { ...server("auth"), [address]: "http://server/check" };
 
 function setUp() {
 	const neighbourhood = new Neighbourhood();
-	const source = serviceSource({ render: async () => "" }, { ...plainMapping, internal: true, dialects: ["traefik"] });
+	const source = createServiceSource({ render: async () => "" }, { ...plainMapping, internal: true, dialects: ["traefik"] });
 	const visit = async (name: string, labels: Record<string, string>) => {
 		const container = { ...parseContainer(inspectResponse({ name, labels })), id: name };
 		return (await source(container, undefined, [], neighbourhood)).services[0]?.meta;

@@ -1,5 +1,5 @@
 import { type Container, networkAliases } from "../../docker/container.ts";
-import { offeredMiddlewares, settingsText } from "./traefik-labels.ts";
+import { readSharedMiddlewares, serializeSettings } from "./traefik-labels.ts";
 import type { Neighbours, Settings } from "./translation.ts";
 
 type Services = readonly { readonly name: string; readonly innerPort: number }[];
@@ -15,18 +15,18 @@ export function dockerNames(container: Container): readonly string[] {
 }
 
 /** An index of named values, each of which is provided by a container. */
-class Offers<Value> {
+class NameIndex<Value> {
 	readonly #byName = new Map<string, Map<string, Value>>();
 	readonly #names = new Map<string, readonly string[]>();
 
-	set(id: string, offers: readonly (readonly [name: string, value: Value])[]): void {
+	set(id: string, entries: readonly (readonly [name: string, value: Value])[]): void {
 		for (const name of this.#names.get(id) ?? []) {
 			const values = this.#byName.get(name);
 			if (values?.delete(id) && values.size === 0) this.#byName.delete(name);
 		}
 
-		for (const [name, value] of offers) this.#byName.set(name, (this.#byName.get(name) ?? new Map()).set(id, value));
-		const names = offers.map(([name]) => name);
+		for (const [name, value] of entries) this.#byName.set(name, (this.#byName.get(name) ?? new Map()).set(id, value));
+		const names = entries.map(([name]) => name);
 		if (names.length === 0) this.#names.delete(id);
 		else this.#names.set(id, names);
 	}
@@ -38,14 +38,14 @@ class Offers<Value> {
 
 /** Tracks the middlewares and names of the containers on one Docker host, and which translations depend on them. */
 export class Neighbourhood implements Neighbours {
-	readonly #middlewares = new Offers<Settings>();
-	readonly #hosts = new Offers<{ readonly services: Services; readonly networks: readonly string[] }>();
-	readonly #services = new Offers<true>();
+	readonly #middlewares = new NameIndex<Settings>();
+	readonly #hosts = new NameIndex<{ readonly services: Services; readonly networks: readonly string[] }>();
+	readonly #services = new NameIndex<true>();
 	/**
 	 * For each container, one function per lookup that its translation made. The function returns whether the result has
 	 * changed since.
 	 */
-	readonly #responses = new Map<string, (() => boolean)[]>();
+	readonly #changeDetectors = new Map<string, (() => boolean)[]>();
 
 	/** Calls `translate`, and records what the container provides and what its translation looked up. */
 	visit<Result extends { readonly services: Services }>(
@@ -53,28 +53,28 @@ export class Neighbourhood implements Neighbours {
 		translate: (neighbours: Neighbours) => Result,
 	): Result {
 		const networks = Object.keys(container.addresses);
-		const responses: (() => boolean)[] = [];
-		const recorded = <Response>(ask: () => Response, textOf: (response: Response) => string | undefined) => {
-			const response = ask();
-			responses.push(() => textOf(ask()) !== textOf(response));
-			return response;
+		const changeDetectors: (() => boolean)[] = [];
+		const trackLookup = <Value>(lookUp: () => Value, serialize: (value: Value) => string | undefined) => {
+			const value = lookUp();
+			changeDetectors.push(() => serialize(lookUp()) !== serialize(value));
+			return value;
 		};
 
 		const result = translate({
 			middleware: (name) =>
-				recorded(
+				trackLookup(
 					() => this.middleware(name),
-					(found) => found && settingsText(found),
+					(found) => found && serializeSettings(found),
 				),
-			serviceAt: (host, port) => recorded(() => this.serviceAt(host, port, networks), String),
+			serviceAt: (host, port) => trackLookup(() => this.serviceAt(host, port, networks), String),
 		});
 
 		const { id } = container;
-		const middlewares = [...offeredMiddlewares(container)].map(([name, each]) => [name.toLowerCase(), each] as const);
+		const middlewares = [...readSharedMiddlewares(container)].map(([name, each]) => [name.toLowerCase(), each] as const);
 		const hosts = dockerNames(container).map((name) => [name, { services: result.services, networks }] as const);
 		const services = result.services.map(({ name }) => [name, true] as const);
 
-		this.#responses.set(id, responses);
+		this.#changeDetectors.set(id, changeDetectors);
 		this.#middlewares.set(id, middlewares);
 		this.#hosts.set(id, hosts);
 		this.#services.set(id, services);
@@ -82,24 +82,24 @@ export class Neighbourhood implements Neighbours {
 	}
 
 	ids(): Iterable<string> {
-		return this.#responses.keys();
+		return this.#changeDetectors.keys();
 	}
 
 	forget(ids: Iterable<string>): void {
 		for (const id of ids) {
-			this.#responses.delete(id);
-			for (const offers of [this.#middlewares, this.#hosts, this.#services]) offers.set(id, []);
+			this.#changeDetectors.delete(id);
+			for (const entries of [this.#middlewares, this.#hosts, this.#services]) entries.set(id, []);
 		}
 	}
 
 	/** Returns the containers that must be translated again. */
 	outdated(): readonly string[] {
-		return [...this.#responses].flatMap(([id, responses]) => (responses.some((hasChanged) => hasChanged()) ? id : []));
+		return [...this.#changeDetectors].flatMap(([id, changeDetectors]) => (changeDetectors.some((hasChanged) => hasChanged()) ? id : []));
 	}
 
 	middleware(name: string): Settings | undefined {
 		const all = this.#middlewares.get(name);
-		return new Set(all.map(settingsText)).size === 1 ? all[0] : undefined;
+		return new Set(all.map(serializeSettings)).size === 1 ? all[0] : undefined;
 	}
 
 	/**

@@ -3,50 +3,50 @@ import { nginxProxyMeta } from "../../../lib/routes/nginx-proxy-meta.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
 import type { Container } from "../../docker/container.ts";
 import { tcpPorts } from "../ports.ts";
-import { unquoted } from "../route-keys.ts";
-import { header } from "./middleware-options.ts";
-import { findingsOf, rowOf } from "./rows.ts";
+import { unquote } from "../route-keys.ts";
+import { headerOption } from "./middleware-options.ts";
+import { checkLabels, findRow } from "./rows.ts";
 import { table } from "./table.ts";
-import { listOf, portOf, type Translation } from "./translation.ts";
+import { splitList, parsePort, type Translation } from "./translation.ts";
 
 /** The networks that nginx-proxy allows for `NETWORK_ACCESS=internal`. */
 const internalNetworks = "127.0.0.0/8,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,fc00::/7";
 const labelPrefix = "com.github.nginx-proxy.nginx-proxy.";
-const methods = ["redirect", "noredirect", "nohttp", "nohttps"];
+const httpsMethods = ["redirect", "noredirect", "nohttp", "nohttps"];
 const knownNames = table.nginxVariables.rows.flatMap(({ names }) => names);
 /** The names that are checked for typos. Shorter names are too similar to applications' own variables. */
 const longNames = knownNames.filter((name) => name.length > 10);
 
 /** Translates the variables and labels of nginx-proxy and acme-companion. */
 export function nginxProxyRoutes(container: Container): Translation {
-	const variables = variablesOf(container);
+	const variables = readNginxProxyVariables(container);
 	const variable = (name: string) => variables.get(name);
 	const exposed = tcpPorts(container);
 	const defaultPort = (exposed.length === 1 ? exposed[0] : undefined) ?? 80;
 
-	const hasPorts = variable("VIRTUAL_HOST_MULTIPORTS") !== undefined;
-	const hosts = hasPorts ? [] : listOf(variable("VIRTUAL_HOST")?.toLowerCase());
-	const [first] = hosts;
-	if (first === undefined && !hasPorts) return { routes: [] };
+	const hasMultiports = variable("VIRTUAL_HOST_MULTIPORTS") !== undefined;
+	const hosts = hasMultiports ? [] : splitList(variable("VIRTUAL_HOST")?.toLowerCase());
+	const [firstHost] = hosts;
+	if (firstHost === undefined && !hasMultiports) return { routes: [] };
 
 	const labels = new Map(
 		Object.entries(container.labels).flatMap(([name, value]) =>
-			name.startsWith(labelPrefix) ? [[name.slice(labelPrefix.length), unquoted(value)] as const] : [],
+			name.startsWith(labelPrefix) ? [[name.slice(labelPrefix.length), unquote(value)] as const] : [],
 		),
 	);
-	const findings = [findingsOf(table.nginxVariables, variables), findingsOf(table.nginxLabels, labels)];
+	const findings = [checkLabels(table.nginxVariables, variables), checkLabels(table.nginxLabels, labels)];
 	const problems = findings.flatMap((each) => each.problems);
-	if (first === undefined) {
+	if (firstHost === undefined) {
 		return { routes: [{ port: defaultPort, addresses: [], options: {}, problem: problems.join("; "), warnings: [] }] };
 	}
 
-	const certified = listOf(`${variable("ACME_HOST") ?? ""},${variable("LETSENCRYPT_HOST") ?? ""}`.toLowerCase());
+	const certificateHosts = splitList(`${variable("ACME_HOST") ?? ""},${variable("LETSENCRYPT_HOST") ?? ""}`.toLowerCase());
 	const method = variable("HTTPS_METHOD")?.toLowerCase();
-	const schemesOf = (host: string) => {
+	const schemesForHost = (host: string) => {
 		const hasCertificate =
 			variable("CERT_NAME") !== undefined ||
-			certified.includes(host) ||
-			certified.includes(host.replace(/^[^.]+/, "*"));
+			certificateHosts.includes(host) ||
+			certificateHosts.includes(host.replace(/^[^.]+/, "*"));
 		if (method === "nohttp") return [""];
 		if (!hasCertificate || method === "nohttps") return ["http://"];
 		return method === "noredirect" ? ["", "http://"] : [""];
@@ -57,13 +57,13 @@ export function nginxProxyRoutes(container: Container): Translation {
 	const suffix = isPlainPath ? path.replace(/\/$/, "") : "";
 
 	const givenPort = variable("VIRTUAL_PORT");
-	const port = givenPort === undefined ? defaultPort : portOf(givenPort);
+	const port = givenPort === undefined ? defaultPort : parsePort(givenPort);
 	const access = variable("NETWORK_ACCESS")?.toLowerCase() ?? "external";
 	const protocol = variable("VIRTUAL_PROTO")?.toLowerCase() ?? "http";
 	const rewrite = variable("VIRTUAL_DEST");
 	const hsts = variable("HSTS") ?? "off";
 	const sendsHsts =
-		hsts.toLowerCase() !== "off" && method !== "noredirect" && hosts.some((host) => schemesOf(host).includes(""));
+		hsts.toLowerCase() !== "off" && method !== "noredirect" && hosts.some((host) => schemesForHost(host).includes(""));
 
 	const problem = [
 		port === undefined && `VIRTUAL_PORT: "${givenPort}" is not a port`,
@@ -77,40 +77,40 @@ export function nginxProxyRoutes(container: Container): Translation {
 		...(access === "internal" ? { allow: internalNetworks } : {}),
 		...(protocol === "http" ? {} : { protocol: protocol === "grpc" ? "h2c" : protocol }),
 		...(rewrite === undefined ? {} : { rewrite }),
-		...(sendsHsts ? header("strict-transport-security", hsts) : {}),
+		...(sendsHsts ? headerOption("strict-transport-security", hsts) : {}),
 	};
-	const addresses = hosts.flatMap((host) => schemesOf(host).map((scheme) => `${scheme}${host}${suffix}`));
+	const addresses = hosts.flatMap((host) => schemesForHost(host).map((scheme) => `${scheme}${host}${suffix}`));
 
 	const warnings = [
-		...(methods.includes(method ?? "redirect") ? [] : [`HTTPS_METHOD must be one of ${methods.join(", ")}`]),
+		...(httpsMethods.includes(method ?? "redirect") ? [] : [`HTTPS_METHOD must be one of ${httpsMethods.join(", ")}`]),
 		...findings.flatMap((each) => each.warnings),
 		...[...variables.keys()].flatMap((name) => {
-			const meant = name.toUpperCase();
-			return name !== meant && knownNames.includes(meant) ? [`${name} is ignored; use ${meant}`] : [];
+			const upperCased = name.toUpperCase();
+			return name !== upperCased && knownNames.includes(upperCased) ? [`${name} is ignored; use ${upperCased}`] : [];
 		}),
 	];
 
 	return {
 		routes: [{ port: port ?? 80, addresses, options, problem, warnings }],
-		name: `${first.replace("*", "any")}${suffix}`.replaceAll(/[^a-z0-9]+/gi, "-").replaceAll(/^-|-$/g, ""),
+		name: `${firstHost.replace("*", "any")}${suffix}`.replaceAll(/[^a-z0-9]+/gi, "-").replaceAll(/^-|-$/g, ""),
 		meta: nginxProxyMeta({
 			pathHash: hash("sha1", path, "hex"),
 			hasDefaultHsts: variable("HSTS") === undefined && method !== "noredirect",
 			ignoresCertificates: method === "nohttps",
-			ignoresAuthorities: labels.get("ssl_verify_client")?.toLowerCase() === "off",
+			ignoresClientCas: labels.get("ssl_verify_client")?.toLowerCase() === "off",
 		}),
 		notes: [
-			`if nginx-proxy's files in certs, htpasswd or vhost.d protected ${first}, mount these directories under /etc/nginx in the balancer's container`,
+			`if nginx-proxy's files in certs, htpasswd or vhost.d protected ${firstHost}, mount these directories under /etc/nginx in the balancer's container`,
 		],
 	};
 }
 
 /** Returns the non-empty variables that nginx-proxy recognizes, or that were probably meant for it. */
-function variablesOf({ environment }: Container): ReadonlyMap<string, string> {
-	const all = new Map(environment.map((each) => [each.replace(/=.*/s, ""), unquoted(each.replace(/^[^=]*=?/, ""))]));
-	const isMeant = (name: string) =>
+function readNginxProxyVariables({ environment }: Container): ReadonlyMap<string, string> {
+	const all = new Map(environment.map((each) => [each.replace(/=.*/s, ""), unquote(each.replace(/^[^=]*=?/, ""))]));
+	const isForNginxProxy = (name: string) =>
 		/^(VIRTUAL|LETSENCRYPT)_/.test(name) ||
-		rowOf(table.nginxVariables, name) !== undefined ||
+		findRow(table.nginxVariables, name) !== undefined ||
 		nearest(name, longNames) !== undefined;
-	return new Map([...all].filter(([name, value]) => value !== "" && isMeant(name.toUpperCase())));
+	return new Map([...all].filter(([name, value]) => value !== "" && isForNginxProxy(name.toUpperCase())));
 }

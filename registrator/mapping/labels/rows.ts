@@ -1,6 +1,6 @@
 import type { Neighbours, Options } from "./translation.ts";
 
-/** What disco does with a label, variable or file of another balancer. `closes` means that it disables the route. */
+/** What disco does with a label, variable or file of another balancer. `disables` means that it disables the route. */
 export type Outcome = "translated" | "closes" | "warns" | "ignored";
 
 /** One label of a middleware, together with its context. */
@@ -38,7 +38,7 @@ export interface Section {
 	readonly rows: readonly Row[];
 }
 
-function rowWith(outcome: Outcome) {
+function rowFactory(outcome: Outcome) {
 	/** `names` is a space-separated list, in which `a.{b,c}` stands for `a.b a.c`. */
 	return (names: string, note: string, more: Pick<Row, "unless" | "options"> = {}): Row => ({
 		outcome,
@@ -51,15 +51,15 @@ function rowWith(outcome: Outcome) {
 	});
 }
 
-export const translated = rowWith("translated");
-export const closes = rowWith("closes");
-export const warns = rowWith("warns");
-export const ignored = rowWith("ignored");
+export const translated = rowFactory("translated");
+export const disables = rowFactory("closes");
+export const warns = rowFactory("warns");
+export const ignored = rowFactory("ignored");
 
 const indexes = new WeakMap<Section, readonly (readonly [name: string, row: Row])[]>();
 
 /** Returns the first row that matches this name, ignoring case. */
-export function rowOf(section: Section, name: string): Row | undefined {
+export function findRow(section: Section, name: string): Row | undefined {
 	const index =
 		indexes.get(section) ?? section.rows.flatMap((row) => row.names.map((each) => [each.toLowerCase(), row] as const));
 	indexes.set(section, index);
@@ -78,16 +78,16 @@ export interface Findings {
  * Looks up labels in a section, and reports those that are not translated. The messages omit the values, which may be
  * secrets.
  */
-export function findingsOf(section: Section, labels: Iterable<readonly [name: string, value: string]>): Findings {
+export function checkLabels(section: Section, labels: Iterable<readonly [name: string, value: string]>): Findings {
 	const problems: string[] = [];
 	const warnings: string[] = [];
 	for (const [name, value] of labels) {
-		const row = rowOf(section, name);
+		const row = findRow(section, name);
 		const outcome = row?.outcome ?? section.unknown;
 		if ((outcome !== "closes" && outcome !== "warns") || row?.unless?.includes(value.toLowerCase())) continue;
 
 		const text = row === undefined ? "is not known" : `is not translated: ${row.note.replaceAll("`", "")}`;
-		(outcome === "closes" ? problems : warnings).push(`${shownName(name)} ${text}`);
+		(outcome === "closes" ? problems : warnings).push(`${displayName(name)} ${text}`);
 	}
 	return { problems, warnings };
 }
@@ -96,6 +96,6 @@ export function findingsOf(section: Section, labels: Iterable<readonly [name: st
  * Returns a name that is safe to show, by cutting it at the first unusual character. If a user typed a colon instead of
  * an equals sign, the rest of the name is really the value.
  */
-export function shownName(name: string): string {
+export function displayName(name: string): string {
 	return name.replace(/[^\w.[\]-].*/s, "...").slice(0, 120);
 }

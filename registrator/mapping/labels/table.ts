@@ -3,21 +3,21 @@
  * translators look up names here, and scripts/labels-document.ts generates the manual's page from this table.
  */
 import {
-	addedPrefix,
-	crossOrigin,
-	customHeader,
-	header,
-	loginService,
-	rateLimit,
-	strictTransport,
-	strippedPrefix,
-	switchedHeader,
+	translateAddPrefix,
+	translateCors,
+	translateCustomHeader,
+	headerOption,
+	translateForwardAuth,
+	translateRateLimit,
+	translateHsts,
+	translateStripPrefix,
+	toggledHeader,
 } from "./middleware-options.ts";
-import { closes, ignored, type Section, translated, warns } from "./rows.ts";
-import { regexRedirect } from "./traefik-redirects.ts";
+import { disables, ignored, type Section, translated, warns } from "./rows.ts";
+import { translateRedirectRegex } from "./traefik-redirects.ts";
 import { isFalse } from "./translation.ts";
 
-const off = { unless: ["false"] };
+const unlessFalse = { unless: ["false"] };
 
 const container: Section = {
 	title: "Traefik: containers",
@@ -30,7 +30,7 @@ const container: Section = {
 			"docker.network",
 			"chooses the network if the container is reached at its own address. `SERVICE_NETWORK` and `-network` override it",
 		),
-		warns("docker.allownonrunning", "the routes of a stopped container are removed after ten minutes", off),
+		warns("docker.allownonrunning", "the routes of a stopped container are removed after ten minutes", unlessFalse),
 		warns("tcp.*", "TCP routers are not served; set `SERVICE_<port>_ROUTE` to a `tcp://` or `tls://` address"),
 		warns("udp.*", "UDP routers are not served; publish the port"),
 		warns("tls.stores.*", "the balancer has no default certificate"),
@@ -69,7 +69,7 @@ const router: Section = {
 			"tls.options",
 			"becomes `ROUTE_USE=tls-NAME`. The route is disabled until the import has confirmed that the options do not require client certificates",
 		),
-		closes("parentrefs", "the parent router may protect it"),
+		disables("parentrefs", "the parent router may protect it"),
 		translated(
 			"rulesyntax",
 			"both syntaxes are accepted, unless `DISCO_TRAEFIK_RULE_SYNTAX` is `v3` and this label is not `v2`",
@@ -101,8 +101,8 @@ const service: Section = {
 			"are translated if they expect a status from 200 to 299 after all redirects. Any status in that range then passes",
 		),
 		translated("middlewares", "are added to those of each router"),
-		closes("loadbalancer.server.url", "a route leads only to its own container"),
-		closes("weighted.* mirroring.* failover.* highestrandomweight.*", "a route has only one service"),
+		disables("loadbalancer.server.url", "a route leads only to its own container"),
+		disables("weighted.* mirroring.* failover.* highestrandomweight.*", "a route has only one service"),
 		warns("loadbalancer.healthcheck.headers.*", "a check sends no additional headers, because they may be secrets"),
 		warns("loadbalancer.healthcheck.unhealthyinterval", "a check has only one interval"),
 		warns("loadbalancer.passivehealthcheck.*", "the balancer ejects outliers by its own rules"),
@@ -136,7 +136,7 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		translated(
 			"redirectregex.{regex,replacement,permanent}",
 			"become `ROUTE_REDIRECT` if all requests for one host go to another host or to one URL, as from `www.`. Nextcloud's redirect of `/.well-known/caldav` and `carddav` becomes a separate route if it is defined in labels. In a file, or as `replacepathregex`, it is left out with a warning",
-			{ options: regexRedirect },
+			{ options: translateRedirectRegex },
 		),
 		translated("ipallowlist.sourcerange ipwhitelist.sourcerange", "become `ROUTE_ALLOW`", {
 			options: ({ value }) => ({ allow: value }),
@@ -155,26 +155,26 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		translated(
 			"forwardauth.{address,authresponseheaders,authrequestheaders}",
 			"become `ROUTE_FORWARD_AUTH`, `ROUTE_FORWARD_AUTH_HEADERS` and `ROUTE_FORWARD_AUTH_SENDS`. The address must begin with `http://` and the name of a service, or of a container that has a route at that port. Forward auth after `stripprefix` sees the stripped path, and after `addprefix` it disables the route",
-			{ options: loginService },
+			{ options: translateForwardAuth },
 		),
 		translated(
 			"forwardauth.{trustforwardheader,addauthcookiestoresponse}",
 			"need no option: the forward auth service always sees the route's host and the client's address, and its cookies always reach the client",
-			{ options: loginService },
+			{ options: translateForwardAuth },
 		),
-		translated("ratelimit.{average,period}", "become `ROUTE_LIMIT`", { options: rateLimit }),
+		translated("ratelimit.{average,period}", "become `ROUTE_LIMIT`", { options: translateRateLimit }),
 		translated(
 			"stripprefix.prefixes",
 			"becomes `ROUTE_REWRITE` if it strips the rule's path, and otherwise `ROUTE_STRIP`",
 			{
-				options: strippedPrefix,
+				options: translateStripPrefix,
 			},
 		),
 		translated(
 			"addprefix.prefix",
 			"becomes `ROUTE_REWRITE` if the rule has at most one path. It cannot become an option set",
 			{
-				options: addedPrefix,
+				options: translateAddPrefix,
 			},
 		),
 		translated("buffering.maxrequestbodybytes", "becomes `ROUTE_BODY_MAX`", {
@@ -183,70 +183,70 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		translated(
 			"headers.customrequestheaders.*",
 			"become `ROUTE_REQUEST_HEADER_*`. Values other than those of `X-Forwarded-Proto`, `-Host`, `-Port` and the like need the import, because they may be secrets, and every client may read Meta",
-			{ options: customHeader },
+			{ options: translateCustomHeader },
 		),
 		translated(
 			"headers.accesscontrol{alloworiginlist,allowcredentials,allowmethods,allowheaders,exposeheaders,maxage} headers.addvaryheader",
 			"become `ROUTE_CORS` and its headers. Without an origin, the container handles preflights itself",
-			{ options: crossOrigin },
+			{ options: translateCors },
 		),
 		translated("compress", "becomes `ROUTE_COMPRESS`", { options: ({ value }) => ({ compress: value }) }),
 		translated("headers.customresponseheaders.*", "become `ROUTE_HEADER_*`", {
-			options: customHeader,
+			options: translateCustomHeader,
 		}),
 		translated(
 			"headers.{stsseconds,stsincludesubdomains,stspreload,forcestsheader}",
 			"set `Strict-Transport-Security`",
 			{
-				options: strictTransport,
+				options: translateHsts,
 			},
 		),
 		translated("headers.{framedeny,customframeoptionsvalue}", "set `X-Frame-Options`", {
-			options: switchedHeader("x-frame-options", "DENY", "framedeny", "customframeoptionsvalue"),
+			options: toggledHeader("x-frame-options", "DENY", "framedeny", "customframeoptionsvalue"),
 		}),
 		translated("headers.{browserxssfilter,custombrowserxssvalue}", "set `X-XSS-Protection`", {
-			options: switchedHeader("x-xss-protection", "1; mode=block", "browserxssfilter", "custombrowserxssvalue"),
+			options: toggledHeader("x-xss-protection", "1; mode=block", "browserxssfilter", "custombrowserxssvalue"),
 		}),
 		translated("headers.contenttypenosniff", "sets `X-Content-Type-Options`", {
-			options: switchedHeader("x-content-type-options", "nosniff", "contenttypenosniff"),
+			options: toggledHeader("x-content-type-options", "nosniff", "contenttypenosniff"),
 		}),
 		translated(
 			"headers.{contentsecuritypolicy,contentsecuritypolicyreportonly,referrerpolicy,permissionspolicy,featurepolicy}",
 			"set the header of that name",
 			{
 				options: ({ key, value }) =>
-					header(key.replace("headers.", "").replaceAll(/\B(?=security|policy|report|only)/g, "-"), value),
+					headerOption(key.replace("headers.", "").replaceAll(/\B(?=security|policy|report|only)/g, "-"), value),
 			},
 		),
-		closes(
+		disables(
 			"ipallowlist.ipstrategy* ipwhitelist.ipstrategy*",
 			"only `-trusted-proxies` determines the client's address",
 		),
-		closes("basicauth.headerfield", "clients could set this header"),
-		closes("digestauth.*", "the balancer supports only basic authentication"),
-		closes(
+		disables("basicauth.headerfield", "clients could set this header"),
+		disables("digestauth.*", "the balancer supports only basic authentication"),
+		disables(
 			"forwardauth.authresponseheadersregex",
 			"the forward auth service may set only headers that are listed by name",
 		),
-		closes(
+		disables(
 			"forwardauth.{forwardbody,preserverequestmethod}",
 			"the forward auth service receives a GET request without a body",
-			off,
+			unlessFalse,
 		),
-		closes("forwardauth.tls.*", "the balancer calls the forward auth service over plain HTTP"),
-		closes(
+		disables("forwardauth.tls.*", "the balancer calls the forward auth service over plain HTTP"),
+		disables(
 			"passtlsclientcert.*",
 			"the balancer does not ask for client certificates, and clients could set the header",
 		),
-		closes("ratelimit.sourcecriterion.* inflightreq.*", "`ROUTE_LIMIT` only counts requests per client"),
-		closes("encodedcharacters*", "the balancer passes encoded characters through"),
-		closes("headers.accesscontrolalloworiginlistregex", "`ROUTE_CORS` needs a list of origins"),
-		closes("headers.allowedhosts", "it decides which requests are accepted"),
-		closes("headers.sslforcehost", "the redirect may be meant to keep clients away from a host", off),
-		closes("redirectscheme.port", "the redirect leads only to the balancer's own port", { unless: ["443"] }),
-		closes("headers.isdevelopment", "it changes the meaning of the other labels", off),
-		closes("replacepath.* replacepathregex.* stripprefixregex.*", "clients would reach other paths of the container"),
-		closes("plugin.*", "the balancer does not support plugins"),
+		disables("ratelimit.sourcecriterion.* inflightreq.*", "`ROUTE_LIMIT` only counts requests per client"),
+		disables("encodedcharacters*", "the balancer passes encoded characters through"),
+		disables("headers.accesscontrolalloworiginlistregex", "`ROUTE_CORS` needs a list of origins"),
+		disables("headers.allowedhosts", "it decides which requests are accepted"),
+		disables("headers.sslforcehost", "the redirect may be meant to keep clients away from a host", unlessFalse),
+		disables("redirectscheme.port", "the redirect leads only to the balancer's own port", { unless: ["443"] }),
+		disables("headers.isdevelopment", "it changes the meaning of the other labels", unlessFalse),
+		disables("replacepath.* replacepathregex.* stripprefixregex.*", "clients would reach other paths of the container"),
+		disables("plugin.*", "the balancer does not support plugins"),
 		warns("ipallowlist.rejectstatuscode", "rejected clients receive a 403", { unless: ["403"] }),
 		warns("headers.sslhost", "the redirect to HTTPS keeps the host"),
 		warns("buffering.maxresponsebodybytes", "the balancer does not limit the size of responses", { unless: ["0"] }),
@@ -275,7 +275,7 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 			"errors.{status,service,query,statusrewrites.*,errorrequestheaders}",
 			"clients get the container's own errors",
 		),
-		warns("contenttype contenttype.autodetect", "the balancer never guesses a content type", off),
+		warns("contenttype contenttype.autodetect", "the balancer never guesses a content type", unlessFalse),
 		warns("grpcweb.alloworigins", "gRPC-Web is not converted to gRPC"),
 		ignored(
 			"headers.{hostsproxyheaders,sslproxyheaders.*}",
@@ -294,7 +294,7 @@ const traefikFiles: Section = {
 	introduction:
 		"[The import](traefik-import.md) reads Traefik's files, options and variables. Without it, disco reports the places where they may have mattered.",
 	rows: [
-		closes(
+		disables(
 			"http.* tls.options.NAME",
 			"a router that refers to a middleware, service or TLS option from a file is disabled",
 		),
@@ -342,23 +342,23 @@ const nginxVariables: Section = {
 			"HSTS",
 			"sets `Strict-Transport-Security`. Without the variable, HTTPS responses that lack the header get `max-age=31536000`. A value on nginx-proxy's own container is not read",
 		),
-		closes("VIRTUAL_HOST_MULTIPORTS", "set `SERVICE_<port>_ROUTE` for each port"),
-		closes("EXTERNAL_HTTP_PORT", "another port may be private", { unless: ["80"] }),
-		closes("EXTERNAL_HTTPS_PORT", "another port may be private", { unless: ["443"] }),
+		disables("VIRTUAL_HOST_MULTIPORTS", "set `SERVICE_<port>_ROUTE` for each port"),
+		disables("EXTERNAL_HTTP_PORT", "another port may be private", { unless: ["80"] }),
+		disables("EXTERNAL_HTTPS_PORT", "another port may be private", { unless: ["443"] }),
 		warns("SSL_POLICY", "all hosts accept TLS 1.2 and 1.3", { unless: ["mozilla-intermediate"] }),
-		warns("ENABLE_HTTP_ON_MISSING_CERT", "an HTTPS route never falls back to HTTP", off),
+		warns("ENABLE_HTTP_ON_MISSING_CERT", "an HTTPS route never falls back to HTTP", unlessFalse),
 		warns("ACME_HTTP_CHALLENGE_LOCATION", "the balancer handles the ACME challenges of HTTPS routes itself", {
 			unless: ["true", "legacy"],
 		}),
 		warns(
 			"ACME_{CA_URI,CHALLENGE,EAB_KID,EAB_HMAC_KEY,CERT_PROFILE,PREFERRED_CHAIN,OCSP} ACMESH_DNS_API_CONFIG ZEROSSL_API_KEY LETSENCRYPT_TEST",
 			"the balancer orders all certificates in the same way",
-			off,
+			unlessFalse,
 		),
 		warns(
 			"ACME_{PRE_HOOK,POST_HOOK,RESTART_CONTAINER} LETSENCRYPT_RESTART_CONTAINER",
 			"a new certificate runs no command and restarts no container",
-			off,
+			unlessFalse,
 		),
 		ignored(
 			"ACME_{EMAIL,KEYSIZE,SINGLE_DOMAIN_CERTS,RENEW_AFTER,RENEW_PRIVATE_KEYS} LETSENCRYPT_{EMAIL,KEYSIZE,SINGLE_DOMAIN_CERTS}",
@@ -375,12 +375,12 @@ const nginxLabels: Section = {
 	introduction: "These labels begin with `com.github.nginx-proxy.nginx-proxy.`.",
 	unknown: "warns",
 	rows: [
-		closes("ssl_verify_client", "the balancer does not ask for client certificates", { unless: ["off"] }),
+		disables("ssl_verify_client", "the balancer does not ask for client certificates", { unless: ["off"] }),
 		warns("loadbalance", "the balancer uses round-robin; set `SERVICE_ROUTE_STICKY` for sticky sessions"),
 		warns("http2.enable", "HTTPS always offers HTTP/2", { unless: ["true"] }),
-		warns("http3.enable", "HTTP/3 is enabled for the whole balancer, with DISCO_HTTP3", off),
+		warns("http3.enable", "HTTP/3 is enabled for the whole balancer, with DISCO_HTTP3", unlessFalse),
 		warns("non-get-redirect", "the redirect to HTTPS has status 308", { unless: ["308"] }),
-		warns("debug-endpoint", "use `disco routes URL`", off),
+		warns("debug-endpoint", "use `disco routes URL`", unlessFalse),
 		ignored(
 			"keepalive trust-default-cert nginx",
 			"the balancer manages its connections, and has no default certificate",
@@ -397,9 +397,9 @@ Only file names are read, up to 10,000 per directory. As long as the balancer fi
 			"certs/HOST.{crt,key,chain.pem}",
 			"are used for HTTPS routes if `-certificates` names their directory. A route with only HTTP gets a warning",
 		),
-		closes("certs/HOST.ca.crt certs/ca.crt", "nginx-proxy requires client certificates if one of them exists"),
-		closes("htpasswd/HOST htpasswd/HOST_HASH", "the route is enabled once it has `ROUTE_AUTH` or `ROUTE_FORWARD_AUTH`"),
-		closes(
+		disables("certs/HOST.ca.crt certs/ca.crt", "nginx-proxy requires client certificates if one of them exists"),
+		disables("htpasswd/HOST htpasswd/HOST_HASH", "the route is enabled once it has `ROUTE_AUTH` or `ROUTE_FORWARD_AUTH`"),
+		disables(
 			"vhost.d/HOST vhost.d/HOST_* vhost.d/default vhost.d/default_location",
 			"they may reject clients. The route is enabled once the file is removed or the route has `ROUTE_USE`",
 		),

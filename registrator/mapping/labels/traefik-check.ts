@@ -1,5 +1,5 @@
 import { tryParseDurationMs } from "../../../lib/duration.ts";
-import { isFalse, portOf, type Settings, type TranslatedCheck, type TranslationContext } from "./translation.ts";
+import { isFalse, parsePort, type Settings, type TranslatedCheck, type TranslationContext } from "./translation.ts";
 
 const prefix = "loadbalancer.healthcheck.";
 
@@ -7,7 +7,7 @@ const prefix = "loadbalancer.healthcheck.";
  * Translates the health check of a Traefik service. If it cannot be translated exactly, returns the reason instead,
  * because a check that probes differently could take healthy instances out of their route.
  */
-export function checkOf(
+export function translateHealthCheck(
 	service: Settings,
 	servicePort: number,
 	{ internal, hasCheck }: TranslationContext,
@@ -16,12 +16,12 @@ export function checkOf(
 	if (keys.length === 0) return undefined;
 
 	const get = (name: string) => service.get(prefix + name) || undefined;
-	const duration = (name: string, usual: string) => (get(name) ?? usual).replace(/^\d+$/, "$&s");
+	const duration = (name: string, defaultValue: string) => (get(name) ?? defaultValue).replace(/^\d+$/, "$&s");
 	const [path, method, hostHeader] = [get("path"), get("method"), get("hostname")];
 	const [interval, timeout] = [duration("interval", "30s"), duration("timeout", "5s")];
 	const scheme = (get("scheme") ?? service.get("loadbalancer.server.scheme") ?? "http").toLowerCase();
 	const mode = get("mode")?.toLowerCase() ?? "http";
-	const port = portOf(get("port") ?? String(servicePort));
+	const port = parsePort(get("port") ?? String(servicePort));
 
 	const reason = [
 		hasCheck(servicePort) && "the container has its own SERVICE_CHECK",

@@ -11,16 +11,16 @@ import {
 import type { Container } from "../../docker/container.ts";
 import type { DefaultRule } from "./translation.ts";
 
-const normalized = (text: string) => text.match(/[\p{L}\p{N}]+/gu)?.join("-") ?? "";
-const ofTwo = (call: (first: string, text: string) => string) => goFunc("func(string, string) string", call);
+const normalizeName = (text: string) => text.match(/[\p{L}\p{N}]+/gu)?.join("-") ?? "";
+const twoStringFunc = (call: (first: string, text: string) => string) => goFunc("func(string, string) string", call);
 
 /** Traefik's own template function, plus the sprig functions that default rules use. */
 export const ruleFunctions = {
-	normalize: goFunc("func(string) string", normalized),
+	normalize: goFunc("func(string) string", normalizeName),
 	lower: goFunc("func(string) string", (text: string) => text.toLowerCase()),
-	default: ofTwo((otherwise, text) => text || otherwise),
-	trimPrefix: ofTwo((start, text) => (text.startsWith(start) ? text.slice(start.length) : text)),
-	trimSuffix: ofTwo((end, text) => (text.endsWith(end) ? text.slice(0, text.length - end.length) : text)),
+	default: twoStringFunc((otherwise, text) => text || otherwise),
+	trimPrefix: twoStringFunc((start, text) => (text.startsWith(start) ? text.slice(start.length) : text)),
+	trimSuffix: twoStringFunc((end, text) => (text.endsWith(end) ? text.slice(0, text.length - end.length) : text)),
 };
 
 const dataType = structType("container", { Name: stringType, ContainerName: stringType, Labels: anyType });
@@ -28,7 +28,7 @@ const dataType = structType("container", { Name: stringType, ContainerName: stri
 /** Returns the name that Traefik gives to the router and the service of a container that defines neither. */
 export function defaultName({ name, labels }: Container): string {
 	const [service, project] = [labels["com.docker.compose.service"], labels["com.docker.compose.project"]];
-	return normalized(service && project ? `${service}_${project}` : name);
+	return normalizeName(service && project ? `${service}_${project}` : name);
 }
 
 /**

@@ -9,7 +9,7 @@ export function enableLabel({ labels }: Container): string | undefined {
 }
 
 /** Returns the middlewares that a container's labels define for all routers to use, keyed by their names as written. */
-export function offeredMiddlewares(container: Container): ReadonlyMap<string, Settings> {
+export function readSharedMiddlewares(container: Container): ReadonlyMap<string, Settings> {
 	if (!isTrue(enableLabel(container) ?? "true")) return new Map();
 
 	const found = new Map<string, [name: string, settings: Map<string, string>]>();
@@ -25,7 +25,7 @@ export function offeredMiddlewares(container: Container): ReadonlyMap<string, Se
 }
 
 /** Serializes settings in a canonical form, so that they can be compared. */
-export function settingsText(settings: Settings): string {
+export function serializeSettings(settings: Settings): string {
 	return JSON.stringify([...settings].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 

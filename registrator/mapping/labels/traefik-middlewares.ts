@@ -1,8 +1,8 @@
 import { orderMarks } from "../../../lib/routes/translated-routers.ts";
-import { findingsOf, type MiddlewareLabel, rowOf, shownName } from "./rows.ts";
+import { checkLabels, type MiddlewareLabel, findRow, displayName } from "./rows.ts";
 import { table } from "./table.ts";
 import { davTarget, isDavDiscovery } from "./traefik-redirects.ts";
-import { listOf, type Options, type Settings } from "./translation.ts";
+import { splitList, type Options, type Settings } from "./translation.ts";
 
 export interface Middlewares {
 	readonly options: Options;
@@ -26,13 +26,13 @@ type Outcome = { readonly options: Options; readonly warnings: readonly string[]
  * Returns the name of the option set for a middleware such as `lan@file`. `default` is renamed, because a set with that
  * name would apply to all routes.
  */
-export function setNameOf(reference: string): string {
+export function middlewareSetName(reference: string): string {
 	return reference.replace(/@.*/s, "").replace(/^default$/, "traefik-default");
 }
 
 /** Returns the name of the option set for TLS options such as `modern@file`. */
-export function tlsSetNameOf(reference: string): string {
-	return `tls-${shownName(reference.replace(/@.*/s, ""))}`;
+export function tlsSetName(reference: string): string {
+	return `tls-${displayName(reference.replace(/@.*/s, ""))}`;
 }
 
 /**
@@ -52,25 +52,25 @@ export function translateMiddlewares(
 	/** The last middleware so far that changes the path. */
 	let pathChange: Settings | undefined;
 
-	const members = withoutChains(names, (key) => defined.get(key) ?? borrowed(router.neighbours?.middleware(key)));
+	const members = expandChains(names, (key) => defined.get(key) ?? unlessBasicAuth(router.neighbours?.middleware(key)));
 	for (const { name, settings } of members ?? []) {
 		if (!/^\w[\w.-]*$/.test(name)) {
 			const problem = "a middleware name is not valid; separate names with commas, without quotes";
 			return { options: {}, redirectsToHttps, problem, warnings: [] };
 		}
 
-		const own = settings && forMeta(translateMiddleware({ ...router, middleware: name, settings }), options);
-		if (own === undefined || "problem" in own) {
-			use.add(setNameOf(name));
-			order.add(setNameOf(name));
-			if (own)
+		const outcome = settings && checkFitsMeta(translateMiddleware({ ...router, middleware: name, settings }), options);
+		if (outcome === undefined || "problem" in outcome) {
+			use.add(middlewareSetName(name));
+			order.add(middlewareSetName(name));
+			if (outcome)
 				warnings.push(
-					`middleware ${name}: ${own.problem}; replace it with an option set or partial named ${setNameOf(name)}`,
+					`middleware ${name}: ${outcome.problem}; replace it with an option set or partial named ${middlewareSetName(name)}`,
 				);
 			continue;
 		}
 
-		const { https_only: redirects, ...rest } = own.options;
+		const { https_only: redirects, ...rest } = outcome.options;
 		redirectsToHttps ||= redirects !== undefined;
 		options = { ...options, ...rest };
 		if ("forward_auth" in rest) order.add(orderMarks.login);
@@ -81,14 +81,14 @@ export function translateMiddlewares(
 
 		if (pathChange !== undefined && "forward_auth" in rest) {
 			// The forward auth service's rules were written for the changed path.
-			const prefixes = listOf(pathChange.get("stripprefix.prefixes")).flatMap((each) => each.replace(/\/$/, "") || []);
+			const prefixes = splitList(pathChange.get("stripprefix.prefixes")).flatMap((each) => each.replace(/\/$/, "") || []);
 			if (pathChange.has("addprefix.prefix")) {
 				const problem = `the forward auth middleware ${name} must see the path after addPrefix; put it first, and adapt its rules`;
 				return { options, redirectsToHttps, problem, warnings };
 			}
 			if (prefixes.length > 0) options = { ...options, forward_auth: `${rest["forward_auth"]} without ${prefixes}` };
 		}
-		warnings.push(...own.warnings.map((text) => `middleware ${name}: ${text}`));
+		warnings.push(...outcome.warnings.map((text) => `middleware ${name}: ${text}`));
 	}
 
 	const orderText = [...order].join();
@@ -108,7 +108,7 @@ export function translateMiddlewares(
  * Filters out a basic auth middleware that is defined on another container. Its users need the import, which also
  * writes an option set for it.
  */
-function borrowed(settings: Settings | undefined): Settings | undefined {
+function unlessBasicAuth(settings: Settings | undefined): Settings | undefined {
 	return [...(settings?.keys() ?? [])].some((key) => key.startsWith("basicauth")) ? undefined : settings;
 }
 
@@ -116,18 +116,18 @@ function borrowed(settings: Settings | undefined): Settings | undefined {
  * Replaces each chain with its members. `settings` is undefined for a middleware that is defined elsewhere. Returns
  * undefined if there are too many middlewares.
  */
-function withoutChains(names: readonly string[], find: (key: string) => Settings | undefined) {
+function expandChains(names: readonly string[], find: (key: string) => Settings | undefined) {
 	const members = new Map<string, { readonly name: string; readonly settings: Settings | undefined }>();
-	let waiting = names;
+	let pending = names;
 
-	for (let count = 0; waiting.length > 0; count++) {
-		if (count + waiting.length > middlewaresMax) return undefined;
+	for (let count = 0; pending.length > 0; count++) {
+		if (count + pending.length > middlewaresMax) return undefined;
 
-		const [given = "", ...rest] = waiting;
+		const [given = "", ...rest] = pending;
 		const key = given.toLowerCase().replace(/@docker$/, "");
 		const settings = find(key);
 		const chain = settings?.size === 1 ? settings.get("chain.middlewares") : undefined;
-		waiting = [...listOf(chain), ...rest];
+		pending = [...splitList(chain), ...rest];
 		if (chain === undefined) members.set(key, { name: given.replace(/@.*/, ""), settings });
 	}
 
@@ -151,18 +151,18 @@ export function translateMiddleware(context: Context): Outcome {
 		};
 	}
 
-	const { problems, warnings } = findingsOf(table.middleware, settings);
+	const { problems, warnings } = checkLabels(table.middleware, settings);
 	if (problems[0] !== undefined) return { problem: problems[0] };
 	if (kinds.size > 1) return { problem: `it combines several middleware types (${[...kinds].join(", ")})` };
 	if (kind === "chain")
-		return { options: { use: listOf(settings.get("chain.middlewares")).map(setNameOf).join(",") }, warnings };
+		return { options: { use: splitList(settings.get("chain.middlewares")).map(middlewareSetName).join(",") }, warnings };
 
 	const options: Record<string, string> = {};
 	for (const [key, value] of settings) {
-		const translate = rowOf(table.middleware, key)?.options ?? (() => ({}));
-		const own = translate({ ...context, key, value });
-		if (own === undefined) return { problem: `${shownName(key)} cannot be translated with this value` };
-		Object.assign(options, own);
+		const translate = findRow(table.middleware, key)?.options ?? (() => ({}));
+		const outcome = translate({ ...context, key, value });
+		if (outcome === undefined) return { problem: `${displayName(key)} cannot be translated with this value` };
+		Object.assign(options, outcome);
 	}
 
 	if (Object.keys(options).length === 0 && /auth$|list$|scheme$/.test(kind))
@@ -179,7 +179,7 @@ export function translateMiddleware(context: Context): Outcome {
  * Returns a problem instead of the outcome if its options cannot be stored in Meta together with `previous`, the
  * options of the earlier middlewares.
  */
-function forMeta(outcome: Outcome, previous: Options): Outcome {
+function checkFitsMeta(outcome: Outcome, previous: Options): Outcome {
 	if ("problem" in outcome) return outcome;
 	const { options } = outcome;
 	if (changesPath(options) && changesPath(previous)) return { problem: "an earlier middleware changes the path, too" };

@@ -1,5 +1,5 @@
 /** Converts the routers of one container into routes that never serve a request that Traefik would have rejected. */
-import { closingText, compareRouters, isStartPage, lacksProtection } from "../../../lib/routes/router-comparison.ts";
+import { disabledByRouterText, compareRouters, isStartPage, lacksProtection } from "../../../lib/routes/router-comparison.ts";
 import { plainHttpWarning, type RouterMatch } from "../../../lib/routes/translated-routers.ts";
 import { davRoute, optionsAtHost } from "./traefik-redirects.ts";
 import type { TranslatedRouter } from "./traefik-router.ts";
@@ -9,14 +9,14 @@ import type { Options, TranslatedRoute } from "./translation.ts";
  * Resolves conflicts between routers. Returns them with their final schemes, and with only the addresses that they
  * serve marked as claimed.
  */
-export function settledRouters(given: readonly TranslatedRouter[]): readonly TranslatedRouter[] {
+export function resolveRouterConflicts(given: readonly TranslatedRouter[]): readonly TranslatedRouter[] {
 	const routers = given.map((router) => withScheme(router, given));
 	return routers.map((router) => {
 		const warnings = [...router.warnings];
 		const matches = router.matches.map((match) => {
 			if (!match.isClaimed) return match;
 
-			const rivals = routers.filter((other) => other.problem === undefined && claims(other, router.scheme, match));
+			const rivals = routers.filter((other) => other.problem === undefined && claimsAddress(other, router.scheme, match));
 			// A disabled router gives up its address to an enabled one. The enabled router is itself disabled only if it
 			// lacks a protection.
 			if (router.problem !== undefined) return { ...match, isClaimed: rivals.length === 0 };
@@ -37,7 +37,7 @@ export function settledRouters(given: readonly TranslatedRouter[]): readonly Tra
 	});
 }
 
-function claims(router: TranslatedRouter, scheme: string, own: RouterMatch): boolean {
+function claimsAddress(router: TranslatedRouter, scheme: string, own: RouterMatch): boolean {
 	const isSame = (match: RouterMatch) =>
 		match.host === own.host &&
 		match.path.toLowerCase() === own.path.toLowerCase() &&
@@ -50,7 +50,7 @@ function withScheme(router: TranslatedRouter, all: readonly TranslatedRouter[]):
 	if (router.scheme === "https") return router;
 
 	const secure = all.filter(({ scheme }) => scheme === "https");
-	if (router.redirectsToHttps) return redirecting(router, secure);
+	if (router.redirectsToHttps) return resolveRedirectRouter(router, secure);
 	if (!router.isSchemeUnknown) return router;
 
 	// If the entry point turned on TLS, a second router with the same rule and TLS would be pointless, so this one served
@@ -67,8 +67,8 @@ function withScheme(router: TranslatedRouter, all: readonly TranslatedRouter[]):
 }
 
 /** Resolves a router that redirects to HTTPS. It needs no route, unless Traefik's entry point turned on TLS for it. */
-function redirecting(router: TranslatedRouter, secure: readonly TranslatedRouter[]): TranslatedRouter {
-	const isServed = router.matches.every((match) => secure.some((other) => claims(other, "https", match)));
+function resolveRedirectRouter(router: TranslatedRouter, secure: readonly TranslatedRouter[]): TranslatedRouter {
+	const isServed = router.matches.every((match) => secure.some((other) => claimsAddress(other, "https", match)));
 	const mayServe = router.isSchemeUnknown && !isServed;
 	const sharesHost = ({ matches }: TranslatedRouter) =>
 		matches.some(({ host }) => router.matches.some((own) => own.host === host));
@@ -89,7 +89,7 @@ function redirecting(router: TranslatedRouter, secure: readonly TranslatedRouter
 }
 
 function isTwin(router: TranslatedRouter, other: TranslatedRouter): boolean {
-	return router.priority === other.priority && router.matches.every((match) => claims(other, "https", match));
+	return router.priority === other.priority && router.matches.every((match) => claimsAddress(other, "https", match));
 }
 
 function redirectsAll(redirect: TranslatedRouter, router: TranslatedRouter, own: RouterMatch): boolean {
@@ -98,13 +98,13 @@ function redirectsAll(redirect: TranslatedRouter, router: TranslatedRouter, own:
 }
 
 /** Builds the routes of a router. Addresses that need different options from the rest get a separate route. */
-export function routesOf(router: TranslatedRouter, all: readonly TranslatedRouter[]): readonly TranslatedRoute[] {
+export function buildRouterRoutes(router: TranslatedRouter, all: readonly TranslatedRouter[]): readonly TranslatedRoute[] {
 	const { port, scheme, warnings } = router;
 	const routes = new Map<string, TranslatedRoute>();
 	for (const match of router.matches.filter(({ isClaimed }) => isClaimed)) {
 		const { closedBy, except } = compareRouters(router, match, all);
 		const cause = all.find((other) => other === closedBy)?.problem;
-		const problem = router.problem ?? (closedBy && `${closingText(router, closedBy)}${cause ? ` (${cause})` : ""}`);
+		const problem = router.problem ?? (closedBy && `${disabledByRouterText(router, closedBy)}${cause ? ` (${cause})` : ""}`);
 
 		const own: Options = {
 			...optionsAtHost(router.options, match.host),

@@ -5,7 +5,7 @@
 import type { MiddlewareLabel } from "./rows.ts";
 import type { Options, Settings } from "./translation.ts";
 
-function partsOf(settings: Settings, kind: string) {
+function readRegexAndTarget(settings: Settings, kind: string) {
 	return {
 		regex: (settings.get(`${kind}.regex`) ?? "").replaceAll(/\\([./:-])/g, "$1").replaceAll(/^\^|\$$/g, ""),
 		target: (settings.get(`${kind}.replacement`) ?? "").replaceAll(/\$\{(\d)\}/g, "$$$1"),
@@ -18,12 +18,12 @@ function partsOf(settings: Settings, kind: string) {
  */
 export function isDavDiscovery(settings: Settings, kind: string): boolean {
 	const pattern = /^[^|]*\/\.well-known\/(?:\((?:\?:)?(?:card\|cal|cal\|card)\)|ca\((?:l\|rd|rd\|l)\)|cal|card)dav$/;
-	return /^(?:redirect|replacepath)regex$/.test(kind) && pattern.test(partsOf(settings, kind).regex);
+	return /^(?:redirect|replacepath)regex$/.test(kind) && pattern.test(readRegexAndTarget(settings, kind).regex);
 }
 
 /** If a middleware redirects both well-known addresses to a path on the same host, returns that path. */
 export function davTarget(settings: Settings): string | undefined {
-	const { regex, target } = partsOf(settings, "redirectregex");
+	const { regex, target } = readRegexAndTarget(settings, "redirectregex");
 	if (!/^https:\/\/\(\.[*+]\)\/\.well-known\/.*\|/.test(regex)) return undefined;
 	return /^https:\/\/\$1(\/\w[\w./-]*)$/.exec(target)?.[1];
 }
@@ -41,8 +41,8 @@ export function davRoute(host: string, { dav_target: redirect, ...options }: Opt
 	};
 }
 
-export function regexRedirect({ settings, hosts, isSecure }: MiddlewareLabel): Options | undefined {
-	const { regex, target } = partsOf(settings, "redirectregex");
+export function translateRedirectRegex({ settings, hosts, isSecure }: MiddlewareLabel): Options | undefined {
+	const { regex, target } = readRegexAndTarget(settings, "redirectregex");
 	if (/^http:\/\/\(\.[*+]\)$/.test(regex) && target === "https://$1") return { https_only: "true" };
 
 	const isFixed = /^https?:\/\/[^$\s/]+\/[^$\s]*$/.test(target);
@@ -51,9 +51,9 @@ export function regexRedirect({ settings, hosts, isSecure }: MiddlewareLabel): O
 	const [, scheme, start, slash] = /^(https\??):\/\/([\w.-]+)(\/?)(?:\(\.[*+]\)|\.\*)$/.exec(regex) ?? [];
 	if (start === undefined || hosts === undefined || (scheme === "https" && !isSecure)) return undefined;
 
-	const [host, second] = new Set(hosts.filter((each) => /^[*~]/.test(each) || `${each}/`.startsWith(start + slash)));
+	const [host, secondHost] = new Set(hosts.filter((each) => /^[*~]/.test(each) || `${each}/`.startsWith(start + slash)));
 	if (host === undefined) return {};
-	if (second !== undefined || /^[*~]/.test(host)) return undefined;
+	if (secondHost !== undefined || /^[*~]/.test(host)) return undefined;
 
 	// ROUTE_REDIRECT keeps the path if its URL has none.
 	const [, origin] =
@@ -64,8 +64,8 @@ export function regexRedirect({ settings, hosts, isSecure }: MiddlewareLabel): O
 
 /** Returns a router's options for one of its hosts. */
 export function optionsAtHost(
-	{ redirect, redirected_host: only, dav_target: _, ...rest }: Options,
+	{ redirect, redirected_host: redirectedHost, dav_target: _, ...rest }: Options,
 	host: string,
 ): Options {
-	return redirect !== undefined && (only ?? host) === host ? { ...rest, redirect } : rest;
+	return redirect !== undefined && (redirectedHost ?? host) === host ? { ...rest, redirect } : rest;
 }

@@ -3,12 +3,12 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { parseRouteAddress, parseRouteHost } from "../../../lib/routes/index.ts";
 import { routePath } from "../../../lib/routes/router-comparison.ts";
 import { type Router, type RouterMatch, redirectedHttpWarning } from "../../../lib/routes/translated-routers.ts";
-import { findingsOf } from "./rows.ts";
+import { checkLabels } from "./rows.ts";
 import { table } from "./table.ts";
-import { tlsSetNameOf, translateMiddlewares } from "./traefik-middlewares.ts";
+import { tlsSetName, translateMiddlewares } from "./traefik-middlewares.ts";
 import { parseRule, type RuleMatch } from "./traefik-rule.ts";
 import type { Service } from "./traefik-service.ts";
-import { isFalse, listOf, type Neighbours, type Options, type Settings, type TranslatedCheck } from "./translation.ts";
+import { isFalse, splitList, type Neighbours, type Options, type Settings, type TranslatedCheck } from "./translation.ts";
 
 /** The usual names of the entry points for ports 80 and 443. Others may be reachable only from a private network. */
 export const plainEntryPoint = /^(web|http)$/;
@@ -37,7 +37,7 @@ export interface RouterLabels {
 	readonly stray: string | undefined;
 }
 
-interface Dependencies {
+interface RouterContext {
 	readonly neighbours?: Neighbours | undefined;
 	/** Maps custom entry point names to the conventional ones. */
 	readonly roles: ReadonlyMap<string, string | undefined> | undefined;
@@ -50,34 +50,34 @@ export function translateRouter(
 	{ name, settings, ruleBytes, stray }: RouterLabels,
 	service: Service,
 	defined: ReadonlyMap<string, Settings>,
-	{ neighbours, roles, isV3 }: Dependencies,
+	{ neighbours, roles, isV3 }: RouterContext,
 ): TranslatedRouter {
 	const rule = parseRule(settings.get("rule") ?? "", isV3 && settings.get("rulesyntax") !== "v2");
 
-	const entryPoints = listOf(settings.get("entrypoints")?.toLowerCase()).map((each) => roles?.get(each) ?? each);
+	const entryPoints = splitList(settings.get("entrypoints")?.toLowerCase()).map((each) => roles?.get(each) ?? each);
 	const hasTls = [...settings].some(([key, value]) => (key === "tls" ? !isFalse(value) : key.startsWith("tls.")));
 	const isSecure = hasTls || entryPoints.some((each) => secureEntryPoint.test(each));
 	const isOnPlain = entryPoints.some((each) => plainEntryPoint.test(each));
 	const otherEntryPoint = entryPoints.find((each) => !plainEntryPoint.test(each) && !secureEntryPoint.test(each));
 
-	const tlsSets = listOf(settings.get("tls.options")).map((each) => `${tlsSetNameOf(each)}@file`);
-	const names = [...tlsSets, ...listOf(settings.get("middlewares")), ...service.middlewares];
+	const tlsSets = splitList(settings.get("tls.options")).map((each) => `${tlsSetName(each)}@file`);
+	const names = [...tlsSets, ...splitList(settings.get("middlewares")), ...service.middlewares];
 	const [hosts, paths] = [rule.matches.map(({ host }) => host), rule.matches.map(({ path }) => path)];
 	const middlewares = translateMiddlewares(names, defined, { hosts, paths, isSecure, neighbours });
 
-	const findings = findingsOf(table.router, settings);
+	const findings = checkLabels(table.router, settings);
 	const priority = settings.get("priority") ?? "0";
 	const isNumber = /^[+-]?\d{1,19}$/.test(priority);
-	const matches = withoutSharedAddresses(rule.matches.map(checkedMatch));
-	const lost = matches.flatMap(({ reason }) => reason ?? []);
+	const matches = withoutSharedAddresses(rule.matches.map(checkMatch));
+	const unservedReasons = matches.flatMap(({ reason }) => reason ?? []);
 
 	// Any of these problems may hide a protection.
-	const doubt = findings.problems[0] ?? stray ?? middlewares.problem ?? service.problem;
+	const protectionProblem = findings.problems[0] ?? stray ?? middlewares.problem ?? service.problem;
 	const reason = [
 		!settings.get("rule") && "it has no rule, and Traefik's default rule is not known",
 		rule.problem && `its rule cannot be translated: ${rule.problem}`,
-		lost.length === matches.length && lost[0],
-		doubt,
+		unservedReasons.length === matches.length && unservedReasons[0],
+		protectionProblem,
 		otherEntryPoint && `the entry point ${otherEntryPoint.slice(0, 40)} may be private; use web or websecure`,
 		hasTls &&
 			isOnPlain &&
@@ -87,8 +87,8 @@ export function translateRouter(
 	].find((text) => typeof text === "string");
 
 	const options = { ...service.options, ...middlewares.options };
-	const named = (text: string) => `Traefik router ${name}: ${text}`;
-	const warnings = [...lost, ...findings.warnings, ...middlewares.warnings, ...service.warnings].map(named);
+	const withRouterName = (text: string) => `Traefik router ${name}: ${text}`;
+	const warnings = [...unservedReasons, ...findings.warnings, ...middlewares.warnings, ...service.warnings].map(withRouterName);
 	if (!hasTls && isSecure && isOnPlain && !middlewares.redirectsToHttps) warnings.unshift(redirectedHttpWarning(name));
 
 	return {
@@ -96,13 +96,13 @@ export function translateRouter(
 		priority: isNumber ? Number(priority) || ruleBytes : Number.MAX_SAFE_INTEGER,
 		scheme: isSecure ? "https" : "http",
 		isOnBoth: !hasTls && (entryPoints.length === 0 || otherEntryPoint !== undefined || (isSecure && isOnPlain)),
-		isExact: reason === undefined && lost.length === 0 && !rule.matches.some(({ isWhole }) => isWhole),
-		protections: protectionsOf(options, doubt && named(doubt)),
+		isExact: reason === undefined && unservedReasons.length === 0 && !rule.matches.some(({ isWhole }) => isWhole),
+		protections: hashProtections(options, protectionProblem && withRouterName(protectionProblem)),
 		matches: matches.flatMap(({ match }) => match ?? []),
 		port: service.port,
 		options,
 		check: service.check,
-		problem: reason && named(reason),
+		problem: reason && withRouterName(reason),
 		warnings,
 		isLocal: rule.isBroken,
 		isSchemeUnknown: !hasTls && entryPoints.length === 0,
@@ -111,12 +111,12 @@ export function translateRouter(
 }
 
 /** Returns a short hash for each protection of a router, so that the protections of routers can be compared. */
-function protectionsOf(options: Options, doubt: string | undefined): readonly string[] {
-	const itemsOf = (key: string) => listOf(options[key]?.replace(/ without .*/, "")).toSorted();
+function hashProtections(options: Options, protectionProblem: string | undefined): readonly string[] {
+	const sortedItems = (key: string) => splitList(options[key]?.replace(/ without .*/, "")).toSorted();
 	return [
-		...protectingOptions.flatMap((key) => (key in options ? `${key} ${itemsOf(key).join()}` : [])),
-		...listOf(options["use"]).map((name) => `use ${name}`),
-		...(doubt === undefined ? [] : [doubt]),
+		...protectingOptions.flatMap((key) => (key in options ? `${key} ${sortedItems(key).join()}` : [])),
+		...splitList(options["use"]).map((name) => `use ${name}`),
+		...(protectionProblem === undefined ? [] : [protectionProblem]),
 	].map((text) => hash("sha256", text, "hex").slice(0, 10));
 }
 
@@ -131,15 +131,15 @@ interface CheckedMatch {
  * address.
  */
 function withoutSharedAddresses(all: readonly CheckedMatch[]): readonly CheckedMatch[] {
-	return all.map((own, at) => {
+	return all.map((own, index) => {
 		const { match } = own;
 		if (!match?.isWhole || !match.isClaimed) return own;
 
-		const isRival = ({ match: other }: CheckedMatch, place: number) =>
+		const isRival = ({ match: other }: CheckedMatch, otherIndex: number) =>
 			other?.isClaimed &&
 			other.host === match.host &&
 			routePath(other) === routePath(match) &&
-			(!other.isWhole || place < at);
+			(!other.isWhole || otherIndex < index);
 		if (!all.some(isRival)) return own;
 
 		const reason = `Path ${match.path || "/"} is left out, because another part of its rule has the same address`;
@@ -148,19 +148,19 @@ function withoutSharedAddresses(all: readonly CheckedMatch[]): readonly CheckedM
 }
 
 /** Validates a match, and converts it to the form that balancers read. */
-function checkedMatch({ host, path, isWhole, ...pattern }: RuleMatch): CheckedMatch {
-	const start = path.replace(/[^\w.~@:+=/-].*|(?<=\/)\.{0,2}\/.*/s, "").replace(/^\/$/, "");
+function checkMatch({ host, path, isWhole, ...pattern }: RuleMatch): CheckedMatch {
+	const safePrefix = path.replace(/[^\w.~@:+=/-].*|(?<=\/)\.{0,2}\/.*/s, "").replace(/^\/$/, "");
 	if (host.startsWith("~"))
 		return {
-			match: { host, ...pattern, path: start, isClaimed: false },
+			match: { host, ...pattern, path: safePrefix, isClaimed: false },
 			...(!("regexp" in pattern) && { reason: "the part of its rule that has no Host is not served" }),
 		};
 
 	let match: RouterMatch | undefined;
 	try {
-		match = { host: parseRouteHost(host), path: start, isClaimed: false };
+		match = { host: parseRouteHost(host), path: safePrefix, isClaimed: false };
 		parseRouteAddress(host + path);
-		return start === path
+		return safePrefix === path
 			? { match: { ...match, isClaimed: true, ...(isWhole && { isWhole }) } }
 			: { match, reason: "a path has an empty segment" };
 	} catch (error) {

@@ -19,12 +19,12 @@ const matchesMax = 100;
 /** A longer host pattern is treated as matching every host. */
 const patternLengthMax = 300;
 
-const everything = [{ host: anyHost, path: "" }];
+const matchAll = [{ host: anyHost, path: "" }];
 const otherMatchers = /^(?:clientip|method|headers?(?:regexp)?|query(?:regexp)?)$/;
 
 /** Matches the {name:expression} placeholders that Traefik 2 embeds in plain text. */
-const previousPattern = /(?<!\\[px])\{[a-z_]/i;
-const previousSyntax = "it uses Traefik 2 syntax, so Traefik 3 did not serve it";
+const v2Placeholder = /(?<!\\[px])\{[a-z_]/i;
+const v2SyntaxProblem = "it uses Traefik 2 syntax, so Traefik 3 did not serve it";
 
 /**
  * Parses a rule by recursive descent. The result has a problem unless the rule consists only of `Host`, `Path`,
@@ -32,80 +32,80 @@ const previousSyntax = "it uses Traefik 2 syntax, so Traefik 3 did not serve it"
  */
 export function parseRule(text: string, isV3 = false): Rule {
 	const tokens: readonly string[] = text.match(/`[^`]*`|"[^"]*"|&&|\|\||\w+|\S/g) ?? [];
-	if (tokens.length > tokensMax) return { matches: everything, problem: "it is too long", isBroken: true };
+	if (tokens.length > tokensMax) return { matches: matchAll, problem: "it is too long", isBroken: true };
 
-	let at = 0;
+	let position = 0;
 	let problem: string | undefined;
 	let isBroken = false;
 	let isDropped = false;
 
-	const refuse = (reason: string): readonly RuleMatch[] => {
+	const markUnsupported = (reason: string): readonly RuleMatch[] => {
 		problem ??= reason;
-		return everything;
+		return matchAll;
 	};
 
-	const broken = (reason: string) => {
+	const markBroken = (reason: string) => {
 		isBroken = true;
-		return refuse(reason);
+		return markUnsupported(reason);
 	};
 
-	const takes = (token: string) => tokens[at] === token && ++at > 0;
+	const consume = (token: string) => tokens[position] === token && ++position > 0;
 
-	const either = (): readonly RuleMatch[] => {
-		const matches = [...both()];
-		while (takes("||")) matches.push(...both());
+	const parseOr = (): readonly RuleMatch[] => {
+		const matches = [...parseAnd()];
+		while (consume("||")) matches.push(...parseAnd());
 		return matches;
 	};
 
-	const both = (): readonly RuleMatch[] => {
-		let matches = single();
-		while (takes("&&")) {
-			const others = single();
-			if (matches.length * others.length > matchesMax) refuse(`it has more than ${matchesMax} addresses`);
-			else matches = matches.flatMap((a) => others.map((b) => combined(a, b)));
+	const parseAnd = (): readonly RuleMatch[] => {
+		let matches = parseOperand();
+		while (consume("&&")) {
+			const others = parseOperand();
+			if (matches.length * others.length > matchesMax) markUnsupported(`it has more than ${matchesMax} addresses`);
+			else matches = matches.flatMap((a) => others.map((b) => intersect(a, b)));
 		}
 		return matches;
 	};
 
-	const combined = (a: RuleMatch, b: RuleMatch): RuleMatch => {
+	const intersect = (a: RuleMatch, b: RuleMatch): RuleMatch => {
 		if ((a.host !== anyHost && b.host !== anyHost) || ((a.path || a.isWhole) && (b.path || b.isWhole))) {
-			refuse("it joins two hosts or two paths with &&");
+			markUnsupported("it joins two hosts or two paths with &&");
 		}
 
-		const namesHost = b.host !== anyHost || b.regexp !== undefined;
+		const hasHost = b.host !== anyHost || b.regexp !== undefined;
 		const whole = (a.isWhole ?? b.isWhole) && { isWhole: true as const };
-		return { ...(a.host.startsWith("~") && namesHost ? b : a), path: a.path || b.path, ...whole };
+		return { ...(a.host.startsWith("~") && hasHost ? b : a), path: a.path || b.path, ...whole };
 	};
 
-	const single = (): readonly RuleMatch[] => {
-		if (takes("!")) {
-			single();
-			return refuse("! is not supported");
+	const parseOperand = (): readonly RuleMatch[] => {
+		if (consume("!")) {
+			parseOperand();
+			return markUnsupported("! is not supported");
 		}
 
-		if (!takes("(")) return matcher();
-		const matches = either();
-		if (!takes(")")) broken("a parenthesis is not closed");
+		if (!consume("(")) return parseMatcher();
+		const matches = parseOr();
+		if (!consume(")")) markBroken("a parenthesis is not closed");
 		return matches;
 	};
 
-	const matcher = (): readonly RuleMatch[] => {
-		const name = tokens[at++] ?? "";
+	const parseMatcher = (): readonly RuleMatch[] => {
+		const name = tokens[position++] ?? "";
 		const values: string[] = [];
-		if (!takes("(")) return broken(/^["']/.test(name) ? "it is in quotes" : "its syntax is invalid");
+		if (!consume("(")) return markBroken(/^["']/.test(name) ? "it is in quotes" : "its syntax is invalid");
 		do {
-			if (/^[`"]./s.test(tokens[at] ?? "")) values.push(tokens[at++]?.slice(1, -1) ?? "");
-		} while (takes(","));
-		if (!takes(")") || values.length === 0) return broken("its syntax is invalid; put each value in backticks");
+			if (/^[`"]./s.test(tokens[position] ?? "")) values.push(tokens[position++]?.slice(1, -1) ?? "");
+		} while (consume(","));
+		if (!consume(")") || values.length === 0) return markBroken("its syntax is invalid; put each value in backticks");
 
 		const kind = name.toLowerCase();
 		// Traefik 3 drops a router whose matcher has several hosts or paths, and treats the braces in a pattern as literal
 		// text.
 		isDropped ||= isV3 && values.length > 1 && /^(?:host|path)/.test(kind);
-		if (isV3 && kind === "hostregexp" && values.some((value) => previousPattern.test(value))) return [];
+		if (isV3 && kind === "hostregexp" && values.some((value) => v2Placeholder.test(value))) return [];
 
 		if (kind === "host" || kind === "hostheader") {
-			if (values.some((value) => !/^[^\s,/{~]+$/.test(value))) return broken(`a value of ${name} is not a host name`);
+			if (values.some((value) => !/^[^\s,/{~]+$/.test(value))) return markBroken(`a value of ${name} is not a host name`);
 			return values.map((value) => ({ host: value.toLowerCase(), path: "" }));
 		}
 
@@ -116,21 +116,21 @@ export function parseRule(text: string, isV3 = false): Rule {
 			if (wildcards.length === values.length) return wildcards.map((host) => ({ host, path: "" }));
 		}
 
-		if (kind !== "pathprefix" && kind !== "path") refuse(`${name.slice(0, 40)} is not supported`);
+		if (kind !== "pathprefix" && kind !== "path") markUnsupported(`${name.slice(0, 40)} is not supported`);
 		if (kind === "hostregexp") return values.map(patternMatch);
-		if (kind === "pathregexp") return values.map((value) => pathMatch(fixedStart(value)));
-		if (kind !== "pathprefix" && kind !== "path") return otherMatchers.test(kind) ? everything : broken("");
+		if (kind === "pathregexp") return values.map((value) => pathMatch(literalPrefix(value)));
+		if (kind !== "pathprefix" && kind !== "path") return otherMatchers.test(kind) ? matchAll : markBroken("");
 
-		if (values.some((value) => !value.startsWith("/"))) return broken(`a value of ${name} does not begin with /`);
-		if (values.some((value) => value.includes("{"))) refuse(`a value of ${name} is not a plain path`);
+		if (values.some((value) => !value.startsWith("/"))) return markBroken(`a value of ${name} does not begin with /`);
+		if (values.some((value) => value.includes("{"))) markUnsupported(`a value of ${name} is not a plain path`);
 		const whole = kind === "path" && { isWhole: true as const };
 		return values.map((value) => ({ ...pathMatch(value.replace(/\{.*/s, "")), ...whole }));
 	};
 
-	const matches = either();
-	if (at < tokens.length) broken("its syntax is invalid");
-	if (isDropped || (matches.length === 0 && !isBroken)) return { matches: [], problem: previousSyntax, isBroken: true };
-	if (matches.every(({ host }) => host === anyHost)) refuse("it has no Host");
+	const matches = parseOr();
+	if (position < tokens.length) markBroken("its syntax is invalid");
+	if (isDropped || (matches.length === 0 && !isBroken)) return { matches: [], problem: v2SyntaxProblem, isBroken: true };
+	if (matches.every(({ host }) => host === anyHost)) markUnsupported("it has no Host");
 
 	// If the rule was not fully understood, treat each exact path as a prefix, because the rule may match more.
 	return {
@@ -156,16 +156,16 @@ function wildcardFor(pattern: string): string | undefined {
 
 function patternMatch(pattern: string): RuleMatch {
 	if (pattern.length > patternLengthMax) return { host: anyHost, path: "" };
-	const regexp = previousPattern.test(pattern)
+	const regexp = v2Placeholder.test(pattern)
 		? `^${pattern.replaceAll(/\{[a-z_]\w*(?::((?:[^{}]|\{[\d,]*\})*))?\}/gi, (_, inner = "[^.]+") => `(?:${inner})`)}$`
 		: pattern;
-	return { host: `~${fixedEnd(pattern)}`, regexp: `(?i)${regexp}`, path: "" };
+	return { host: `~${literalSuffix(pattern)}`, regexp: `(?i)${regexp}`, path: "" };
 }
 
 /**
  * Returns the literal text at the end of a regular expression or Traefik 2 pattern. Every matching host contains it.
  */
-function fixedEnd(pattern: string): string {
+function literalSuffix(pattern: string): string {
 	const outside = pattern.replaceAll(/\([^()[\]\\]*\)|\{[^{}]*\}/g, "()");
 	if (outside.includes("|")) return "";
 	const plain = outside.replace(/\$$/, "").replaceAll(/\\([.-])/g, "$1");
@@ -174,6 +174,6 @@ function fixedEnd(pattern: string): string {
 }
 
 /** Returns the literal prefix with which every path that matches a regular expression begins. */
-function fixedStart(pattern: string): string {
+function literalPrefix(pattern: string): string {
 	return pattern.includes("|") ? "" : (/^\^(\/[\w/-]*)(?![?*{])/.exec(pattern)?.[1] ?? "");
 }

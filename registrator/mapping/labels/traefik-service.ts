@@ -1,11 +1,11 @@
-import { findingsOf, shownName } from "./rows.ts";
+import { checkLabels, displayName } from "./rows.ts";
 import { table } from "./table.ts";
-import { checkOf } from "./traefik-check.ts";
+import { translateHealthCheck } from "./traefik-check.ts";
 import {
 	isFalse,
-	listOf,
+	splitList,
 	type Options,
-	portOf,
+	parsePort,
 	type Settings,
 	type TranslatedCheck,
 	type TranslationContext,
@@ -26,31 +26,31 @@ export function translateServices(
 	defaultPort: number,
 	context: TranslationContext,
 ): (given: string | undefined) => Service {
-	const plain = { port: defaultPort, options: {}, middlewares: [], warnings: [] };
-	const services = new Map([...defined].map(([name, each]) => [name, serviceOf(name, each, defaultPort, context)]));
-	const [only = plain] = services.values();
+	const defaultService = { port: defaultPort, options: {}, middlewares: [], warnings: [] };
+	const services = new Map([...defined].map(([name, each]) => [name, translateService(name, each, defaultPort, context)]));
+	const [only = defaultService] = services.values();
 
 	return (given) => {
-		if (!given) return services.size > 1 ? { ...plain, problem: "it does not specify which service it uses" } : only;
+		if (!given) return services.size > 1 ? { ...defaultService, problem: "it does not specify which service it uses" } : only;
 
-		const shown = given.split("@", 2).map(shownName).join("@");
-		const problem = `the service ${shown} is not defined on this container`;
-		return services.get(given.toLowerCase().replace(/@docker$/, "")) ?? { ...plain, problem };
+		const label = given.split("@", 2).map(displayName).join("@");
+		const problem = `the service ${label} is not defined on this container`;
+		return services.get(given.toLowerCase().replace(/@docker$/, "")) ?? { ...defaultService, problem };
 	};
 }
 
-function serviceOf(name: string, settings: Settings, defaultPort: number, context: TranslationContext): Service {
-	const named = (text: string) => `service ${shownName(name)}: ${text}`;
-	const { problems, warnings } = findingsOf(table.service, settings);
-	const port = portOf(settings.get("loadbalancer.server.port") ?? String(defaultPort));
+function translateService(name: string, settings: Settings, defaultPort: number, context: TranslationContext): Service {
+	const withServiceName = (text: string) => `service ${displayName(name)}: ${text}`;
+	const { problems, warnings } = checkLabels(table.service, settings);
+	const port = parsePort(settings.get("loadbalancer.server.port") ?? String(defaultPort));
 	const problem = port === undefined ? "loadbalancer.server.port is not a port; use digits only" : problems[0];
 
 	const protocol = settings.get("loadbalancer.server.scheme");
 	const weight = settings.get("loadbalancer.server.weight");
 	const isSticky = [...settings].some(([key, value]) => key.startsWith("loadbalancer.sticky") && !isFalse(value));
 
-	const check = checkOf(settings, port ?? defaultPort, context);
-	const lost = typeof check === "string" ? [`its health check is not translated, because ${check}`] : [];
+	const check = translateHealthCheck(settings, port ?? defaultPort, context);
+	const checkWarnings = typeof check === "string" ? [`its health check is not translated, because ${check}`] : [];
 
 	return {
 		port: port ?? defaultPort,
@@ -59,9 +59,9 @@ function serviceOf(name: string, settings: Settings, defaultPort: number, contex
 			...(weight === undefined ? {} : { weight }),
 			...(isSticky ? { sticky: "true" } : {}),
 		},
-		middlewares: listOf(settings.get("middlewares")),
+		middlewares: splitList(settings.get("middlewares")),
 		check: typeof check === "string" ? undefined : check,
-		problem: problem && named(problem),
-		warnings: [...lost, ...warnings].map(named),
+		problem: problem && withServiceName(problem),
+		warnings: [...checkWarnings, ...warnings].map(withServiceName),
 	};
 }

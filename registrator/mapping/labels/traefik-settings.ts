@@ -1,21 +1,21 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { jsonMistake } from "../../../lib/json/index.ts";
+import { findJsonSyntaxError } from "../../../lib/json/index.ts";
 import type { Container } from "../../docker/container.ts";
 import { parseDefaultRule } from "./traefik-default-rule.ts";
-import { listOf, type TraefikSettings } from "./translation.ts";
+import { splitList, type TraefikSettings } from "./translation.ts";
 
 /** Parses the `DISCO_TRAEFIK_*` variables that the import prints. Throws `OPTION_INVALID` or `TEMPLATE_PARSE`. */
-export function traefikSettings(environment: Readonly<Record<string, string | undefined>>): TraefikSettings {
-	const items = (variable: string, pattern: RegExp, form: string) =>
-		listOf(environment[variable]).map((item) => {
+export function parseTraefikSettings(environment: Readonly<Record<string, string | undefined>>): TraefikSettings {
+	const parseItems = (variable: string, pattern: RegExp, form: string) =>
+		splitList(environment[variable]).map((item) => {
 			const parts = pattern.exec(item);
 			if (parts === null) throw new DiscoError("OPTION_INVALID", `${variable}: "${item}" is not ${form}`);
 			return parts;
 		});
 
-	const entryPoints = items("DISCO_TRAEFIK_ENTRY_POINTS", /^([^=]+)=(web|websecure)$/, "NAME=web or NAME=websecure");
-	const logins = items("DISCO_TRAEFIK_LOGINS", /^([\w-]+)=([\w.-]+):(\d{1,5})$/, "SERVICE=CONTAINER:PORT");
-	const syntax = items("DISCO_TRAEFIK_RULE_SYNTAX", /^v3$/, "v3");
+	const entryPoints = parseItems("DISCO_TRAEFIK_ENTRY_POINTS", /^([^=]+)=(web|websecure)$/, "NAME=web or NAME=websecure");
+	const logins = parseItems("DISCO_TRAEFIK_LOGINS", /^([\w-]+)=([\w.-]+):(\d{1,5})$/, "SERVICE=CONTAINER:PORT");
+	const syntax = parseItems("DISCO_TRAEFIK_RULE_SYNTAX", /^v3$/, "v3");
 
 	return {
 		isV3: syntax.length > 0,
@@ -27,20 +27,20 @@ export function traefikSettings(environment: Readonly<Record<string, string | un
 }
 
 function parseRouters(text: string): TraefikSettings["routers"] {
-	const wrong = (reason: string) =>
+	const invalidError = (reason: string) =>
 		new DiscoError(
 			"OPTION_INVALID",
 			`DISCO_TRAEFIK_ROUTERS: ${reason}; copy it again from "disco routes import traefik"`,
 		);
-	if (jsonMistake(text) !== undefined) throw wrong("the value is not valid JSON");
+	if (findJsonSyntaxError(text) !== undefined) throw invalidError("the value is not valid JSON");
 
 	const entries = (value: unknown): [string, unknown][] => {
 		if (typeof value === "object" && value !== null && !Array.isArray(value)) return Object.entries(value);
-		throw wrong("expected a map from container names to their labels");
+		throw invalidError("expected a map from container names to their labels");
 	};
 	const label = ([key, value]: [string, unknown]) => {
 		if (typeof value === "string") return [key.toLowerCase(), value] as const;
-		throw wrong("a label's value is not a string");
+		throw invalidError("a label's value is not a string");
 	};
 
 	return new Map(entries(JSON.parse(text)).map(([name, labels]) => [name, new Map(entries(labels).map(label))]));
@@ -50,7 +50,7 @@ function parseRouters(text: string): TraefikSettings["routers"] {
  * If the settings list the container as a forward auth service, returns a copy with the `SERVICE_<port>_NAME` and the
  * exposed port that register it.
  */
-export function withLoginNames(container: Container, settings: TraefikSettings | undefined): Container {
+export function withForwardAuthNames(container: Container, settings: TraefikSettings | undefined): Container {
 	const own = settings?.logins.filter((login) => login.container === container.name) ?? [];
 	if (own.length === 0) return container;
 	return {

@@ -1,10 +1,10 @@
 import { notEnabledMeta } from "../../../lib/routes/translated-routers.ts";
 import { type Container, findNetwork } from "../../docker/container.ts";
 import { tcpPorts } from "../ports.ts";
-import { findingsOf, rowOf, shownName } from "./rows.ts";
+import { checkLabels, findRow, displayName } from "./rows.ts";
 import { table } from "./table.ts";
 import { isTraefik } from "./traefik-labels.ts";
-import { routesOf, settledRouters } from "./traefik-priorities.ts";
+import { buildRouterRoutes, resolveRouterConflicts } from "./traefik-priorities.ts";
 import { type TranslatedRouter, translateRouter } from "./traefik-router.ts";
 import { anyHost } from "./traefik-rule.ts";
 import { translateServices } from "./traefik-service.ts";
@@ -44,61 +44,61 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	if (labels.size === 0 && imported.size === 0) return { routes: [] };
 
 	const defaultPort = tcpPorts(container)[0] ?? 80;
-	const refused = (problem: string) => ({
+	const failWith = (problem: string) => ({
 		routes: [{ port: defaultPort, addresses: [], options: {}, problem, warnings: [] }],
 	});
-	if (enable !== undefined && !isTrue(enable)) return refused("traefik.enable must be true or false, without quotes");
+	if (enable !== undefined && !isTrue(enable)) return failWith("traefik.enable must be true or false, without quotes");
 
 	const others = [...labels].filter(([key]) => !sectionLabel.test(key));
-	const general = findingsOf(table.container, others).warnings.map((text) => `traefik.${text}`);
+	const generalWarnings = checkLabels(table.container, others).warnings.map((text) => `traefik.${text}`);
 	const defined = withDefaultRule(labels, container, context);
-	if (typeof defined === "string") return refused(defined);
-	const ofFiles = sections(imported, "routers");
+	if (typeof defined === "string") return failWith(defined);
+	const fileRouters = groupSections(imported, "routers");
 
 	// Skip Traefik's own routers. As routes, they would be reported as down once Traefik has been stopped.
-	const ofTraefik = [...defined].filter(([, settings]) => endsWithTraefik(container, settings));
-	const notes = ofTraefik.map(
-		([name]) => `Traefik router ${shownName(name)} is left out, because it belongs to Traefik itself`,
+	const traefikOwnRouters = [...defined].filter(([, settings]) => belongsToTraefik(container, settings));
+	const notes = traefikOwnRouters.map(
+		([name]) => `Traefik router ${displayName(name)} is left out, because it belongs to Traefik itself`,
 	);
-	for (const [name] of ofTraefik) defined.delete(name);
-	if (notes.length > 0 && defined.size + ofFiles.size === 0) return { routes: [], notes };
+	for (const [name] of traefikOwnRouters) defined.delete(name);
+	if (notes.length > 0 && defined.size + fileRouters.size === 0) return { routes: [], notes };
 
-	if (defined.size + ofFiles.size > routersMax) return refused(`it has more than ${routersMax} Traefik routers`);
-	if (defined.size + ofFiles.size === 0) {
+	if (defined.size + fileRouters.size > routersMax) return failWith(`it has more than ${routersMax} Traefik routers`);
+	if (defined.size + fileRouters.size === 0) {
 		const noRule =
 			"it has no Traefik rule, and Traefik's default rule is not known; add a router, or remove traefik.enable";
 		// A container may be enabled only to define middlewares for others.
 		const isServed =
-			sections(labels, "services").size > 0 || (enable !== undefined && sections(labels, "middlewares").size === 0);
-		const problem = general[0] ?? (isServed ? noRule : undefined);
-		return problem === undefined ? { routes: [] } : refused(problem);
+			groupSections(labels, "services").size > 0 || (enable !== undefined && groupSections(labels, "middlewares").size === 0);
+		const problem = generalWarnings[0] ?? (isServed ? noRule : undefined);
+		return problem === undefined ? { routes: [] } : failWith(problem);
 	}
 
-	const serviceOf = translateServices(sections(labels, "services"), defaultPort, context);
-	const middlewares = sections(labels, "middlewares");
-	const strayOf = strayLabels(labels, defined);
+	const findService = translateServices(groupSections(labels, "services"), defaultPort, context);
+	const middlewares = groupSections(labels, "middlewares");
+	const findStrayProblem = findStrayLabels(labels, defined);
 	const { neighbours, traefik } = context;
-	const surroundings = { neighbours, roles: traefik?.entryPoints, isV3: traefik?.isV3 ?? false };
+	const routerContext = { neighbours, roles: traefik?.entryPoints, isV3: traefik?.isV3 ?? false };
 	const translated = [...defined].map(([name, settings]) => {
 		const ruleBytes = Buffer.byteLength(written.get(`http.routers.${name}.rule`) || (settings.get("rule") ?? ""));
-		const own = { name: shownName(name).replaceAll(/[[\]]/g, "-"), settings, ruleBytes, stray: strayOf(name) };
-		return translateRouter(own, serviceOf(settings.get("service")), middlewares, surroundings);
+		const own = { name: displayName(name).replaceAll(/[[\]]/g, "-"), settings, ruleBytes, stray: findStrayProblem(name) };
+		return translateRouter(own, findService(settings.get("service")), middlewares, routerContext);
 	});
 
-	const fileServiceOf = translateServices(sections(imported, "services"), defaultPort, context);
-	for (const [name, settings] of ofFiles) {
+	const findFileService = translateServices(groupSections(imported, "services"), defaultPort, context);
+	for (const [name, settings] of fileRouters) {
 		const ruleBytes = Buffer.byteLength(settings.get("rule") ?? "");
-		const own = { name: `${shownName(name).replaceAll(/[[\]]/g, "-")}.file`, settings, ruleBytes, stray: undefined };
+		const own = { name: `${displayName(name).replaceAll(/[[\]]/g, "-")}.file`, settings, ruleBytes, stray: undefined };
 		const given = settings.get("service");
-		const service = given?.endsWith("@docker") ? serviceOf(given.replace(/@docker$/, "")) : fileServiceOf(given);
-		translated.push(translateRouter(own, service, sections(imported, "middlewares"), surroundings));
+		const service = given?.endsWith("@docker") ? findService(given.replace(/@docker$/, "")) : findFileService(given);
+		translated.push(translateRouter(own, service, groupSections(imported, "middlewares"), routerContext));
 	}
 	if (translated.flatMap(({ matches }) => matches).length > matchesMax) {
-		return refused(`its Traefik rules have more than ${matchesMax} addresses`);
+		return failWith(`its Traefik rules have more than ${matchesMax} addresses`);
 	}
 
-	const network = networkOf(container, labels.get("docker.network"), context);
-	const translation = translationOf(settledRouters(translated), [...general, ...network.warnings]);
+	const network = resolveNetwork(container, labels.get("docker.network"), context);
+	const translation = buildTranslation(resolveRouterConflicts(translated), [...generalWarnings, ...network.warnings]);
 	return {
 		...translation,
 		notes: [...notes, ...(translation.notes ?? [])],
@@ -111,7 +111,7 @@ export function traefikRoutes(container: Container, context: TranslationContext)
  * Returns whether a router goes away with Traefik: it leads to an internal service such as the dashboard, or it is
  * defined on the Traefik container whose ports the balancer takes over.
  */
-function endsWithTraefik(container: Container, router: Settings): boolean {
+function belongsToTraefik(container: Container, router: Settings): boolean {
 	if (/^(?!noop@).*@internal$/.test(router.get("service") ?? "")) return true;
 
 	const hasWebPort = Object.values(container.bindings)
@@ -125,23 +125,23 @@ function endsWithTraefik(container: Container, router: Settings): boolean {
  * failed. A container that defines no router gets one only if it has `traefik.enable`.
  */
 function withDefaultRule(labels: Settings, container: Container, { traefik }: TranslationContext) {
-	const routers = new Map(sections(labels, "routers"));
+	const routers = new Map(groupSections(labels, "routers"));
 	const needsRouter =
 		routers.size === 0 && labels.has("enable") && ![...labels.keys()].some((key) => /^(?:tcp|udp)\./.test(key));
-	const lacking = [...routers].filter(([, settings]) => !settings.get("rule"));
+	const withoutRule = [...routers].filter(([, settings]) => !settings.get("rule"));
 
-	const result = needsRouter || lacking.length > 0 ? traefik?.defaultRule?.(container) : undefined;
+	const result = needsRouter || withoutRule.length > 0 ? traefik?.defaultRule?.(container) : undefined;
 	if (result === undefined) return routers;
 	if ("problem" in result) return result.problem;
 
-	if (needsRouter) lacking.push([result.router, new Map()]);
-	for (const [name, settings] of lacking) routers.set(name, new Map([...settings, ["rule", result.rule]]));
+	if (needsRouter) withoutRule.push([result.router, new Map()]);
+	for (const [name, settings] of withoutRule) routers.set(name, new Map([...settings, ["rule", result.rule]]));
 	return routers;
 }
 
 /** Combines the translated routers of a container into its routes, checks and warnings. */
-function translationOf(routers: readonly TranslatedRouter[], general: readonly string[]): Translation {
-	const served = routers.flatMap((router) => routesOf(router, routers));
+function buildTranslation(routers: readonly TranslatedRouter[], generalWarnings: readonly string[]): Translation {
+	const served = routers.flatMap((router) => buildRouterRoutes(router, routers));
 	const withoutRoute = routers.filter(({ matches }) => !matches.some(({ isClaimed }) => isClaimed));
 	const problems = withoutRoute.flatMap(({ problem }) => problem ?? []);
 
@@ -162,7 +162,7 @@ function translationOf(routers: readonly TranslatedRouter[], general: readonly s
 	}
 
 	const [first] = routes as [TranslatedRoute];
-	const lost = withoutRoute.flatMap(({ problem, warnings }) => (problem === undefined ? warnings : []));
+	const unroutedWarnings = withoutRoute.flatMap(({ problem, warnings }) => (problem === undefined ? warnings : []));
 
 	const checks = new Map(routers.flatMap(({ port, check }) => (check === undefined ? [] : [[port, check] as const])));
 	const isUnused = ({ port, check }: TranslatedRouter) =>
@@ -176,7 +176,7 @@ function translationOf(routers: readonly TranslatedRouter[], general: readonly s
 
 	routes[0] = {
 		...first,
-		warnings: [...(served.length > 0 ? problems : []), ...first.warnings, ...lost, ...unused, ...general],
+		warnings: [...(served.length > 0 ? problems : []), ...first.warnings, ...unroutedWarnings, ...unused, ...generalWarnings],
 	};
 
 	const ports = new Set(routes.map(({ port }) => port));
@@ -185,9 +185,9 @@ function translationOf(routers: readonly TranslatedRouter[], general: readonly s
 		checks,
 		routers: routers.flatMap((router) => {
 			const matches = router.matches.filter(({ host }) => !router.isLocal || host !== anyHost);
-			const matters = router.protections.length > 0 || matches.some(({ isClaimed }) => isClaimed);
+			const isRelevant = router.protections.length > 0 || matches.some(({ isClaimed }) => isClaimed);
 			const port = ports.has(router.port) ? router.port : first.port;
-			return matters && matches.length > 0 ? [{ ...router, matches, port }] : [];
+			return isRelevant && matches.length > 0 ? [{ ...router, matches, port }] : [];
 		}),
 		notes: routers.some((each) => each.protections.length === 0 && !withoutRoute.includes(each))
 			? [entryPointNote]
@@ -200,7 +200,7 @@ function byKey([a]: readonly [string, string], [b]: readonly [string, string]): 
 }
 
 /** Groups the labels `traefik.http.KIND.NAME.KEY` by name. */
-function sections(labels: Settings, kind: string): ReadonlyMap<string, Settings> {
+function groupSections(labels: Settings, kind: string): ReadonlyMap<string, Settings> {
 	const found = new Map<string, Map<string, string>>();
 	for (const [label, value] of labels) {
 		const [, own, name = "", key = ""] = sectionLabel.exec(label) ?? [];
@@ -213,22 +213,22 @@ function sections(labels: Settings, kind: string): ReadonlyMap<string, Settings>
  * Finds misspelt labels such as `traefik.http.router.a.middlewares`, and returns a function that looks up the resulting
  * problem for a router.
  */
-function strayLabels(labels: Settings, routers: ReadonlyMap<string, Settings>): (router: string) => string | undefined {
+function findStrayLabels(labels: Settings, routers: ReadonlyMap<string, Settings>): (router: string) => string | undefined {
 	const problems = new Map<string | undefined, string>();
 	for (const label of labels.keys()) {
 		const [, kind, , key = label] = sectionLabel.exec(label) ?? [];
 		if (kind === "routers" || kind === "middlewares" || !/router|middleware/.test(key)) continue;
-		if (rowOf(kind === "services" ? table.service : table.container, key) !== undefined) continue;
+		if (findRow(kind === "services" ? table.service : table.container, key) !== undefined) continue;
 
 		const router = kind === undefined ? label.split(".").find((part) => routers.has(part)) : undefined;
-		problems.set(router, `traefik.${shownName(label)} is not known, and may have been meant to protect it`);
+		problems.set(router, `traefik.${displayName(label)} is not known, and may have been meant to protect it`);
 	}
 
 	return (router) => problems.get(router) ?? problems.get(undefined);
 }
 
 /** Resolves the network in `traefik.docker.network`, even if the label omits the Compose project's prefix. */
-function networkOf(container: Container, given: string | undefined, context: TranslationContext) {
+function resolveNetwork(container: Container, given: string | undefined, context: TranslationContext) {
 	const { addresses, addresses6, networkMode } = container;
 	if (!given) return { name: undefined, warnings: [] };
 	// Skip the lookup if the container uses another container's networks, which are unknown here, or the host's network.

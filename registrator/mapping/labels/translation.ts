@@ -98,7 +98,7 @@ export interface TranslatedPort {
 export function metaByPort({
 	routes,
 	routers = [],
-	meta: more = {},
+	meta: extraMeta = {},
 }: Translation): ReadonlyMap<number, TranslatedPort> {
 	return new Map(
 		[...new Set(routes.map(({ port }) => port))].map((port) => {
@@ -106,8 +106,8 @@ export function metaByPort({
 			const meta = new Map<string, string>();
 			const warnings = new Map<string, string>();
 
-			for (const [at, { addresses, options, problem, warnings: texts }] of own.entries()) {
-				const prefix = at === 0 ? "route" : `route_${at + 1}`;
+			for (const [index, { addresses, options, problem, warnings: texts }] of own.entries()) {
+				const prefix = index === 0 ? "route" : `route_${index + 1}`;
 				if (addresses.length > 0) meta.set(prefix, [...new Set(addresses)].join(","));
 				if (problem !== undefined) meta.set(`${prefix}_${problemOption}`, problemText(problem));
 
@@ -119,8 +119,8 @@ export function metaByPort({
 				if (texts.length > 0) warnings.set(`warning_${prefix}`, warningText(texts));
 			}
 
-			const described = routersMeta(routers.filter((router) => router.port === port));
-			return [port, { meta: new Map([...meta, ...described, ...Object.entries(more)]), warnings }];
+			const routerMeta = routersMeta(routers.filter((router) => router.port === port));
+			return [port, { meta: new Map([...meta, ...routerMeta, ...Object.entries(extraMeta)]), warnings }];
 		}),
 	);
 }
@@ -132,11 +132,11 @@ function warningText(texts: readonly string[]): string {
 }
 
 /** Splits a comma-separated list, trims the items, and drops empty ones. */
-export function listOf(text: string | undefined): readonly string[] {
+export function splitList(text: string | undefined): readonly string[] {
 	return (text ?? "").split(",").flatMap((item) => item.trim() || []);
 }
 
-export function portOf(text: string): number | undefined {
+export function parsePort(text: string): number | undefined {
 	return /^\d{1,5}$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535 ? Number(text) : undefined;
 }
 

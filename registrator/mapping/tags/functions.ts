@@ -9,11 +9,11 @@ import { goFunc, type TemplateFunctions } from "../../../template/gotmpl/index.t
  * `httpGet` returns the result of `getDocument` for a URL. The caller must fetch the documents in advance, because
  * templates run synchronously.
  */
-export function tagFunctions(fetched: (url: string) => Uint8Array): TemplateFunctions {
+export function tagFunctions(getDocument: (url: string) => Uint8Array): TemplateFunctions {
 	return new Map([
 		["strSlice", goFunc("func(string, ...int) string", strSlice)],
 		["sIndex", goFunc("func(int, []string) string", (index: number, list: readonly string[]) => list[index] ?? "")],
-		["mIndex", goFunc("func(string, map[string]string) string", (key: string, map: StringMap) => stringOf(map, key))],
+		["mIndex", goFunc("func(string, map[string]string) string", (key: string, map: StringMap) => lookUpString(map, key))],
 		["toUpper", goFunc("func(string) string", (text: string) => text.toUpperCase())],
 		["toLower", goFunc("func(string) string", (text: string) => text.toLowerCase())],
 		["replace", goFunc("func(int, string, string, string) string", replace)],
@@ -33,11 +33,11 @@ export function tagFunctions(fetched: (url: string) => Uint8Array): TemplateFunc
 			"matchFirstElement",
 			goFunc(
 				"func(string, []string) string",
-				(regex: string, list: readonly string[]) => matching(regex, list)[0] ?? "",
+				(regex: string, list: readonly string[]) => filterByRegex(regex, list)[0] ?? "",
 			),
 		],
-		["matchAllElements", goFunc("func(string, []string) []string", matching)],
-		["httpGet", goFunc("func(string) []byte", (url: string) => [...fetched(url)])],
+		["matchAllElements", goFunc("func(string, []string) []string", filterByRegex)],
+		["httpGet", goFunc("func(string) []byte", (url: string) => [...getDocument(url)])],
 		["jsonParse", goFunc("func([]byte, string) string", jsonParse)],
 	]);
 }
@@ -47,7 +47,7 @@ type StringMap = ReadonlyMap<string, string> | Readonly<Record<string, string>>;
 /**
  * Looks up a key in a string map. Such a map can take two forms in a template; see `values.ts` in the template engine.
  */
-function stringOf(map: StringMap, key: string): string {
+function lookUpString(map: StringMap, key: string): string {
 	if (map instanceof Map) return map.get(key) ?? "";
 	return Object.hasOwn(map, key) ? ((map as Readonly<Record<string, string>>)[key] ?? "") : "";
 }
@@ -65,12 +65,12 @@ function replace(count: number, from: string, to: string, text: string): string 
 	if (count < 0) return text.replaceAll(from, () => to);
 
 	let result = text;
-	let searched = 0;
+	let offset = 0;
 	for (let done = 0; done < count && from !== ""; done++) {
-		const found = result.indexOf(from, searched);
+		const found = result.indexOf(from, offset);
 		if (found < 0) break;
 		result = result.slice(0, found) + to + result.slice(found + from.length);
-		searched = found + to.length;
+		offset = found + to.length;
 	}
 	return result;
 }
@@ -79,7 +79,7 @@ function split(separator: string, text: string): readonly string[] {
 	return text.split(separator);
 }
 
-function matching(regex: string, list: readonly string[]): string[] {
+function filterByRegex(regex: string, list: readonly string[]): string[] {
 	const pattern = RE2JS.compile(regex);
 	return list.filter((element) => pattern.matcher(element).find());
 }
@@ -89,7 +89,7 @@ function matching(regex: string, list: readonly string[]): string[] {
  * JSON, and a missing value as an empty string.
  */
 function jsonParse(document: readonly number[], path: string): string {
-	let value: unknown = parsedDocument(document);
+	let value: unknown = parseDocument(document);
 	for (const name of path.split("::")) {
 		value = typeof value === "object" && value !== null ? (value as Record<string, unknown>)[name] : undefined;
 	}
@@ -98,7 +98,7 @@ function jsonParse(document: readonly number[], path: string): string {
 	return typeof value === "string" ? value : JSON.stringify(value);
 }
 
-function parsedDocument(document: readonly number[]): unknown {
+function parseDocument(document: readonly number[]): unknown {
 	try {
 		return JSON.parse(decodeText(Buffer.from(document), "the document"));
 	} catch (error) {

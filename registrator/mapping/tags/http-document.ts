@@ -18,7 +18,7 @@ export async function httpDocument(url: string): Promise<Uint8Array> {
 }
 
 /** How long to wait before a document is requested again after a failure. */
-const failureMs = 10_000;
+const retryDelayMs = 10_000;
 
 /**
  * Wraps `get` for many callers that need the same few documents. Concurrent calls for a URL share one request, and a
@@ -29,15 +29,15 @@ export function sharedDocuments(
 	get: (url: string) => Promise<Uint8Array>,
 	clock: Clock,
 ): (url: string) => Promise<Uint8Array> {
-	const underWay = new Map<string, Promise<Uint8Array>>();
+	const requests = new Map<string, Promise<Uint8Array>>();
 	return (url) => {
-		const known = underWay.get(url);
+		const known = requests.get(url);
 		if (known !== undefined) return known;
 
-		const forget = () => void underWay.delete(url);
+		const forget = () => void requests.delete(url);
 		const document = get(url);
-		underWay.set(url, document);
-		document.then(forget, () => clock.after(failureMs, forget));
+		requests.set(url, document);
+		document.then(forget, () => clock.after(retryDelayMs, forget));
 		return document;
 	};
 }

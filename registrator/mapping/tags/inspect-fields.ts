@@ -1,11 +1,11 @@
 /** Any object in Docker's inspect response. */
-type Response = Readonly<Record<string, unknown>>;
+type InspectObject = Readonly<Record<string, unknown>>;
 
 /**
  * Space-separated field names, grouped by the zero value that replaces a missing field: "", 0, false, an empty list or
  * an empty map.
  */
-interface Zeroes {
+interface FieldsByType {
 	readonly texts?: string;
 	readonly numbers?: string;
 	readonly flags?: string;
@@ -13,7 +13,7 @@ interface Zeroes {
 	readonly maps?: string;
 }
 
-const containerFields: Zeroes = {
+const containerFields: FieldsByType = {
 	texts:
 		"Id Created Path Image ResolvConfPath HostnamePath HostsPath LogPath Name Driver Platform MountLabel ProcessLabel AppArmorProfile SysInitPath",
 	numbers: "RestartCount SizeRw SizeRootFs",
@@ -21,15 +21,15 @@ const containerFields: Zeroes = {
 	maps: "Volumes VolumesRW",
 };
 
-const stateFields: Zeroes = {
+const stateFields: FieldsByType = {
 	texts: "Status Error StartedAt FinishedAt",
 	numbers: "Pid ExitCode",
 	flags: "Running Paused Restarting OOMKilled Dead",
 };
 
-const healthFields: Zeroes = { texts: "Status", numbers: "FailingStreak", lists: "Log" };
+const healthFields: FieldsByType = { texts: "Status", numbers: "FailingStreak", lists: "Log" };
 
-const configFields: Zeroes = {
+const configFields: FieldsByType = {
 	texts: "Hostname Domainname User Image WorkingDir MacAddress StopSignal Cpuset VolumeDriver VolumesFrom",
 	numbers: "StopTimeout Memory MemorySwap MemoryReservation KernelMemory CpuShares",
 	flags: "AttachStdin AttachStdout AttachStderr Tty OpenStdin StdinOnce ArgsEscaped NetworkDisabled",
@@ -37,7 +37,7 @@ const configFields: Zeroes = {
 	maps: "ExposedPorts Volumes Labels",
 };
 
-const hostConfigFields: Zeroes = {
+const hostConfigFields: FieldsByType = {
 	texts:
 		"ContainerIDFile NetworkMode VolumeDriver CgroupnsMode IpcMode Cgroup PidMode UTSMode UsernsMode Runtime Isolation CgroupParent CpusetCpus CpusetMems",
 	numbers:
@@ -48,7 +48,7 @@ const hostConfigFields: Zeroes = {
 	maps: "PortBindings Annotations StorageOpt Tmpfs Sysctls",
 };
 
-const networkSettingsFields: Zeroes = {
+const networkSettingsFields: FieldsByType = {
 	texts:
 		"Bridge SandboxID SandboxKey NetworkID LinkLocalIPv6Address EndpointID Gateway GlobalIPv6Address IPAddress IPv6Gateway MacAddress",
 	numbers: "LinkLocalIPv6PrefixLen GlobalIPv6PrefixLen IPPrefixLen",
@@ -57,7 +57,7 @@ const networkSettingsFields: Zeroes = {
 	maps: "Ports PortMapping Networks",
 };
 
-const endpointFields: Zeroes = {
+const endpointFields: FieldsByType = {
 	texts: "NetworkID EndpointID Gateway IPAddress MacAddress IPv6Gateway GlobalIPv6Address",
 	numbers: "IPPrefixLen GlobalIPv6PrefixLen GwPriority",
 	lists: "Links Aliases DNSNames",
@@ -85,7 +85,7 @@ const aliases: Readonly<Record<string, string>> = {
 };
 
 /** Returns the fields of an object. A field that has an alias is included under both names. */
-export function fieldsWithAliases(value: Response): [string, unknown][] {
+export function fieldsWithAliases(value: InspectObject): [string, unknown][] {
 	return Object.entries(value).flatMap(([name, field]): [string, unknown][] => {
 		const alias = Object.hasOwn(aliases, name) ? aliases[name] : undefined;
 		return alias === undefined || alias in value
@@ -98,7 +98,7 @@ export function fieldsWithAliases(value: Response): [string, unknown][] {
 }
 
 /** Fields that engines before API 1.52 copied from the default bridge network to `NetworkSettings`. */
-const ofBridge = [
+const bridgeFields = [
 	"EndpointID",
 	"Gateway",
 	"GlobalIPv6Address",
@@ -114,35 +114,35 @@ const ofBridge = [
  * these get their zero value. API 1.52 also removed the network fields from `NetworkSettings`. They are copied from the
  * bridge network, as before, or else from the container's own network (for which older engines left them empty).
  */
-export function withKnownFields(inspect: unknown): Response {
-	const container = objectOf(inspect);
-	const state = objectOf(container["State"]);
-	const network = objectOf(container["NetworkSettings"]);
-	const hostConfig = filled(container["HostConfig"], hostConfigFields);
+export function withKnownFields(inspect: unknown): InspectObject {
+	const container = asObject(inspect);
+	const state = asObject(container["State"]);
+	const network = asObject(container["NetworkSettings"]);
+	const hostConfig = withZeroValues(container["HostConfig"], hostConfigFields);
 
 	const networks = Object.fromEntries(
-		Object.entries(objectOf(network["Networks"])).map(([name, endpoint]) => [name, filled(endpoint, endpointFields)]),
+		Object.entries(asObject(network["Networks"])).map(([name, endpoint]) => [name, withZeroValues(endpoint, endpointFields)]),
 	);
 	const main = mainNetwork(networks, String(hostConfig["NetworkMode"]));
-	const dropped = ofBridge.filter((name) => !(name in network)).map((name) => [name, main[name]]);
+	const restored = bridgeFields.filter((name) => !(name in network)).map((name) => [name, main[name]]);
 
 	return {
-		...filled(container, containerFields),
-		State: { ...filled(state, stateFields), Health: filled(state["Health"], healthFields) },
-		Config: filled(container["Config"], configFields),
+		...withZeroValues(container, containerFields),
+		State: { ...withZeroValues(state, stateFields), Health: withZeroValues(state["Health"], healthFields) },
+		Config: withZeroValues(container["Config"], configFields),
 		HostConfig: {
 			...hostConfig,
-			LogConfig: filled(hostConfig["LogConfig"], { texts: "Type", maps: "Config" }),
-			RestartPolicy: filled(hostConfig["RestartPolicy"], { texts: "Name", numbers: "MaximumRetryCount" }),
+			LogConfig: withZeroValues(hostConfig["LogConfig"], { texts: "Type", maps: "Config" }),
+			RestartPolicy: withZeroValues(hostConfig["RestartPolicy"], { texts: "Name", numbers: "MaximumRetryCount" }),
 		},
 		NetworkSettings: {
-			...filled({ ...network, ...Object.fromEntries(dropped) }, networkSettingsFields),
+			...withZeroValues({ ...network, ...Object.fromEntries(restored) }, networkSettingsFields),
 			Networks: networks,
 		},
 	};
 }
 
-function mainNetwork(networks: Readonly<Record<string, Response>>, mode: string): Response {
+function mainNetwork(networks: Readonly<Record<string, InspectObject>>, mode: string): InspectObject {
 	const first = Object.keys(networks).sort()[0] ?? "";
 	return networks["bridge"] ?? networks[mode] ?? networks[first] ?? {};
 }
@@ -151,8 +151,8 @@ function mainNetwork(networks: Readonly<Record<string, Response>>, mode: string)
  * Fills in missing fields with zero values. `null` counts as missing, because Go encodes empty lists and maps as
  * `null`.
  */
-function filled(value: unknown, { texts, numbers, flags, lists, maps }: Zeroes): Response {
-	const present = Object.entries(objectOf(value)).filter(([, field]) => field !== null && field !== undefined);
+function withZeroValues(value: unknown, { texts, numbers, flags, lists, maps }: FieldsByType): InspectObject {
+	const present = Object.entries(asObject(value)).filter(([, field]) => field !== null && field !== undefined);
 	const zeroes = (names: string | undefined, zero: unknown) => (names ?? "").split(" ").map((name) => [name, zero]);
 
 	const all = [
@@ -166,6 +166,6 @@ function filled(value: unknown, { texts, numbers, flags, lists, maps }: Zeroes):
 	return Object.fromEntries(all.filter(([name]) => name !== ""));
 }
 
-function objectOf(value: unknown): Response {
-	return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as Response) : {};
+function asObject(value: unknown): InspectObject {
+	return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as InspectObject) : {};
 }

@@ -22,12 +22,12 @@ const documentsMax = 8;
  * Throws `TEMPLATE_PARSE`. Rendering throws `TEMPLATE_EXECUTE` or any error from `get`.
  */
 export function tagsTemplate(text: string, get: (url: string) => Promise<Uint8Array>): ForcedTags {
-	const nothing = tagFunctions(() => new Uint8Array());
-	const template = parse({ name: "tags", text, functions: nothing });
+	const stubFunctions = tagFunctions(() => new Uint8Array());
+	const template = parse({ name: "tags", text, functions: stubFunctions });
 
 	return {
 		async render(inspect) {
-			const data = dataOf(inspect);
+			const data = toTemplateData(inspect);
 			const documents = new Map<string, Uint8Array>();
 
 			for (;;) {
@@ -59,7 +59,7 @@ export function tagsTemplate(text: string, get: (url: string) => Promise<Uint8Ar
  * The fields of Docker's response that are Go maps, in which a missing key is not an error. All other objects are
  * structs, in which a missing field is an error.
  */
-const maps = new Set([
+const mapFields = new Set([
 	"Annotations",
 	"Data",
 	"DriverOpts",
@@ -77,26 +77,26 @@ const maps = new Set([
 	"VolumesRW",
 ]);
 
-function dataOf(inspect: unknown): GoValue {
-	return goData(withKnownFields(inspect), "");
+function toTemplateData(inspect: unknown): GoValue {
+	return toGoValue(withKnownFields(inspect), "");
 }
 
-function goData(value: unknown, name: string): GoValue {
+function toGoValue(value: unknown, name: string): GoValue {
 	if (typeof value === "string" || typeof value === "number" || typeof value === "boolean") return value;
 
 	if (Array.isArray(value)) {
-		const strings = value.every((element) => typeof element === "string");
-		return strings ? goSlice(stringType, value) : value.map((element) => goData(element, ""));
+		const hasOnlyStrings = value.every((element) => typeof element === "string");
+		return hasOnlyStrings ? goSlice(stringType, value) : value.map((element) => toGoValue(element, ""));
 	}
 
-	if (maps.has(name)) {
+	if (mapFields.has(name)) {
 		const entries = Object.entries(value ?? {});
-		const strings = entries.every(([, element]) => typeof element === "string");
-		return goMap(stringType, strings ? stringType : anyType, new Map(entries.map(([key, e]) => [key, goData(e, "")])));
+		const hasOnlyStrings = entries.every(([, element]) => typeof element === "string");
+		return goMap(stringType, hasOnlyStrings ? stringType : anyType, new Map(entries.map(([key, e]) => [key, toGoValue(e, "")])));
 	}
 
 	if (value === null || value === undefined) return null;
 	const entries = fieldsWithAliases(value as Readonly<Record<string, unknown>>);
 	const type = structType("", Object.fromEntries(entries.map(([key]) => [key, anyType])));
-	return goStruct(type, Object.fromEntries(entries.map(([key, element]) => [key, goData(element, key)])));
+	return goStruct(type, Object.fromEntries(entries.map(([key, element]) => [key, toGoValue(element, key)])));
 }

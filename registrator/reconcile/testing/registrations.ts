@@ -1,4 +1,4 @@
-import { containerOfOwnId } from "../../mapping/names.ts";
+import { parseOwnContainerName } from "../../mapping/names.ts";
 import type { WantedService } from "../../mapping/registration.ts";
 import { createReconciler } from "../reconciler.ts";
 import type { Reconciler, RegistryEntry } from "../types.ts";
@@ -23,10 +23,10 @@ export function entryOf({ id, name, port }: WantedService): RegistryEntry {
 	return { key: id, id, name, fingerprint: String(port) };
 }
 
-export function reconcilerOfHost(repair: boolean, conditions = false): Reconciler {
+export function createHostReconciler(repair: boolean, conditions = false): Reconciler {
 	return createReconciler({
 		entryOf,
-		containerOfOwn: ({ id }) => containerOfOwnId("host", id, false),
+		ownContainerName: ({ id }) => parseOwnContainerName("host", id, false),
 		repair,
 		conditions,
 	});

@@ -1,7 +1,7 @@
 import type { DiscoError } from "../../../lib/errors.ts";
 import { controlEscapes } from "../../../lib/text/escapes.ts";
 import { invalid } from "./files.ts";
-import { fillIn, type Lookup } from "./variables.ts";
+import { interpolate, type Lookup } from "./variables.ts";
 
 /** A variable as it is written in a file. */
 export interface Assignment {
@@ -34,7 +34,7 @@ export function parseEnvFile(text: string, lookup: Lookup, found: Map<string, st
 	const known: Lookup = (name) => lookup(name) ?? found.get(name);
 
 	for (const { name, text: written, isLiteral } of readAssignments(text)) {
-		const value = written === undefined ? lookup(name) : isLiteral ? written : fillIn(written, known);
+		const value = written === undefined ? lookup(name) : isLiteral ? written : interpolate(written, known);
 		if (value !== undefined) found.set(name, value);
 	}
 }
@@ -62,7 +62,7 @@ export function* readAssignments(text: string): Iterable<Assignment> {
 			throw fail("invalid variable name; use NAME=value, and put quotes around multi-line values");
 
 		const { end, ...value } = hasValue
-			? valueAt(text, start.lastIndex, fail)
+			? readValue(text, start.lastIndex, fail)
 			: { text: undefined, isLiteral: false, hasTail: false, end: endOfLine(text, start.lastIndex) + 1 };
 		if (name !== "") yield { name, line, ...value };
 
@@ -71,7 +71,7 @@ export function* readAssignments(text: string): Iterable<Assignment> {
 	}
 }
 
-function valueAt(text: string, start: number, fail: (problem: string) => DiscoError): Value {
+function readValue(text: string, start: number, fail: (problem: string) => DiscoError): Value {
 	const quote = text[start];
 	if (quote !== '"' && quote !== "'") {
 		const end = endOfLine(text, start);
@@ -88,7 +88,7 @@ function valueAt(text: string, start: number, fail: (problem: string) => DiscoEr
 	const tail = /[ \t\v\f\r]*[^\s#]/y;
 	tail.lastIndex = end + 1;
 	return {
-		text: isLiteral ? inner.replaceAll("\\'", "'") : unescaped(inner),
+		text: isLiteral ? inner.replaceAll("\\'", "'") : decodeEscapes(inner),
 		isLiteral,
 		hasTail: tail.test(text),
 		end: end + 1,
@@ -103,7 +103,7 @@ const escapes: Readonly<Record<string, string>> = {
 	$: "$$",
 };
 
-function unescaped(text: string): string {
+function decodeEscapes(text: string): string {
 	return text.replace(/\\(0[0-7]{0,3}|.)/gs, (whole, code: string) =>
 		code.startsWith("0") ? String.fromCharCode(Number.parseInt(code, 8)) : (escapes[code] ?? whole),
 	);

@@ -1,19 +1,19 @@
 import { errorMessage } from "../../../lib/errors.ts";
 import { parseEnvFile } from "./env-file.ts";
-import { invalid, named, type ProjectFiles, type ProjectService } from "./files.ts";
-import { type Fields, isMap, listOf, pairTexts } from "./merge.ts";
+import { invalid, withPathInErrors, type ProjectFiles, type ProjectService } from "./files.ts";
+import { type Fields, isMap, toList, toPairStrings } from "./merge.ts";
 import type { Lookup } from "./variables.ts";
 
 /** Linux's default size limit for the environment of a process. */
 const environmentMax = 2 * 1024 * 1024;
 
 /** Returns a lookup that tries `outer` first, then the variables in the files at `paths`. Missing files are skipped. */
-export async function lookupWith(paths: readonly string[], outer: Lookup, files: ProjectFiles): Promise<Lookup> {
+export async function lookupWithEnvFiles(paths: readonly string[], outer: Lookup, files: ProjectFiles): Promise<Lookup> {
 	const own = new Map<string, string>();
 	const lookup: Lookup = (name) => outer(name) ?? own.get(name);
 	for (const path of paths) {
 		const text = await files.readOptionalText(path);
-		if (text !== undefined) named(path, () => parseEnvFile(text, outer, own));
+		if (text !== undefined) withPathInErrors(path, () => parseEnvFile(text, outer, own));
 	}
 	return lookup;
 }
@@ -33,15 +33,15 @@ export async function withEnvironment(
 	const { env_file: envFiles, label_file: labelFiles, ...fields } = service.fields;
 
 	try {
-		const own = pairsOf(fields, "environment", lookup);
+		const own = parsePairs(fields, "environment", lookup);
 		const inner: Lookup = (name) => fileLookup(name) ?? own.get(name);
-		const environment = new Map([...(await pairsOfFiles(envFiles, inner, files)), ...own]);
+		const environment = new Map([...(await readPairFiles(envFiles, inner, files)), ...own]);
 		const labels = new Map([
-			...(await pairsOfFiles(labelFiles, () => undefined, files)),
-			...pairsOf(fields, "labels", () => ""),
+			...(await readPairFiles(labelFiles, () => undefined, files)),
+			...parsePairs(fields, "labels", () => ""),
 		]);
 
-		return { ...service, fields: { ...fields, environment: lines(environment), labels: lines(labels) } };
+		return { ...service, fields: { ...fields, environment: formatPairs(environment), labels: formatPairs(labels) } };
 	} catch (error) {
 		return {
 			...service,
@@ -54,12 +54,12 @@ export async function withEnvironment(
  * Returns the pairs of a map or a list. A key without a value is resolved with `lookup`. If that returns undefined, the
  * key unsets any value from the files.
  */
-function pairsOf(fields: Fields, name: string, lookup: Lookup): Map<string, string | undefined> {
+function parsePairs(fields: Fields, name: string, lookup: Lookup): Map<string, string | undefined> {
 	const value = fields[name] ?? [];
 	if (typeof value !== "object") throw invalid(`${name}: must be a map or a list`);
 
 	const found = new Map<string, string | undefined>();
-	for (const pair of pairTexts(value)) {
+	for (const pair of toPairStrings(value)) {
 		if (typeof pair === "object") throw invalid(`${name}: values must be text`);
 		const text = String(pair);
 		const equals = text.indexOf("=");
@@ -69,28 +69,28 @@ function pairsOf(fields: Fields, name: string, lookup: Lookup): Map<string, stri
 	return found;
 }
 
-async function pairsOfFiles(value: unknown, lookup: Lookup, files: ProjectFiles): Promise<Map<string, string>> {
+async function readPairFiles(value: unknown, lookup: Lookup, files: ProjectFiles): Promise<Map<string, string>> {
 	const found = new Map<string, string>();
-	for (const entry of listOf(value)) {
+	for (const entry of toList(value)) {
 		const { path, required = true, format }: Fields = isMap(entry) ? entry : { path: entry };
 		const file = String(path);
 		const text = String(required) === "false" ? await files.readOptionalText(file) : await files.readText(file);
 		if (text === undefined) continue;
-		if (format !== "raw") named(file, () => parseEnvFile(text, lookup, found));
-		else for (const [name, variable] of rawPairs(text)) found.set(name, variable);
+		if (format !== "raw") withPathInErrors(file, () => parseEnvFile(text, lookup, found));
+		else for (const [name, variable] of parseRawPairs(text)) found.set(name, variable);
 	}
 	return found;
 }
 
 /** Reads a file with `format: raw`, in which everything after the equals sign is the value. */
-function rawPairs(text: string): [string, string][] {
+function parseRawPairs(text: string): [string, string][] {
 	return text
 		.split("\n")
 		.filter((line) => /^\s*[^#\s][^=]*=/.test(line))
 		.map((line) => [line.slice(0, line.indexOf("=")).trim(), line.slice(line.indexOf("=") + 1)]);
 }
 
-function lines(pairs: ReadonlyMap<string, string | undefined>): string[] {
+function formatPairs(pairs: ReadonlyMap<string, string | undefined>): string[] {
 	const length = [...pairs.values()].reduce((sum, value) => sum + (value?.length ?? 0), 0);
 	if (length > environmentMax) throw invalid(`the variables or labels exceed ${environmentMax} characters in total`);
 	return [...pairs].flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]));

@@ -22,41 +22,41 @@ export interface ProjectService {
 }
 
 /** Returns the top-level map of each YAML document in a file. */
-export async function readTops(path: string, files: ProjectFiles): Promise<readonly Fields[]> {
+export async function readDocuments(path: string, files: ProjectFiles): Promise<readonly Fields[]> {
 	const text = await files.readText(path);
-	const documents = named(path, () => files.parse(text, path)).filter(
+	const documents = withPathInErrors(path, () => files.parse(text, path)).filter(
 		(document) => document !== null && document !== undefined,
 	);
 	if (documents.length === 0) throw invalid(`${path} is empty`);
 
 	return documents.map((document) => {
 		if (!isMap(document)) throw invalid(`${path} must be a map with the key "services"`);
-		checkTop(path, document);
+		checkTopLevelKeys(path, document);
 		return document;
 	});
 }
 
-const topKeys = ["services", "include", "name", "version", "networks", "volumes", "secrets", "configs", "models"];
+const topLevelKeys = ["services", "include", "name", "version", "networks", "volumes", "secrets", "configs", "models"];
 
 /** Checks the top-level keys, because a misspelled `services` would otherwise look like a project without services. */
-function checkTop(path: string, top: Fields): void {
-	if ("services" in top || "include" in top) return;
+function checkTopLevelKeys(path: string, document: Fields): void {
+	if ("services" in document || "include" in document) return;
 
-	const unknown = Object.keys(top).filter((key) => !topKeys.includes(key) && !key.startsWith("x-"));
+	const unknown = Object.keys(document).filter((key) => !topLevelKeys.includes(key) && !key.startsWith("x-"));
 	const [first] = unknown;
 	if (first === undefined) return;
 
-	const isFirstFormat = unknown.some((key) => isMap(top[key]) && ("image" in top[key] || "build" in top[key]));
-	if (isFirstFormat) throw invalid(`${path}: unknown key "${first}"; put the services under the key "services"`);
+	const isVersion1Format = unknown.some((key) => isMap(document[key]) && ("image" in document[key] || "build" in document[key]));
+	if (isVersion1Format) throw invalid(`${path}: unknown key "${first}"; put the services under the key "services"`);
 
-	const meant = nearest(first, topKeys);
+	const meant = nearest(first, topLevelKeys);
 	const advice =
-		meant === undefined ? `expected ${topKeys.join(", ")} or a key that begins with x-` : `did you mean "${meant}"?`;
+		meant === undefined ? `expected ${topLevelKeys.join(", ")} or a key that begins with x-` : `did you mean "${meant}"?`;
 	throw invalid(`${path}: unknown key "${first}"; ${advice}`);
 }
 
 /** Calls `read` and adds the file's name to its errors. */
-export function named<Result>(path: string, read: () => Result): Result {
+export function withPathInErrors<Result>(path: string, read: () => Result): Result {
 	try {
 		return read();
 	} catch (error) {

@@ -1,6 +1,6 @@
 /** Matches a key whose value has the tag `!reset` or `!override`. */
 const taggedKey = /(?<![\w."'/-])([\w."'/-]+)([ \t]*:[ \t]+)!(reset|override)(?![\w-])/g;
-const marked = /^x-disco-(reset|override):(.*)$/s;
+const encodedKey = /^x-disco-(reset|override):(.*)$/s;
 
 /**
  * Moves Compose's tags `!reset` and `!override` from values to their keys, because the parser does not return tags of
@@ -13,7 +13,7 @@ export function withTagsInKeys(text: string): string {
 }
 
 /** Returns the original key and its tag: `reset` removes the value from earlier files, and `override` replaces it. */
-export function taggedName(key: string): { readonly name: string; readonly tag?: "reset" | "override" } {
-	const [, tag, name = ""] = marked.exec(key) ?? [];
+export function parseTaggedKey(key: string): { readonly name: string; readonly tag?: "reset" | "override" } {
+	const [, tag, name = ""] = encodedKey.exec(key) ?? [];
 	return tag === "reset" || tag === "override" ? { name, tag } : { name: key };
 }

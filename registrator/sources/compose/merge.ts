@@ -1,49 +1,49 @@
-import { taggedName } from "./merge-tags.ts";
+import { parseTaggedKey } from "./merge-tags.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
 /** Service fields that are either a map or a list of `KEY=value`. Merging turns them into a list of strings. */
-const pairLists = new Set(["annotations", "environment", "labels", "sysctls"]);
+const pairFields = new Set(["annotations", "environment", "labels", "sysctls"]);
 /** Fields that are a single string or a list. */
-const lists = new Set(["dns", "dns_opt", "dns_search", "env_file", "label_file", "tmpfs"]);
+const listFields = new Set(["dns", "dns_opt", "dns_search", "env_file", "label_file", "tmpfs"]);
 /** Fields that a later file completely replaces. */
-const replaced = new Set(["command", "entrypoint"]);
+const replacedFields = new Set(["command", "entrypoint"]);
 
 /**
  * Merges `overrides` into a service by Compose's rules. They come from a later file, or from a service that extends
  * this one. Maps and lists are combined, and an element replaces an earlier one with the same key or value. All other
  * fields are replaced.
  */
-export function mergedService(base: Fields, over: Fields): Fields {
+export function mergeService(base: Fields, overrides: Fields): Fields {
 	const merged: Record<string, unknown> = { ...base };
 
-	for (const [key, value] of Object.entries(over)) {
-		const { name, tag } = taggedName(key);
+	for (const [key, value] of Object.entries(overrides)) {
+		const { name, tag } = parseTaggedKey(key);
 		const before = tag === undefined ? base[name] : undefined;
 
 		if (tag === "reset") delete merged[name];
-		else if (pairLists.has(name) && typeof value === "object") merged[name] = mergedPairs(before, value);
-		else if (before === undefined || before === null || replaced.has(name)) merged[name] = value;
+		else if (pairFields.has(name) && typeof value === "object") merged[name] = mergePairs(before, value);
+		else if (before === undefined || before === null || replacedFields.has(name)) merged[name] = value;
 		else if (value === null || value === undefined) merged[name] = before;
-		else if (lists.has(name)) merged[name] = distinct([...listOf(before), ...listOf(value)]);
-		else if (name === "networks") merged[name] = mergedMaps(networkMap(before), networkMap(value));
-		else merged[name] = mergedValues(before, value);
+		else if (listFields.has(name)) merged[name] = distinct([...toList(before), ...toList(value)]);
+		else if (name === "networks") merged[name] = mergeMaps(networkMap(before), networkMap(value));
+		else merged[name] = mergeValues(before, value);
 	}
 
 	return merged;
 }
 
 /** Returns pairs as `KEY=value`, and keys without a value as `KEY`. */
-export function pairTexts(value: unknown): unknown[] {
-	if (!isMap(value)) return listOf(value);
+export function toPairStrings(value: unknown): unknown[] {
+	if (!isMap(value)) return toList(value);
 	return Object.entries(value).map(([key, entry]) => {
 		if (entry === null) return key;
-		return isMap(entry) ? entry : `${key}=${plainText(entry)}`;
+		return isMap(entry) ? entry : `${key}=${formatScalar(entry)}`;
 	});
 }
 
 /** Formats a value as text. Numbers use Go's format, as they do in Compose. */
-function plainText(value: unknown): string {
+function formatScalar(value: unknown): string {
 	if (typeof value !== "number" || value === 0 || Math.abs(value) >= 1e-4) return String(value);
 	return value.toExponential().replace(/e-(\d)$/, "e-0$1");
 }
@@ -52,34 +52,34 @@ export function isMap(value: unknown): value is Fields {
 	return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-export function listOf(value: unknown): unknown[] {
+export function toList(value: unknown): unknown[] {
 	if (value === undefined || value === null) return [];
 	return Array.isArray(value) ? value : [value];
 }
 
-function mergedValues(before: unknown, after: unknown): unknown {
+function mergeValues(before: unknown, after: unknown): unknown {
 	if (Array.isArray(before) && Array.isArray(after)) return distinct([...before, ...after]);
-	return isMap(before) && isMap(after) ? mergedMaps(before, after) : after;
+	return isMap(before) && isMap(after) ? mergeMaps(before, after) : after;
 }
 
-function mergedMaps(before: Fields, after: Fields): Fields {
+function mergeMaps(before: Fields, after: Fields): Fields {
 	const merged = new Map(Object.entries(before));
 	for (const [key, value] of Object.entries(after)) {
-		const { name, tag } = taggedName(key);
+		const { name, tag } = parseTaggedKey(key);
 		const known = merged.get(name);
 		if (tag === "reset") merged.delete(name);
 		else if (tag === "override" || known === undefined || known === null) merged.set(name, value);
-		else if (value !== null) merged.set(name, mergedValues(known, value));
+		else if (value !== null) merged.set(name, mergeValues(known, value));
 	}
 	return Object.fromEntries(merged);
 }
 
 /** Combines two sets of pairs. A later value replaces the earlier one and keeps its position. */
-function mergedPairs(before: unknown, after: unknown): unknown[] {
+function mergePairs(before: unknown, after: unknown): unknown[] {
 	const merged = new Map<unknown, unknown>();
-	for (const pair of [...pairTexts(before), ...pairTexts(after)]) {
+	for (const pair of [...toPairStrings(before), ...toPairStrings(after)]) {
 		const [key = ""] = typeof pair === "string" ? pair.split("=", 1) : [];
-		const { name, tag } = taggedName(key);
+		const { name, tag } = parseTaggedKey(key);
 		if (typeof pair !== "string") merged.set(pair, pair);
 		else if (tag === "reset") merged.delete(name);
 		else merged.set(name, `${name}${pair.slice(key.length)}`);
@@ -88,7 +88,7 @@ function mergedPairs(before: unknown, after: unknown): unknown[] {
 }
 
 function networkMap(value: unknown): Fields {
-	return isMap(value) ? value : Object.fromEntries(listOf(value).map((name) => [String(name), null]));
+	return isMap(value) ? value : Object.fromEntries(toList(value).map((name) => [String(name), null]));
 }
 
 /** Removes duplicates and keeps the first of each. */

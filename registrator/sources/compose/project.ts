@@ -1,11 +1,11 @@
 import { basename, dirname, resolve } from "node:path";
 import { errorMessage } from "../../../lib/errors.ts";
 import { unknownName } from "../../reconcile/types.ts";
-import { lookupWith, withEnvironment } from "./environment.ts";
-import { invalid, named, type ProjectFiles, type ProjectService, readTops } from "./files.ts";
-import { type Fields, isMap, listOf, mergedService } from "./merge.ts";
-import { taggedName } from "./merge-tags.ts";
-import { fillIn, type Lookup } from "./variables.ts";
+import { lookupWithEnvFiles, withEnvironment } from "./environment.ts";
+import { invalid, withPathInErrors, type ProjectFiles, type ProjectService, readDocuments } from "./files.ts";
+import { type Fields, isMap, toList, mergeService } from "./merge.ts";
+import { parseTaggedKey } from "./merge-tags.ts";
+import { interpolate, type Lookup } from "./variables.ts";
 
 interface Project {
 	readonly name: string;
@@ -19,7 +19,7 @@ const chainMax = 50;
 const includesMax = 1_000;
 
 /** The context of one file, or of several files that are merged. */
-interface Place {
+interface FileContext {
 	readonly files: ProjectFiles;
 	readonly lookup: Lookup;
 	/** The variables of the root project. They also apply in the `env_file` files of included projects. */
@@ -29,7 +29,7 @@ interface Place {
 	/** Files that include this one, directly or indirectly. */
 	readonly trail: readonly string[];
 	/** Returns the YAML documents of a file. Each file is read only once per project. */
-	readonly topsOf: (path: string) => Promise<readonly Fields[]>;
+	readonly loadDocuments: (path: string) => Promise<readonly Fields[]>;
 	/** Counters for the whole project. */
 	readonly counts: { includes: number };
 }
@@ -47,26 +47,26 @@ export async function readProject(
 	files: ProjectFiles,
 ): Promise<Project> {
 	const dir = dirname(resolve(paths[0] ?? ""));
-	const variables = await lookupWith([resolve(dir, ".env")], (name) => environment[name], files);
+	const variables = await lookupWithEnvFiles([resolve(dir, ".env")], (name) => environment[name], files);
 
 	const read = new Map<string, Promise<readonly Fields[]>>();
-	const topsOf = (path: string) => {
-		const known = read.get(path) ?? readTops(path, files);
+	const loadDocuments = (path: string) => {
+		const known = read.get(path) ?? readDocuments(path, files);
 		read.set(path, known);
 		return known;
 	};
 
-	const documents = await documentsOf(paths, topsOf);
-	const yamlDocuments = documents.flatMap((file) => file.documents);
-	const name = named(paths.join(", "), () => projectName(yamlDocuments, dir, variables));
+	const composeFiles = await loadFiles(paths, loadDocuments);
+	const yamlDocuments = composeFiles.flatMap((file) => file.documents);
+	const name = withPathInErrors(paths.join(", "), () => projectName(yamlDocuments, dir, variables));
 	const lookup: Lookup = (variable) => (variable === "COMPOSE_PROJECT_NAME" ? name : variables(variable));
 
-	const found = await servicesOf(documents, {
+	const found = await collectServices(composeFiles, {
 		files,
 		lookup,
 		projectLookup: lookup,
 		dir,
-		topsOf,
+		loadDocuments,
 		trail: [],
 		counts: { includes: 0 },
 	});
@@ -80,37 +80,37 @@ export async function readProject(
 	};
 }
 
-interface ReadFile {
+interface ComposeFile {
 	readonly path: string;
 	readonly documents: readonly Fields[];
 }
 
-function documentsOf(paths: readonly string[], topsOf: Place["topsOf"]): Promise<readonly ReadFile[]> {
-	return Promise.all(paths.map(async (path) => ({ path, documents: await topsOf(path) })));
+function loadFiles(paths: readonly string[], loadDocuments: FileContext["loadDocuments"]): Promise<readonly ComposeFile[]> {
+	return Promise.all(paths.map(async (path) => ({ path, documents: await loadDocuments(path) })));
 }
 
 /** Returns all services of several files; later files override earlier ones. */
-async function servicesOf(documents: readonly ReadFile[], place: Place): Promise<ReadonlyMap<string, ProjectService>> {
+async function collectServices(composeFiles: readonly ComposeFile[], context: FileContext): Promise<ReadonlyMap<string, ProjectService>> {
 	const found = new Map<string, ProjectService>();
-	for (const file of documents) {
+	for (const file of composeFiles) {
 		const { path } = file;
-		for (const top of file.documents) {
-			const own = await ownServices(path, top, place);
-			for (const [name, service] of await includedServices(path, top, place)) {
+		for (const document of file.documents) {
+			const own = await ownServices(path, document, context);
+			for (const [name, service] of await includedServices(path, document, context)) {
 				const conflict = own.has(name)
 					? `services: ${name}: an included file has a service with the same name`
 					: undefined;
 				own.set(name, conflict === undefined ? service : { ...service, problem: invalid(`${path}: ${conflict}`) });
 			}
 
-			for (const { name, tag } of Object.keys(serviceMap(path, top)).map(taggedName)) {
+			for (const { name, tag } of Object.keys(serviceMap(path, document)).map(parseTaggedKey)) {
 				if (tag !== undefined) found.delete(name);
 			}
 
 			for (const [name, service] of own) {
 				const before = found.get(name);
 				const problem = before?.problem ?? service.problem;
-				const fields = mergedService(before?.fields ?? {}, service.fields);
+				const fields = mergeService(before?.fields ?? {}, service.fields);
 				found.set(name, { ...service, fields, ...(problem === undefined ? {} : { problem }) });
 			}
 		}
@@ -118,17 +118,17 @@ async function servicesOf(documents: readonly ReadFile[], place: Place): Promise
 	return found;
 }
 
-async function ownServices(path: string, top: Fields, place: Place): Promise<Map<string, ProjectService>> {
-	const services = serviceMap(path, top);
+async function ownServices(path: string, document: Fields, context: FileContext): Promise<Map<string, ProjectService>> {
+	const services = serviceMap(path, document);
 	const found = new Map<string, ProjectService>();
 	for (const [key, declared] of Object.entries(services)) {
-		const { name, tag } = taggedName(key);
+		const { name, tag } = parseTaggedKey(key);
 		if (tag === "reset") continue;
 		try {
-			found.set(name, { path, name, fields: await extended(key, services, path, place, []) });
+			found.set(name, { path, name, fields: await resolveService(key, services, path, context, []) });
 		} catch (error) {
 			const problem = invalid(`${path}: services: ${name}: ${errorMessage(error)}`, error);
-			found.set(name, { path, name, fields: readableFields(declared, place.lookup), problem });
+			found.set(name, { path, name, fields: readableFields(declared, context.lookup), problem });
 		}
 	}
 	return found;
@@ -140,28 +140,28 @@ async function ownServices(path: string, top: Fields, place: Place): Promise<Map
 function readableFields(declared: unknown, lookup: Lookup): Fields {
 	if (!isMap(declared)) return {};
 	const { container_name: container, profiles } = declared;
-	const read = (value: unknown, otherwise: unknown) => {
+	const read = (value: unknown, fallback: unknown) => {
 		try {
-			return filled(value, lookup);
+			return interpolateDeep(value, lookup);
 		} catch {
-			return otherwise;
+			return fallback;
 		}
 	};
 	return { container_name: read(container, unknownName), profiles: read(profiles, []) };
 }
 
-function serviceMap(path: string, top: Fields): Fields {
-	const services = top["services"] ?? {};
+function serviceMap(path: string, document: Fields): Fields {
+	const services = document["services"] ?? {};
 	if (!isMap(services)) throw invalid(`${path}: services must be a map`);
 	return services;
 }
 
 /** Returns a service with its variables expanded, merged with the service that it extends. */
-async function extended(
+async function resolveService(
 	name: string,
 	services: Fields,
 	path: string,
-	place: Place,
+	context: FileContext,
 	chain: readonly string[],
 ): Promise<Fields> {
 	const declared = Object.hasOwn(services, name) ? services[name] : undefined;
@@ -171,48 +171,48 @@ async function extended(
 	const link = `${path}: ${name}`;
 	if (chain.includes(link) || chain.length >= chainMax) throw invalid(`extends: ${[...chain, link].join(" extends ")}`);
 
-	const { extends: extension, ...own } = filled(declared, place.lookup) as Fields;
-	const service = withPaths(own, place.dir);
+	const { extends: extension, ...own } = interpolateDeep(declared, context.lookup) as Fields;
+	const service = withAbsolutePaths(own, context.dir);
 	if (extension === undefined || extension === null) return service;
 
 	const reference = isMap(extension) ? extension : { service: extension };
 	const { service: base, file } = reference;
 	if (typeof base !== "string") throw invalid("extends: service must be the name of a service");
-	const further = [...chain, link];
-	if (typeof file !== "string") return mergedService(await extended(base, services, path, place, further), service);
+	const nextChain = [...chain, link];
+	if (typeof file !== "string") return mergeService(await resolveService(base, services, path, context, nextChain), service);
 
-	const other = resolve(place.dir, file);
-	const tops = await place.topsOf(other);
-	const others = Object.assign({}, ...tops.map((top) => serviceMap(other, top))) as Fields;
-	const there = { ...place, dir: dirname(other) };
-	return mergedService(await extended(base, others, other, there, further), service);
+	const basePath = resolve(context.dir, file);
+	const documents = await context.loadDocuments(basePath);
+	const baseServices = Object.assign({}, ...documents.map((document) => serviceMap(basePath, document))) as Fields;
+	const nestedContext = { ...context, dir: dirname(basePath) };
+	return mergeService(await resolveService(base, baseServices, basePath, nestedContext, nextChain), service);
 }
 
 /** Returns the services from `include`. Each entry is a separate project with its own directory and `.env` file. */
-async function includedServices(path: string, top: Fields, place: Place): Promise<ReadonlyMap<string, ProjectService>> {
+async function includedServices(path: string, document: Fields, context: FileContext): Promise<ReadonlyMap<string, ProjectService>> {
 	const found = new Map<string, ProjectService>();
-	const { files, lookup, trail, topsOf, counts } = place;
+	const { files, lookup, trail, loadDocuments, counts } = context;
 
-	for (const each of listOf(named(path, () => filled(top["include"], lookup)))) {
+	for (const each of toList(withPathInErrors(path, () => interpolateDeep(document["include"], lookup)))) {
 		const entry: Fields = isMap(each) ? each : { path: each };
-		const paths = listOf(entry["path"]).map((part) => resolve(place.dir, String(part)));
+		const paths = toList(entry["path"]).map((part) => resolve(context.dir, String(part)));
 		const [main] = paths;
 		if (main === undefined) throw invalid(`${path}: include: path is missing`);
 		if (trail.includes(main) || trail.length >= chainMax) throw invalid(`${path}: include: ${main} includes itself`);
 		if (++counts.includes > includesMax) throw invalid(`${path}: include: more than ${includesMax} files`);
 
 		const directory = entry["project_directory"];
-		const dir = typeof directory === "string" ? resolve(place.dir, directory) : dirname(main);
-		const own = listOf(entry["env_file"]).map((file) => resolve(place.dir, String(file)));
-		const there: Place = {
-			...place,
+		const dir = typeof directory === "string" ? resolve(context.dir, directory) : dirname(main);
+		const own = toList(entry["env_file"]).map((file) => resolve(context.dir, String(file)));
+		const nestedContext: FileContext = {
+			...context,
 			dir,
-			lookup: await lookupWith(own.length === 0 ? [resolve(dir, ".env")] : own, lookup, files),
+			lookup: await lookupWithEnvFiles(own.length === 0 ? [resolve(dir, ".env")] : own, lookup, files),
 			trail: [...trail, main],
 		};
 
-		for (const [name, service] of await servicesOf(await documentsOf(paths, topsOf), there)) {
-			found.set(name, await withEnvironment(service, there.lookup, place.projectLookup, files));
+		for (const [name, service] of await collectServices(await loadFiles(paths, loadDocuments), nestedContext)) {
+			found.set(name, await withEnvironment(service, nestedContext.lookup, context.projectLookup, files));
 		}
 	}
 
@@ -223,27 +223,27 @@ async function includedServices(path: string, top: Fields, place: Place): Promis
  * Expands the variables in all strings nested in `value`. A value that is shared through a YAML anchor is processed
  * only once.
  */
-function filled(value: unknown, lookup: Lookup, done = new Map<unknown, unknown>()): unknown {
-	if (typeof value === "string") return fillIn(value, lookup);
+function interpolateDeep(value: unknown, lookup: Lookup, done = new Map<unknown, unknown>()): unknown {
+	if (typeof value === "string") return interpolate(value, lookup);
 	if (typeof value !== "object" || value === null) return value;
 	const known = done.get(value);
 	if (known !== undefined) return known;
 
 	const result = Array.isArray(value)
-		? value.map((element) => filled(element, lookup, done))
-		: Object.fromEntries(Object.entries(value).map(([key, element]) => [key, filled(element, lookup, done)]));
+		? value.map((element) => interpolateDeep(element, lookup, done))
+		: Object.fromEntries(Object.entries(value).map(([key, element]) => [key, interpolateDeep(element, lookup, done)]));
 	done.set(value, result);
 	return result;
 }
 
 /** Makes the `env_file` and `label_file` paths absolute, because services in other directories can extend this one. */
-function withPaths(service: Fields, dir: string): Fields {
-	const whole = (entry: unknown) => {
+function withAbsolutePaths(service: Fields, dir: string): Fields {
+	const toAbsolute = (entry: unknown) => {
 		if (isMap(entry)) return { ...entry, path: resolve(dir, String(entry["path"])) };
 		return resolve(dir, String(entry));
 	};
 	const changed = ["env_file", "label_file"].filter((name) => name in service);
-	return { ...service, ...Object.fromEntries(changed.map((name) => [name, listOf(service[name]).map(whole)])) };
+	return { ...service, ...Object.fromEntries(changed.map((name) => [name, toList(service[name]).map(toAbsolute)])) };
 }
 
 /**
@@ -254,23 +254,23 @@ function isStarted(fields: Fields, active: ReadonlySet<string>): boolean {
 	const { scale, deploy } = fields;
 	const replicas = isMap(deploy) ? deploy["replicas"] : undefined;
 	if (String(scale ?? replicas) === "0") return false;
-	const profiles = listOf(fields["profiles"]);
+	const profiles = toList(fields["profiles"]);
 	return profiles.length === 0 || active.has("*") || profiles.some((profile) => active.has(String(profile)));
 }
 
 /** Returns the project's name: `COMPOSE_PROJECT_NAME`, else the name in the files, else the name of the directory. */
-function projectName(tops: readonly Fields[], dir: string, lookup: Lookup): string {
-	const normal = (name: string) =>
+function projectName(documents: readonly Fields[], dir: string, lookup: Lookup): string {
+	const normalize = (name: string) =>
 		name
 			.toLowerCase()
 			.replace(/[^a-z0-9_-]/g, "")
 			.replace(/^[_-]+/, "");
 
-	const written = tops.map((top) => top["name"]).findLast((name) => typeof name === "string");
+	const declaredName = documents.map((document) => document["name"]).findLast((name) => typeof name === "string");
 	const candidates = [
 		lookup("COMPOSE_PROJECT_NAME"),
-		typeof written === "string" ? fillIn(written, lookup) : "",
+		typeof declaredName === "string" ? interpolate(declaredName, lookup) : "",
 		basename(dir),
 	];
-	return candidates.map((name) => normal(name ?? "")).find((name) => name !== "") ?? "default";
+	return candidates.map((name) => normalize(name ?? "")).find((name) => name !== "") ?? "default";
 }

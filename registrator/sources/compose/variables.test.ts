@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseEnvFile } from "./env-file.ts";
-import { fillIn } from "./variables.ts";
+import { interpolate } from "./variables.ts";
 
 // test/docker/compose-files.test.ts compares all forms with the results of Docker Compose.
 
@@ -17,9 +17,9 @@ test("quickly refuses variables that repeat each other", () => {
 
 test("refuses more than 20 levels of nested defaults", () => {
 	const nested = (levels: number) => `${"$".concat("{A:-").repeat(levels)}x${"}".repeat(levels)}`;
-	expect(fillIn(nested(20), none)).toBe("x");
-	expect(() => fillIn(nested(22), none)).toThrow("deeper than 20 levels");
-	expect(() => fillIn(nested(100_000), none)).toThrow("deeper than 20 levels");
+	expect(interpolate(nested(20), none)).toBe("x");
+	expect(() => interpolate(nested(22), none)).toThrow("deeper than 20 levels");
+	expect(() => interpolate(nested(100_000), none)).toThrow("deeper than 20 levels");
 });
 
 test.each([

@@ -20,7 +20,7 @@ const textMax = 128 * 1024;
  * operator can also contain variables. Unset variables expand to the empty string. Error: `SOURCE_INVALID`, which
  * contains the expression.
  */
-export function fillIn(text: string, lookup: Lookup, depth = 0): string {
+export function interpolate(text: string, lookup: Lookup, depth = 0): string {
 	if (depth > nestingMax) throw invalid(`"${text}" nests variables deeper than ${nestingMax} levels`);
 
 	let result = "";
@@ -38,9 +38,9 @@ export function fillIn(text: string, lookup: Lookup, depth = 0): string {
 			result += "$";
 			position = dollar + 2;
 		} else if (next === "{") {
-			const end = closingBrace(text, dollar + 1);
+			const end = findClosingBrace(text, dollar + 1);
 			if (end < 0) throw invalid(`"${text.slice(dollar)}" has no closing brace`);
-			result += expanded(text.slice(dollar + 2, end), lookup, depth);
+			result += expandBraces(text.slice(dollar + 2, end), lookup, depth);
 			position = end + 1;
 		} else {
 			const name = /^[a-z_]\w*/i.exec(text.slice(dollar + 1))?.[0];
@@ -52,7 +52,7 @@ export function fillIn(text: string, lookup: Lookup, depth = 0): string {
 }
 
 /** Returns the value for the text between the braces of `${...}`. */
-function expanded(inner: string, lookup: Lookup, depth: number): string {
+function expandBraces(inner: string, lookup: Lookup, depth: number): string {
 	const match = /^([a-z_]\w*)(?:(:?)([-+?])(.*))?$/is.exec(inner);
 	if (match?.[1] === undefined) {
 		throw invalid(`"\${${inner}}" is not a variable; use $$ for a literal dollar sign`);
@@ -65,13 +65,13 @@ function expanded(inner: string, lookup: Lookup, depth: number): string {
 	if (isSet && operator !== "+") return value;
 	if (!isSet && operator === "+") return "";
 
-	const text = fillIn(word, lookup, depth + 1);
+	const text = interpolate(word, lookup, depth + 1);
 	if (operator !== "?") return text;
 	const state = value === undefined ? "not set" : "empty";
 	throw invalid(`the required variable ${name} is ${state}${text && `: ${text}`}`);
 }
 
-function closingBrace(text: string, open: number): number {
+function findClosingBrace(text: string, open: number): number {
 	let depth = 0;
 	for (let index = open; index < text.length; index++) {
 		if (text[index] === "{") depth++;

@@ -7,10 +7,10 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
 import { parseBans, routeKeys } from "../../../lib/routes/index.ts";
 import { quoteShort } from "../../../lib/text/index.ts";
-import { refused } from "../../haproxy/index.ts";
+import { commandRefusedError } from "../../haproxy/index.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
-import { type Following, responses } from "../sources/following.ts";
-import { type BanList, type BanPart, banChanges, banPart, networksIn, withoutEnded } from "./ban-list.ts";
+import { type FollowContext, followQuery } from "../sources/following.ts";
+import { type BanList, type BanPart, banChanges, banPart, networksIn, withoutExpiredBans } from "./ban-list.ts";
 
 const poll = { activeMs: 200, idleMs: 6_000 };
 const retryMs = 2_000;
@@ -22,7 +22,7 @@ const changesMax = 50;
 /** The number of networks that fit into one command. */
 const batchSize = 300;
 
-type Dependencies = Omit<Following, "onChange" | "onError"> & {
+type Dependencies = Omit<FollowContext, "onChange" | "onError"> & {
 	readonly activity: Activity;
 	readonly log: Logger;
 	readonly driver: RouteDriver;
@@ -64,17 +64,17 @@ export class BanKeeper {
 		this.#wanted = new Map([["", banPart(bans, this.#deps.clock.nowMs())]]);
 		bans.clear();
 
-		await Promise.all([this.#follow(), this.#apply()]);
+		await Promise.all([this.#follow(), this.#syncLoop()]);
 	}
 
 	async #follow(): Promise<void> {
 		const { client, log } = this.#deps;
 		// Reading the other route keys fails for the same reason and reports it, so a debug line is enough here.
-		const onError: Following["onError"] = (what, message) => {
+		const onError: FollowContext["onError"] = (what, message) => {
 			if (message !== undefined) log.debug(`routes: ${what}: ${message}`);
 		};
 
-		const lists = responses({ ...this.#deps, onError }, routeKeys.bans, async (query) => {
+		const lists = followQuery({ ...this.#deps, onError }, routeKeys.bans, async (query) => {
 			try {
 				const response = await client.kv.list(routeKeys.bans, query);
 				this.#hasHiddenKeys = response.filteredByAcls === true;
@@ -87,10 +87,10 @@ export class BanKeeper {
 			}
 		});
 
-		for await (const pairs of lists) await this.#take(pairs);
+		for await (const pairs of lists) await this.#loadBans(pairs);
 	}
 
-	async #take(pairs: readonly KvPair[]): Promise<void> {
+	async #loadBans(pairs: readonly KvPair[]): Promise<void> {
 		const { clock, log } = this.#deps;
 		const isKnown = ({ Key, ModifyIndex }: KvPair) => this.#indexes.get(Key) === ModifyIndex;
 		if (pairs.length === this.#wanted.size && pairs.every(isKnown)) return;
@@ -115,36 +115,36 @@ export class BanKeeper {
 		this.#indexes = new Map(pairs.map(({ Key, ModifyIndex }) => [Key, ModifyIndex]));
 	}
 
-	async #apply(): Promise<void> {
+	async #syncLoop(): Promise<void> {
 		const { clock, activity, signal, log } = this.#deps;
 		while (!signal.aborted) {
-			this.#wanted = withoutEnded(this.#wanted, clock.nowMs());
+			this.#wanted = withoutExpiredBans(this.#wanted, clock.nowMs());
 
 			// Write and send independently, so that a full disk does not keep a ban from reaching HAProxy.
-			const results = await Promise.allSettled([this.#write(this.#wanted), this.#send(this.#wanted)]);
+			const results = await Promise.allSettled([this.#writeFile(this.#wanted), this.#sendToHaproxy(this.#wanted)]);
 			const [error] = results.flatMap((result) => (result.status === "rejected" ? errorMessage(result.reason) : []));
 
 			// A reload can interrupt a single attempt, so report an error only from the second failure in a row.
-			const lasts = error !== undefined && this.#error !== undefined;
-			if (lasts && error !== this.#error) {
+			const isPersistent = error !== undefined && this.#error !== undefined;
+			if (isPersistent && error !== this.#error) {
 				log.warn(`routes: failed to update the bans: ${error}; retrying`);
 				activity.notify();
 			}
-			this.#error = error === undefined || lasts ? error : "";
+			this.#error = error === undefined || isPersistent ? error : "";
 
-			const endsSoon = [...this.#wanted.values()].some(({ changesAtMs }) => changesAtMs <= clock.nowMs() + poll.idleMs);
-			if (lasts) await pause(retryMs, clock, signal);
-			else await activity.pause(poll, signal, endsSoon || error !== undefined);
+			const expiresSoon = [...this.#wanted.values()].some(({ changesAtMs }) => changesAtMs <= clock.nowMs() + poll.idleMs);
+			if (isPersistent) await pause(retryMs, clock, signal);
+			else await activity.pause(poll, signal, expiresSoon || error !== undefined);
 		}
 	}
 
-	async #write(list: BanList): Promise<void> {
+	async #writeFile(list: BanList): Promise<void> {
 		if (list === this.#written) return;
 		await writeFileAtomic(this.#path, [...list.values()].map(({ text }) => text).join(""), { mode: 0o600 });
 		this.#written = list;
 	}
 
-	async #send(list: BanList): Promise<void> {
+	async #sendToHaproxy(list: BanList): Promise<void> {
 		const pid = this.#deps.driver.status().process?.pid;
 		// A new process may have read the file before its last change, so send it the whole list.
 		const before = this.#sent?.pid === pid ? this.#sent?.list : undefined;
@@ -152,34 +152,34 @@ export class BanKeeper {
 
 		const changes = before && this.#hasMap ? banChanges(before, list, changesMax) : undefined;
 		this.#sent = undefined;
-		if (changes === undefined) await this.#replace(list);
+		if (changes === undefined) await this.#replaceMap(list);
 		else {
-			await this.#add(this.#path, changes.added);
-			for (const network of changes.removed) await this.#change(`del map ${this.#path} ${network}`);
+			await this.#addNetworks(this.#path, changes.added);
+			for (const network of changes.removed) await this.#runMapCommand(`del map ${this.#path} ${network}`);
 		}
 
 		this.#sent = { pid, list };
 	}
 
-	async #replace(list: BanList): Promise<void> {
+	async #replaceMap(list: BanList): Promise<void> {
 		const command = `prepare map ${this.#path}`;
 		const response = await this.#deps.driver.ask(command);
 		this.#hasMap = !response.startsWith("Unknown map");
 		if (!this.#hasMap) return;
 
 		const version = /^New version created: (\d+)/.exec(response)?.[1];
-		if (version === undefined) throw refused(command, response);
-		for (const part of list.values()) await this.#add(`@${version} ${this.#path}`, networksIn(part));
-		await this.#change(`commit map @${version} ${this.#path}`);
+		if (version === undefined) throw commandRefusedError(command, response);
+		for (const part of list.values()) await this.#addNetworks(`@${version} ${this.#path}`, networksIn(part));
+		await this.#runMapCommand(`commit map @${version} ${this.#path}`);
 	}
 
-	async #add(map: string, networks: readonly string[]): Promise<void> {
-		for (let at = 0; at < networks.length; at += batchSize)
-			await this.#change(`add map ${map} <<\n${networks.slice(at, at + batchSize).join(" 1\n")} 1\n`);
+	async #addNetworks(map: string, networks: readonly string[]): Promise<void> {
+		for (let offset = 0; offset < networks.length; offset += batchSize)
+			await this.#runMapCommand(`add map ${map} <<\n${networks.slice(offset, offset + batchSize).join(" 1\n")} 1\n`);
 	}
 
-	async #change(command: string): Promise<void> {
+	async #runMapCommand(command: string): Promise<void> {
 		const response = (await this.#deps.driver.ask(command)).trim();
-		if (response !== "") throw refused(command, response);
+		if (response !== "") throw commandRefusedError(command, response);
 	}
 }

@@ -1,4 +1,4 @@
-import { type Bans, bansText, parseBans } from "../../../lib/routes/index.ts";
+import { type Bans, formatBans, parseBans } from "../../../lib/routes/index.ts";
 
 /** The bans stored under one key. They are kept as a single string, which takes a fraction of the memory of a `Map`. */
 export interface BanPart {
@@ -13,11 +13,11 @@ export type BanList = ReadonlyMap<string, BanPart>;
 export function banPart(bans: Bans, nowMs: number): BanPart {
 	let changesAtMs = Number.POSITIVE_INFINITY;
 	for (const endMs of bans.values()) if (endMs > nowMs) changesAtMs = Math.min(changesAtMs, endMs);
-	return { text: bansText(bans, nowMs), changesAtMs };
+	return { text: formatBans(bans, nowMs), changesAtMs };
 }
 
 /** Removes expired bans. Returns the same list object if none has expired. */
-export function withoutEnded(list: BanList, nowMs: number): BanList {
+export function withoutExpiredBans(list: BanList, nowMs: number): BanList {
 	const changed = [...list].filter(([, { changesAtMs }]) => changesAtMs <= nowMs);
 	if (changed.length === 0) return list;
 	return new Map([...list, ...changed.map(([key, { text }]) => [key, banPart(parseBans(text).bans, nowMs)] as const)]);
@@ -40,7 +40,7 @@ export function banChanges(before: BanList, after: BanList, limit: number) {
 	}
 
 	// A key that was written by hand may list the same network as another key.
-	const remains = (network: string) =>
+	const isStillBanned = (network: string) =>
 		[...after.values()].some(({ text }) => text.startsWith(`${network} `) || text.includes(`\n${network} `));
-	return { added, removed: removed.filter((network) => !remains(network)) };
+	return { added, removed: removed.filter((network) => !isStillBanned(network)) };
 }

@@ -2,14 +2,14 @@ import { isIP } from "node:net";
 import { orderingText } from "../../../lib/routes/incidents.ts";
 import { acmeDirectories } from "../../config/index.ts";
 import type { Orderer, orderProblem } from "./acme/index.ts";
-import { type Copies, hashOf, type OrderedCertificate } from "./copies.ts";
+import { type Copies, shortHash, type OrderedCertificate } from "./copies.ts";
 import type { ImportedCertificates } from "./imported.ts";
-import { hostRecordOf, isNewerThan, limitsOf } from "./order-records.ts";
+import { parseHostRecord, isNewerThan, parseOrderLimits } from "./order-records.ts";
 import type { KeySharing } from "./shared-key.ts";
 import type { Finding, Source } from "./source.ts";
 import type { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
-import { domainSubject, domainSubjectsOf, namesIn } from "./subjects.ts";
+import { domainSubject, coveringDomainSubjects, namesIn } from "./subjects.ts";
 import type { CertificateDependencies, CertificateSettings } from "./types.ts";
 
 export interface AcmeDependencies {
@@ -20,7 +20,7 @@ export interface AcmeDependencies {
 	readonly runtime: CertificateDependencies;
 }
 
-const staging = hashOf(acmeDirectories.staging);
+const stagingCaHash = shortHash(acmeDirectories.staging);
 
 /**
  * Provides certificates from an ACME CA. It fetches those that any balancer has ordered, and takes part in ordering new
@@ -35,9 +35,9 @@ export class AcmeSource implements Source {
 	 */
 	readonly #domains: ReadonlySet<string>;
 	/** The hosts that were passed to `take` and have not been dropped. */
-	readonly #taken = new Set<string>();
+	readonly #requestedHosts = new Set<string>();
 	/** The subjects to order certificates for. */
-	readonly #hosts = new Set<string>();
+	readonly #subjects = new Set<string>();
 	/** For each host whose stored certificate cannot be decrypted, the ID of that certificate. */
 	readonly #damaged = new Map<string, string>();
 	#ordering: { readonly orderer: Orderer; readonly sharing: KeySharing } | undefined;
@@ -46,32 +46,32 @@ export class AcmeSource implements Source {
 
 	constructor(deps: AcmeDependencies) {
 		this.#deps = deps;
-		this.#ca = hashOf(deps.settings?.directory ?? "");
+		this.#ca = shortHash(deps.settings?.directory ?? "");
 		this.#domains = new Set(deps.settings?.wildcards?.map(domainSubject));
 	}
 
 	take(host: string, nowMs: number): Finding {
 		const { store } = this.#deps;
-		const subject = domainSubjectsOf(host).find((each) => this.#domains.has(each)) ?? host;
-		const certificate = this.#best(host, subject, nowMs);
-		this.#taken.add(host);
+		const subject = coveringDomainSubjects(host).find((each) => this.#domains.has(each)) ?? host;
+		const certificate = this.#bestCertificate(host, subject, nowMs);
+		this.#requestedHosts.add(host);
 
 		if (this.#isImported(subject, nowMs)) {
-			this.#hosts.delete(subject);
+			this.#subjects.delete(subject);
 			return { certificate };
 		}
 
-		const obstacle = this.#obstacle(subject);
+		const obstacle = this.#orderObstacle(subject);
 		if (obstacle !== undefined) return { certificate, problem: obstacle };
-		this.#hosts.add(subject);
+		this.#subjects.add(subject);
 
 		const key = storeKeys.host(subject, this.#ca);
-		const record = hostRecordOf(store.get(key));
+		const record = parseHostRecord(store.get(key));
 		if (record.certificate !== undefined && this.#damaged.get(subject) === record.certificate.id) {
 			return { certificate, problem: `the stored certificate is missing or damaged; delete the key ${key}` };
 		}
 
-		const limits = limitsOf(store.get(storeKeys.limits(this.#ca)));
+		const limits = parseOrderLimits(store.get(storeKeys.limits(this.#ca)));
 		const problem = this.#orderProblem?.({ host: subject, record, limits }, nowMs, this.#ordering?.orderer.problem);
 		return {
 			certificate,
@@ -80,8 +80,8 @@ export class AcmeSource implements Source {
 	}
 
 	drop(host: string): void {
-		this.#taken.delete(host);
-		this.#hosts.delete(host);
+		this.#requestedHosts.delete(host);
+		this.#subjects.delete(host);
 		this.#damaged.delete(host);
 	}
 
@@ -89,7 +89,7 @@ export class AcmeSource implements Source {
 		const { settings, store, copies, imported, runtime } = this.#deps;
 
 		for (const [host, { notAfterMs }] of copies.entries()) {
-			if (notAfterMs <= runtime.clock.nowMs() && !this.#taken.has(host) && !this.#domains.has(host))
+			if (notAfterMs <= runtime.clock.nowMs() && !this.#requestedHosts.has(host) && !this.#domains.has(host))
 				await copies.set(host, undefined);
 		}
 
@@ -97,25 +97,25 @@ export class AcmeSource implements Source {
 		if (sharing === undefined) return;
 
 		if (await imported.update(sharing.secret, runtime.clock.nowMs()))
-			for (const host of this.#taken) this.take(host, runtime.clock.nowMs());
+			for (const host of this.#requestedHosts) this.take(host, runtime.clock.nowMs());
 		if (settings === undefined) return;
 
 		for (const subject of this.#domains) {
-			if (this.#isImported(subject, runtime.clock.nowMs())) this.#hosts.delete(subject);
-			else this.#hosts.add(subject);
+			if (this.#isImported(subject, runtime.clock.nowMs())) this.#subjects.delete(subject);
+			else this.#subjects.add(subject);
 		}
 
 		const isOrderKey = (key: string) => key.startsWith(storeKeys.hosts) || key.startsWith(storeKeys.challenges);
-		const hasWork = () => this.#hosts.size > 0 || [...store.keys()].some(isOrderKey);
+		const hasWork = () => this.#subjects.size > 0 || [...store.keys()].some(isOrderKey);
 		if (this.#ordering === undefined && hasWork()) {
 			const { startOrderer, orderProblem } = await import("./acme/index.ts");
 			this.#orderProblem = orderProblem;
-			const parts = { settings, sharing, runtime, copies, authority: this.#ca, hosts: this.#hosts };
-			this.#ordering = { sharing, orderer: startOrderer(parts) };
+			const orderingDependencies = { settings, sharing, runtime, copies, authority: this.#ca, hosts: this.#subjects };
+			this.#ordering = { sharing, orderer: startOrderer(orderingDependencies) };
 		}
 		this.#ordering?.orderer.wake();
 
-		for (const host of this.#hosts) if (this.#lacks(host)) await this.#fetch(host, sharing);
+		for (const host of this.#subjects) if (this.#needsFetch(host)) await this.#fetch(host, sharing);
 	}
 
 	async close(): Promise<void> {
@@ -130,12 +130,12 @@ export class AcmeSource implements Source {
 	 * Returns the subject's certificate. Until that arrives, the host keeps one that was imported or ordered with
 	 * previous options. Certificates from the staging CA are the last resort.
 	 */
-	#best(host: string, subject: string, nowMs: number) {
+	#bestCertificate(host: string, subject: string, nowMs: number) {
 		const { copies, imported } = this.#deps;
-		const own = [subject, host, ...domainSubjectsOf(host)].flatMap((each) => copies.get(each) ?? []);
-		const trusted = own.filter(({ authority }) => authority !== staging);
-		const lasting = [...trusted, imported.find(host) ?? []].flat().sort((a, b) => b.notAfterMs - a.notAfterMs);
-		const candidates = [...trusted.filter((each) => each === copies.get(subject)), ...lasting, ...own];
+		const ordered = [subject, host, ...coveringDomainSubjects(host)].flatMap((each) => copies.get(each) ?? []);
+		const trusted = ordered.filter(({ authority }) => authority !== stagingCaHash);
+		const byExpiry = [...trusted, imported.find(host) ?? []].flat().sort((a, b) => b.notAfterMs - a.notAfterMs);
+		const candidates = [...trusted.filter((each) => each === copies.get(subject)), ...byExpiry, ...ordered];
 		return candidates.find(({ notAfterMs }) => nowMs < notAfterMs) ?? candidates[0];
 	}
 
@@ -152,23 +152,23 @@ export class AcmeSource implements Source {
 	}
 
 	/** Returns the reason why no certificate can be ordered for a host, if there is one. */
-	#obstacle(host: string): string | undefined {
+	#orderObstacle(host: string): string | undefined {
 		const { settings } = this.#deps;
-		const file = "put a certificate in the -certificates directory";
+		const useFileAdvice = "put a certificate in the -certificates directory";
 		if (isIP(host) !== 0 || host.includes("_"))
-			return `certificates cannot be ordered for IP addresses or for names that contain _; ${file}`;
-		if (settings === undefined) return `cannot order a certificate without -acme-email; set it, or ${file}`;
+			return `certificates cannot be ordered for IP addresses or for names that contain _; ${useFileAdvice}`;
+		if (settings === undefined) return `cannot order a certificate without -acme-email; set it, or ${useFileAdvice}`;
 		if (host.startsWith("*") && (settings.dnsProvider ?? settings.dnsCommand) === undefined)
-			return `a wildcard needs -acme-dns-command or -dns-provider; set one, or ${file}`;
+			return `a wildcard needs -acme-dns-command or -dns-provider; set one, or ${useFileAdvice}`;
 		return undefined;
 	}
 
-	#stored(host: string) {
-		return hostRecordOf(this.#deps.store.get(storeKeys.host(host, this.#ca))).certificate;
+	#storedCertificate(host: string) {
+		return parseHostRecord(this.#deps.store.get(storeKeys.host(host, this.#ca))).certificate;
 	}
 
-	#lacks(host: string): boolean {
-		const stored = this.#stored(host);
+	#needsFetch(host: string): boolean {
+		const stored = this.#storedCertificate(host);
 		const copy = this.#deps.copies.get(host);
 		if (stored === undefined || stored.id === copy?.id || stored.id === this.#damaged.get(host)) return false;
 
@@ -180,14 +180,14 @@ export class AcmeSource implements Source {
 
 	async #fetch(host: string, { secret }: KeySharing): Promise<void> {
 		const { store, copies } = this.#deps;
-		const stored = this.#stored(host);
+		const stored = this.#storedCertificate(host);
 		if (stored === undefined) return;
 
 		const { id, notBeforeMs, notAfterMs } = stored;
 		const key = storeKeys.certificate(host, this.#ca);
 		const pem = secret.open(await store.text(key), key);
 		// If the certificate was renewed just now, a record with its new ID will follow shortly.
-		if (pem === undefined || hashOf(pem) !== id) this.#damaged.set(host, id);
+		if (pem === undefined || shortHash(pem) !== id) this.#damaged.set(host, id);
 		else
 			await copies.set(host, {
 				source: "acme",

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { pause, untilBeatMs } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { textOf } from "../../../lib/json/json-object.ts";
+import { asString } from "../../../lib/json/json-object.ts";
 import { AcmeSource } from "./acme-source.ts";
 import { Copies, type OrderedCertificate, type SharedKey } from "./copies.ts";
 import { HostTable } from "./host-table.ts";
@@ -9,7 +9,7 @@ import { pendingTokens } from "./http-tokens.ts";
 import { ImportedCertificates } from "./imported.ts";
 import { isLocalName } from "./local-names.ts";
 import { LocalSource } from "./local-source.ts";
-import { timeText } from "./pair.ts";
+import { formatUtcTime } from "./pair.ts";
 import { sharedSecret } from "./secret.ts";
 import type { KeySharing } from "./shared-key.ts";
 import type { Finding, Source } from "./source.ts";
@@ -58,23 +58,23 @@ class BalancerCertificates implements Certificates {
 
 	constructor(settings: CertificateSettings, deps: CertificateDependencies) {
 		const { dataDir, dir, acme } = settings;
-		const inner = { ...deps, onChange: () => this.#wake() };
+		const sourceDependencies = { ...deps, onChange: () => this.#wake() };
 		this.#settings = settings;
 		this.#deps = deps;
 
-		this.#store = new Store(inner, this.#closing.signal);
+		this.#store = new Store(sourceDependencies, this.#closing.signal);
 		this.#keys = new Copies(join(dataDir, "shared-keys"), deps.log);
 		this.#ordered = new Copies(join(dataDir, "ordered"), deps.log);
 		this.#imported = new ImportedCertificates(join(dataDir, "imported"), this.#store, deps.log);
 
 		this.#dir = dir === undefined ? undefined : new UserDirectory(dir, deps);
-		this.#local = new LocalSource(this.#keys, inner);
+		this.#local = new LocalSource(this.#keys, sourceDependencies);
 		this.#acme = new AcmeSource({
 			settings: acme,
 			store: this.#store,
 			copies: this.#ordered,
 			imported: this.#imported,
-			runtime: inner,
+			runtime: sourceDependencies,
 		});
 	}
 
@@ -85,8 +85,8 @@ class BalancerCertificates implements Certificates {
 		this.#publish();
 	}
 
-	run(given: AbortSignal): Promise<void> {
-		const signal = AbortSignal.any([given, this.#closing.signal]);
+	run(runSignal: AbortSignal): Promise<void> {
+		const signal = AbortSignal.any([runSignal, this.#closing.signal]);
 		return new Promise((resolve, reject) => {
 			this.#fail = reject;
 			Promise.all([this.#store.follow(signal), this.#poll(signal)]).then(() => resolve(), reject);
@@ -101,7 +101,7 @@ class BalancerCertificates implements Certificates {
 		for (const host of this.#wanted) {
 			if (hosts.has(host)) continue;
 			this.#wanted.delete(host);
-			this.#sourceOf(host).drop(host);
+			this.#sourceFor(host).drop(host);
 			this.#table.set(host, {});
 		}
 
@@ -125,7 +125,7 @@ class BalancerCertificates implements Certificates {
 		await this.#acme.close();
 	}
 
-	#sourceOf(host: string): Source {
+	#sourceFor(host: string): Source {
 		return isLocalName(host) ? this.#local : this.#acme;
 	}
 
@@ -134,7 +134,7 @@ class BalancerCertificates implements Certificates {
 	 * than none.
 	 */
 	#find(host: string, nowMs: number): Finding {
-		const source = this.#sourceOf(host);
+		const source = this.#sourceFor(host);
 		const { pair, problem: fileProblem } = this.#dir?.find(host, nowMs) ?? {};
 		if (pair !== undefined && pair.notBeforeMs <= nowMs && nowMs < pair.certificate.notAfterMs) {
 			source.drop(host);
@@ -151,17 +151,17 @@ class BalancerCertificates implements Certificates {
 		const certificate = found.certificate ?? pair?.certificate;
 		const name = certificate === pair?.certificate ? pair?.path : "its certificate";
 		const hasExpired = certificate !== undefined && certificate.notAfterMs <= nowMs;
-		const invalid = hasExpired
-			? `${name} expired on ${timeText(certificate.notAfterMs)}`
-			: pair && `${name} is not valid before ${timeText(pair.notBeforeMs)}`;
-		const reasons = [invalid, fileProblem ?? this.#dir?.problem, outage ?? failure ?? found.problem];
+		const validityProblem = hasExpired
+			? `${name} expired on ${formatUtcTime(certificate.notAfterMs)}`
+			: pair && `${name} is not valid before ${formatUtcTime(pair.notBeforeMs)}`;
+		const reasons = [validityProblem, fileProblem ?? this.#dir?.problem, outage ?? failure ?? found.problem];
 		return { certificate, problem: reasons.filter((reason) => reason !== undefined).join("; ") };
 	}
 
 	#publish(): void {
 		const nowMs = this.#deps.clock.nowMs();
 		// Validate the thumbprint, because it becomes part of the balancer's configuration.
-		const thumbprint = /^[\w-]{43}$/.exec(textOf(this.#store.get(storeKeys.account)?.["publicPart"]) ?? "")?.[0];
+		const thumbprint = /^[\w-]{43}$/.exec(asString(this.#store.get(storeKeys.account)?.["publicPart"]) ?? "")?.[0];
 		let isChanged = this.#table.setChallenges(thumbprint, pendingTokens(this.#store));
 		for (const host of this.#wanted ?? []) isChanged = this.#table.set(host, this.#find(host, nowMs)) || isChanged;
 		if (isChanged && !this.#closing.signal.aborted) this.#deps.onChange();

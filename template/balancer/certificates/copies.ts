@@ -2,9 +2,9 @@ import { createHash } from "node:crypto";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { errorMessage } from "../../../lib/errors.ts";
-import { objectOf, parseObject, textOf } from "../../../lib/json/json-object.ts";
+import { asObject, parseObject, asString } from "../../../lib/json/json-object.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { leftBehind, makeDirs, writeFileAtomic } from "../../../lib/node/index.ts";
+import { abandonedFileTarget, makeDirs, writeFileAtomic } from "../../../lib/node/index.ts";
 import type { HostCertificate } from "./types.ts";
 
 /** A private key that all balancers use, together with its certificate or thumbprint. */
@@ -21,7 +21,7 @@ export interface OrderedCertificate extends HostCertificate {
 	readonly notBeforeMs: number;
 }
 
-export function hashOf(text: string): string {
+export function shortHash(text: string): string {
 	return createHash("sha256").update(text).digest("hex").slice(0, 16);
 }
 
@@ -50,12 +50,12 @@ export class Copies<Value extends object> {
 		for (const file of await readdir(this.#dir)) {
 			const path = join(this.#dir, file);
 			try {
-				if (leftBehind(file) !== undefined) await rm(path);
+				if (abandonedFileTarget(file) !== undefined) await rm(path);
 				if (!file.endsWith(".json")) continue;
 
 				const { name, value, hash } = parseObject(await readFile(path, "utf8"));
-				if (hash !== hashOf(JSON.stringify([name, value]))) throw new Error("the file is damaged");
-				this.#values.set(textOf(name) ?? "", objectOf(value) as Value);
+				if (hash !== shortHash(JSON.stringify([name, value]))) throw new Error("the file is damaged");
+				this.#values.set(asString(name) ?? "", asObject(value) as Value);
 			} catch (error) {
 				this.#log.warn(`ignoring ${path}: ${errorMessage(error)}`);
 			}
@@ -65,9 +65,9 @@ export class Copies<Value extends object> {
 	/** Sets or removes a value. A disk error is logged, and the change still takes effect in memory. */
 	async set(name: string, value: Value | undefined): Promise<void> {
 		// File names are limited to 255 bytes, and a host name can be just as long.
-		const path = join(this.#dir, `${name.length > 200 ? hashOf(name) : name.replace("*", "+")}.json`);
+		const path = join(this.#dir, `${name.length > 200 ? shortHash(name) : name.replace("*", "+")}.json`);
 		try {
-			const text = JSON.stringify({ name, value, hash: hashOf(JSON.stringify([name, value])) });
+			const text = JSON.stringify({ name, value, hash: shortHash(JSON.stringify([name, value])) });
 			await (value === undefined ? rm(path, { force: true }) : writeFileAtomic(path, text, { mode: 0o600 }));
 		} catch (error) {
 			this.#log.error(

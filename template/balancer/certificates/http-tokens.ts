@@ -1,4 +1,4 @@
-import { hostRecordOf } from "./order-records.ts";
+import { parseHostRecord } from "./order-records.ts";
 import type { Records } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { CertificateState } from "./types.ts";
@@ -15,7 +15,7 @@ export function pendingTokens(records: Records): ReadonlyMap<string, readonly st
 
 	for (const key of records.keys()) {
 		if (!key.startsWith(storeKeys.hosts)) continue;
-		const { order } = hostRecordOf(records.get(key));
+		const { order } = parseHostRecord(records.get(key));
 		if (order === undefined || order.challenge === "dns-01") continue;
 
 		// Balancers up to 0.4.0 do not store their tokens. The empty prefix matches every token until such an order is

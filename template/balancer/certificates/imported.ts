@@ -1,9 +1,9 @@
 import { X509Certificate } from "node:crypto";
-import { numberOf, parseObject, textOf } from "../../../lib/json/json-object.ts";
+import { asNumber, parseObject, asString } from "../../../lib/json/json-object.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { wildcardOf } from "../../../lib/routes/index.ts";
-import { Copies, hashOf } from "./copies.ts";
-import { namesOf } from "./pair.ts";
+import { wildcardForHost } from "../../../lib/routes/index.ts";
+import { Copies, shortHash } from "./copies.ts";
+import { certificateNames } from "./pair.ts";
 import type { Secret } from "./secret.ts";
 import type { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
@@ -32,7 +32,7 @@ export function importedCertificate(pem: string): ImportedCertificate {
 	return {
 		source: "acme",
 		pem,
-		names: namesOf(leaf),
+		names: certificateNames(leaf),
 		notAfterMs,
 		renewAtMs: notAfterMs - (notAfterMs - notBeforeMs) / 3,
 	};
@@ -56,12 +56,12 @@ export class ImportedCertificates {
 
 	async load(): Promise<void> {
 		await this.#copies.load();
-		this.#index();
+		this.#rebuildIndex();
 	}
 
 	/** Returns the certificate for a host. If several match, the one that expires last wins. */
 	find(host: string): ImportedCertificate | undefined {
-		const [exact, wildcard] = [this.#byName.get(host), this.#byName.get(wildcardOf(host) ?? host)];
+		const [exact, wildcard] = [this.#byName.get(host), this.#byName.get(wildcardForHost(host) ?? host)];
 		return (wildcard?.notAfterMs ?? 0) > (exact?.notAfterMs ?? 0) ? wildcard : exact;
 	}
 
@@ -75,7 +75,7 @@ export class ImportedCertificates {
 		const keys = new Set(await this.#store.list(storeKeys.imported("")));
 		const ids = new Set(Object.keys(list ?? {}).filter((id) => keys.has(storeKeys.imported(id))));
 		// Read the store ID last, so that data that the agent loses in the meantime is not treated as deleted.
-		const storeId = textOf(parseObject((await this.#store.text(storeKeys.secretCheck)) ?? "")["sealed"]);
+		const storeId = asString(parseObject((await this.#store.text(storeKeys.secretCheck)) ?? "")["sealed"]);
 		if (storeId === undefined) return false;
 
 		for (const id of ids) {
@@ -89,27 +89,27 @@ export class ImportedCertificates {
 		this.#list = list;
 		this.#comparedMs = nowMs;
 		if (!isNew && deleted.length === 0) return false;
-		this.#index();
+		this.#rebuildIndex();
 		return true;
 	}
 
 	async #fetch(id: string, secret: Secret): Promise<ImportedCertificate | undefined> {
 		const key = storeKeys.imported(id);
 		const pem = secret.open(await this.#store.text(key), key);
-		if (pem !== undefined && hashOf(pem) === id) return importedCertificate(pem);
+		if (pem !== undefined && shortHash(pem) === id) return importedCertificate(pem);
 
 		this.#log.error(`certificates: the key ${key} is missing or damaged; run the import again`);
 		return undefined;
 	}
 
 	async #removeExpired(beforeMs: number): Promise<void> {
-		const old = [...this.#copies.entries()].filter(([, { notAfterMs }]) => notAfterMs < beforeMs);
-		for (const [id] of old) await this.#copies.set(id, undefined);
-		if (old.length > 0) this.#index();
+		const expiredCopies = [...this.#copies.entries()].filter(([, { notAfterMs }]) => notAfterMs < beforeMs);
+		for (const [id] of expiredCopies) await this.#copies.set(id, undefined);
+		if (expiredCopies.length > 0) this.#rebuildIndex();
 
-		const removal = () => {
+		const planRemoval = () => {
 			const listed = Object.entries(this.#store.get(storeKeys.imports) ?? {});
-			const expired = listed.filter(([, endMs]) => (numberOf(endMs) ?? 0) < beforeMs).slice(0, removalsMax);
+			const expired = listed.filter(([, endMs]) => (asNumber(endMs) ?? 0) < beforeMs).slice(0, removalsMax);
 			if (expired.length === 0) return undefined;
 
 			const kept = listed.filter((each) => !expired.includes(each));
@@ -119,10 +119,10 @@ export class ImportedCertificates {
 			};
 		};
 
-		if (removal() !== undefined) await this.#store.update([storeKeys.imports], removal);
+		if (planRemoval() !== undefined) await this.#store.update([storeKeys.imports], planRemoval);
 	}
 
-	#index(): void {
+	#rebuildIndex(): void {
 		const all = [...this.#copies.entries()].map(([, each]) => each).sort((a, b) => a.notAfterMs - b.notAfterMs);
 		this.#byName = new Map(all.flatMap((each) => each.names.map((name) => [name, each] as const)));
 	}

@@ -3,7 +3,7 @@ import { inSlices } from "../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../lib/async/steps.ts";
 import type { Copies, SharedKey } from "./copies.ts";
 import type { LocalCa } from "./local-ca.ts";
-import { type KeySharing, sharedKey } from "./shared-key.ts";
+import { type KeySharing, ensureSharedKey } from "./shared-key.ts";
 import type { Finding, Source } from "./source.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { CertificateDependencies, HostCertificate } from "./types.ts";
@@ -22,7 +22,7 @@ export class LocalSource implements Source {
 	/** Hosts whose certificate was issued by a previous CA. */
 	readonly #outdated = new Set<string>();
 	#ca: LocalCa | undefined;
-	#immediate = 0;
+	#immediateCount = 0;
 
 	constructor(keys: Copies<SharedKey>, deps: CertificateDependencies) {
 		this.#keys = keys;
@@ -41,11 +41,11 @@ export class LocalSource implements Source {
 
 	take(host: string, nowMs: number): Finding {
 		if (!this.#hosts.has(host)) {
-			if (this.#immediate++ === 0)
+			if (this.#immediateCount++ === 0)
 				this.#deps.clock.after(0, () => {
-					this.#immediate = 0;
+					this.#immediateCount = 0;
 				});
-			this.#hosts.set(host, this.#immediate <= immediateMax ? this.#ca?.issue(host, nowMs) : undefined);
+			this.#hosts.set(host, this.#immediateCount <= immediateMax ? this.#ca?.issue(host, nowMs) : undefined);
 		}
 
 		const certificate = this.#hosts.get(host);
@@ -63,7 +63,7 @@ export class LocalSource implements Source {
 
 		if (sharing === undefined) return;
 		const { localCaKind } = await import("./local-ca.ts");
-		await sharedKey(localCaKind(this.#deps.clock), sharing);
+		await ensureSharedKey(localCaKind(this.#deps.clock), sharing);
 		await this.load();
 		await inSlices(this.#issue(), this.#deps.clock);
 	}

@@ -3,7 +3,7 @@
  * bucket's entire state is the time at which it will be full again.
  */
 import { getDomain } from "tldts";
-import { numberOf } from "../../../lib/json/json-object.ts";
+import { asNumber } from "../../../lib/json/json-object.ts";
 import type { HostRecord, Limits } from "./order-records.ts";
 
 export const minuteMs = 60_000;
@@ -38,7 +38,7 @@ export interface OrderState {
  * Returns the limit on certificates for one name. The bucket refills faster for short-lived certificates, which could
  * not be renewed otherwise.
  */
-function sameName({ certificate }: HostRecord): Bucket {
+function sameNameBucket({ certificate }: HostRecord): Bucket {
 	const lifetimeMs = certificate === undefined ? dayMs * 90 : certificate.notAfterMs - certificate.notBeforeMs;
 	return { size: 5, refillMs: Math.min(34 * hourMs, lifetimeMs / 3) };
 }
@@ -61,7 +61,7 @@ export function registeredDomain(subject: string): string {
 }
 
 function domainFullAtMs({ host, limits }: OrderState): number | undefined {
-	return numberOf(limits.domainsFullAtMs?.[registeredDomain(host)]);
+	return asNumber(limits.domainsFullAtMs?.[registeredDomain(host)]);
 }
 
 /** Returns when the rate limits allow the next order. */
@@ -70,7 +70,7 @@ export function allowedAtMs(state: OrderState, isChecked = true): number {
 	return Math.max(
 		availableAtMs(isChecked ? orders : uncheckedOrders, limits.ordersFullAtMs),
 		record.certificate === undefined ? availableAtMs(domainCertificates, domainFullAtMs(state)) : 0,
-		availableAtMs(sameName(record), record.issuedFullAtMs),
+		availableAtMs(sameNameBucket(record), record.issuedFullAtMs),
 		(record.failedMs?.at(-hourlyFailuresMax) ?? -hourMs) + hourMs,
 	);
 }
@@ -93,7 +93,7 @@ export function withDomainRefused(state: OrderState, untilMs: number, nowMs: num
 
 /** Returns the new state of the host's same-name bucket after `record.certificate` was issued. */
 export function afterIssue(record: HostRecord, nowMs: number): number {
-	return spend(sameName(record), record.issuedFullAtMs, nowMs);
+	return spend(sameNameBucket(record), record.issuedFullAtMs, nowMs);
 }
 
 function withDomain({ host, record, limits }: OrderState, fullAtMs: number, nowMs: number): Limits {
@@ -101,6 +101,6 @@ function withDomain({ host, record, limits }: OrderState, fullAtMs: number, nowM
 	const entries = Object.entries({ ...limits.domainsFullAtMs, [registeredDomain(host)]: fullAtMs });
 	return {
 		...limits,
-		domainsFullAtMs: Object.fromEntries(entries.filter(([, each]) => (numberOf(each) ?? 0) > nowMs)),
+		domainsFullAtMs: Object.fromEntries(entries.filter(([, each]) => (asNumber(each) ?? 0) > nowMs)),
 	};
 }

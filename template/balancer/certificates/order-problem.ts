@@ -1,5 +1,5 @@
 import { allowedAtMs, type OrderState } from "./order-limits.ts";
-import { timeText } from "./pair.ts";
+import { formatUtcTime } from "./pair.ts";
 
 /**
  * Explains why a certificate that is due has not been issued. The text comes from the shared records, so that every
@@ -12,11 +12,11 @@ export function orderProblem(state: OrderState, nowMs: number, ownProblem: strin
 
 	const limitedMs = order === undefined ? allowedAtMs(state) : 0;
 	const nextMs = Math.max(order?.resumeAtMs ?? retryAtMs, pausedUntilMs, limitedMs);
-	const next = nextMs > nowMs ? `; the next attempt is at ${timeText(nextMs)}` : "";
+	const nextAttempt = nextMs > nowMs ? `; the next attempt is at ${formatUtcTime(nextMs)}` : "";
 
 	if (ownProblem !== undefined) return ownProblem;
 	if (dnsProblem !== undefined) return dnsProblem;
 	if (checkProblem !== undefined) return failure === undefined ? checkProblem : `${checkProblem}; ${failure}`;
-	if (problem !== undefined || failure !== undefined) return `${problem ?? failure}${next}`;
-	return limitedMs > nowMs ? `waiting because of the CA's rate limits${next}` : undefined;
+	if (problem !== undefined || failure !== undefined) return `${problem ?? failure}${nextAttempt}`;
+	return limitedMs > nowMs ? `waiting because of the CA's rate limits${nextAttempt}` : undefined;
 }

@@ -1,4 +1,4 @@
-import { type JsonObject, listOf, numberOf, objectOf, textOf } from "../../../lib/json/json-object.ts";
+import { type JsonObject, asList, asNumber, asObject, asString } from "../../../lib/json/json-object.ts";
 import type { OrderedCertificate } from "./copies.ts";
 
 /** Describes a stored certificate. */
@@ -64,30 +64,30 @@ const hostRecords = new WeakMap<JsonObject, HostRecord>();
 /**
  * Parses a host record. Fields of the wrong type are treated as missing, because operators can write these keys too.
  */
-export function hostRecordOf(stored: JsonObject | undefined): HostRecord {
+export function parseHostRecord(stored: JsonObject | undefined): HostRecord {
 	if (stored === undefined) return {};
 
 	const record = hostRecords.get(stored) ?? {
-		certificate: certificateOf(objectOf(stored["certificate"])),
-		order: orderOf(objectOf(stored["order"])),
-		checkProblem: textOf(stored["checkProblem"]),
-		dnsProblem: textOf(stored["dnsProblem"]),
-		uncheckedAtMs: numberOf(stored["uncheckedAtMs"]),
-		uncheckedOrders: numberOf(stored["uncheckedOrders"]),
-		orderProblem: textOf(stored["orderProblem"]),
-		failures: numberOf(stored["failures"]),
-		retryAtMs: numberOf(stored["retryAtMs"]),
-		failedMs: listOf(stored["failedMs"]).flatMap((each) => numberOf(each) ?? []),
-		issuedFullAtMs: numberOf(stored["issuedFullAtMs"]),
+		certificate: parseStoredCertificate(asObject(stored["certificate"])),
+		order: parseOpenOrder(asObject(stored["order"])),
+		checkProblem: asString(stored["checkProblem"]),
+		dnsProblem: asString(stored["dnsProblem"]),
+		uncheckedAtMs: asNumber(stored["uncheckedAtMs"]),
+		uncheckedOrders: asNumber(stored["uncheckedOrders"]),
+		orderProblem: asString(stored["orderProblem"]),
+		failures: asNumber(stored["failures"]),
+		retryAtMs: asNumber(stored["retryAtMs"]),
+		failedMs: asList(stored["failedMs"]).flatMap((each) => asNumber(each) ?? []),
+		issuedFullAtMs: asNumber(stored["issuedFullAtMs"]),
 	};
 
 	hostRecords.set(stored, record);
 	return record;
 }
 
-function certificateOf(stored: JsonObject): StoredCertificate | undefined {
-	const id = textOf(stored["id"]);
-	const time = (field: string) => numberOf(stored[field]) ?? 0;
+function parseStoredCertificate(stored: JsonObject): StoredCertificate | undefined {
+	const id = asString(stored["id"]);
+	const time = (field: string) => asNumber(stored[field]) ?? 0;
 	if (id === undefined) return undefined;
 
 	return {
@@ -95,8 +95,8 @@ function certificateOf(stored: JsonObject): StoredCertificate | undefined {
 		notBeforeMs: time("notBeforeMs"),
 		notAfterMs: time("notAfterMs"),
 		renewAtMs: time("renewAtMs"),
-		renewalId: textOf(stored["renewalId"]),
-		askAtMs: numberOf(stored["askAtMs"]),
+		renewalId: asString(stored["renewalId"]),
+		askAtMs: asNumber(stored["askAtMs"]),
 	};
 }
 
@@ -108,27 +108,27 @@ export function isToken(value: unknown): value is string {
 	return typeof value === "string" && /^[\w-]{16,256}$/.test(value);
 }
 
-function orderOf(stored: JsonObject): OpenOrder | undefined {
-	const [url, sealedKey] = [textOf(stored["url"]), textOf(stored["sealedKey"])];
+function parseOpenOrder(stored: JsonObject): OpenOrder | undefined {
+	const [url, sealedKey] = [asString(stored["url"]), asString(stored["sealedKey"])];
 	if (url === undefined || sealedKey === undefined) return undefined;
 
 	return {
 		url,
 		sealedKey,
 		challenge: (["dns-01", "http-01"] as const).find((each) => each === stored["challenge"]),
-		tokens: stored["tokens"] === undefined ? undefined : listOf(stored["tokens"]).filter(isToken),
-		startedMs: numberOf(stored["startedMs"]) ?? 0,
-		resumeAtMs: numberOf(stored["resumeAtMs"]) ?? 0,
+		tokens: stored["tokens"] === undefined ? undefined : asList(stored["tokens"]).filter(isToken),
+		startedMs: asNumber(stored["startedMs"]) ?? 0,
+		resumeAtMs: asNumber(stored["resumeAtMs"]) ?? 0,
 	};
 }
 
-export function limitsOf(stored: JsonObject = {}): Limits {
+export function parseOrderLimits(stored: JsonObject = {}): Limits {
 	return {
-		ordersFullAtMs: numberOf(stored["ordersFullAtMs"]),
-		domainsFullAtMs: objectOf(stored["domainsFullAtMs"]),
-		pausedUntilMs: numberOf(stored["pausedUntilMs"]),
-		pauses: numberOf(stored["pauses"]),
-		problem: textOf(stored["problem"]),
+		ordersFullAtMs: asNumber(stored["ordersFullAtMs"]),
+		domainsFullAtMs: asObject(stored["domainsFullAtMs"]),
+		pausedUntilMs: asNumber(stored["pausedUntilMs"]),
+		pauses: asNumber(stored["pauses"]),
+		problem: asString(stored["problem"]),
 	};
 }
 

@@ -10,14 +10,14 @@ const pemBytesMax = 14_000;
  * affect all other hosts too.
  */
 export function checkedPem(chain: readonly X509Certificate[], key: KeyObject): string {
-	const pem = pairText(chain, key);
-	const refusal = opensslRefusal([pem]);
-	if (refusal !== undefined) throw unusable(refusal);
+	const pem = formatPemPair(chain, key);
+	const rejection = opensslRejection([pem]);
+	if (rejection !== undefined) throw unusable(rejection);
 	return pem;
 }
 
 /** Like `checkedPem`, but without the OpenSSL check. The caller must pass the result to `opensslRejection`. */
-export function pairText(chain: readonly X509Certificate[], key: KeyObject): string {
+export function formatPemPair(chain: readonly X509Certificate[], key: KeyObject): string {
 	if (chain[0]?.checkPrivateKey(key) !== true) throw unusable("its private key does not match");
 
 	const pem = chain.map((each) => each.toString()).join("") + privateKeyText(key);
@@ -26,7 +26,7 @@ export function pairText(chain: readonly X509Certificate[], key: KeyObject): str
 }
 
 /** Loads the chains of these pairs into one TLS context. If OpenSSL rejects one of them, returns the reason. */
-export function opensslRefusal(pems: readonly string[]): string | undefined {
+export function opensslRejection(pems: readonly string[]): string | undefined {
 	try {
 		// Debian and other systems run OpenSSL at this security level, which rejects SHA-1 and RSA keys shorter than 2,048
 		// bits.
@@ -45,14 +45,14 @@ export function privateKeyText(key: KeyObject): string {
  * Returns the hosts and wildcards that a certificate covers. The common name counts only if there are no alternative
  * names.
  */
-export function namesOf({ subjectAltName = "", subject = "" }: X509Certificate): readonly string[] {
+export function certificateNames({ subjectAltName = "", subject = "" }: X509Certificate): readonly string[] {
 	const found = [...subjectAltName.matchAll(/(?:^|, )(?:DNS|IP Address):([\w*.-]+)(?=,|$)/g)];
 	const matches = found.length > 0 ? found : [...subject.matchAll(/^CN=([\w*.-]+)$/gm)];
 	return matches.map(([, name = ""]) => name.toLowerCase());
 }
 
 /** Formats a time for a message, such as `2030-01-31 12:00 UTC`. */
-export function timeText(epochMs: number): string {
+export function formatUtcTime(epochMs: number): string {
 	return `${new Date(epochMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
 }
 

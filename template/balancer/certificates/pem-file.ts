@@ -10,7 +10,7 @@ export interface PemFile {
 	readonly problem: string | undefined;
 }
 
-const block = /-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----/gs;
+const pemBlock = /-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----/gs;
 
 /**
  * Parses PEM in UTF-8 or UTF-16, or a certificate in DER. The PEM may have any line endings, indentation and
@@ -24,7 +24,7 @@ export function parsePemFile(bytes: Buffer): PemFile {
 	const certificates: X509Certificate[] = [];
 	const keys: KeyObject[] = [];
 	let problem: string | undefined;
-	const blocks = [...text.matchAll(block)];
+	const blocks = [...text.matchAll(pemBlock)];
 	for (const [, label = "", body = ""] of blocks) {
 		const pem = `-----BEGIN ${label}-----\n${body.trim().split(/\s+/).join("\n")}\n-----END ${label}-----\n`;
 		try {

@@ -1,9 +1,9 @@
 /** Marks certificates as due. The balancers then renew them as usual, within the rate limits. */
-import { wildcardOf } from "../../../lib/routes/index.ts";
-import { hostRecordOf } from "./order-records.ts";
+import { wildcardForHost } from "../../../lib/routes/index.ts";
+import { parseHostRecord } from "./order-records.ts";
 import { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
-import { domainSubjectsOf } from "./subjects.ts";
+import { coveringDomainSubjects } from "./subjects.ts";
 import type { CertificateDependencies } from "./types.ts";
 
 export type CommandDependencies = Pick<CertificateDependencies, "client" | "clock" | "random">;
@@ -24,10 +24,10 @@ export function commandStore(deps: CommandDependencies): Store {
 export async function renewHost(host: string, deps: CommandDependencies): Promise<RequestedRenewals> {
 	const store = commandStore(deps);
 	const keys = await store.list(storeKeys.hosts);
-	const wildcard = wildcardOf(host) ?? host;
+	const wildcard = wildcardForHost(host) ?? host;
 
-	for (const candidates of [[host, ...domainSubjectsOf(host)], [wildcard]]) {
-		const matching = keys.filter((key) => candidates.includes(subjectOf(key)));
+	for (const candidates of [[host, ...coveringDomainSubjects(host)], [wildcard]]) {
+		const matching = keys.filter((key) => candidates.includes(subjectFromKey(key)));
 		const subjects = await markDue(matching, store, { dropsOrders: false });
 		if (subjects.length > 0) return { subjects, hasImports: false };
 	}
@@ -53,11 +53,11 @@ async function markDue(
 
 	for (const key of keys) {
 		await store.update([key], () => {
-			const record = hostRecordOf(store.get(key));
+			const record = parseHostRecord(store.get(key));
 			const order = dropsOrders ? undefined : record.order;
 			if (record.certificate === undefined) return order === record.order ? undefined : { [key]: { ...record, order } };
 
-			subjects.add(subjectOf(key));
+			subjects.add(subjectFromKey(key));
 			return { [key]: { ...record, order, certificate: { ...record.certificate, renewAtMs: 0 } } };
 		});
 	}
@@ -75,6 +75,6 @@ function markImportsDue(names: readonly string[], store: Store): Promise<boolean
 	);
 }
 
-function subjectOf(key: string): string {
+function subjectFromKey(key: string): string {
 	return key.slice(storeKeys.hosts.length, key.lastIndexOf("/"));
 }

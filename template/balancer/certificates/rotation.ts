@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
 import { kvText } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { textOf } from "../../../lib/json/json-object.ts";
+import { asString } from "../../../lib/json/json-object.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
 import { accountKind, retiredAccountKeys } from "./acme/account-key.ts";
 import { localCaKind } from "./local-ca.ts";
@@ -21,7 +21,7 @@ export interface RotationOptions extends CommandDependencies {
 }
 
 export interface Rotation extends RequestedRenewals {
-	readonly hasLocalAuthority: boolean;
+	readonly hasLocalCa: boolean;
 }
 
 type Opener = Pick<Secret, "open">;
@@ -68,7 +68,7 @@ export async function rotateRouteKeys(options: RotationOptions): Promise<Rotatio
 	const renewals = await renewAll(store);
 
 	await rm(journal, { force: true });
-	return { ...renewals, hasLocalAuthority: store.get(localAuthority) !== undefined };
+	return { ...renewals, hasLocalCa: store.get(localAuthority) !== undefined };
 }
 
 async function readPreviousKeys(keyFile: string, journal: string): Promise<readonly string[]> {
@@ -123,8 +123,8 @@ function accountChanges(store: Store, previous: Opener, next: Secret): Changes {
 	const record = store.get(account);
 	if (record === undefined) return {};
 
-	const present = previous.open(textOf(record["sealed"]), account + textOf(record["publicPart"]));
-	const keys = [present ?? [], retiredAccountKeys(record, previous)].flat().slice(0, retiredKeysMax);
+	const currentKey = previous.open(asString(record["sealed"]), account + asString(record["publicPart"]));
+	const keys = [currentKey ?? [], retiredAccountKeys(record, previous)].flat().slice(0, retiredKeysMax);
 
 	const retired = keys.map((key) => next.seal(key, account));
 	return sharedKeyChanges(accountKind, accountKind.create(), next, { retired });

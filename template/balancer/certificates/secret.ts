@@ -2,7 +2,7 @@ import { link } from "node:fs/promises";
 import { openAesGcm, sealAesGcm } from "../../../lib/crypto/index.ts";
 import type { Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { textOf } from "../../../lib/json/json-object.ts";
+import { asString } from "../../../lib/json/json-object.ts";
 import { readTextFile, stageFile } from "../../../lib/node/index.ts";
 import type { Records } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
@@ -39,7 +39,7 @@ export class Secret {
 
 	/** Returns whether the shared records were sealed with this secret. */
 	fits(records: Records): boolean {
-		return this.open(textOf(records.get(storeKeys.secretCheck)?.["sealed"]), storeKeys.secretCheck) !== undefined;
+		return this.open(asString(records.get(storeKeys.secretCheck)?.["sealed"]), storeKeys.secretCheck) !== undefined;
 	}
 }
 

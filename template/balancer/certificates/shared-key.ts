@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { DiscoError } from "../../../lib/errors.ts";
-import { textOf } from "../../../lib/json/json-object.ts";
+import { asString } from "../../../lib/json/json-object.ts";
 import type { Copies, SharedKey } from "./copies.ts";
 import type { Secret } from "./secret.ts";
 import type { Changes, Records } from "./store.ts";
@@ -23,23 +23,23 @@ export interface KeyKind {
  * Returns a key that all balancers share. The first balancer that needs it creates it. If the agent has lost it, it is
  * restored from the copy on disk, so that clients do not have to trust a new CA. Error: `CERTIFICATE_STORE`.
  */
-export async function sharedKey(kind: KeyKind, { records, secret, copies }: KeySharing): Promise<SharedKey> {
+export async function ensureSharedKey(kind: KeyKind, { records, secret, copies }: KeySharing): Promise<SharedKey> {
 	const { key } = kind;
 	const copy = copies.get(basename(key));
-	const stored = () => textOf(records.get(key)?.["publicPart"]);
+	const storedPublicPart = () => asString(records.get(key)?.["publicPart"]);
 	const isUsable = (publicPart: string | undefined) =>
 		publicPart !== undefined && kind.isExpired?.(publicPart) !== true;
 
-	if (!isUsable(stored())) {
+	if (!isUsable(storedPublicPart())) {
 		const replacement = copy !== undefined && isUsable(copy.publicPart) ? copy : kind.create();
 		const changes = sharedKeyChanges(kind, replacement, secret);
-		await records.update([key], () => (isUsable(stored()) ? undefined : changes));
+		await records.update([key], () => (isUsable(storedPublicPart()) ? undefined : changes));
 	}
 
-	const publicPart = stored() ?? "";
+	const publicPart = storedPublicPart() ?? "";
 	if (copy?.publicPart === publicPart) return copy;
 
-	const privateKey = secret.open(textOf(records.get(key)?.["sealed"]), key + publicPart);
+	const privateKey = secret.open(asString(records.get(key)?.["sealed"]), key + publicPart);
 	if (privateKey === undefined) throw new DiscoError("CERTIFICATE_STORE", `the key ${key} is damaged; delete it`);
 	const opened = { publicPart, privateKey };
 	await copies.set(basename(key), opened);

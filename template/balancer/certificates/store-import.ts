@@ -2,7 +2,7 @@ import { chownSync, existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { hashOf } from "./copies.ts";
+import { shortHash } from "./copies.ts";
 import { type CommandDependencies, commandStore } from "./renewal-requests.ts";
 import { readKey, Secret, sharedSecret } from "./secret.ts";
 import type { Store } from "./store.ts";
@@ -26,8 +26,8 @@ export async function storeImport(certificates: readonly HostCertificate[], opti
 	const { imports, secretCheck } = storeKeys;
 	const store = commandStore(options);
 
-	const read = () => store.update([secretCheck, imports], () => undefined);
-	await read();
+	const refresh = () => store.update([secretCheck, imports], () => undefined);
+	await refresh();
 	const keyFile = await chooseKeyFile(keyFiles, store, random);
 	if (dry) return;
 
@@ -35,20 +35,20 @@ export async function storeImport(certificates: readonly HostCertificate[], opti
 	const written: Record<string, number> = {};
 	try {
 		for (const { pem, notAfterMs } of certificates) {
-			const key = storeKeys.imported(hashOf(pem));
+			const key = storeKeys.imported(shortHash(pem));
 			await client.kv.put(key, secret.seal(pem, key));
-			written[hashOf(pem)] = notAfterMs;
+			written[shortHash(pem)] = notAfterMs;
 		}
 		await store.update([imports], () => ({ [imports]: { ...store.get(imports), ...written } }));
 	} catch (error) {
 		try {
 			// The list may have been written even though the response was lost.
-			await read();
+			await refresh();
 			const unlisted = Object.keys(written).filter((id) => store.get(imports)?.[id] === undefined);
 			for (const id of unlisted) await client.kv.delete(storeKeys.imported(id));
 		} catch (cause) {
-			const rest = `unused keys may remain under ${storeKeys.imported("")}; run the import again`;
-			throw new DiscoError("CERTIFICATE_STORE", `${errorMessage(error)}; ${rest}`, { cause });
+			const advice = `unused keys may remain under ${storeKeys.imported("")}; run the import again`;
+			throw new DiscoError("CERTIFICATE_STORE", `${errorMessage(error)}; ${advice}`, { cause });
 		}
 		throw error;
 	}
@@ -69,8 +69,8 @@ async function chooseKeyFile(paths: readonly string[], store: Store, random: Ran
 	}
 
 	// The balancer in disco-all does not create a key file until it has a route.
-	const created = isFirst && reasons.length === 0 ? paths.find((path) => existsSync(dirname(path))) : undefined;
-	if (created !== undefined) return created;
+	const newPath = isFirst && reasons.length === 0 ? paths.find((path) => existsSync(dirname(path))) : undefined;
+	if (newPath !== undefined) return newPath;
 
 	const reason = reasons.join("; ") || `no key file found at ${paths.join(" or ")}`;
 	throw new DiscoError(

@@ -29,7 +29,7 @@ const attemptsMax = 5;
 
 /** Watches and updates the shared records in the KV store. */
 export class Store implements Records {
-	readonly #world: Omit<CertificateDependencies, "log">;
+	readonly #deps: Omit<CertificateDependencies, "log">;
 	readonly #signal: AbortSignal;
 	#entries = new Map<string, Entry>();
 	/**
@@ -41,7 +41,7 @@ export class Store implements Records {
 	#problem: string | undefined;
 
 	constructor(deps: Omit<CertificateDependencies, "log">, signal: AbortSignal) {
-		this.#world = deps;
+		this.#deps = deps;
 		this.#signal = signal;
 	}
 
@@ -64,7 +64,7 @@ export class Store implements Records {
 
 	/** Resolves after the signal has been aborted. */
 	async follow(signal: AbortSignal): Promise<void> {
-		const { client, clock, random, onChange } = this.#world;
+		const { client, clock, random, onChange } = this.#deps;
 
 		const read = async (query: Parameters<typeof client.kv.list>[1]) => {
 			this.#touched.clear();
@@ -74,7 +74,7 @@ export class Store implements Records {
 			// values.
 			if (this.#problem !== undefined) this.#entries.clear();
 			this.#problem = undefined;
-			if (this.#take(response.value, response.index) || !this.#isRead) {
+			if (this.#replaceEntries(response.value, response.index) || !this.#isRead) {
 				this.#isRead = true;
 				onChange();
 			}
@@ -92,37 +92,37 @@ export class Store implements Records {
 
 	/** Returns the value of a key that is not watched. */
 	async text(key: string): Promise<string | undefined> {
-		const { value } = await this.#world.client.kv.get(key, { signal: this.#signal });
+		const { value } = await this.#deps.client.kv.get(key, { signal: this.#signal });
 		return value && kvText(value);
 	}
 
 	/** Asks the leader for the keys under a prefix. */
 	async list(prefix: string): Promise<readonly string[]> {
-		const { value } = await this.#world.client.kv.keys(prefix, { signal: this.#signal, consistency: "consistent" });
+		const { value } = await this.#deps.client.kv.keys(prefix, { signal: this.#signal, consistency: "consistent" });
 		return value;
 	}
 
 	update(keys: readonly string[], change: () => Changes | undefined): Promise<boolean> {
-		const run = () => this.#update(keys, change).finally(this.#world.onChange);
+		const run = () => this.#update(keys, change).finally(this.#deps.onChange);
 		const result = this.#queue.then(run, run);
 		this.#queue = result;
 		return result;
 	}
 
 	async #update(keys: readonly string[], change: () => Changes | undefined): Promise<boolean> {
-		const { client } = this.#world;
+		const { client } = this.#deps;
 		const signal = this.#signal;
 
 		for (let attempt = 1; ; attempt++) {
 			for (const key of keys) {
 				const { value } = await client.kv.get(key, { signal, consistency: "consistent" });
-				this.#set(key, value && this.#entryOf(value));
+				this.#set(key, value && this.#toEntry(value));
 			}
 
 			const changes = change();
 			if (changes === undefined) return false;
 
-			const operations = Object.entries(changes).map(([key, value]) => this.#operation(key, value));
+			const operations = Object.entries(changes).map(([key, value]) => this.#toOperation(key, value));
 			const result = await client.txn.kv(operations, { signal });
 			if (result.committed) {
 				for (const { key, value } of operations.filter((each) => keys.includes(each.key))) {
@@ -138,7 +138,7 @@ export class Store implements Records {
 		}
 	}
 
-	#operation(key: string, content: Changes[string]): TxnKvOperation {
+	#toOperation(key: string, content: Changes[string]): TxnKvOperation {
 		const index = this.#entries.get(key)?.index ?? 0;
 		const isWatched = key.startsWith(storeKeys.watched);
 		if (content === undefined) return isWatched ? { verb: "delete-cas", key, index } : { verb: "delete", key };
@@ -152,15 +152,15 @@ export class Store implements Records {
 		else this.#entries.set(key, entry);
 	}
 
-	#entryOf(pair: KvPair): Entry {
+	#toEntry(pair: KvPair): Entry {
 		const known = this.#entries.get(pair.Key);
 		return known?.index === pair.ModifyIndex ? known : { index: pair.ModifyIndex, value: parseObject(kvText(pair)) };
 	}
 
 	/** Replaces the entries with the result of a blocking query. Returns whether anything has changed. */
-	#take(pairs: readonly KvPair[], index: number): boolean {
+	#replaceEntries(pairs: readonly KvPair[], index: number): boolean {
 		const previous = this.#entries;
-		const entries = new Map(pairs.map((pair) => [pair.Key, this.#entryOf(pair)]));
+		const entries = new Map(pairs.map((pair) => [pair.Key, this.#toEntry(pair)]));
 
 		for (const key of this.#touched) {
 			const entry = previous.get(key);

@@ -12,7 +12,7 @@ export function namesIn(subject: string): readonly string[] {
 }
 
 /** Returns the domain subjects whose certificates would cover a host. */
-export function domainSubjectsOf(host: string): readonly string[] {
+export function coveringDomainSubjects(host: string): readonly string[] {
 	return [host.slice(host.indexOf(".") + 1), host].map(domainSubject);
 }
 

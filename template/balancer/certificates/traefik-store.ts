@@ -1,10 +1,10 @@
 import { isIP } from "node:net";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { listOf, objectOf, textOf } from "../../../lib/json/json-object.ts";
+import { asList, asObject, asString } from "../../../lib/json/json-object.ts";
 import { quoteShort } from "../../../lib/text/index.ts";
 import { type ImportedCertificate, importedCertificate } from "./imported.ts";
 import { isLocalName } from "./local-names.ts";
-import { checkedPem, timeText } from "./pair.ts";
+import { checkedPem, formatUtcTime } from "./pair.ts";
 import { parsePemFile } from "./pem-file.ts";
 
 const certificatesMax = 5_000;
@@ -15,14 +15,14 @@ const certificatesMax = 5_000;
  */
 export function readTraefikStore(document: unknown, nowMs: number) {
 	// Traefik 1 has no resolvers, so its certificates are at the top level.
-	const resolvers = [document, ...Object.values(objectOf(document))];
+	const resolvers = [document, ...Object.values(asObject(document))];
 	const lists = resolvers
 		.map((each) => field(each, "certificates"))
 		.filter((each) => each === null || Array.isArray(each));
 	if (lists.length === 0)
 		throw new DiscoError("IMPORT_INVALID", 'the file is not a Traefik acme.json: it has no "Certificates" list');
 
-	const entries = lists.flatMap(listOf);
+	const entries = lists.flatMap(asList);
 	if (entries.length > certificatesMax)
 		throw new DiscoError(
 			"IMPORT_INVALID",
@@ -31,13 +31,13 @@ export function readTraefikStore(document: unknown, nowMs: number) {
 
 	const byPem = new Map<string, ImportedCertificate>();
 	const leftOut: string[] = [];
-	for (const [at, entry] of entries.entries()) {
+	for (const [index, entry] of entries.entries()) {
 		try {
-			const certificate = certificateOf(entry, nowMs);
+			const certificate = parseCertificateEntry(entry, nowMs);
 			byPem.set(certificate.pem, certificate);
 		} catch (error) {
-			const name = textOf(field(field(entry, "domain"), "main"));
-			leftOut.push(`certificate ${name === undefined ? at + 1 : `for ${quoteShort(name)}`}: ${errorMessage(error)}`);
+			const name = asString(field(field(entry, "domain"), "main"));
+			leftOut.push(`certificate ${name === undefined ? index + 1 : `for ${quoteShort(name)}`}: ${errorMessage(error)}`);
 		}
 	}
 
@@ -46,11 +46,11 @@ export function readTraefikStore(document: unknown, nowMs: number) {
 
 /** Looks up a field case-insensitively, because the case differs between Traefik versions. */
 function field(value: unknown, name: string): unknown {
-	return Object.entries(objectOf(value)).find(([key]) => key.toLowerCase() === name)?.[1];
+	return Object.entries(asObject(value)).find(([key]) => key.toLowerCase() === name)?.[1];
 }
 
-function certificateOf(entry: unknown, nowMs: number): ImportedCertificate {
-	const read = (name: string) => parsePemFile(Buffer.from(textOf(field(entry, name)) ?? "", "base64"));
+function parseCertificateEntry(entry: unknown, nowMs: number): ImportedCertificate {
+	const read = (name: string) => parsePemFile(Buffer.from(asString(field(entry, name)) ?? "", "base64"));
 	const { certificates: chain, problem } = read("certificate");
 	const [[leaf], [key]] = [chain, read("key").keys];
 	if (leaf === undefined || problem !== undefined) throw new Error("its chain is missing or damaged");
@@ -59,8 +59,8 @@ function certificateOf(entry: unknown, nowMs: number): ImportedCertificate {
 	if (/\(STAGING\)|Fake LE /.test(leaf.issuer)) throw new Error("it is from a staging CA, which browsers do not trust");
 	const certificate = importedCertificate(checkedPem(chain, key));
 	const notBeforeMs = Date.parse(leaf.validFrom);
-	if (certificate.notAfterMs <= nowMs) throw new Error(`it expired on ${timeText(certificate.notAfterMs)}`);
-	if (nowMs < notBeforeMs) throw new Error(`it is not valid before ${timeText(notBeforeMs)}`);
+	if (certificate.notAfterMs <= nowMs) throw new Error(`it expired on ${formatUtcTime(certificate.notAfterMs)}`);
+	if (nowMs < notBeforeMs) throw new Error(`it is not valid before ${formatUtcTime(notBeforeMs)}`);
 	if (certificate.names.every((name) => isLocalName(name) || isIP(name) !== 0))
 		throw new Error("it has no public name, and local names use disco's local CA");
 

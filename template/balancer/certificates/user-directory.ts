@@ -4,7 +4,7 @@ import { inSlices } from "../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../lib/async/steps.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import { readBytesSync } from "../../../lib/node/index.ts";
-import { wildcardOf } from "../../../lib/routes/index.ts";
+import { wildcardForHost } from "../../../lib/routes/index.ts";
 import { type PemFile, parsePemFile } from "./pem-file.ts";
 import type { CertificateDependencies } from "./types.ts";
 import { pairFiles, type UserPair, type UserPairs } from "./user-pairs.ts";
@@ -13,14 +13,14 @@ const entriesMax = 10_000;
 /** Deep enough to reach `live/NAME/fullchain.pem` in certbot's directory. */
 const depthMax = 2;
 const fileBytesMax = 1024 * 1024;
-const extension = /\.(?:pem|crt|cer|cert|key|ca-bundle|der|pfx|p12)$/i;
+const certificateExtension = /\.(?:pem|crt|cer|cert|key|ca-bundle|der|pfx|p12)$/i;
 
 type VersionedFile = PemFile & { readonly version: string };
 
 /** The certificates in the `-certificates` directory. */
 export class UserDirectory {
 	readonly #dir: string;
-	readonly #world: Pick<CertificateDependencies, "clock" | "log">;
+	readonly #deps: Pick<CertificateDependencies, "clock" | "log">;
 	#files = new Map<string, VersionedFile>();
 	#found: UserPairs = { pairs: new Map(), problems: new Map() };
 	/** Pairs that are still in use even though their files are now broken. */
@@ -30,7 +30,7 @@ export class UserDirectory {
 
 	constructor(dir: string, deps: Pick<CertificateDependencies, "clock" | "log">) {
 		this.#dir = dir;
-		this.#world = deps;
+		this.#deps = deps;
 	}
 
 	/** Why the directory or one of its files cannot be read. An unreadable file could belong to any host. */
@@ -44,7 +44,7 @@ export class UserDirectory {
 	 */
 	find(host: string, nowMs: number): { readonly pair: UserPair | undefined; readonly problem: string | undefined } {
 		const { pairs, problems } = this.#found;
-		const wildcard = wildcardOf(host) ?? "";
+		const wildcard = wildcardForHost(host) ?? "";
 		const candidates = [...(pairs.get(host) ?? []), ...(pairs.get(wildcard) ?? [])];
 		const pair = candidates.find((each) => each.notBeforeMs <= nowMs && nowMs < each.certificate.notAfterMs);
 		const problem = problems.get(host) ?? problems.get(wildcard);
@@ -60,19 +60,19 @@ export class UserDirectory {
 		const versions = new Map<string, string>();
 
 		try {
-			await inSlices(list(this.#dir, 0, { versions, entries: 0 }), this.#world.clock);
+			await inSlices(listFileVersions(this.#dir, 0, { versions, entries: 0 }), this.#deps.clock);
 			this.#problem = undefined;
 		} catch (error) {
 			this.#problem = `cannot read the -certificates directory: ${errorMessage(error)}`;
-			if (this.#problem !== previousProblem) this.#world.log.error(this.#problem);
+			if (this.#problem !== previousProblem) this.#deps.log.error(this.#problem);
 			return;
 		}
 
 		const isSame = ([path, version]: readonly [string, string]) => this.#files.get(path)?.version === version;
 		if (versions.size === this.#files.size && [...versions].every(isSame)) return;
 
-		const files = await inSlices(this.#readChanged(versions), this.#world.clock);
-		this.#found = this.#merge(await inSlices(pairFiles(files), this.#world.clock), files);
+		const files = await inSlices(this.#readChanged(versions), this.#deps.clock);
+		this.#found = this.#merge(await inSlices(pairFiles(files), this.#deps.clock), files);
 		this.#files = files;
 		const broken = [...files].find(([, { problem }]) => problem !== undefined);
 		this.#fileProblem = broken && `cannot use ${broken[0]}: ${broken[1].problem}`;
@@ -99,7 +99,7 @@ export class UserDirectory {
 			file = { certificates: [], keys: [], problem: errorMessage(error) };
 		}
 
-		if (file.problem !== undefined) this.#world.log.warn(`cannot use ${path}: ${file.problem}`);
+		if (file.problem !== undefined) this.#deps.log.warn(`cannot use ${path}: ${file.problem}`);
 		return file;
 	}
 
@@ -119,7 +119,7 @@ export class UserDirectory {
 
 		for (const [name, problem] of next.problems) {
 			if (!next.pairs.has(name) && this.#found.problems.get(name) !== problem)
-				this.#world.log.warn(problem, { host: name });
+				this.#deps.log.warn(problem, { host: name });
 		}
 
 		for (const [name, found] of pairs) pairs.set(name, found.toSorted(byPreference));
@@ -135,7 +135,7 @@ function byPreference({ certificate: one }: UserPair, { certificate: other }: Us
  * Collects each file's path with a version string that changes with its content. Follows symlinks and skips hidden
  * names.
  */
-function* list(
+function* listFileVersions(
 	dir: string,
 	depth: number,
 	found: { readonly versions: Map<string, string>; entries: number },
@@ -147,8 +147,8 @@ function* list(
 		const path = join(dir, name);
 		try {
 			const stats = statSync(path);
-			if (stats.isDirectory() && depth < depthMax) yield* list(path, depth + 1, found);
-			else if (stats.isFile() && extension.test(name))
+			if (stats.isDirectory() && depth < depthMax) yield* listFileVersions(path, depth + 1, found);
+			else if (stats.isFile() && certificateExtension.test(name))
 				found.versions.set(path, `${stats.ino} ${stats.size} ${stats.ctimeMs}`);
 		} catch (error) {
 			if (errorCode(error) === undefined) throw error;

@@ -7,7 +7,7 @@ import { createClient } from "../../../client/index.ts";
 import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { createCa, createKeyPair, publicKeyOf, signCa, signCertificate } from "../../../lib/x509/index.ts";
+import { createCa, createKeyPair, exportPublicKey, signCa, signCertificate } from "../../../lib/x509/index.ts";
 import { createCertificates } from "./index.ts";
 import { UserDirectory } from "./user-directory.ts";
 
@@ -26,7 +26,7 @@ const middle = {
 
 function issue(dnsNames: readonly string[], days = 10, key = createKeyPair().privateKey) {
 	const cert = signCertificate(middle, {
-		publicKey: publicKeyOf(key),
+		publicKey: exportPublicKey(key),
 		subject: { commonName: "ignored.example.com", dnsNames },
 		days,
 		nowMs,

@@ -2,7 +2,7 @@ import { createPublicKey, type KeyObject, type X509Certificate } from "node:cryp
 import { dirname } from "node:path";
 import type { Steps } from "../../../lib/async/steps.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { namesOf, opensslRefusal, pairText } from "./pair.ts";
+import { certificateNames, opensslRejection, formatPemPair } from "./pair.ts";
 import type { PemFile } from "./pem-file.ts";
 import type { HostCertificate } from "./types.ts";
 
@@ -32,7 +32,7 @@ const chainLengthMax = 8;
 const chainsPerCheck = 32;
 /** Exporting and checking are slow, so their results are cached for files that have not changed. */
 const publicKeys = new WeakMap<KeyObject | X509Certificate, string>();
-const texts = new WeakMap<X509Certificate, { readonly chain: string; readonly pem: string }>();
+const pemCache = new WeakMap<X509Certificate, { readonly chain: string; readonly pem: string }>();
 const accepted = new WeakMap<X509Certificate, string>();
 
 /**
@@ -40,19 +40,19 @@ const accepted = new WeakMap<X509Certificate, string>();
  */
 export function* pairFiles(files: ReadonlyMap<string, PemFile>): Steps<UserPairs> {
 	const problems = new Map<string, string>();
-	const refuse = (path: string, leaf: X509Certificate, reason: string) => {
-		for (const name of namesOf(leaf)) problems.set(name, `cannot use ${path}: ${reason}`);
+	const reject = (path: string, leaf: X509Certificate, reason: string) => {
+		for (const name of certificateNames(leaf)) problems.set(name, `cannot use ${path}: ${reason}`);
 	};
 
-	const candidates = yield* findCandidates(files, refuse);
+	const candidates = yield* findCandidates(files, reject);
 	const unchecked = candidates.filter(({ leaf, pem }) => accepted.get(leaf) !== pem);
 	while (unchecked.length > 0) {
 		const batch = unchecked.splice(0, chainsPerCheck);
-		const areAllUsable = opensslRefusal(batch.map(({ pem }) => pem)) === undefined;
+		const areAllUsable = opensslRejection(batch.map(({ pem }) => pem)) === undefined;
 		for (const { path, leaf, pem } of batch) {
-			const refusal = areAllUsable ? undefined : opensslRefusal([pem]);
-			if (refusal === undefined) accepted.set(leaf, pem);
-			else refuse(path, leaf, refusal);
+			const rejection = areAllUsable ? undefined : opensslRejection([pem]);
+			if (rejection === undefined) accepted.set(leaf, pem);
+			else reject(path, leaf, rejection);
 			yield;
 		}
 	}
@@ -62,7 +62,7 @@ export function* pairFiles(files: ReadonlyMap<string, PemFile>): Steps<UserPairs
 		if (accepted.get(leaf) !== pem) continue;
 		const notBeforeMs = Date.parse(leaf.validFrom);
 		const certificate = { source: "file", pem, notBeforeMs, notAfterMs: Date.parse(leaf.validTo) } as const;
-		for (const name of namesOf(leaf)) append(pairs, name, { path, notBeforeMs, certificate });
+		for (const name of certificateNames(leaf)) append(pairs, name, { path, notBeforeMs, certificate });
 		yield;
 	}
 	return { pairs, problems };
@@ -70,7 +70,7 @@ export function* pairFiles(files: ReadonlyMap<string, PemFile>): Steps<UserPairs
 
 function* findCandidates(
 	files: ReadonlyMap<string, PemFile>,
-	refuse: (path: string, leaf: X509Certificate, reason: string) => void,
+	reject: (path: string, leaf: X509Certificate, reason: string) => void,
 ): Steps<readonly Candidate[]> {
 	const caCerts = new Map<string, X509Certificate[]>();
 	for (const [path, file] of files) {
@@ -93,12 +93,12 @@ function* findCandidates(
 	for (const [path, { certificates, keys }] of files) {
 		const issuers = certificates.length > 1 ? certificates : (caCerts.get(dirname(path)) ?? []);
 		for (const leaf of certificates) {
-			if (namesOf(leaf).length === 0) continue;
+			if (certificateNames(leaf).length === 0) continue;
 			try {
 				const key = yield* findKey(leaf, keys);
-				candidates.push({ path, leaf, pem: pemOf(leaf, chainOf(leaf, issuers), key) });
+				candidates.push({ path, leaf, pem: cachedPem(leaf, buildChain(leaf, issuers), key) });
 			} catch (error) {
-				refuse(path, leaf, errorMessage(error));
+				reject(path, leaf, errorMessage(error));
 			}
 			yield;
 		}
@@ -117,7 +117,7 @@ function* indexKeys(files: ReadonlyMap<string, PemFile>): Steps<ReadonlyMap<stri
 }
 
 /** Returns the certificate and its issuers in order. The root is left out, because clients already have it. */
-function chainOf(leaf: X509Certificate, candidates: readonly X509Certificate[]): readonly X509Certificate[] {
+function buildChain(leaf: X509Certificate, candidates: readonly X509Certificate[]): readonly X509Certificate[] {
 	const chain = [leaf];
 	for (let last = leaf; chain.length < chainLengthMax; chain.push(last)) {
 		const child = last;
@@ -131,13 +131,13 @@ function chainOf(leaf: X509Certificate, candidates: readonly X509Certificate[]):
 	return chain;
 }
 
-function pemOf(leaf: X509Certificate, certificates: readonly X509Certificate[], key: KeyObject): string {
+function cachedPem(leaf: X509Certificate, certificates: readonly X509Certificate[], key: KeyObject): string {
 	const chain = certificates.map((each) => each.fingerprint256).join();
-	const known = texts.get(leaf);
+	const known = pemCache.get(leaf);
 	if (known?.chain === chain) return known.pem;
 
-	const pem = pairText(certificates, key);
-	texts.set(leaf, { chain, pem });
+	const pem = formatPemPair(certificates, key);
+	pemCache.set(leaf, { chain, pem });
 	return pem;
 }
 

@@ -1,15 +1,15 @@
 import { domainToASCII } from "node:url";
-import { retryAtMsOf } from "../../../lib/fetch/exchange.ts";
-import { type JsonObject, listOf, numberOf, objectOf, parseObject, textOf } from "../../../lib/json/json-object.ts";
-import { type HostChange, type HostProvider, hostsIn, isAddress, isHostType, type ZoneEntry } from "./host-records.ts";
-import { allPages, remembered, request } from "./http-api.ts";
-import { fromZoneText, plainName, type RecordType, zoneText } from "./message.ts";
+import { parseRetryAfter } from "../../../lib/fetch/exchange.ts";
+import { type JsonObject, asList, asNumber, asObject, parseObject, asString } from "../../../lib/json/json-object.ts";
+import { type HostChange, type HostProvider, hostsFromZoneEntries, isAddress, isHostType, type ZoneEntry } from "./host-records.ts";
+import { allPages, cachedBriefly, request } from "./http-api.ts";
+import { fromZoneText, plainName, type RecordType, toZoneText } from "./message.ts";
 import { publicServer } from "./name-servers.ts";
 import {
 	DnsError,
 	type DnsProvider,
-	innermost,
-	outage,
+	innermostZones,
+	outageError,
 	type ProviderDependencies,
 	ttlSeconds,
 	type Zone,
@@ -25,70 +25,70 @@ const goneCodes = [81_044];
 /** Cloudflare returns this code, with status 400, for a malformed credential. */
 const malformedCode = 6_003;
 /** The window of Cloudflare's rate limit. */
-const limitMs = 5 * 60_000;
+const rateLimitWindowMs = 5 * 60_000;
 /** How long we assume propagation takes, because Cloudflare does not report when all its locations have a record. */
-const spreadMs = 5_000;
+const propagationMs = 5_000;
 
 export function cloudflare(deps: ProviderDependencies): DnsProvider & HostProvider {
 	const { clock } = deps;
-	const zones = remembered(clock, async () =>
+	const zones = cachedBriefly(clock, async () =>
 		// Skip partial zones, which other name servers answer for, and secondary zones, which do not accept changes.
 		(await listAll("/zones", {}, deps))
 			.filter(({ type = "full" }) => type === "full")
 			.map((each) => ({
-				id: required(each, "id"),
-				name: domainToASCII(required(each, "name")),
-				status: textOf(each["status"]) ?? "active",
-				servers: listOf(each["name_servers"]).map((name) => publicServer(plainName(String(name)), deps)),
+				id: requireField(each, "id"),
+				name: domainToASCII(requireField(each, "name")),
+				status: asString(each["status"]) ?? "active",
+				servers: asList(each["name_servers"]).map((name) => publicServer(plainName(String(name)), deps)),
 			})),
 	);
 
-	const pathOf = ({ id }: Zone) => `/zones/${encodeURIComponent(id)}/dns_records`;
-	const records = async (zone: Zone, name: string, type: RecordType) =>
-		(await listAll(pathOf(zone), { "name.exact": name, type }, deps))
-			.filter((each) => each["type"] === type && domainToASCII(required(each, "name")) === name)
-			.map((each) => ({ id: required(each, "id"), value: fromZoneText(type, required(each, "content")) }));
+	const recordsPath = ({ id }: Zone) => `/zones/${encodeURIComponent(id)}/dns_records`;
+	const listRecords = async (zone: Zone, name: string, type: RecordType) =>
+		(await listAll(recordsPath(zone), { "name.exact": name, type }, deps))
+			.filter((each) => each["type"] === type && domainToASCII(requireField(each, "name")) === name)
+			.map((each) => ({ id: requireField(each, "id"), value: fromZoneText(type, requireField(each, "content")) }));
 
 	return {
 		async findZone(name) {
-			const found = innermost(await zones(), name);
+			const found = innermostZones(await zones(), name);
 			const zone = found.find(({ status }) => status === "active") ?? found[0];
 			if (zone === undefined || zone.status === "active") return zone;
 			throw new DnsError(`the zone ${zone.name} is ${zone.status}; set Cloudflare's name servers at your registrar`);
 		},
-		list: async (zone, name, type) => (await records(zone, name, type)).map(({ value }) => value),
+		list: async (zone, name, type) => (await listRecords(zone, name, type)).map(({ value }) => value),
 		readHosts: async (zone, names) =>
-			hostsIn(zone, (await listAll(pathOf(zone), {}, deps, recordsPageSize)).map(entryOf), names),
+			hostsFromZoneEntries(zone, (await listAll(recordsPath(zone), {}, deps, recordsPageSize)).map(toZoneEntry), names),
 		async changeHosts(zone, changes) {
 			const deletes = changes.flatMap(({ remove }) => remove.map(({ id }) => ({ id })));
-			const body = JSON.stringify({ deletes, posts: changes.flatMap(postsOf) });
-			await call({ method: "POST", path: `${pathOf(zone)}/batch`, body }, deps);
+			const body = JSON.stringify({ deletes, posts: changes.flatMap(recordsToCreate) });
+			await callApi({ method: "POST", path: `${recordsPath(zone)}/batch`, body }, deps);
 		},
 		async add(zone, record) {
-			const body = JSON.stringify({ name: record.name, type: record.type, content: zoneText(record), ttl: ttlSeconds });
-			await call({ method: "POST", path: pathOf(zone), body, harmless: existsCodes }, deps);
+			const body = JSON.stringify({ name: record.name, type: record.type, content: toZoneText(record), ttl: ttlSeconds });
+			await callApi({ method: "POST", path: recordsPath(zone), body, harmless: existsCodes }, deps);
 			const addedMs = clock.monotonicMs();
-			return { hasSpread: async () => clock.monotonicMs() >= addedMs + spreadMs };
+			return { hasPropagated: async () => clock.monotonicMs() >= addedMs + propagationMs };
 		},
 		async remove(zone, { name, type, value }) {
-			for (const { id } of (await records(zone, name, type)).filter((each) => each.value === value))
-				await call({ method: "DELETE", path: `${pathOf(zone)}/${encodeURIComponent(id)}`, harmless: goneCodes }, deps);
+			for (const { id } of (await listRecords(zone, name, type)).filter((each) => each.value === value))
+				await callApi({ method: "DELETE", path: `${recordsPath(zone)}/${encodeURIComponent(id)}`, harmless: goneCodes }, deps);
 		},
 	};
 }
 
-function entryOf(item: JsonObject): ZoneEntry {
-	const [name, type] = [domainToASCII(required(item, "name")), required(item, "type")];
+function toZoneEntry(item: JsonObject): ZoneEntry {
+	const [name, type] = [domainToASCII(requireField(item, "name")), requireField(item, "type")];
 	if (!isHostType(type)) return { name, type, records: [] };
 
-	const value = fromZoneText(type, required(item, "content"));
-	const [comment, tags] = [textOf(item["comment"]), listOf(item["tags"])];
+	const value = fromZoneText(type, requireField(item, "content"));
+	const [comment, tags] = [asString(item["comment"]), asList(item["tags"])];
 	const notes = { ...(comment && { comment }), ...(tags.length > 0 && { tags }) };
 
 	return {
 		name,
 		type,
-		records: [{ name, type, value, id: required(item, "id"), isProxied: item["proxied"] === true, notes }],
+		records: [{ name, type, value, id: requireField(item, "id"), isProxied: item["proxied"] === true, notes }],
 	};
 }
 
@@ -97,7 +97,7 @@ function entryOf(item: JsonObject): ZoneEntry {
  * wildcard, so that they do not reveal the machines. New records inherit the comment and tags of the records that they
  * replace or join.
  */
-function postsOf({ host, add, remove }: HostChange): readonly object[] {
+function recordsToCreate({ host, add, remove }: HostChange): readonly object[] {
 	const addresses = host.records.filter(isAddress);
 	const wasProxied = addresses.length > 0 ? addresses.some(({ isProxied }) => isProxied) : host.isBelowProxy === true;
 	const annotated = [...remove, ...addresses].filter(({ notes = {} }) => Object.keys(notes).length > 0);
@@ -111,7 +111,7 @@ function postsOf({ host, add, remove }: HostChange): readonly object[] {
 			...predecessor?.notes,
 			name: record.name,
 			type: record.type,
-			content: zoneText(record),
+			content: toZoneText(record),
 			ttl: proxied ? automaticTtl : ttlSeconds,
 			proxied,
 		};
@@ -126,11 +126,11 @@ function listAll(
 ): Promise<readonly JsonObject[]> {
 	return allPages(1, async (page) => {
 		const query = new URLSearchParams({ ...filter, page: String(page), per_page: String(pageSize) });
-		const { result, result_info: info } = await call({ method: "GET", path: `${path}?${query}` }, deps);
+		const { result, result_info: info } = await callApi({ method: "GET", path: `${path}?${query}` }, deps);
 		if (!Array.isArray(result)) throw new DnsError("the API response does not contain a list");
-		const pages = numberOf(objectOf(info)["total_pages"]);
+		const pages = asNumber(asObject(info)["total_pages"]);
 		const hasMore = pages === undefined ? result.length >= pageSize : page < pages;
-		return { items: result.map(objectOf), next: hasMore ? page + 1 : undefined };
+		return { items: result.map(asObject), next: hasMore ? page + 1 : undefined };
 	});
 }
 
@@ -142,11 +142,11 @@ interface Call {
 	readonly harmless?: readonly unknown[];
 }
 
-async function call({ method, path, body, harmless = [] }: Call, deps: ProviderDependencies): Promise<JsonObject> {
+async function callApi({ method, path, body, harmless = [] }: Call, deps: ProviderDependencies): Promise<JsonObject> {
 	const { variables, clock } = deps;
 	const base = variables.get("CLOUDFLARE_BASE_URL", "CF_BASE_URL") ?? "https://api.cloudflare.com/client/v4";
 	const isForZones = path.startsWith("/zones?");
-	const headers = { ...credentials(isForZones, deps), "Content-Type": "application/json" };
+	const headers = { ...authHeaders(isForZones, deps), "Content-Type": "application/json" };
 	const reply = await request(new URL(base.replace(/\/$/, "") + path), { method, headers, body }, deps);
 
 	const { status } = reply;
@@ -154,16 +154,16 @@ async function call({ method, path, body, harmless = [] }: Call, deps: ProviderD
 	// The response to a deletion may contain only `result`.
 	if (status < 300 && json["success"] !== false && json["result"]) return json;
 
-	const errors = listOf(json["errors"])
-		.flatMap((each) => [each, ...listOf(objectOf(each)["error_chain"])])
-		.map(objectOf);
+	const errors = asList(json["errors"])
+		.flatMap((each) => [each, ...asList(asObject(each)["error_chain"])])
+		.map(asObject);
 	if (errors.some(({ code }) => harmless.includes(code))) return json;
 
-	const reasons = errors.map(({ message, code }) => `${textOf(message)} (${numberOf(code)})`);
+	const reasons = errors.map(({ message, code }) => `${asString(message)} (${asNumber(code)})`);
 	const text = `the API returned ${status}: ${reasons.join(", ") || "no result and no reason"}`;
 	if (status === 429)
-		throw new DnsError(text, retryAtMsOf(reply, clock.nowMs(), 12 * limitMs) ?? clock.nowMs() + limitMs);
-	if (status >= 500) throw outage(text, clock);
+		throw new DnsError(text, parseRetryAfter(reply, clock.nowMs(), 12 * rateLimitWindowMs) ?? clock.nowMs() + rateLimitWindowMs);
+	if (status >= 500) throw outageError(text, clock);
 	if (errors.some(({ code }) => code === malformedCode))
 		throw new DnsError(
 			`${text}; set CF_DNS_API_TOKEN to a token, CF_DNS_API_TOKEN_FILE to a path, or CF_API_KEY to the global key`,
@@ -173,7 +173,7 @@ async function call({ method, path, body, harmless = [] }: Call, deps: ProviderD
 	throw new DnsError(status === 401 || status === 403 ? text + advice : text);
 }
 
-function credentials(isForZones: boolean, { variables }: ProviderDependencies): Readonly<Record<string, string>> {
+function authHeaders(isForZones: boolean, { variables }: ProviderDependencies): Readonly<Record<string, string>> {
 	const secret = (name: string) => variables.secret(`CLOUDFLARE_${name}`, `CF_${name}`);
 	const token = (isForZones ? secret("ZONE_API_TOKEN") : undefined) ?? secret("DNS_API_TOKEN");
 	if (token !== undefined) return { Authorization: `Bearer ${token}` };
@@ -184,8 +184,8 @@ function credentials(isForZones: boolean, { variables }: ProviderDependencies): 
 	return { "X-Auth-Email": email, "X-Auth-Key": key };
 }
 
-function required(item: JsonObject, field: string): string {
-	const value = textOf(item[field]);
+function requireField(item: JsonObject, field: string): string {
+	const value = asString(item[field]);
 	if (value === undefined) throw new DnsError(`an entry in the API response has no "${field}" field`);
 	return value;
 }

@@ -14,7 +14,7 @@ const addressesMax = 8;
  * Returns the addresses of a host, or a string that explains why it has none. It avoids the system's lookup, because a
  * few names that time out would tie up the thread pool that also writes files.
  */
-export async function addressesOf(
+export async function resolveHostAddresses(
 	host: string,
 	{ hostsFile, resolver }: AddressSources,
 ): Promise<readonly string[] | string> {

@@ -39,7 +39,7 @@ export interface HostChange {
 
 /** The prefix of the TXT value that marks a host's records as owned by a cluster. */
 export const markPrefix = "heritage=disco,owner=";
-export const delegated = "it belongs to another zone, which DISCO_DNS_RECORDS does not list";
+export const delegatedObstacle = "it belongs to another zone, which DISCO_DNS_RECORDS does not list";
 
 export function markName(host: string): string {
 	return host.startsWith("*.") ? `_disco-wildcard.${host.slice(2)}` : `_disco.${host}`;
@@ -68,18 +68,18 @@ export interface ZoneEntry {
 }
 
 /** Implements `readHosts` for providers that list whole zones. */
-export function hostsIn(zone: Zone, entries: readonly ZoneEntry[], names: readonly string[]): readonly HostRecords[] {
+export function hostsFromZoneEntries(zone: Zone, entries: readonly ZoneEntry[], names: readonly string[]): readonly HostRecords[] {
 	const byName = new Map<string, ZoneEntry[]>();
 	for (const entry of entries) byName.set(entry.name, [...(byName.get(entry.name) ?? []), entry]);
-	const at = (name: string) => byName.get(name) ?? [];
+	const entriesAt = (name: string) => byName.get(name) ?? [];
 
 	const existing = new Set([...byName.keys()].flatMap(withParents));
-	const isZone = (name: string) => name !== zone.name && at(name).some(({ type }) => type === "NS");
+	const isDelegated = (name: string) => name !== zone.name && entriesAt(name).some(({ type }) => type === "NS");
 	const isBelowProxy = (name: string) => {
 		const wildcards = withParents(name)
 			.slice(1)
 			.map((parent) =>
-				at(`*.${parent}`)
+				entriesAt(`*.${parent}`)
 					.flatMap(({ records }) => records)
 					.filter(isAddress),
 			);
@@ -88,10 +88,10 @@ export function hostsIn(zone: Zone, entries: readonly ZoneEntry[], names: readon
 
 	return names.map((name) => {
 		const own = [
-			...at(name).filter(({ type }) => type !== "TXT"),
-			...at(markName(name)).filter(({ type }) => type === "TXT"),
+			...entriesAt(name).filter(({ type }) => type !== "TXT"),
+			...entriesAt(markName(name)).filter(({ type }) => type === "TXT"),
 		];
-		const obstacle = withParents(name).some(isZone) ? delegated : own.find((each) => each.obstacle)?.obstacle;
+		const obstacle = withParents(name).some(isDelegated) ? delegatedObstacle : own.find((each) => each.obstacle)?.obstacle;
 		return {
 			name,
 			records: own.flatMap(({ records }) => records),
@@ -108,7 +108,7 @@ const changedMax = 200;
 const valuesMax = 600;
 
 /** Splits changes into batches that every provider accepts. */
-export function batchesOf(changes: readonly HostChange[]): (readonly HostChange[])[] {
+export function splitIntoBatches(changes: readonly HostChange[]): (readonly HostChange[])[] {
 	const batches: HostChange[][] = [];
 	let [changed, values] = [0, 0];
 

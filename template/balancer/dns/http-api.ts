@@ -3,13 +3,13 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import { exchange, type Reply } from "../../../lib/fetch/exchange.ts";
 import type { SendOptions } from "../../../lib/fetch/send-request.ts";
-import { DnsError, outage, type ProviderDependencies } from "./provider.ts";
+import { DnsError, outageError, type ProviderDependencies } from "./provider.ts";
 
 const timeoutMs = 15_000;
 const bytesMax = 4 * 1024 * 1024;
 const pagesMax = 100;
-const keptMs = 60_000;
-const failureKeptMs = 4_000;
+const cacheMs = 60_000;
+const failureCacheMs = 4_000;
 
 /** Sends one request. It cannot be cancelled, because records must still be removed while the balancer shuts down. */
 export async function request(
@@ -29,7 +29,7 @@ export async function request(
 			bytesMax,
 		});
 	} catch (error) {
-		throw outage(`cannot reach ${url.host}: ${errorMessage(error) || errorCode(error)}`, clock);
+		throw outageError(`cannot reach ${url.host}: ${errorMessage(error) || errorCode(error)}`, clock);
 	}
 }
 
@@ -54,7 +54,7 @@ export async function allPages<Item, Position>(
 }
 
 /** Caches the result or error of `read` for a while, so that a thousand hosts need only one request. */
-export function remembered<Value>(clock: Clock, read: () => Promise<Value>): () => Promise<Value> {
+export function cachedBriefly<Value>(clock: Clock, read: () => Promise<Value>): () => Promise<Value> {
 	let outcome: Promise<Value> | undefined;
 	let untilMs = 0;
 	const keepFor = (durationMs: number) => () => {
@@ -66,7 +66,7 @@ export function remembered<Value>(clock: Clock, read: () => Promise<Value>): () 
 
 		untilMs = Number.POSITIVE_INFINITY;
 		outcome = read();
-		outcome.then(keepFor(keptMs), keepFor(failureKeptMs));
+		outcome.then(keepFor(cacheMs), keepFor(failureCacheMs));
 		return outcome;
 	};
 }

@@ -72,7 +72,7 @@ export function encodeUpdate(
  * Encodes an empty update that fails with YXDOMAIN if a name has records. Unlike a query, it ignores wildcards (RFC
  * 2136 §2.4.5).
  */
-export function encodeUnusedTest(zone: string, name: string): Buffer {
+export function encodeNameNotInUseCheck(zone: string, name: string): Buffer {
 	const message = encode({
 		type: "query",
 		id: randomInt(65_536),
@@ -104,7 +104,7 @@ export function valuesIn({ answers }: DnsReply, name: string, type: RecordType):
 }
 
 /** Formats a value as it appears in zone files and in the providers' APIs. */
-export function zoneText({ type, value }: DnsRecord): string {
+export function toZoneText({ type, value }: DnsRecord): string {
 	return type === "TXT" ? `"${value.replace(/["\\]/g, "\\$&")}"` : value;
 }
 

@@ -1,5 +1,5 @@
 import { errorMessage } from "../../../lib/errors.ts";
-import { type AddressSources, addressesOf } from "./host-addresses.ts";
+import { type AddressSources, resolveHostAddresses } from "./host-addresses.ts";
 import { type DnsReply, decodeReply, encodeQuestion, isConclusive, plainName, type RecordType } from "./message.ts";
 import { isWithin, type NameServer, type Zone } from "./provider.ts";
 import { askByUdp } from "./transport.ts";
@@ -14,12 +14,12 @@ export const serversMax = 14;
 export function publicServer(name: string, sources: AddressSources, known: readonly string[] = []): NameServer {
 	return {
 		name,
-		async ask(asked, type) {
-			const addresses = known.length > 0 ? known : await addressesOf(name, sources);
+		async ask(queryName, type) {
+			const addresses = known.length > 0 ? known : await resolveHostAddresses(name, sources);
 			if (typeof addresses === "string") throw new Error(addresses);
 
 			const ask = async (host: string) =>
-				decodeReply(await askByUdp({ host, port: 53, timeoutMs }, encodeQuestion(asked, type)));
+				decodeReply(await askByUdp({ host, port: 53, timeoutMs }, encodeQuestion(queryName, type)));
 			return Promise.any(addresses.map(ask)).catch((error: AggregateError) => {
 				throw error.errors[0];
 			});

@@ -31,7 +31,7 @@ export interface Change {
 	 * Returns whether the change has reached all of the provider's locations. Querying an anycast name server shows only
 	 * the nearest one.
 	 */
-	hasSpread(): Promise<boolean>;
+	hasPropagated(): Promise<boolean>;
 }
 
 export interface ProviderDependencies extends AddressSources {
@@ -56,7 +56,7 @@ export class DnsError extends DiscoError {
  * Returns the error for a provider that is down or slow. It pauses requests, so that a thousand hosts do not each wait
  * for a timeout.
  */
-export function outage(message: string, clock: Clock): DnsError {
+export function outageError(message: string, clock: Clock): DnsError {
 	return new DnsError(message, clock.nowMs() + 10_000);
 }
 
@@ -65,11 +65,11 @@ export function isWithin(name: string, zone: string): boolean {
 }
 
 /** Returns the most specific zones that contain a name. */
-export function innermost<Each extends { readonly name: string }>(
+export function innermostZones<Each extends { readonly name: string }>(
 	zones: readonly Each[],
 	name: string,
 ): readonly Each[] {
-	const outer = zones.filter((zone) => isWithin(name, zone.name));
-	const length = Math.max(...outer.map((zone) => zone.name.length));
-	return outer.filter((zone) => zone.name.length === length);
+	const containing = zones.filter((zone) => isWithin(name, zone.name));
+	const length = Math.max(...containing.map((zone) => zone.name.length));
+	return containing.filter((zone) => zone.name.length === length);
 }

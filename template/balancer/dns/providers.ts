@@ -37,7 +37,7 @@ export function openProvider(name: ProviderName, deps: ProviderDependencies): Dn
 		changeHosts: (...args) => guarded(() => provider.changeHosts(...args)),
 		async add(...args) {
 			const change = await guarded(() => provider.add(...args));
-			return { hasSpread: () => guarded(() => change.hasSpread()) };
+			return { hasPropagated: () => guarded(() => change.hasPropagated()) };
 		},
 		remove: (...args) => guarded(() => provider.remove(...args)),
 	};

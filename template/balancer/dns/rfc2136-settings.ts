@@ -5,11 +5,11 @@ import type { TsigKey } from "./tsig.ts";
 import { type ProviderVariables, secretBytes } from "./variables.ts";
 
 /** Returns both variable names for a setting. Newer versions of lego use the second. */
-const namesOf = (name: string) => [`RFC2136_${name}`, `DNSUPDATE_${name}`];
+const variableNames = (name: string) => [`RFC2136_${name}`, `DNSUPDATE_${name}`];
 
 /** Returns the name server that receives the updates. */
-export function primaryOf(variables: ProviderVariables) {
-	const name = variables.get(...namesOf("NAMESERVER")) ?? "";
+export function readPrimaryServer(variables: ProviderVariables) {
+	const name = variables.get(...variableNames("NAMESERVER")) ?? "";
 	const [, v6, plain, port = "53"] =
 		/^(?:\[(.+)\]|([\w.-]+))(?::(\d+))?$/.exec(isIPv6(name) ? `[${name}]` : name) ?? [];
 	const host = plain ?? v6;
@@ -20,14 +20,14 @@ export function primaryOf(variables: ProviderVariables) {
 }
 
 /** Returns the TSIG key, or undefined if updates should not be signed. The default algorithm is the same as lego's. */
-export function tsigKeyOf(variables: ProviderVariables): TsigKey | undefined {
-	const file = namesOf("TSIG_FILE")
+export function readTsigKey(variables: ProviderVariables): TsigKey | undefined {
+	const file = variableNames("TSIG_FILE")
 		.map((each) => variables.file(each))
 		.find((text) => text !== undefined);
-	const [name, secret, given = "hmac-sha1"] =
+	const [name, secret, algorithmName = "hmac-sha1"] =
 		file === undefined
-			? ["TSIG_KEY", "TSIG_SECRET", "TSIG_ALGORITHM"].map((each) => variables.get(...namesOf(each)))
-			: keyInFile(file);
+			? ["TSIG_KEY", "TSIG_SECRET", "TSIG_ALGORITHM"].map((each) => variables.get(...variableNames(each)))
+			: parseKeyFile(file);
 
 	if (name === undefined && secret === undefined) return undefined;
 	if (name === undefined || secret === undefined)
@@ -35,7 +35,7 @@ export function tsigKeyOf(variables: ProviderVariables): TsigKey | undefined {
 	if (name.length > 253 || !/^(?:[\w-]{1,63}\.)+$/.test(`${plainName(name)}.`))
 		throw new DnsError("RFC2136_TSIG_KEY must be a valid key name");
 
-	const algorithm = plainName(given);
+	const algorithm = plainName(algorithmName);
 	if (!/^hmac-sha(?:1|224|256|384|512)$/.test(algorithm))
 		throw new DnsError(
 			"RFC2136_TSIG_ALGORITHM must be hmac-sha1, hmac-sha224, hmac-sha256, hmac-sha384 or hmac-sha512",
@@ -44,7 +44,7 @@ export function tsigKeyOf(variables: ProviderVariables): TsigKey | undefined {
 	return { name: plainName(name), algorithm, secret: secretBytes(secret, "RFC2136_TSIG_SECRET") };
 }
 
-function keyInFile(text: string): readonly string[] {
+function parseKeyFile(text: string): readonly string[] {
 	const statements = text.replace(/(?:^|\s)(?:#|\/\/).*|\/\*[\s\S]*?\*\//g, "");
 	return ["key", "secret", "algorithm"].map((word) => {
 		const value = new RegExp(`(?:^|[{;])\\s*${word}\\s+"?([^\\s";{]+)`).exec(statements)?.[1];

@@ -1,11 +1,11 @@
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
-import { delegated, type HostProvider, type HostRecords, markName, markPrefix } from "./host-records.ts";
+import { delegatedObstacle, type HostProvider, type HostRecords, markName, markPrefix } from "./host-records.ts";
 import {
 	type DnsRecord,
 	type DnsReply,
 	decodeReply,
 	encodeQuestion,
-	encodeUnusedTest,
+	encodeNameNotInUseCheck,
 	encodeUpdate,
 	isConclusive,
 	plainName,
@@ -18,12 +18,12 @@ import {
 	type DnsProvider,
 	isWithin,
 	type NameServer,
-	outage,
+	outageError,
 	type ProviderDependencies,
 	ttlSeconds,
 	type Zone,
 } from "./provider.ts";
-import { primaryOf, tsigKeyOf } from "./rfc2136-settings.ts";
+import { readPrimaryServer, readTsigKey } from "./rfc2136-settings.ts";
 import { askByTcp } from "./transport.ts";
 import { signMessage, verifyReply } from "./tsig.ts";
 
@@ -37,10 +37,10 @@ const readsMax = 8;
  */
 export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider {
 	const ask = (name: string, type: RecordType | "SOA") => send(encodeQuestion(name, type), deps);
-	const refusal = refusalOf(deps);
+	const rejectionError = rejectionErrorFactory(deps);
 
-	async function serversOf(zone: string): Promise<readonly NameServer[]> {
-		const primary = primaryOf(deps.variables);
+	async function findNameServers(zone: string): Promise<readonly NameServer[]> {
+		const primary = readPrimaryServer(deps.variables);
 		const servers: NameServer[] = [{ name: primary.name, ask }];
 		for (const name of valuesIn(await ask(zone, "NS"), zone, "NS").slice(0, serversMax)) {
 			const types = isWithin(name, zone) ? (["A", "AAAA"] as const) : [];
@@ -55,7 +55,7 @@ export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider 
 		const all = [...remove, ...add];
 		const types = [...new Set(all.map(({ type }) => type))].join(", ");
 		if (reply.code !== "NOERROR")
-			throw refusal(reply, `the update of ${all.at(-1)?.name}; check that the key may change its ${types} records`);
+			throw rejectionError(reply, `the update of ${all.at(-1)?.name}; check that the key may change its ${types} records`);
 	}
 
 	return {
@@ -65,22 +65,22 @@ export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider 
 				// For an alias, the reply describes the zone of its target, so skip it.
 				if (valuesIn(reply, rest, "CNAME").length > 0) continue;
 				if (!["NOERROR", "NXDOMAIN", "REFUSED", "NOTAUTH"].includes(reply.code))
-					throw refusal(reply, `a query for ${rest}`);
+					throw rejectionError(reply, `a query for ${rest}`);
 				if (!isConclusive(reply)) return undefined;
 
 				const zone = plainName([...reply.answers, ...reply.authorities].find(({ type }) => type === "SOA")?.name ?? "");
-				if (isWithin(name, zone)) return { id: zone, name: zone, servers: await serversOf(zone) };
+				if (isWithin(name, zone)) return { id: zone, name: zone, servers: await findNameServers(zone) };
 			}
 			return undefined;
 		},
 		async list(_zone, name, type) {
 			const reply = await ask(name, type);
-			if (!isConclusive(reply)) throw refusal(reply, `a query for ${name}, with no authoritative answer`);
+			if (!isConclusive(reply)) throw rejectionError(reply, `a query for ${name}, with no authoritative answer`);
 			return valuesIn(reply, name, type);
 		},
 		async add(zone, record) {
 			await update(zone, [], [record]);
-			return { hasSpread: async () => true };
+			return { hasPropagated: async () => true };
 		},
 		remove: (zone, record) => update(zone, [record], []),
 		async readHosts(zone, names) {
@@ -99,11 +99,11 @@ export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider 
 }
 
 async function readHost(zone: Zone, name: string, deps: ProviderDependencies): Promise<HostRecords> {
-	const refusal = refusalOf(deps);
+	const rejectionError = rejectionErrorFactory(deps);
 	const recordsIn = (reply: DnsReply, owner: string, type: RecordType) => {
 		// If the reply contains an alias, its response code refers to the alias's target.
 		if (!isConclusive(reply) && valuesIn(reply, owner, "CNAME").length === 0)
-			throw refusal(reply, `a query for ${owner}`);
+			throw rejectionError(reply, `a query for ${owner}`);
 		return valuesIn(reply, owner, type).map((value) => ({ name: owner, type, value }));
 	};
 	const read = async (owner: string, type: RecordType) =>
@@ -111,32 +111,32 @@ async function readHost(zone: Zone, name: string, deps: ProviderDependencies): P
 
 	const host = { name, records: [], exists: false, obstacle: undefined };
 	const reply = await send(encodeQuestion(name, "A"), deps);
-	if (isDelegation(reply, zone)) return { ...host, obstacle: delegated };
+	if (isDelegation(reply, zone)) return { ...host, obstacle: delegatedObstacle };
 
-	const first = [...recordsIn(reply, name, "A"), ...recordsIn(reply, name, "CNAME")];
+	const addressRecords = [...recordsIn(reply, name, "A"), ...recordsIn(reply, name, "CNAME")];
 	const marks = (await read(markName(name), "TXT")).filter(({ value }) => value.startsWith(markPrefix));
-	if (reply.code === "NXDOMAIN" && first.length === 0) return { ...host, records: marks };
+	if (reply.code === "NXDOMAIN" && addressRecords.length === 0) return { ...host, records: marks };
 
-	const records = [...marks, ...first, ...(await read(name, "AAAA"))];
+	const records = [...marks, ...addressRecords, ...(await read(name, "AAAA"))];
 	if (marks.length > 0 || records.length === 0) return { ...host, records, exists: true };
 
 	// The addresses may come from a wildcard, so check whether the name itself exists.
-	const test = await send(encodeUnusedTest(zone.name, name), deps);
-	if (test.code === "YXDOMAIN") return { ...host, records, exists: true };
-	if (test.code === "NOERROR") return host;
-	throw refusal(test, `an empty update; check that the key may change ${zone.name}`);
+	const existenceReply = await send(encodeNameNotInUseCheck(zone.name, name), deps);
+	if (existenceReply.code === "YXDOMAIN") return { ...host, records, exists: true };
+	if (existenceReply.code === "NOERROR") return host;
+	throw rejectionError(existenceReply, `an empty update; check that the key may change ${zone.name}`);
 }
 
-function refusalOf({ variables }: ProviderDependencies) {
+function rejectionErrorFactory({ variables }: ProviderDependencies) {
 	return ({ code }: DnsReply, subject: string) =>
-		new DnsError(`${primaryOf(variables).name} replied ${code} to ${subject}`);
+		new DnsError(`${readPrimaryServer(variables).name} replied ${code} to ${subject}`);
 }
 
 async function send(unsigned: Buffer, { variables, clock }: ProviderDependencies): Promise<DnsReply> {
-	const [primary, key] = [primaryOf(variables), tsigKeyOf(variables)];
+	const [primary, key] = [readPrimaryServer(variables), readTsigKey(variables)];
 	const signed = key && { key, ...signMessage(unsigned, key, clock.nowMs()) };
 	const bytes = await askByTcp({ ...primary, timeoutMs }, signed?.message ?? unsigned).catch((error: unknown) => {
-		throw outage(`cannot reach ${primary.name} over TCP: ${errorMessage(error) || errorCode(error)}`, clock);
+		throw outageError(`cannot reach ${primary.name} over TCP: ${errorMessage(error) || errorCode(error)}`, clock);
 	});
 
 	try {

@@ -4,7 +4,7 @@ import aws4 from "aws4";
 import { awsCredentials } from "../../../lib/cloud/aws-identity.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { request } from "./http-api.ts";
-import { DnsError, outage, type ProviderDependencies } from "./provider.ts";
+import { DnsError, outageError, type ProviderDependencies } from "./provider.ts";
 
 const busyPausesMs = [500, 1_000, 2_000];
 
@@ -12,7 +12,7 @@ const busyPausesMs = [500, 1_000, 2_000];
 export type Xml = { readonly children: readonly { readonly type: string }[] };
 
 /** Route 53 has rejected a change, possibly because the records have changed since they were read. */
-export class RefusedChange extends DnsError {}
+export class RejectedChangeError extends DnsError {}
 
 /** Calls the Route 53 API, and returns the `<action>Response` element of its response. */
 export async function callRoute53(
@@ -36,7 +36,7 @@ export async function callRoute53(
 		region: "us-east-1",
 		body: body ?? "",
 	};
-	const signed = aws4.sign({ ...unsigned, headers: { "Content-Type": "application/xml" } }, await credentialsOf(deps));
+	const signed = aws4.sign({ ...unsigned, headers: { "Content-Type": "application/xml" } }, await resolveCredentials(deps));
 
 	for (let attempt = 0; ; attempt++) {
 		const { status, text } = await request(
@@ -46,26 +46,26 @@ export async function callRoute53(
 		);
 
 		const document = await parse(text);
-		const [answer] = elements(document, `${action}Response`);
-		if (status === 200 && answer !== undefined) return answer;
+		const [result] = findElements(document, `${action}Response`);
+		if (status === 200 && result !== undefined) return result;
 
 		const code =
-			textIn(document, "Code") ?? elements(document, "InvalidChangeBatch")[0]?.name ?? "no result and no reason";
+			textIn(document, "Code") ?? findElements(document, "InvalidChangeBatch")[0]?.name ?? "no result and no reason";
 		// Keep only the first line, because the rest of a signature error repeats the request, including its session token.
 		const reason = textIn(document, "Message")?.split(/\n|The Canonical String/)[0];
 		const message = `the API returned ${status} to ${action}: ${code}${reason ? `: ${reason}` : ""}`;
 
-		if (code === "InvalidChangeBatch") throw new RefusedChange(message);
+		if (code === "InvalidChangeBatch") throw new RejectedChangeError(message);
 		if (status < 500 && status !== 429 && !/^(?:Throttling|PriorRequestNotComplete)/.test(code))
 			throw new DnsError(message);
 
 		const pauseMs = busyPausesMs[attempt];
-		if (pauseMs === undefined) throw outage(message, clock);
+		if (pauseMs === undefined) throw outageError(message, clock);
 		await pause(pauseMs, clock, new AbortController().signal);
 	}
 }
 
-function credentialsOf({ variables }: ProviderDependencies) {
+function resolveCredentials({ variables }: ProviderDependencies) {
 	if (variables.get("AWS_ASSUME_ROLE_ARN") !== undefined)
 		throw new DnsError("AWS_ASSUME_ROLE_ARN is not supported; use credentials that can change the zone directly");
 
@@ -91,14 +91,14 @@ async function parse(text: string): Promise<Xml> {
 }
 
 /** Returns the elements with this name, at any depth. */
-export function elements({ children }: Xml, name: string): readonly XmlElement[] {
+export function findElements({ children }: Xml, name: string): readonly XmlElement[] {
 	const nested = children.filter((child): child is XmlElement => child.type === "element");
-	return nested.flatMap((child) => (child.name === name ? [child] : elements(child, name)));
+	return nested.flatMap((child) => (child.name === name ? [child] : findElements(child, name)));
 }
 
 /** Returns the text of the first element with this name. */
 export function textIn(xml: Xml, name: string): string | undefined {
-	return elements(xml, name)[0]?.text.trim();
+	return findElements(xml, name)[0]?.text.trim();
 }
 
 export function textElement(name: string, text: string): string {

@@ -1,10 +1,10 @@
 import { InOrder } from "../../../lib/async/in-order.ts";
-import { type HostChange, type HostProvider, hostsIn, isHostType, type ZoneEntry } from "./host-records.ts";
-import { allPages, remembered } from "./http-api.ts";
-import { type DnsRecord, fromZoneText, plainName, type RecordType, zoneText } from "./message.ts";
+import { type HostChange, type HostProvider, hostsFromZoneEntries, isHostType, type ZoneEntry } from "./host-records.ts";
+import { allPages, cachedBriefly } from "./http-api.ts";
+import { type DnsRecord, fromZoneText, plainName, type RecordType, toZoneText } from "./message.ts";
 import { publicServer } from "./name-servers.ts";
-import { DnsError, type DnsProvider, innermost, type ProviderDependencies, ttlSeconds, type Zone } from "./provider.ts";
-import { callRoute53, elements, RefusedChange, textElement, textIn, type Xml } from "./route53-api.ts";
+import { DnsError, type DnsProvider, innermostZones, type ProviderDependencies, ttlSeconds, type Zone } from "./provider.ts";
+import { callRoute53, findElements, RejectedChangeError, textElement, textIn, type Xml } from "./route53-api.ts";
 
 const attemptsMax = 3;
 
@@ -18,58 +18,58 @@ export function route53(deps: ProviderDependencies): DnsProvider & HostProvider 
 
 	const list = async (id: string, name: string, type: RecordType) =>
 		(await readSet(id, name, type, deps)).texts.map((text) => fromZoneText(type, text));
-	const zones = remembered(clock, async () =>
+	const zones = cachedBriefly(clock, async () =>
 		(await hostedZones(deps)).map(({ id, name }) => ({
 			id,
 			name,
-			servers: remembered(clock, () => list(id, name, "NS")),
+			servers: cachedBriefly(clock, () => list(id, name, "NS")),
 		})),
 	);
 
 	return {
 		async findZone(name) {
-			const [zone, twin] = innermost(await zones(), name);
-			if (twin !== undefined) throw new DnsError(`several public zones are named ${twin.name}; set AWS_HOSTED_ZONE_ID`);
+			const [zone, duplicate] = innermostZones(await zones(), name);
+			if (duplicate !== undefined) throw new DnsError(`several public zones are named ${duplicate.name}; set AWS_HOSTED_ZONE_ID`);
 			return zone && { ...zone, servers: (await zone.servers()).map((each) => publicServer(each, deps)) };
 		},
 		list: ({ id }, name, type) => list(id, name, type),
-		readHosts: async (zone, names) => hostsIn(zone, await listZone(zone, deps), names),
+		readHosts: async (zone, names) => hostsFromZoneEntries(zone, await listZone(zone, deps), names),
 		async changeHosts({ id }, hosts) {
-			await changes.run(() => sendSteps(id, hosts.map(stepsOf).join(""), deps));
+			await changes.run(() => sendSteps(id, hosts.map(formatHostSteps).join(""), deps));
 		},
 		async add(zone, record) {
-			const id = await changes.run(() => change(zone, record, true, deps));
+			const id = await changes.run(() => changeRecord(zone, record, true, deps));
 			return {
-				hasSpread: async () =>
-					id === undefined || required(await callRoute53(deps, "GetChange", `change/${id}`), "Status") === "INSYNC",
+				hasPropagated: async () =>
+					id === undefined || requiredText(await callRoute53(deps, "GetChange", `change/${id}`), "Status") === "INSYNC",
 			};
 		},
 		async remove(zone, record) {
-			await changes.run(() => change(zone, record, false, deps));
+			await changes.run(() => changeRecord(zone, record, false, deps));
 		},
 	};
 }
 
 async function hostedZones(deps: ProviderDependencies): Promise<readonly Omit<Zone, "servers">[]> {
-	const given = deps.variables.get("AWS_HOSTED_ZONE_ID");
-	if (given !== undefined) {
+	const configuredId = deps.variables.get("AWS_HOSTED_ZONE_ID");
+	if (configuredId !== undefined) {
 		// The records at the zone's apex are listed first, so the first one carries the zone's name.
-		const id = idOf(given);
+		const id = parseId(configuredId);
 		return [
-			{ id, name: nameIn(await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?maxitems=1`)) },
+			{ id, name: readName(await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?maxitems=1`)) },
 		];
 	}
 
 	return allPages({}, async (position) => {
 		const query = new URLSearchParams({ ...position, maxitems: "100" });
 		const page = await callRoute53(deps, "ListHostedZonesByName", `hostedzonesbyname?${query}`);
-		const zones = elements(page, "HostedZone").filter((each) => textIn(each, "PrivateZone") !== "true");
+		const zones = findElements(page, "HostedZone").filter((each) => textIn(each, "PrivateZone") !== "true");
 
 		const hasMore = textIn(page, "IsTruncated") === "true";
 		return {
-			items: zones.map((each) => ({ id: idOf(required(each, "Id")), name: nameIn(each) })),
+			items: zones.map((each) => ({ id: parseId(requiredText(each, "Id")), name: readName(each) })),
 			next: hasMore
-				? { dnsname: required(page, "NextDNSName"), hostedzoneid: required(page, "NextHostedZoneId") }
+				? { dnsname: requiredText(page, "NextDNSName"), hostedzoneid: requiredText(page, "NextHostedZoneId") }
 				: undefined,
 		};
 	});
@@ -82,22 +82,22 @@ async function hostedZones(deps: ProviderDependencies): Promise<readonly Omit<Zo
 async function readSet(id: string, name: string, type: RecordType, deps: ProviderDependencies) {
 	const query = new URLSearchParams({ name: apiName(name), type, maxitems: "1" });
 	const page = await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?${query}`);
-	const set = elements(page, "ResourceRecordSet").find(
-		(each) => nameIn(each) === name && textIn(each, "Type") === type,
+	const set = findElements(page, "ResourceRecordSet").find(
+		(each) => readName(each) === name && textIn(each, "Type") === type,
 	);
 
 	if (set === undefined) return { ttl: String(ttlSeconds), texts: [] };
-	if (isSpecial(set))
+	if (hasAliasOrPolicy(set))
 		throw new DnsError(`the ${type} records of ${name} have an alias or a routing policy, which disco does not change`);
-	return contentOf(set);
+	return parseRecordSet(set);
 }
 
-function isSpecial(set: Xml): boolean {
-	return ["AliasTarget", "SetIdentifier"].some((name) => elements(set, name).length > 0);
+function hasAliasOrPolicy(set: Xml): boolean {
+	return ["AliasTarget", "SetIdentifier"].some((name) => findElements(set, name).length > 0);
 }
 
-function contentOf(set: Xml) {
-	return { ttl: required(set, "TTL"), texts: elements(set, "ResourceRecord").map((each) => required(each, "Value")) };
+function parseRecordSet(set: Xml) {
+	return { ttl: requiredText(set, "TTL"), texts: findElements(set, "ResourceRecord").map((each) => requiredText(each, "Value")) };
 }
 
 /**
@@ -105,7 +105,7 @@ function contentOf(set: Xml) {
  * CREATE in one batch. Unlike UPSERT, that fails if another program has changed the record set since it was read, so no
  * value is lost.
  */
-async function change(
+async function changeRecord(
 	{ id }: Zone,
 	record: DnsRecord,
 	isWanted: boolean,
@@ -118,12 +118,12 @@ async function change(
 		const exists = others.length < texts.length;
 		if (exists === isWanted) return undefined;
 
-		const head = headOf(record, ttl);
-		const steps = step("DELETE", head, texts) + step("CREATE", head, isWanted ? [...others, zoneText(record)] : others);
+		const head = formatSetHead(record, ttl);
+		const steps = formatStep("DELETE", head, texts) + formatStep("CREATE", head, isWanted ? [...others, toZoneText(record)] : others);
 		try {
 			return await sendSteps(id, steps, deps);
 		} catch (error) {
-			if (!(error instanceof RefusedChange) || attempt === attemptsMax) throw error;
+			if (!(error instanceof RejectedChangeError) || attempt === attemptsMax) throw error;
 		}
 	}
 }
@@ -132,22 +132,22 @@ function listZone({ id }: Zone, deps: ProviderDependencies): Promise<readonly Zo
 	return allPages({}, async (position) => {
 		const query = new URLSearchParams({ ...position, maxitems: "300" });
 		const page = await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?${query}`);
-		const items = elements(page, "ResourceRecordSet").map(entryOf);
+		const items = findElements(page, "ResourceRecordSet").map(parseZoneEntry);
 		if (textIn(page, "IsTruncated") !== "true") return { items, next: undefined };
 
 		const identifier = textIn(page, "NextRecordIdentifier");
-		const [name, type] = [required(page, "NextRecordName"), required(page, "NextRecordType")];
+		const [name, type] = [requiredText(page, "NextRecordName"), requiredText(page, "NextRecordType")];
 		return { items, next: { name, type, ...(identifier && { identifier }) } };
 	});
 }
 
-function entryOf(xml: Xml): ZoneEntry {
-	const [name, type] = [nameIn(xml), required(xml, "Type")];
+function parseZoneEntry(xml: Xml): ZoneEntry {
+	const [name, type] = [readName(xml), requiredText(xml, "Type")];
 	if (!isHostType(type)) return { name, type, records: [] };
-	if (isSpecial(xml))
+	if (hasAliasOrPolicy(xml))
 		return { name, type, records: [], obstacle: "it has an alias or a routing policy, which disco does not change" };
 
-	const set = contentOf(xml);
+	const set = parseRecordSet(xml);
 	return { name, type, records: set.texts.map((text) => ({ name, type, value: fromZoneText(type, text), set })) };
 }
 
@@ -155,7 +155,7 @@ function entryOf(xml: Xml): ZoneEntry {
  * Returns the XML that replaces each changed record set. The CNAME comes first, because no address record can be
  * created while it exists.
  */
-function stepsOf({ host, remove, add }: HostChange): string {
+function formatHostSteps({ host, remove, add }: HostChange): string {
 	const steps = (["CNAME", "TXT", "A", "AAAA"] as const).map((type) => {
 		const isOfType = (record: DnsRecord) => record.type === type;
 		const changed = [...remove, ...add].find(isOfType);
@@ -165,11 +165,11 @@ function stepsOf({ host, remove, add }: HostChange): string {
 		const kept = texts.filter(
 			(text) => !remove.some((each) => isOfType(each) && each.value === fromZoneText(type, text)),
 		);
-		const wanted = [...kept, ...add.filter(isOfType).map(zoneText)];
+		const wanted = [...kept, ...add.filter(isOfType).map(toZoneText)];
 
 		return (
-			step("DELETE", headOf(changed, ttl), texts) +
-			step("CREATE", headOf(changed, add.some(isOfType) ? String(ttlSeconds) : ttl), wanted)
+			formatStep("DELETE", formatSetHead(changed, ttl), texts) +
+			formatStep("CREATE", formatSetHead(changed, add.some(isOfType) ? String(ttlSeconds) : ttl), wanted)
 		);
 	});
 	return steps.join("");
@@ -178,14 +178,14 @@ function stepsOf({ host, remove, add }: HostChange): string {
 /** Returns the ID of the change. */
 async function sendSteps(id: string, steps: string, deps: ProviderDependencies): Promise<string> {
 	const batch = `<ChangeBatch><Changes>${steps}</Changes></ChangeBatch>`;
-	return idOf(required(await callRoute53(deps, "ChangeResourceRecordSets", `hostedzone/${id}/rrset/`, batch), "Id"));
+	return parseId(requiredText(await callRoute53(deps, "ChangeResourceRecordSets", `hostedzone/${id}/rrset/`, batch), "Id"));
 }
 
-function headOf({ name, type }: DnsRecord, ttl: string): string {
+function formatSetHead({ name, type }: DnsRecord, ttl: string): string {
 	return textElement("Name", apiName(name)) + textElement("Type", type) + textElement("TTL", ttl);
 }
 
-function step(action: string, head: string, texts: readonly string[]): string {
+function formatStep(action: string, head: string, texts: readonly string[]): string {
 	if (texts.length === 0) return "";
 	const values = texts.map((text) => `<ResourceRecord>${textElement("Value", text)}</ResourceRecord>`).join("");
 	const set = `<ResourceRecordSet>${head}<ResourceRecords>${values}</ResourceRecords></ResourceRecordSet>`;
@@ -193,7 +193,7 @@ function step(action: string, head: string, texts: readonly string[]): string {
 }
 
 /** Removes the prefix of an ID such as `/hostedzone/Z1`. */
-function idOf(text: string): string {
+function parseId(text: string): string {
 	return encodeURIComponent(text.slice(text.lastIndexOf("/") + 1));
 }
 
@@ -201,11 +201,11 @@ function apiName(name: string): string {
 	return `${name.replace("*", "\\052")}.`;
 }
 
-function nameIn(xml: Xml): string {
-	return plainName(required(xml, "Name").replace("\\052", "*"));
+function readName(xml: Xml): string {
+	return plainName(requiredText(xml, "Name").replace("\\052", "*"));
 }
 
-function required(xml: Xml, name: string): string {
+function requiredText(xml: Xml, name: string): string {
 	const text = textIn(xml, name);
 	if (text === undefined) throw new DnsError(`the response has no <${name}>`);
 	return text;

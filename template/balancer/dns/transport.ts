@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { on, once } from "node:events";
 import { connect, isIPv6 } from "node:net";
-import { createLimit } from "../../../lib/async/timeout-signal.ts";
+import { createTimeoutSignal } from "../../../lib/async/timeout-signal.ts";
 import { headerBytes } from "./message.ts";
 
 export interface Peer {
@@ -15,7 +15,7 @@ const truncatedFlag = 0x0200;
 
 /** Sends a DNS message on its own connection, and returns the reply. */
 export function askByTcp({ host, port, timeoutMs }: Peer, message: Buffer): Promise<Buffer> {
-	return within(timeoutMs, async (signal) => {
+	return withTimeout(timeoutMs, async (signal) => {
 		const socket = connect({ host, port, signal });
 		socket.write(Buffer.concat([Buffer.from([message.length >> 8, message.length & 255]), message]));
 
@@ -35,7 +35,7 @@ export function askByTcp({ host, port, timeoutMs }: Peer, message: Buffer): Prom
 export async function askByUdp(peer: Peer, message: Buffer): Promise<Buffer> {
 	const socket = createSocket(isIPv6(peer.host) ? "udp6" : "udp4");
 
-	const reply = await within(peer.timeoutMs, async (signal) => {
+	const reply = await withTimeout(peer.timeoutMs, async (signal) => {
 		socket.connect(peer.port, peer.host);
 		await once(socket, "connect", { signal });
 		socket.send(message);
@@ -55,8 +55,8 @@ function isReplyTo(message: Buffer, reply: Buffer): boolean {
 	);
 }
 
-async function within(timeoutMs: number, work: (signal: AbortSignal) => Promise<Buffer>): Promise<Buffer> {
-	const limit = createLimit(new AbortController().signal, timeoutMs);
+async function withTimeout(timeoutMs: number, work: (signal: AbortSignal) => Promise<Buffer>): Promise<Buffer> {
+	const limit = createTimeoutSignal(new AbortController().signal, timeoutMs);
 	try {
 		return await work(limit.signal);
 	} catch (error) {

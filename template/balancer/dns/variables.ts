@@ -20,7 +20,7 @@ export class ProviderVariables {
 	/** Returns the first of these variables that is set. */
 	get(...names: readonly string[]): string | undefined {
 		for (const name of names) {
-			const value = unquoted(this.all[name]) || unquoted(this.file(`${name}_FILE`));
+			const value = unquote(this.all[name]) || unquote(this.file(`${name}_FILE`));
 			if (!value) continue;
 			if (/[^!-~]/.test(value)) throw invalid(`${name} must contain only ASCII characters, without spaces`);
 			return value;
@@ -40,7 +40,7 @@ export class ProviderVariables {
 	 * itself there by mistake.
 	 */
 	file(name: string): string | undefined {
-		const path = unquoted(this.all[name]);
+		const path = unquote(this.all[name]);
 		if (!path) return undefined;
 
 		let text: string;
@@ -67,7 +67,7 @@ export function secretBytes(text: string, name: string): Buffer {
 }
 
 /** Removes surrounding quotes, which Docker's --env-file and lists in Compose files leave in the value. */
-function unquoted(text: string | undefined): string | undefined {
+function unquote(text: string | undefined): string | undefined {
 	return text?.trim().replace(/^(["'])(.*)\1$/, "$2");
 }
 

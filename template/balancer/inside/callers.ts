@@ -12,15 +12,15 @@ export interface Access {
 }
 
 /** Works out which routes each caller may use. `scoped` contains the routes that have callers. Pure. */
-export function accessOf(scoped: readonly Route[], callers: readonly Caller[]): Access {
+export function computeAccess(scoped: readonly Route[], callers: readonly Caller[]): Access {
 	const listed = scoped.flatMap((route) => admittedNames(route).map((name) => ({ name, route })));
 	const byName = groupBy(listed, ({ name }) => name);
 
 	const conflicts = new Map<string, string>();
 	const routesOf = new Map<Caller, readonly Route[]>();
 	for (const caller of callers) {
-		const routes = new Set(namesOf(caller).flatMap((name) => byName.get(name)?.map(({ route }) => route) ?? []));
-		const chosen = [...groupBy(routes, doorOf).values()].flatMap((all) => {
+		const routes = new Set(callerNames(caller).flatMap((name) => byName.get(name)?.map(({ route }) => route) ?? []));
+		const chosen = [...groupBy(routes, visibleAddress).values()].flatMap((all) => {
 			// A vacant route that still holds requests counts as a rival: it expects a successor, and the other route may
 			// have different data.
 			const rivals = all.filter(({ vacantSinceMs, isAvailable }) => vacantSinceMs === undefined || isAvailable);
@@ -41,7 +41,7 @@ export function accessOf(scoped: readonly Route[], callers: readonly Caller[]): 
  * Returns the part of an address by which the balancer can tell routes apart. For TCP that is only the port, because a
  * connection carries no name.
  */
-function doorOf({ address }: Route): string {
+function visibleAddress({ address }: Route): string {
 	return address.scheme === "tcp" ? String(address.port) : routeAddressText(address);
 }
 
@@ -58,6 +58,6 @@ function admittedNames({ address: { scope }, options, claims }: Route): readonly
 	});
 }
 
-function namesOf({ project, services }: Caller): readonly string[] {
+function callerNames({ project, services }: Caller): readonly string[] {
 	return ["", ...services].map((service) => `${project}/${service}`);
 }

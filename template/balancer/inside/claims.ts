@@ -16,9 +16,9 @@ export function withScope(claim: Claim): Claim {
 		};
 
 	const [scope = noProject] = /^\w[\w.-]*$/.exec(instance.Meta[projectKey] ?? "") ?? [];
-	const admitsNobody = scope === noProject && callers.every((name) => /^project(?:\/|$)/.test(name));
+	const admitsNoCaller = scope === noProject && callers.every((name) => /^project(?:\/|$)/.test(name));
 	return {
-		...(admitsNobody && {
+		...(admitsNoCaller && {
 			problem: "the container is not in a Compose project, so ROUTE_CALLERS must list its callers",
 		}),
 		...claim,

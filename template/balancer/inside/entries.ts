@@ -22,24 +22,24 @@ export function addCallerEntries(entries: Map<string, string>, { routesOf }: Acc
 	const byPlace = groupBy(internal, ({ scope = "", host }) => `${scope}@${host}`);
 
 	for (const [{ addresses }, routes] of routesOf) {
-		const own = new Map<string, string | undefined>();
-		const web = routes.filter(({ address }) => address.scheme !== "tcp");
+		const callerEntries = new Map<string, string | undefined>();
+		const httpRoutes = routes.filter(({ address }) => address.scheme !== "tcp");
 
 		// A longer path on the same host keeps its own rules, even for callers that may use a shorter path.
-		for (const { host, scope } of web.map(({ address }) => address))
-			for (const { url } of byPlace.get(`${scope}@${host}`) ?? []) own.set(url, "forbidden");
-		for (const { address } of web)
-			for (const { url, key } of byPlace.get(`@${address.host}`) ?? []) own.set(url, entries.get(key));
+		for (const { host, scope } of httpRoutes.map(({ address }) => address))
+			for (const { url } of byPlace.get(`${scope}@${host}`) ?? []) callerEntries.set(url, "forbidden");
+		for (const { address } of httpRoutes)
+			for (const { url, key } of byPlace.get(`@${address.host}`) ?? []) callerEntries.set(url, entries.get(key));
 
 		for (const { key, address } of routes) {
 			const url = address.scheme === "tcp" ? `${address.port}/` : key.slice(key.indexOf("@") + 1);
-			own.set(url, entries.get(key));
+			callerEntries.set(url, entries.get(key));
 			const plain = url.replace(/^https:/, "http:");
-			if (entries.get(`${address.scope}@${plain}`) === "https") own.set(plain, "https");
+			if (entries.get(`${address.scope}@${plain}`) === "https") callerEntries.set(plain, "https");
 		}
 
 		for (const address of addresses) {
-			for (const [url, value] of own) if (value !== undefined) entries.set(`call://${address}/${url}`, value);
+			for (const [url, value] of callerEntries) if (value !== undefined) entries.set(`call://${address}/${url}`, value);
 			entries.set(`caller://${address}/`, "known");
 		}
 	}

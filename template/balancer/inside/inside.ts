@@ -2,13 +2,13 @@ import type { Activity } from "../../../lib/env/index.ts";
 import type { RouteTable } from "../routes/types.ts";
 import { FreePorts, type RunningProxy } from "../sources/free-ports.ts";
 import type { LocalView } from "../sources/local-containers.ts";
-import { type Access, accessOf } from "./callers.ts";
+import { type Access, computeAccess } from "./callers.ts";
 
 const retry = { activeMs: 2_000, idleMs: 60_000 };
 const portsMax = 1_000;
 
 /** The state of the internal names that this machine serves. */
-export interface InsideState {
+export interface InternalNamesState {
 	readonly access: Access;
 	readonly gateway: string;
 	/** The TCP ports to open at the gateway. */
@@ -20,7 +20,7 @@ export interface InsideState {
 }
 
 /** Makes the routes that have callers available to the containers on this machine (docs/reference/names-inside.md). */
-export class Inside {
+export class InternalNames {
 	readonly #ports: FreePorts;
 	#wanted: Parameters<FreePorts["check"]>[0] = [];
 	#wake = new AbortController();
@@ -43,13 +43,13 @@ export class Inside {
 	 * Computes the state for a route table, and schedules a check of any new ports. Returns undefined if no route has
 	 * callers.
 	 */
-	stateOf(table: RouteTable, local: LocalView | undefined): InsideState | undefined {
+	stateOf(table: RouteTable, local: LocalView | undefined): InternalNamesState | undefined {
 		const scoped = [...table.routes.values()].filter(({ address }) => address.scope !== undefined);
 		const { gateway = "", callers = [] } = local ?? {};
 
 		const tcp = scoped.filter(({ address }) => address.scheme === "tcp");
-		const all = [...new Set(tcp.map(({ address }) => address.port))].sort((a, b) => a - b);
-		const wanted = new Set(gateway === "" ? [] : all.slice(0, portsMax));
+		const tcpPorts = [...new Set(tcp.map(({ address }) => address.port))].sort((a, b) => a - b);
+		const wanted = new Set(gateway === "" ? [] : tcpPorts.slice(0, portsMax));
 		this.#wanted = [...wanted].map((port) => ({ frontend: `inside_${port}`, host: gateway, port }));
 		if (scoped.length === 0) return undefined;
 
@@ -57,11 +57,11 @@ export class Inside {
 		const isPending = ports.length < this.#wanted.filter(({ frontend }) => !this.#ports.problemOf(frontend)).length;
 		if (isPending) this.#wake.abort();
 
-		const access = accessOf(scoped, callers);
+		const access = computeAccess(scoped, callers);
 		const problems = new Map(access.conflicts);
-		const lack = gateway === "" ? "docker0 has no address; set DISCO_GATEWAY" : `the limit is ${portsMax} ports`;
+		const skipReason = gateway === "" ? "docker0 has no address; set DISCO_GATEWAY" : `the limit is ${portsMax} ports`;
 		for (const { key, address } of tcp) {
-			const problem = wanted.has(address.port) ? this.#ports.problemOf(`inside_${address.port}`) : lack;
+			const problem = wanted.has(address.port) ? this.#ports.problemOf(`inside_${address.port}`) : skipReason;
 			if (problem !== undefined) problems.set(key, `its port cannot be opened: ${problem}`);
 		}
 		if (local === undefined)

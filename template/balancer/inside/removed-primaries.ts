@@ -3,7 +3,7 @@ import type { Activity, Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { holdSecondsDefault } from "../options/hold.ts";
 import { ownedAddress } from "../routes/ownership.ts";
-import { keyOf } from "../routes/table.ts";
+import { routeMapKey } from "../routes/table.ts";
 import type { Owner, RouteTable } from "../routes/types.ts";
 import type { LocalView } from "../sources/local-containers.ts";
 import { placeOfKey, readOwners } from "../sources/owner-records.ts";
@@ -41,7 +41,7 @@ export async function releaseRemovedPrimaries(dependencies: Dependencies): Promi
 		for (const [place, owner] of table()?.owners ?? []) {
 			if (!isRemoved(owner, local())) continue;
 
-			const route = table()?.routes.get(keyOf(ownedAddress(owner)));
+			const route = table()?.routes.get(routeMapKey(ownedAddress(owner)));
 			const graceMs = Math.max(route?.options.hold ?? 0, holdSecondsDefault) * 1000 * graceShare;
 			const deadlineMs = previous.get(place) ?? nowMs + graceMs;
 			deadlines.set(place, deadlineMs);

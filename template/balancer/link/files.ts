@@ -22,11 +22,11 @@ export interface SavedLink {
 
 /** Adds the nodes of the working peers that have a public address to `nodes`, which is a `SavedLink.tlsOnly` list. */
 export function withPublicPeers(nodes: readonly string[], working: readonly Peer[]): readonly string[] {
-	const distant = working.filter(({ address }) => address !== undefined && !isPrivateAddress(address));
-	return [...new Set([...nodes, ...distant.map(({ node }) => node)])];
+	const publicPeers = working.filter(({ address }) => address !== undefined && !isPrivateAddress(address));
+	return [...new Set([...nodes, ...publicPeers.map(({ node }) => node)])];
 }
 
-const privately = { mode: 0o600 };
+const ownerOnly = { mode: 0o600 };
 
 /**
  * Returns the paths of two files: one with this balancer's certificate and key, and one with its peers' certificates.
@@ -73,10 +73,10 @@ export class LinkFiles {
 		const { identity, peers } = saved;
 		const certificates = new Set([identity, ...peers].map(({ certificate }) => certificate));
 
-		await writeFileAtomic(this.#tlsOnly, JSON.stringify(tlsOnly), privately);
-		await writeFileAtomic(this.#saved, JSON.stringify(saved), privately);
-		await writeFileAtomic(this.#own, identity.certificate + identity.privateKey, privately);
-		await writeFileAtomic(this.#peers, [...certificates].join(""), privately);
+		await writeFileAtomic(this.#tlsOnly, JSON.stringify(tlsOnly), ownerOnly);
+		await writeFileAtomic(this.#saved, JSON.stringify(saved), ownerOnly);
+		await writeFileAtomic(this.#own, identity.certificate + identity.privateKey, ownerOnly);
+		await writeFileAtomic(this.#peers, [...certificates].join(""), ownerOnly);
 	}
 }
 

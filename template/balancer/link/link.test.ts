@@ -41,7 +41,7 @@ test("a machine that was linked across the internet gets no clear text after the
 			Meta: { disco_container: `${Node}:web` },
 			Port: 5001,
 		};
-		return link.wayTo(instance as RouteInstance)?.way;
+		return link.linkTo(instance as RouteInstance)?.way;
 	};
 	expect(Object.keys(addresses).map(wayTo)).toEqual(["down", "published", "published"]);
 });

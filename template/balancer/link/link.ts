@@ -1,6 +1,6 @@
 import { networkInterfaces } from "node:os";
 import type { ToolProblem } from "../../../lib/api/index.ts";
-import { isContainerOf } from "../../../lib/catalog/container-instances.ts";
+import { isOwnedContainer } from "../../../lib/catalog/container-instances.ts";
 import type { Activity } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -8,7 +8,7 @@ import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { readKey, Secret } from "../certificates/secret.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
-import type { Following } from "../sources/following.ts";
+import type { FollowContext } from "../sources/following.ts";
 import { FreePorts, type RunningProxy } from "../sources/free-ports.ts";
 import { LinkFiles, type SavedLink, withPublicPeers } from "./files.ts";
 import { endConnections } from "./lost-connections.ts";
@@ -31,7 +31,7 @@ export interface LinkState {
 	readonly members: readonly string[];
 }
 
-interface Dependencies extends Omit<Following, "onError"> {
+interface Dependencies extends Omit<FollowContext, "onError"> {
 	readonly log: Logger;
 	readonly activity: Activity;
 	readonly runDir: string;
@@ -61,7 +61,7 @@ export class Link {
 
 	/** Restores the saved state, so that the first rendered file already includes the link. */
 	async start(): Promise<void> {
-		await this.#take(await this.#files.read(this.#deps.log));
+		await this.#apply(await this.#files.read(this.#deps.log));
 	}
 
 	/** Resolves after the signal has been aborted. */
@@ -86,14 +86,14 @@ export class Link {
 		const { activity, signal } = this.#deps;
 		while (!signal.aborted) {
 			this.#wake = new AbortController();
-			this.#errors.set("the link", await this.#pass(directory).then(() => undefined, errorMessage));
+			this.#errors.set("the link", await this.#reconcile(directory).then(() => undefined, errorMessage));
 
 			const hasFailed = this.#errors.get("the link") !== undefined || this.#ports.problemOf("link") !== undefined;
 			await activity.pause(poll, this.#wake.signal, hasFailed);
 		}
 	}
 
-	async #pass(directory: PeerDirectory): Promise<void> {
+	async #reconcile(directory: PeerDirectory): Promise<void> {
 		// Read the key on every pass, because a rotation replaces the file.
 		const key = await readKey(this.#config.keyFile);
 		if (key === undefined) return;
@@ -107,7 +107,7 @@ export class Link {
 		});
 
 		const remaining = tlsOnly.filter((node) => !directory.isRemoved(node));
-		await this.#take({
+		await this.#apply({
 			identity,
 			peers,
 			proven: working.map(({ name }) => name),
@@ -118,32 +118,32 @@ export class Link {
 		if (node) await directory.publish(node, identity, this.#config.linkPort, secret);
 	}
 
-	async #take(saved: SavedLink): Promise<void> {
+	async #apply(saved: SavedLink): Promise<void> {
 		const isNew = JSON.stringify(saved) !== JSON.stringify(this.#saved);
 		if (isNew) await this.#files.write(saved);
 
-		const address = ownOf(saved)?.address;
+		const address = findOwnPeer(saved)?.address;
 		const listener = address && { frontend: "link", host: listeningAddress(address), port: this.#config.linkPort };
 		const hasOpened = await this.#ports.check(listener ? [listener] : []);
 
 		this.#saved = saved;
-		if (isNew) this.#watch(saved);
+		if (isNew) this.#updateWatches(saved);
 		if (isNew || hasOpened) this.#deps.onChange();
 	}
 
-	#watch({ identity, peers, proven }: SavedLink): void {
+	#updateWatches({ identity, peers, proven }: SavedLink): void {
 		const { clock, proxy, masterSocket, log, onChange } = this.#deps;
 		const wanted = peers.filter(({ name, address }) => address !== undefined && name !== identity.name);
-		const texts = new Set(wanted.map((peer) => JSON.stringify(peer)));
+		const wantedJson = new Set(wanted.map((peer) => JSON.stringify(peer)));
 
 		for (const [node, watch] of this.#watches) {
-			if (texts.has(JSON.stringify(watch.peer))) continue;
+			if (wantedJson.has(JSON.stringify(watch.peer))) continue;
 			watch.peerLeft();
 			this.#watches.delete(node);
 		}
 
 		for (const peer of wanted.filter(({ node }) => !this.#watches.has(node))) {
-			const failed = (error: unknown) => log.warn(`link to ${peer.node}: ${errorMessage(error)}`);
+			const logFailure = (error: unknown) => log.warn(`link to ${peer.node}: ${errorMessage(error)}`);
 			const watch = new PeerWatch(peer, {
 				identity,
 				clock,
@@ -153,11 +153,11 @@ export class Link {
 					log[watch.isUp ? "info" : "warn"](`the link to ${peer.node} ${watch.isUp ? "works" : "is down"}`);
 					onChange();
 				},
-				onLost: () => void endConnections(proxy, masterSocket, peer, this.#deps).catch(failed),
+				onLost: () => void endConnections(proxy, masterSocket, peer, this.#deps).catch(logFailure),
 			});
 
 			this.#watches.set(peer.node, watch);
-			watch.run().catch(failed);
+			watch.run().catch(logFailure);
 		}
 	}
 
@@ -172,8 +172,8 @@ export class Link {
 	}
 
 	/** Returns how this balancer reaches an instance, or undefined if the instance is not a container. */
-	wayTo({ Node, ID, Meta, Port }: RouteInstance): InstanceLink | undefined {
-		if (!isContainerOf(Node, ID, Meta)) return undefined;
+	linkTo({ Node, ID, Meta, Port }: RouteInstance): InstanceLink | undefined {
+		if (!isOwnedContainer(Node, ID, Meta)) return undefined;
 		if (Node === this.#deps.node()) return { way: "local" };
 
 		const watch = this.#watches.get(Node);
@@ -193,10 +193,10 @@ export class Link {
 	}
 
 	problems(): readonly ToolProblem[] {
-		const own = (this.#saved && ownOf(this.#saved)) ?? { node: this.#deps.node() ?? "", address: undefined };
-		const taken = this.#ports.problemOf("link");
+		const own = (this.#saved && findOwnPeer(this.#saved)) ?? { node: this.#deps.node() ?? "", address: undefined };
+		const portProblem = this.#ports.problemOf("link");
 		return [
-			taken === undefined ? [] : ({ Code: "link-down", Text: `the link cannot listen: ${taken}` } as const),
+			portProblem === undefined ? [] : ({ Code: "link-down", Text: `the link cannot listen: ${portProblem}` } as const),
 			[...this.#watches.values()].flatMap((watch) => watch.problem(own) ?? []),
 		].flat();
 	}
@@ -207,7 +207,7 @@ export class Link {
 	}
 }
 
-function ownOf({ identity, peers }: SavedLink): Peer | undefined {
+function findOwnPeer({ identity, peers }: SavedLink): Peer | undefined {
 	return peers.find(({ name }) => name === identity.name);
 }
 

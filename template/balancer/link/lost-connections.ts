@@ -1,15 +1,15 @@
 import { Backoff } from "../../../lib/async/backoff.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { HaproxyMaster, ignoreSilence, nodeHaproxyClient } from "../../../lib/haproxy/index.ts";
+import { HaproxyMaster, ignoreNoReply, nodeHaproxyClient } from "../../../lib/haproxy/index.ts";
 import { parseServers } from "../../haproxy/index.ts";
-import type { Following } from "../sources/following.ts";
+import type { FollowContext } from "../sources/following.ts";
 import type { RunningProxy } from "../sources/free-ports.ts";
 import type { Peer } from "./peers.ts";
 
 /** The timeout grows, because an exiting worker never replies, while a worker with many streams needs more time. */
 const workerTimeout = { firstMs: 1_000, maxMs: 8_000 };
-const patienceMs = 60_000;
+const giveUpAfterMs = 60_000;
 const retryMs = 250;
 
 /**
@@ -21,7 +21,7 @@ export async function endConnections(
 	proxy: RunningProxy,
 	master: string,
 	peer: Peer,
-	{ clock, signal }: Pick<Following, "clock" | "signal">,
+	{ clock, signal }: Pick<FollowContext, "clock" | "signal">,
 ): Promise<void> {
 	for (const [backend, servers] of parseServers(await proxy.ask("show servers state"))) {
 		for (const { name, address, port } of servers)
@@ -29,9 +29,9 @@ export async function endConnections(
 				await proxy.ask(`shutdown sessions server ${backend}/${name}`);
 	}
 
-	const endMs = clock.monotonicMs() + patienceMs;
+	const endMs = clock.monotonicMs() + giveUpAfterMs;
 	const timeout = new Backoff(workerTimeout);
-	while (!signal.aborted && !(await endInOldWorkers(master, peer, timeout.nextMs()).catch(ignoreSilence))) {
+	while (!signal.aborted && !(await endInOldWorkers(master, peer, timeout.nextMs()).catch(ignoreNoReply))) {
 		if (clock.monotonicMs() > endMs)
 			throw new DiscoError(
 				"HAPROXY_TIMEOUT",

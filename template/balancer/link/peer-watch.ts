@@ -3,13 +3,13 @@ import { type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { LinkIdentity } from "./identity.ts";
 import type { Peer } from "./peers.ts";
-import { type LinkFault, LinkProbe } from "./probe.ts";
+import { type LinkFailure, LinkProbe } from "./probe.ts";
 
 const probeMs = 1_000;
 /** How long a link may be down before that is reported as a problem and its connections are closed. */
-const patienceMs = 5_000;
+const graceMs = 5_000;
 
-type Fault = LinkFault | "starting" | "unloaded";
+type Failure = LinkFailure | "starting" | "unloaded";
 
 interface Options {
 	readonly identity: LinkIdentity;
@@ -29,19 +29,19 @@ export class PeerWatch {
 	readonly #options: Options;
 	readonly #probe: LinkProbe;
 	readonly #ended = new AbortController();
-	#fault: Fault | undefined;
+	#failure: Failure | undefined;
 	#sinceMs: number;
 
 	constructor(peer: Peer, options: Options) {
 		this.peer = peer;
 		this.#options = options;
 		this.#probe = new LinkProbe(options.identity, peer);
-		this.#fault = options.isProven ? undefined : "starting";
+		this.#failure = options.isProven ? undefined : "starting";
 		this.#sinceMs = options.clock.monotonicMs();
 	}
 
 	get isUp(): boolean {
-		return this.#fault === undefined;
+		return this.#failure === undefined;
 	}
 
 	/** Resolves after `close`. */
@@ -51,7 +51,7 @@ export class PeerWatch {
 
 		for (let wasLost = false; !signal.aborted; await pause(untilBeatMs(probeMs, clock), clock, signal)) {
 			const wasUp = this.isUp;
-			this.#fault = await this.#check();
+			this.#failure = await this.#check();
 			if (signal.aborted) return;
 
 			if (wasUp !== this.isUp) {
@@ -60,30 +60,30 @@ export class PeerWatch {
 			}
 
 			// Only silence counts as lost, because a balancer that has merely closed its port still finishes its requests.
-			const isLost = this.#fault === "silent" && this.#hasLasted;
+			const isLost = this.#failure === "silent" && this.#isPastGrace;
 			if (isLost && !wasLost) onLost();
 			wasLost = isLost;
 		}
 	}
 
-	async #check(): Promise<Fault | undefined> {
+	async #check(): Promise<Failure | undefined> {
 		const isLoaded = this.#options.isLoaded();
 		if (isLoaded ?? this.#options.isProven) return this.#probe.check();
 		return isLoaded === undefined ? "starting" : "unloaded";
 	}
 
-	get #hasLasted(): boolean {
-		return this.#options.clock.monotonicMs() - this.#sinceMs > patienceMs;
+	get #isPastGrace(): boolean {
+		return this.#options.clock.monotonicMs() - this.#sinceMs > graceMs;
 	}
 
 	problem(own: Pick<Peer, "node" | "address">): ToolProblem | undefined {
-		if (this.#fault === undefined || !this.#hasLasted) return undefined;
+		if (this.#failure === undefined || !this.#isPastGrace) return undefined;
 
 		const { node, address = "", port } = this.peer;
-		const open = `if disco runs on ${node}, open the port there: ufw allow from ${own.address ?? "ADDRESS"} to any port ${port} proto tcp`;
+		const openPortAdvice = `if disco runs on ${node}, open the port there: ufw allow from ${own.address ?? "ADDRESS"} to any port ${port} proto tcp`;
 		const [reason, Advice] = {
-			silent: ["no response", open] as const,
-			closed: ["the connection was refused", `if ${node} has just started, wait; otherwise, ${open}`] as const,
+			silent: ["no response", openPortAdvice] as const,
+			closed: ["the connection was refused", `if ${node} has just started, wait; otherwise, ${openPortAdvice}`] as const,
 			refused: [
 				"the peer does not accept this balancer",
 				`check the log of ${node}, which may be cut off from the cluster`,
@@ -93,7 +93,7 @@ export class PeerWatch {
 				"HAProxy has not loaded its certificate",
 				"check the log; an older template must be ejected again",
 			] as const,
-		}[this.#fault];
+		}[this.#failure];
 
 		const Text = `the link from ${own.node} to ${node} (${hostPort(address, port)}) does not work: ${reason}`;
 		return { Code: "link-down", Text, Advice };
@@ -105,7 +105,7 @@ export class PeerWatch {
 	 */
 	peerLeft(): void {
 		this.close();
-		if (this.#fault === "silent") this.#options.onLost();
+		if (this.#failure === "silent") this.#options.onLost();
 	}
 
 	close(): void {

@@ -3,7 +3,7 @@ import type { NodeRecord } from "../../../lib/api/index.ts";
 import { formatIpAddress, parseIpAddress } from "../../../lib/net/ip-address.ts";
 import { routeKeys } from "../../../lib/routes/index.ts";
 import type { Secret } from "../certificates/secret.ts";
-import { type Following, responses } from "../sources/following.ts";
+import { type FollowContext, followQuery } from "../sources/following.ts";
 import type { LinkCertificate } from "./identity.ts";
 
 /** The record that a balancer stores, encrypted, in its KV key. `nodeId` distinguishes machines with the same name. */
@@ -23,12 +23,12 @@ export interface Peer extends LinkCertificate {
 
 /** Follows the certificates that balancers have published, and the members of the cluster. */
 export class PeerDirectory {
-	readonly #following: Following;
+	readonly #following: FollowContext;
 	/** The encrypted records, by node. */
 	#sealed: ReadonlyMap<string, string> | undefined;
 	#nodes: ReadonlyMap<string, NodeRecord> | undefined;
 
-	constructor(following: Following) {
+	constructor(following: FollowContext) {
 		this.#following = following;
 	}
 
@@ -39,14 +39,14 @@ export class PeerDirectory {
 
 		const followRecords = async () => {
 			const { links } = routeKeys;
-			for await (const pairs of responses(following, links, (query) => client.kv.list(links, query))) {
+			for await (const pairs of followQuery(following, links, (query) => client.kv.list(links, query))) {
 				this.#sealed = new Map(pairs.map((pair) => [pair.Key.slice(links.length), kvBytes(pair).toString()]));
 				onChange();
 			}
 		};
 
 		const followNodes = async () => {
-			for await (const nodes of responses(following, "the list of nodes", (query) => client.catalog.nodes(query))) {
+			for await (const nodes of followQuery(following, "the list of nodes", (query) => client.catalog.nodes(query))) {
 				this.#nodes = new Map(nodes.map((node) => [node.Node, node]));
 				onChange();
 			}
@@ -63,7 +63,7 @@ export class PeerDirectory {
 		if (this.#sealed === undefined || this.#nodes === undefined) return undefined;
 
 		return [...this.#sealed.keys()].flatMap((node) => {
-			const record = this.#open(node, secret) ?? known.find((peer) => peer.node === node);
+			const record = this.#decrypt(node, secret) ?? known.find((peer) => peer.node === node);
 			if (record?.nodeId === undefined) return [];
 
 			const { nodeId, name, certificate, port } = record;
@@ -84,7 +84,7 @@ export class PeerDirectory {
 		if (nodeId === undefined || this.#sealed === undefined) return;
 
 		const text = JSON.stringify({ nodeId, name, certificate, port } satisfies PeerRecord);
-		if (text === JSON.stringify(this.#open(node, secret))) return;
+		if (text === JSON.stringify(this.#decrypt(node, secret))) return;
 
 		const { client, signal } = this.#following;
 		const key = routeKeys.links + node;
@@ -94,7 +94,7 @@ export class PeerDirectory {
 	/**
 	 * Decrypts a node's record. Records are encrypted so that permission to write keys is not enough to join the link.
 	 */
-	#open(node: string, secret: Secret): PeerRecord | undefined {
+	#decrypt(node: string, secret: Secret): PeerRecord | undefined {
 		const text = secret.open(this.#sealed?.get(node), routeKeys.links + node);
 		return text === undefined ? undefined : JSON.parse(text);
 	}

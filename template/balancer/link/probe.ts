@@ -7,7 +7,7 @@ import type { Peer } from "./peers.ts";
  * `silent`: no packet comes back. `closed`: nothing is listening. `refused`: something responds, but not as a peer
  * would.
  */
-export type LinkFault = "silent" | "closed" | "refused";
+export type LinkFailure = "silent" | "closed" | "refused";
 
 /** With one probe per second, these two attempts detect a lost machine within five seconds. */
 const timeoutsMs = [1_500, 2_000];
@@ -27,22 +27,22 @@ export class LinkProbe {
 	}
 
 	/** Returns undefined if the link works. */
-	async check(): Promise<LinkFault | undefined> {
-		let fault: LinkFault | undefined;
+	async check(): Promise<LinkFailure | undefined> {
+		let failure: LinkFailure | undefined;
 		for (const timeoutMs of timeoutsMs) {
-			fault = await this.#ask(timeoutMs);
-			if (fault === undefined || this.#isClosed) break;
+			failure = await this.#ping(timeoutMs);
+			if (failure === undefined || this.#isClosed) break;
 		}
-		return fault;
+		return failure;
 	}
 
-	#ask(timeoutMs: number): Promise<LinkFault | undefined> {
+	#ping(timeoutMs: number): Promise<LinkFailure | undefined> {
 		const { address: host, port } = this.#peer;
 		const headers = ++this.#count % probesPerConnection === 0 ? { connection: "close" } : {};
 		return new Promise((resolve) => {
 			get({ host, port, headers, agent: this.#agent, signal: AbortSignal.timeout(timeoutMs) }, (response) =>
 				resolve(response.resume().statusCode === 204 ? undefined : "refused"),
-			).on("error", (error) => resolve(faultOf(errorCode(error) ?? "")));
+			).on("error", (error) => resolve(classifyError(errorCode(error) ?? "")));
 		});
 	}
 
@@ -52,7 +52,7 @@ export class LinkProbe {
 	}
 }
 
-function faultOf(code: string): LinkFault {
+function classifyError(code: string): LinkFailure {
 	if (code === "ECONNREFUSED") return "closed";
 	return /^(?:ABORT_ERR|ETIMEDOUT|E\w+UNREACH|EPERM|EACCES)$/.test(code) ? "silent" : "refused";
 }

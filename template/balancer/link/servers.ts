@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { instancesOf, type Server } from "../../haproxy/index.ts";
+import { selectInstances, type Server } from "../../haproxy/index.ts";
 import { grpcServer } from "../options/grpc-servers.ts";
 import { serverLines } from "../options/protocol.ts";
 import type { RouteInstance } from "../routes/instance.ts";
@@ -11,7 +11,7 @@ export type LinkProtocol = keyof typeof serverLines | "tcp";
 /** The local servers to which this balancer delivers requests from other balancers, by backend. */
 export type Deliveries = Readonly<Record<"link_http" | "link_tcp", readonly Server[]>>;
 
-export function protocolOf({ address, options }: Pick<Claim, "address" | "options">): LinkProtocol {
+export function linkProtocol({ address, options }: Pick<Claim, "address" | "options">): LinkProtocol {
 	return address?.scheme.startsWith("http") ? (options.protocol ?? "http") : "tcp";
 }
 
@@ -32,7 +32,7 @@ export function linkServerName(instance: RouteInstance, protocol: LinkProtocol, 
 }
 
 /** Returns the instance with the address and status that its HAProxy server should have, given how it is reached. */
-export function asReached(instance: RouteInstance): RouteInstance {
+export function withLinkAddress(instance: RouteInstance): RouteInstance {
 	const { Link: link } = instance;
 	if (link?.way === "linked") return { ...instance, Address: link.address, Port: link.port };
 	return link?.way === "down" ? { ...instance, Status: "critical" } : instance;
@@ -43,12 +43,12 @@ export function asReached(instance: RouteInstance): RouteInstance {
  * change its options. The cookie for sticky routes is set explicitly. HAProxy would derive it from the address, which
  * all instances behind one link share.
  */
-export function serverWay(instance: RouteInstance, protocol: LinkProtocol): { mark: string; options?: string } {
+export function linkServerOptions(instance: RouteInstance, protocol: LinkProtocol): { mark: string; options?: string } {
 	const { Link: link, Node, ID } = instance;
 	if (link === undefined) return { mark: "" };
 
 	const cookie = protocol === "tcp" ? "" : `cookie ${shortHash([Node, ID])} `;
-	if (link.way !== "linked") return { mark: "", options: `${cookie}${lineOf(protocol)}`.trim() };
+	if (link.way !== "linked") return { mark: "", options: `${cookie}${protocolOptions(protocol)}`.trim() };
 
 	const name = linkServerName(instance, protocol, link.name);
 	const options = `${cookie}${link.tls} sni str(${name})${protocol === "h2c" ? " proto h2" : ""}`;
@@ -61,34 +61,34 @@ export function serverWay(instance: RouteInstance, protocol: LinkProtocol): { ma
  */
 export const isLinked = ({ options = "" }: Server) => options.includes(" sni str(");
 
-const lineOf = (protocol: LinkProtocol) => (protocol === "tcp" ? "" : serverLines[protocol]);
+const protocolOptions = (protocol: LinkProtocol) => (protocol === "tcp" ? "" : serverLines[protocol]);
 
-const byClaim = new WeakMap<Claim, readonly Server[]>();
+const serversByClaim = new WeakMap<Claim, readonly Server[]>();
 
 /**
  * Returns servers for the local containers that have a route or provide forward auth. A peer can reach nothing else.
  */
-export function deliveriesOf(table: RouteTable, logins: readonly RouteInstance[]): Deliveries {
+export function buildDeliveries(table: RouteTable, authInstances: readonly RouteInstance[]): Deliveries {
 	const routed = [...table.routes.values()].flatMap(({ claims }) =>
 		claims.flatMap((claim) => {
-			const servers = byClaim.get(claim) ?? delivery(claim.instance, protocolOf(claim));
-			byClaim.set(claim, servers);
+			const servers = serversByClaim.get(claim) ?? deliveryServers(claim.instance, linkProtocol(claim));
+			serversByClaim.set(claim, servers);
 			return servers;
 		}),
 	);
 
-	const all = [...routed, ...logins.flatMap((instance) => delivery(instance, "http"))];
+	const all = [...routed, ...authInstances.flatMap((instance) => deliveryServers(instance, "http"))];
 	const servers = [...new Map(all.map((server) => [server.name, server])).values()];
 	const isTcp = ({ name }: Server) => name.startsWith("tcp-");
 	return { link_http: servers.filter((server) => !isTcp(server)), link_tcp: servers.filter(isTcp) };
 }
 
 /** Returns the servers for a local instance. With weight 0, they receive only the requests that select them by name. */
-function delivery(instance: RouteInstance, protocol: LinkProtocol): readonly Server[] {
+function deliveryServers(instance: RouteInstance, protocol: LinkProtocol): readonly Server[] {
 	if (instance.Link?.way !== "local") return [];
 
-	const named = { name: deliveryName(instance, protocol), options: lineOf(protocol) };
-	const servers = instancesOf([instance]).instances.map(
+	const named = { name: deliveryName(instance, protocol), options: protocolOptions(protocol) };
+	const servers = selectInstances([instance]).instances.map(
 		({ address, port }): Server => ({
 			...named,
 			address,

@@ -3,14 +3,14 @@ import { quoteShort } from "../../../lib/text/index.ts";
 import { sliceOf, stringType, structType } from "../../gotmpl/index.ts";
 import template from "./allow.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { both, invalid, listOf } from "./values.ts";
+import { union, invalid, parseList } from "./values.ts";
 
 /**
  * This name is matched against the connection's peer address, because a client behind a trusted proxy is known by its
  * own address.
  */
-const ofPeers = "cloudflare";
-const texts = sliceOf(stringType);
+const peerNetworkName = "cloudflare";
+const stringList = sliceOf(stringType);
 
 /** A client must be in every one of these lists. */
 export const allow: RouteOption<readonly (readonly string[])[]> = {
@@ -18,32 +18,32 @@ export const allow: RouteOption<readonly (readonly string[])[]> = {
 	example: "lan,203.0.113.0/24",
 	meaning:
 		"rejects clients outside these [networks](#names-for-networks). It replaces the rule for [private names](#private-names)",
-	read: (text) => [listOf(text).map(networkOf)],
-	add: both,
+	read: (text) => [parseList(text).map(parseAllowedNetwork)],
+	add: union,
 	refuses: "clients",
 	changesAccess: true,
 	worksWithTcp: true,
 	unmetRequirement: (lists, { kind }) =>
-		kind === "nginx" && (lists.length > 1 || lists.flat().includes(ofPeers))
-			? `multiple allow lists, or a list with ${ofPeers}, need HAProxy, but the balancer is nginx`
+		kind === "nginx" && (lists.length > 1 || lists.flat().includes(peerNetworkName))
+			? `multiple allow lists, or a list with ${peerNetworkName}, need HAProxy, but the balancer is nginx`
 			: undefined,
 	describe: (lists) => `allow ${lists.map((list) => list.join(", ")).join(", and of these only ")}`,
 	fields(lists = []) {
 		const networks = (list: readonly string[]) => list.flatMap((name) => namedNetworks.get(name) ?? name);
-		const first = lists.find((list) => !list.includes(ofPeers));
+		const first = lists.find((list) => !list.includes(peerNetworkName));
 		const MoreAllow = lists
 			.filter((list) => list !== first)
 			.map((list) => ({
-				Clients: networks(list.filter((name) => name !== ofPeers)),
-				Peers: networks(list.filter((name) => name === ofPeers)),
+				Clients: networks(list.filter((name) => name !== peerNetworkName)),
+				Peers: networks(list.filter((name) => name === peerNetworkName)),
 			}));
 		return { Allow: networks(first ?? []), MoreAllow };
 	},
-	types: { MoreAllow: sliceOf(structType("routes.AllowList", { Clients: texts, Peers: texts })) },
+	types: { MoreAllow: sliceOf(structType("routes.AllowList", { Clients: stringList, Peers: stringList })) },
 	template,
 };
 
-function networkOf(text: string): string {
+function parseAllowedNetwork(text: string): string {
 	if (namedNetworks.has(text.toLowerCase())) return text.toLowerCase();
 	const network = parseNetwork(text);
 	if (network !== undefined) return network;

@@ -1,4 +1,4 @@
-import { withoutMark } from "../../../lib/text/index.ts";
+import { stripByteOrderMark } from "../../../lib/text/index.ts";
 
 /** The users who may access a route, or the reason why their list is unusable. */
 export type UserList =
@@ -10,14 +10,14 @@ export type UserList =
 	| { readonly problem: string };
 
 /** SHA-256 crypt, SHA-512 crypt and bcrypt. */
-const hashes =
+const hashPattern =
 	/^\$(?:[56]\$(?:rounds=([1-9]\d*)\$)?[./\w]{1,16}\$(?:[./\w]{43}|[./\w]{86})|2[aby]\$(\d\d)\$[./A-Za-z0-9]{53})$/;
 
 /** Below the minimum, HAProxy rejects its whole configuration. Above the maximum, other logins would wait too long. */
 const shaRounds = { min: 1_000, max: 1_000_000 };
 const bcryptCost = { min: 4, max: 14 };
 /** Up to these values, a hash takes less than 100 ms, after which HAProxy's watchdog would report a blocked thread. */
-const quick = { shaRounds: 50_000, bcryptCost: 10 };
+const fastLimits = { shaRounds: 50_000, bcryptCost: 10 };
 
 /**
  * Parses `USER:HASH` lines, as `htpasswd` writes them. An invalid line affects only its own user. Problems never quote
@@ -26,9 +26,9 @@ const quick = { shaRounds: 50_000, bcryptCost: 10 };
 export function parseUsers(text: string): UserList {
 	const users = new Map<string, string>();
 	const seen = new Set<string>();
-	const wrong: string[] = [];
+	const lineProblems: string[] = [];
 
-	for (const [at, raw] of withoutMark(text)
+	for (const [at, raw] of stripByteOrderMark(text)
 		.split(/\r\n?|\n/)
 		.entries()) {
 		const line = raw.trim();
@@ -42,12 +42,12 @@ export function parseUsers(text: string): UserList {
 			// A duplicate also removes the earlier entry, because either password may be the one that was meant to be
 			// replaced.
 			users.delete(name);
-			wrong.push(`line ${at + 1} ${problem}`);
+			lineProblems.push(`line ${at + 1} ${problem}`);
 		}
 	}
 
-	const [first] = wrong;
-	const leftOut = wrong.length > 1 ? `${first} (${wrong.length} lines are invalid)` : first;
+	const [first] = lineProblems;
+	const leftOut = lineProblems.length > 1 ? `${first} (${lineProblems.length} lines are invalid)` : first;
 	if (users.size === 0) return { problem: leftOut ?? "it has no users" };
 	return { users: [...users], ...(leftOut !== undefined && { leftOut }) };
 }
@@ -66,8 +66,8 @@ export function isHtpasswdHash(hash: string): boolean {
 
 /** Returns whether a hash is valid, but so slow that the balancer verifies it instead of HAProxy. */
 export function isSlowHash(hash: string): boolean {
-	const [, rounds, cost] = hashes.exec(hash) ?? [];
-	return (Number(rounds) > quick.shaRounds || Number(cost) > quick.bcryptCost) && hashProblem(hash) === undefined;
+	const [, rounds, cost] = hashPattern.exec(hash) ?? [];
+	return (Number(rounds) > fastLimits.shaRounds || Number(cost) > fastLimits.bcryptCost) && hashProblem(hash) === undefined;
 }
 
 export function slowHashesIn(lists: Iterable<UserList>): readonly string[] {
@@ -77,7 +77,7 @@ export function slowHashesIn(lists: Iterable<UserList>): readonly string[] {
 
 function hashProblem(hash: string): string | undefined {
 	if (isHtpasswdHash(hash)) return undefined;
-	const [found, rounds, cost] = hashes.exec(hash) ?? [];
+	const [found, rounds, cost] = hashPattern.exec(hash) ?? [];
 	if (found === undefined) return 'has no SHA-512 or bcrypt hash; create one with "openssl passwd -6"';
 
 	const [what, given, { min, max }] = cost === undefined ? ["rounds", rounds, shaRounds] : ["cost", cost, bcryptCost];

@@ -3,15 +3,15 @@ import { sliceOf } from "../../gotmpl/index.ts";
 import template from "./auth.ctmpl";
 import { isHtpasswdHash } from "./auth-users.ts";
 import type { RouteOption } from "./option.ts";
-import { both, namedValues, nameOf } from "./values.ts";
+import { union, namedValues, parseName } from "./values.ts";
 
 /** A user must be in every one of these lists, with the same password. */
 export const auth: RouteOption<readonly string[]> = {
 	label: "AUTH",
 	example: "staff",
 	meaning: "requires [basic auth](logins.md#basic-auth) with the users in the key `disco/routes/users/staff`",
-	read: (text) => [nameOf(text, "the name of a user list")],
-	add: both,
+	read: (text) => [parseName(text, "the name of a user list")],
+	add: union,
 	refuses: "clients",
 	changesAccess: true,
 	unmetRequirement(names, { users }) {
@@ -30,8 +30,8 @@ export const auth: RouteOption<readonly string[]> = {
 			return list === undefined || "problem" in list ? [] : list.users.map(([Name, Value]) => ({ Name, Value }));
 		});
 		const [Users = [], ...MoreUsers] = lists.map((list) => list.filter(({ Value }) => !isHtpasswdHash(Value)));
-		const others = lists.map((list) => list.filter(({ Value }) => isHtpasswdHash(Value)));
-		return { Auth: names?.[0] ?? "", Users, MoreUsers, HtpasswdUsers: others.flat().length > 0 ? others : [] };
+		const htpasswdLists = lists.map((list) => list.filter(({ Value }) => isHtpasswdHash(Value)));
+		return { Auth: names?.[0] ?? "", Users, MoreUsers, HtpasswdUsers: htpasswdLists.flat().length > 0 ? htpasswdLists : [] };
 	},
 	types: { Users: namedValues, MoreUsers: sliceOf(namedValues), HtpasswdUsers: sliceOf(namedValues) },
 	template,

@@ -1,6 +1,6 @@
 import template from "./body-max.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { wrong } from "./values.ts";
+import { wrongValue } from "./values.ts";
 
 export const bodyMax: RouteOption<{ readonly bytes: number; readonly text: string }> = {
 	label: "BODY_MAX",
@@ -10,7 +10,7 @@ export const bodyMax: RouteOption<{ readonly bytes: number; readonly text: strin
 	read(text) {
 		const [, number, unit = " "] = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(?:i?b)?|b)?$/.exec(text.toLowerCase()) ?? [];
 		const bytes = Math.floor(Number(number) * 1024 ** " kmgt".indexOf(unit));
-		if (!(bytes >= 1 && bytes <= 1024 ** 4)) throw wrong("a size from 1B to 1TB, such as 10MB");
+		if (!(bytes >= 1 && bytes <= 1024 ** 4)) throw wrongValue("a size from 1B to 1TB, such as 10MB");
 		return { bytes, text };
 	},
 	refuses: "requests",

@@ -1,5 +1,5 @@
 import type { RouteOption } from "./option.ts";
-import { listOf, wrong } from "./values.ts";
+import { parseList, wrongValue } from "./values.ts";
 
 export const callers: RouteOption<readonly string[]> = {
 	label: "CALLERS",
@@ -7,9 +7,9 @@ export const callers: RouteOption<readonly string[]> = {
 	meaning:
 		"admits only containers of these Compose projects and services to an [internal name](names-inside.md). It requires disco-edge",
 	read(text) {
-		const names = listOf(text.toLowerCase());
+		const names = parseList(text.toLowerCase());
 		if (names.some((name) => !/^[\w.-]+(?:\/[\w.-]+)?$/.test(name)))
-			throw wrong("a list such as project,billing,shop/web");
+			throw wrongValue("a list such as project,billing,shop/web");
 		return names;
 	},
 	refuses: "clients",

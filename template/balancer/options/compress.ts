@@ -1,12 +1,12 @@
 import template from "./compress.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { onOrOff } from "./values.ts";
+import { parseOnOff } from "./values.ts";
 
 export const compress: RouteOption<true> = {
 	label: "COMPRESS",
 	example: "true",
 	meaning: "compresses text responses",
-	read: onOrOff,
+	read: parseOnOff,
 	describe: () => "compress",
 	fields: (isOn) => ({ Compress: isOn === true }),
 	template,

@@ -1,13 +1,13 @@
 import template from "./cors.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { listOf, wrong } from "./values.ts";
+import { parseList, wrongValue } from "./values.ts";
 
 export const cors: RouteOption<readonly string[]> = {
 	label: "CORS",
 	example: "https://shop.example.com",
 	meaning:
 		"lets pages from these origins, or from any origin with `*`, [read the responses](#security-headers-and-cors)",
-	read: (text) => (text === "*" ? [text] : listOf(text).map(originOf)),
+	read: (text) => (text === "*" ? [text] : parseList(text).map(parseOrigin)),
 	describe: (origins) => `CORS for ${origins.join(", ")}`,
 	fields: (origins = []) => ({ Origins: origins }),
 	template,
@@ -17,9 +17,9 @@ export const cors: RouteOption<readonly string[]> = {
  * Returns an origin in the form in which browsers send it. Apps may use custom schemes, such as
  * `capacitor://localhost`.
  */
-function originOf(text: string): string {
+function parseOrigin(text: string): string {
 	const url = /^[^/]+:\/\/[^/?#@]+\/?$/.test(text) && URL.canParse(text) ? new URL(text) : undefined;
 	const origin = url === undefined ? "" : `${url.protocol}//${url.host}`.toLowerCase();
 	if (/^[a-z][a-z0-9+.-]*:\/\/[\w.:[\]-]+$/.test(origin)) return origin;
-	throw wrong("* or a list of origins without paths or wildcards, such as https://shop.example.com");
+	throw wrongValue("* or a list of origins without paths or wildcards, such as https://shop.example.com");
 }

@@ -1,6 +1,6 @@
 import template from "./exact.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { plainPath, wrong } from "./values.ts";
+import { plainPath, wrongValue } from "./values.ts";
 
 export const exact: RouteOption<string> = {
 	label: "EXACT",
@@ -8,7 +8,7 @@ export const exact: RouteOption<string> = {
 	meaning: "returns 404 for every other path, including longer paths and other spellings of this one",
 	read(text) {
 		if (plainPath.test(text)) return text;
-		throw wrong("a path such as /health");
+		throw wrongValue("a path such as /health");
 	},
 	refuses: "requests",
 	changesAccess: true,

@@ -1,12 +1,12 @@
 import type { RouteOption } from "./option.ts";
-import { onOrOff } from "./values.ts";
+import { parseOnOff } from "./values.ts";
 
 export const failover: RouteOption<true> = {
 	label: "FAILOVER",
 	example: "true",
 	meaning:
 		"lets [the next instance](names-inside.md#several-instances) of `tcp://NAME.internal` take over when the one in use stops",
-	read: onOrOff,
+	read: parseOnOff,
 	worksWithTcp: true,
 	describe: () => "failover",
 };

@@ -1,5 +1,5 @@
 import type { RouteOption } from "./option.ts";
-import { both, framingHeaders, invalid, listOf, wrong } from "./values.ts";
+import { union, framingHeaders, invalid, parseList, wrongValue } from "./values.ts";
 
 const headersMax = 50;
 /** The balancer sets these headers on every request. */
@@ -10,16 +10,16 @@ export const forwardAuthHeaders: RouteOption<readonly string[]> = {
 	example: "Authorization,X-Tenant",
 	meaning: "also passes on these response headers of the forward auth service",
 	read(text) {
-		const names = listOf(text.toLowerCase());
-		if (names.length > headersMax) throw wrong(`a list of at most ${headersMax} headers`);
-		if (names.some((name) => !/^[a-z0-9][\w-]{0,99}$/.test(name))) throw wrong("a list of header names");
+		const names = parseList(text.toLowerCase());
+		if (names.length > headersMax) throw wrongValue(`a list of at most ${headersMax} headers`);
+		if (names.some((name) => !/^[a-z0-9][\w-]{0,99}$/.test(name))) throw wrongValue("a list of header names");
 
-		const own = names.find((name) => framingHeaders.has(name) || balancerHeaders.test(name.replaceAll("_", "-")));
-		if (own !== undefined) throw invalid(`the header ${own} cannot be set`);
+		const reserved = names.find((name) => framingHeaders.has(name) || balancerHeaders.test(name.replaceAll("_", "-")));
+		if (reserved !== undefined) throw invalid(`the header ${reserved} cannot be set`);
 		return names;
 	},
 	needs: "FORWARD_AUTH",
-	add: both,
+	add: union,
 	refuses: "clients",
 	changesAccess: true,
 	describe: (names) => `forward auth headers ${names.join(", ")}`,

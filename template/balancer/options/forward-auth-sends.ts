@@ -1,13 +1,13 @@
 import type { RouteOption } from "./option.ts";
-import { listOf, wrong } from "./values.ts";
+import { parseList, wrongValue } from "./values.ts";
 
 export const forwardAuthSends: RouteOption<readonly string[]> = {
 	label: "FORWARD_AUTH_SENDS",
 	example: "Cookie,Accept",
 	meaning: "sends only these request headers to the route's forward auth services",
 	read(text) {
-		const names = listOf(text.toLowerCase());
-		if (names.some((name) => !/^[a-z0-9][\w-]{0,99}$/.test(name))) throw wrong("a list of header names");
+		const names = parseList(text.toLowerCase());
+		if (names.some((name) => !/^[a-z0-9][\w-]{0,99}$/.test(name))) throw wrongValue("a list of header names");
 		return names;
 	},
 	// Host is always sent, and keeps the list from being empty.

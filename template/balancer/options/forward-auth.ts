@@ -1,28 +1,28 @@
 import template from "./forward-auth.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { both, namedValues, plainPath, wrong } from "./values.ts";
+import { union, namedValues, plainPath, wrongValue } from "./values.ts";
 
-interface Login {
+interface AuthEndpoint {
 	readonly service: string;
 	readonly path: string;
 	/** Comma-separated path prefixes. The first one that matches is stripped from the path that the service sees. */
 	readonly without?: string;
 }
 
-export const forwardAuth: RouteOption<readonly Login[]> = {
+export const forwardAuth: RouteOption<readonly AuthEndpoint[]> = {
 	label: "FORWARD_AUTH",
 	example: "authelia/api/authz/forward-auth",
 	meaning: "checks each request with this [forward auth service](logins.md#forward-auth) and path first",
 	read(text) {
 		const [, service, path = "/", without] = /^([\w.-]+)(\/[\w.~@:+=/?&%-]*)?(?: without (\S+))?$/.exec(text) ?? [];
-		if (service === undefined) throw wrong("SERVICE/PATH, such as authelia/api/authz/forward-auth");
+		if (service === undefined) throw wrongValue("SERVICE/PATH, such as authelia/api/authz/forward-auth");
 		if (without === undefined) return [{ service, path }];
 
 		if (without.split(",").every((prefix) => plainPath.test(prefix) && !prefix.endsWith("/")))
 			return [{ service, path, without }];
-		throw wrong("SERVICE/PATH without PREFIXES, such as login/check without /shop,/store");
+		throw wrongValue("SERVICE/PATH without PREFIXES, such as login/check without /shop,/store");
 	},
-	add: both,
+	add: union,
 	refuses: "clients",
 	changesAccess: true,
 	describe: (logins) => `forward authentication by ${logins.map(({ service }) => service).join(" and ")}`,

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../../lib/duration.ts";
 import template from "./hold.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { secondsOf, wrong } from "./values.ts";
+import { parseSeconds, wrongValue } from "./values.ts";
 
 export const holdSecondsDefault = 15;
 
@@ -10,8 +10,8 @@ export const hold: RouteOption<number> = {
 	example: "30s",
 	meaning: "sets how long a request waits for an instance (default: 15 s; at most 5 min)",
 	read(text) {
-		const seconds = secondsOf(text);
-		if (!(seconds >= 0 && seconds <= 300)) throw wrong("a duration from 0s to 5m, such as 30s");
+		const seconds = parseSeconds(text);
+		if (!(seconds >= 0 && seconds <= 300)) throw wrongValue("a duration from 0s to 5m, such as 30s");
 		return seconds === holdSecondsDefault ? undefined : seconds;
 	},
 	worksWithTcp: true,

@@ -1,12 +1,12 @@
 import type { RouteOption } from "./option.ts";
-import { onOrOff } from "./values.ts";
+import { parseOnOff } from "./values.ts";
 
 /** This option is applied in routes/schemes.ts. */
 export const httpsOnly: RouteOption<true> = {
 	label: "HTTPS_ONLY",
 	example: "true",
 	meaning: "redirects an `http://` address to HTTPS instead of serving it. It is meant for sets",
-	read: onOrOff,
+	read: parseOnOff,
 	refuses: "requests",
 	describe: () => "HTTPS only",
 };

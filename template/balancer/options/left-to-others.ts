@@ -6,7 +6,7 @@ export const leftToOthers: RouteOption<Readonly<Record<"except" | "only", readon
 	refuses: "requests",
 	describe: (lists) =>
 		Object.entries(lists).flatMap(([word, paths]) => (paths.length > 0 ? `${word} ${paths.join(", ")}` : [])),
-	fields: (paths) => ({ OtherPaths: paths?.except ?? [], OnlyPattern: startPattern(paths?.only ?? []) }),
+	fields: (paths) => ({ OtherPaths: paths?.except ?? [], OnlyPattern: prefixPattern(paths?.only ?? []) }),
 	template,
 };
 
@@ -14,7 +14,7 @@ export const leftToOthers: RouteOption<Readonly<Record<"except" | "only", readon
  * Returns a regular expression that matches these path prefixes. Like Traefik, it merges slashes and decodes only
  * unreserved characters.
  */
-function startPattern(paths: readonly string[]): string {
+function prefixPattern(paths: readonly string[]): string {
 	const spellings = (character: string) => {
 		if (character === "/") return "/+";
 		return /[\w.~-]/.test(character)

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../../lib/duration.ts";
 import template from "./limit.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { secondsOf, wrong } from "./values.ts";
+import { parseSeconds, wrongValue } from "./values.ts";
 
 export const limit: RouteOption<{ readonly requests: number; readonly seconds: number }> = {
 	label: "LIMIT",
@@ -10,9 +10,9 @@ export const limit: RouteOption<{ readonly requests: number; readonly seconds: n
 	read(text) {
 		const [, requests = "0", period = ""] =
 			/^(\d{1,9})\s*(?:(?:r|req|requests?)\s*)?(?:\/|per )\s*(\S.*)$/i.exec(text) ?? [];
-		const seconds = secondsOf(/^\d/.test(period) ? period : `1${period}`);
+		const seconds = parseSeconds(/^\d/.test(period) ? period : `1${period}`);
 		if (Number(requests) >= 1 && seconds >= 1 && seconds <= 24 * 3600) return { requests: Number(requests), seconds };
-		throw wrong("REQUESTS/TIME with a duration from 1s to 24h, such as 100/10s");
+		throw wrongValue("REQUESTS/TIME with a duration from 1s to 24h, such as 100/10s");
 	},
 	refuses: "requests",
 	describe: ({ requests, seconds }) => `limit ${requests}/${formatDuration(seconds * 1000)}`,

@@ -1,4 +1,4 @@
-import { onceForEach } from "../../../lib/collections/memoize.ts";
+import { memoizeByObject } from "../../../lib/collections/memoize.ts";
 import { allow } from "./allow.ts";
 import { auth } from "./auth.ts";
 import { balance } from "./balance.ts";
@@ -86,7 +86,7 @@ export const allOptions = Object.entries<RouteOption<unknown>>(list).map(([key, 
 }));
 
 /** Returns the definitions of the options that are set on a route. */
-export const optionsIn = onceForEach(
+export const optionsIn = memoizeByObject(
 	(options: RouteOptions): Readonly<typeof allOptions> => allOptions.filter(({ key }) => options[key] !== undefined),
 );
 

@@ -23,25 +23,25 @@ export function optionNamed(name: string) {
 /** Reads the options of one route, or of a set if the prefix is empty. Error: `ROUTE_INVALID`. */
 export function parseOptions({ options: labels, prefix }: Pick<RouteLabels, "options" | "prefix">): RouteOptions {
 	const options: Record<string, unknown> = {};
-	const shown = (name: string) => (prefix === "" ? name : `${prefix}_${name}`.toUpperCase());
+	const fullLabel = (name: string) => (prefix === "" ? name : `${prefix}_${name}`.toUpperCase());
 
 	// The order of the labels must not change the name of a backend.
 	for (const name of [...labels.keys()].sort()) {
 		const text = labels.get(name) ?? "";
 		const { key = "", label = "", read } = optionNamed(name) ?? {};
-		const rest = name.slice(label.length - 1).replaceAll("_", "-");
-		if (read === undefined || (label.endsWith("*") && !/^[a-z0-9][a-z0-9-]*$/.test(rest))) {
+		const wildcardPart = name.slice(label.length - 1).replaceAll("_", "-");
+		if (read === undefined || (label.endsWith("*") && !/^[a-z0-9][a-z0-9-]*$/.test(wildcardPart))) {
 			const known = allOptions.flatMap((option) => option.label?.toLowerCase() ?? []);
-			const meant = nearest(name, known);
-			throw invalid(`${shown(name)} is not an option${meant === undefined ? "" : `; did you mean ${shown(meant)}?`}`);
+			const suggestion = nearest(name, known);
+			throw invalid(`${fullLabel(name)} is not an option${suggestion === undefined ? "" : `; did you mean ${fullLabel(suggestion)}?`}`);
 		}
 
 		try {
-			options[key] = read(text.trim(), rest, options[key]);
+			options[key] = read(text.trim(), wildcardPart, options[key]);
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
 			const reason = error.code === "VALUE_WRONG" ? `${quoteShort(text)} is not ${error.message}` : error.message;
-			throw invalid(`${shown(name)}: ${reason}`);
+			throw invalid(`${fullLabel(name)}: ${reason}`);
 		}
 	}
 

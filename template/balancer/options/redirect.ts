@@ -1,6 +1,6 @@
 import type { RouteOption } from "./option.ts";
 import template from "./redirect.ctmpl";
-import { wrong } from "./values.ts";
+import { wrongValue } from "./values.ts";
 
 export const redirect: RouteOption<string> = {
 	label: "REDIRECT",
@@ -8,7 +8,7 @@ export const redirect: RouteOption<string> = {
 	meaning: "[redirects](#redirects) to this path or URL",
 	read(text) {
 		if (/^(?:https?:\/\/[\w.:[\]-]+(?=\/|$)|(?=\/(?!\/)))[\w.~!$&'()*+,;=:@/?#%-]*$/i.test(text)) return text;
-		throw wrong("a path such as /dav/, or a URL such as https://example.org");
+		throw wrongValue("a path such as /dav/, or a URL such as https://example.org");
 	},
 	// This changes access, because the instance may not expect the requests that should have been redirected.
 	changesAccess: true,

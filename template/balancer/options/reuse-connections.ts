@@ -1,5 +1,5 @@
 import type { RouteOption } from "./option.ts";
-import { onOrOff } from "./values.ts";
+import { parseOnOff } from "./values.ts";
 
 /** This option's lines are in proxy/unsafe-methods.ctmpl. nginx needs none, because it always reuses connections. */
 export const reuseConnections: RouteOption<true> = {
@@ -7,7 +7,7 @@ export const reuseConnections: RouteOption<true> = {
 	example: "true",
 	meaning:
 		"also sends POST and other [unsafe methods](proxying.md#unsafe-methods) on reused connections, for busy APIs",
-	read: onOrOff,
+	read: parseOnOff,
 	describe: () => "reuse connections",
 	fields: (isOn) => ({ ReuseConnections: isOn === true }),
 };

@@ -1,13 +1,13 @@
 import type { RouteOption } from "./option.ts";
 import template from "./rewrite.ctmpl";
-import { plainPath, wrong } from "./values.ts";
+import { plainPath, wrongValue } from "./values.ts";
 
 export const rewrite: RouteOption<string> = {
 	label: "REWRITE",
 	example: "/",
 	meaning: "replaces the matched path, which is passed to the instance in `X-Forwarded-Prefix`",
 	read(text) {
-		if (!plainPath.test(text) || /\/\.\.?(?:\/|$)/.test(text)) throw wrong("a path such as / or /v2");
+		if (!plainPath.test(text) || /\/\.\.?(?:\/|$)/.test(text)) throw wrongValue("a path such as / or /v2");
 		return text.endsWith("/") ? text : `${text}/`;
 	},
 	changesAccess: true,

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { showInvisible, withoutMark } from "../../../lib/text/index.ts";
+import { showInvisible, stripByteOrderMark } from "../../../lib/text/index.ts";
 import type { RouteOptions } from "./list.ts";
 import { parseOptions } from "./parse.ts";
 import { invalid } from "./values.ts";
@@ -26,10 +26,10 @@ export function readAssignments(items: readonly string[]): Map<string, string> {
 	const options = new Map<string, string>();
 	for (const [at, item] of items.entries()) {
 		if (item.length > lineLengthMax) throw invalid(`option ${at + 1} is longer than ${lineLengthMax} characters`);
-		const [, given, value = ""] = /^([\w-]+)\s*=(.*)$/.exec(item.trim()) ?? [];
-		if (given === undefined) throw invalid(`option ${at + 1} must be OPTION=VALUE on a single line`);
+		const [, rawName, value = ""] = /^([\w-]+)\s*=(.*)$/.exec(item.trim()) ?? [];
+		if (rawName === undefined) throw invalid(`option ${at + 1} must be OPTION=VALUE on a single line`);
 
-		const name = given
+		const name = rawName
 			.toLowerCase()
 			.replaceAll("-", "_")
 			.replace(/^route_/, "");
@@ -41,14 +41,14 @@ export function readAssignments(items: readonly string[]): Map<string, string> {
 }
 
 /** Formats options as the value of a set's KV key. Error: `ROUTE_INVALID`. */
-export function setText(options: ReadonlyMap<string, string>): string {
+export function formatOptionSet(options: ReadonlyMap<string, string>): string {
 	const lines = [...options].map(([name, value]) => `${name}=${value}`);
 	return [...readAssignments(lines)].map((pair) => `${pair.join("=")}\n`).join("");
 }
 
 /** Splits the value of a set's KV key into lines, without blank lines and comments. */
-export function setLines(text: string): readonly string[] {
-	return withoutMark(text)
+export function optionSetLines(text: string): readonly string[] {
+	return stripByteOrderMark(text)
 		.split(/\r\n?|\n/)
 		.filter((line) => !/^\s*(?:#|$)/.test(line));
 }
@@ -59,7 +59,7 @@ export function setLines(text: string): readonly string[] {
  */
 export function parseSet(text: string): OptionSet {
 	try {
-		const labels = readAssignments(setLines(text));
+		const labels = readAssignments(optionSetLines(text));
 		const [problem, warning] = ["problem", "warning"].map((name) => {
 			const value = labels.get(name) ?? "";
 			return labels.delete(name) ? showInvisible(value) || `${name} is set` : undefined;

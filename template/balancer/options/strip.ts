@@ -1,14 +1,14 @@
 import type { RouteOption } from "./option.ts";
 import template from "./strip.ctmpl";
-import { listOf, plainPath, wrong } from "./values.ts";
+import { parseList, plainPath, wrongValue } from "./values.ts";
 
 export const strip: RouteOption<readonly string[]> = {
 	label: "STRIP",
 	example: "/shop,/store",
 	meaning: "removes the first of these prefixes that matches the path, and sets `X-Forwarded-Prefix`",
 	read(text) {
-		const prefixes = listOf(text).map((prefix) => prefix.replace(/\/$/, ""));
-		if (!prefixes.every((prefix) => plainPath.test(prefix))) throw wrong("a list of paths such as /shop");
+		const prefixes = parseList(text).map((prefix) => prefix.replace(/\/$/, ""));
+		if (!prefixes.every((prefix) => plainPath.test(prefix))) throw wrongValue("a list of paths such as /shop");
 		return prefixes;
 	},
 	changesAccess: true,

@@ -1,5 +1,5 @@
 import type { RouteOption } from "./option.ts";
-import { listOf, wrong } from "./values.ts";
+import { parseList, wrongValue } from "./values.ts";
 
 /** The settings from Traefik's static configuration that determine what its labels mean. */
 export const traefik: RouteOption<readonly string[]> = {
@@ -8,8 +8,8 @@ export const traefik: RouteOption<readonly string[]> = {
 	meaning:
 		"is written by [the import](traefik-import.md). With `tls`, routers without entry points also serve HTTPS. With `explicit`, containers need `traefik.enable`",
 	read(text) {
-		const facts = listOf(text.toLowerCase());
-		if (facts.some((fact) => fact !== "tls" && fact !== "explicit")) throw wrong("tls, explicit or both");
+		const facts = parseList(text.toLowerCase());
+		if (facts.some((fact) => fact !== "tls" && fact !== "explicit")) throw wrongValue("tls, explicit or both");
 		return facts;
 	},
 };

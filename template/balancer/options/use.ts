@@ -1,14 +1,14 @@
 import type { RouteOption } from "./option.ts";
 import template from "./use.ctmpl";
-import { both, listOf, nameOf } from "./values.ts";
+import { union, parseList, parseName } from "./values.ts";
 
 export const use: RouteOption<readonly string[]> = {
 	label: "USE",
 	example: "home",
 	meaning:
 		"applies the [option set](#option-sets) `home`, or includes the [partial](balancer.md#extending-the-template) `home.tpl`",
-	read: (text) => listOf(text).map((name) => nameOf(name, "a list of set or partial names")),
-	add: both,
+	read: (text) => parseList(text).map((name) => parseName(name, "a list of set or partial names")),
+	add: union,
 	refuses: "clients",
 	changesAccess: true,
 	unmetRequirement(names, { partials }) {

@@ -10,29 +10,29 @@ export const plainPath = /^\/[\w.~@:+=/-]*$/;
 export const framingHeaders = new Set(["connection", "content-length", "transfer-encoding", "upgrade"]);
 
 /** Returns the error for an invalid value. `wanted` describes what was expected. */
-export const wrong = (wanted: string) => new DiscoError("VALUE_WRONG", wanted);
+export const wrongValue = (wanted: string) => new DiscoError("VALUE_WRONG", wanted);
 
 export const invalid = (reason: string) => new DiscoError("ROUTE_INVALID", reason);
 
 /** Splits at commas and spaces. An empty list is rejected, because it could mean "none" or "all". */
-export function listOf(text: string): readonly string[] {
+export function parseList(text: string): readonly string[] {
 	const items = text.split(/[\s,]+/).filter((item) => item !== "");
 	if (items.length === 0) throw invalid("it is empty");
 	return [...new Set(items)];
 }
 
-export function nameOf(text: string, wanted: string): string {
-	if (!/^\w[\w.-]{0,63}$/.test(text)) throw wrong(wanted);
+export function parseName(text: string, wanted: string): string {
+	if (!/^\w[\w.-]{0,63}$/.test(text)) throw wrongValue(wanted);
 	return text;
 }
 
-export function onOrOff(text: string): true | undefined {
-	if (!/^(?:true|false|yes|no|on|off|1|0)$/i.test(text)) throw wrong("true or false");
+export function parseOnOff(text: string): true | undefined {
+	if (!/^(?:true|false|yes|no|on|off|1|0)$/i.test(text)) throw wrongValue("true or false");
 	return /^(?:true|yes|on|1)$/i.test(text) || undefined;
 }
 
 /** Reads a duration such as `90s`, `5 min` or `1 day`, and returns NaN for any other text. */
-export function secondsOf(text: string): number {
+export function parseSeconds(text: string): number {
 	const duration = text
 		.toLowerCase()
 		.replaceAll(/ ?(s(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|h(?:(?:ou)?rs?)?)(?![a-z]) ?/g, (_, unit: string) =>
@@ -43,6 +43,6 @@ export function secondsOf(text: string): number {
 }
 
 /** Returns the items of both lists, without duplicates. */
-export function both<Item>(previous: readonly Item[], later: readonly Item[]): readonly Item[] {
+export function union<Item>(previous: readonly Item[], later: readonly Item[]): readonly Item[] {
 	return [...new Map([...previous, ...later].map((item) => [JSON.stringify(item), item])).values()];
 }

@@ -48,13 +48,13 @@ function encode(sum: Buffer): string {
 	let text = "";
 	for (let group = 0; group < third; group++) {
 		const byte = (place: number) => sum.readUInt8(group + ((place + group * rotation) % 3) * third);
-		text += characters((byte(0) << 16) | (byte(1) << 8) | byte(2), 4);
+		text += encodeBits((byte(0) << 16) | (byte(1) << 8) | byte(2), 4);
 	}
 
 	const remaining = sum.length % 3;
-	return text + characters(sum.readUIntLE(3 * third, remaining), remaining + 1);
+	return text + encodeBits(sum.readUIntLE(3 * third, remaining), remaining + 1);
 }
 
-function characters(bits: number, count: number): string {
+function encodeBits(bits: number, count: number): string {
 	return Array.from({ length: count }, (_, at) => alphabet[(bits >> (6 * at)) & 63]).join("");
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { answerOfThread, threadProgram } from "../../../lib/node/one-answer-thread.ts";
+import { runOneShotThread, threadProgram } from "../../../lib/node/one-answer-thread.ts";
 import { isSlowHash } from "../options/auth-users.ts";
 import { type Login, PasswordVerifier } from "./verifier.ts";
 
@@ -91,5 +91,5 @@ export class PasswordService {
 function matchesInThread(login: Login): Promise<boolean> {
 	const program = threadProgram(threadFile);
 	if (program === undefined) throw new DiscoError("THREAD_MISSING", `${threadFile} is missing; reinstall disco`);
-	return answerOfThread<boolean>(program, { workerData: login });
+	return runOneShotThread<boolean>(program, { workerData: login });
 }

@@ -31,8 +31,8 @@ export class PasswordVerifier {
 		if (known !== undefined) return known;
 
 		const ahead = [...this.#waiting.values()];
-		const ofClient = ahead.filter(({ client }) => client === login.client);
-		if (ahead.length >= waitingMax || ofClient.length >= waitingPerClientMax) return "unknown";
+		const fromSameClient = ahead.filter(({ client }) => client === login.client);
+		if (ahead.length >= waitingMax || fromSameClient.length >= waitingPerClientMax) return "unknown";
 
 		const turn = Promise.allSettled(ahead.map(({ result }) => result));
 		const result = turn.then(() => this.#compute(key, login));

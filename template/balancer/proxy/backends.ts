@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { crc32 } from "../../../lib/checksum/index.ts";
-import { instancesOf, type Server, takesRequests } from "../../haproxy/index.ts";
-import { asReached, isLinked, type LinkProtocol, protocolOf, serverWay } from "../link/servers.ts";
+import { selectInstances, type Server, takesRequests } from "../../haproxy/index.ts";
+import { withLinkAddress, isLinked, type LinkProtocol, linkProtocol, linkServerOptions } from "../link/servers.ts";
 import { grpcServer } from "../options/grpc-servers.ts";
 import { optionsIn, type RouteOptions } from "../options/list.ts";
 import type { OptionContext } from "../options/option.ts";
@@ -33,13 +33,13 @@ export function spareName(number: number): string {
 }
 
 /** Returns the number in the name of a route's backend; undefined for other backends. */
-export function numberOf(backend: string): number | undefined {
+export function backendNumber(backend: string): number | undefined {
 	const digits = /^route_(\d+)(?:_[ao][0-9a-f]+)*$/.exec(backend)?.[1];
 	return digits === undefined ? undefined : Number(digits);
 }
 
 /** Builds a route's backend from the claims that are compatible with the route's protocol and protection. */
-export function backendOf(route: Route, context: OptionContext, ejected?: Ejected): RouteBackend {
+export function buildBackend(route: Route, context: OptionContext, ejected?: Ejected): RouteBackend {
 	const { number, options, claims } = route;
 	const serving = claims.filter(
 		(claim) => isServing(claim) && claim.options.protocol === options.protocol && isProtectedBy(claim, options),
@@ -100,8 +100,8 @@ function claimServers(claims: readonly Claim[], route: Route, ejected?: Ejected)
 		return weight === undefined ? instance : { ...instance, Weights: { Passing: weight, Warning: weight } };
 	});
 
-	const protocol = protocolOf(claims[0] ?? route);
-	const servers = withEjections(serversOf(instances, protocol), ejected);
+	const protocol = linkProtocol(claims[0] ?? route);
+	const servers = withEjections(buildServers(instances, protocol), ejected);
 	return protocol === "https" ? [...servers, ...grpcServers(servers)] : servers;
 }
 
@@ -130,12 +130,12 @@ function grpcServers(servers: readonly Server[]): readonly Server[] {
 	});
 }
 
-export function serversOf(instances: readonly RouteInstance[], protocol: LinkProtocol): readonly Server[] {
+export function buildServers(instances: readonly RouteInstance[], protocol: LinkProtocol): readonly Server[] {
 	const byKey = new Map(instances.map((instance) => [`${instance.Node}\0${instance.ID}`, instance]));
-	const servers = instancesOf(instances.map(asReached)).instances.map(
+	const servers = selectInstances(instances.map(withLinkAddress)).instances.map(
 		({ key, label, address, port, weight, draining }) => {
 			const instance = byKey.get(key) as RouteInstance;
-			const { mark, ...options } = serverWay(instance, protocol);
+			const { mark, ...options } = linkServerOptions(instance, protocol);
 			const name = `${label}${mark}.${keyChecksum(key)}`;
 			const idleState = instance.IsReplaced ? "maint" : "drain";
 			const server: Server = { name, address, port, weight, state: draining ? idleState : "ready", ...options };

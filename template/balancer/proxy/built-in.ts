@@ -52,12 +52,12 @@ export function builtInTemplate({ kind, byName, namesOnly }: RoutesConfig): stri
 	parts.push(unsafeMethods, accessLog, errorPages, ...(namesOnly ? [] : [successor, requests, bans, headerCase]));
 	const definitions = parts.flatMap((part) => part.split(/^\{\{- define /m));
 
-	const filled = (text: string): string =>
-		text.replace(/^\{\{- template ("(?:haproxy|nginx) [a-z ]+") \. \}\}\r?\n/gm, (_, place: string) => {
-			const own = definitions.filter((definition) => definition.startsWith(place));
-			return filled(own.map((lines) => lines.slice(lines.indexOf("\n") + 1, lines.lastIndexOf("{{- end }}"))).join(""));
+	const fillPlaceholders = (text: string): string =>
+		text.replace(/^\{\{- template ("(?:haproxy|nginx) [a-z ]+") \. \}\}\r?\n/gm, (_, placeholder: string) => {
+			const matching = definitions.filter((definition) => definition.startsWith(placeholder));
+			return fillPlaceholders(matching.map((lines) => lines.slice(lines.indexOf("\n") + 1, lines.lastIndexOf("{{- end }}"))).join(""));
 		});
-	return filled(builtIns[kind].template);
+	return fillPlaceholders(builtIns[kind].template);
 }
 
 export function haproxyCommand({ program, file, master }: ProxyPaths): readonly string[] {

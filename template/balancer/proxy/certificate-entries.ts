@@ -1,4 +1,4 @@
-import { wildcardOf } from "../../../lib/routes/index.ts";
+import { wildcardForHost } from "../../../lib/routes/index.ts";
 import type { HostCertificate } from "../certificates/index.ts";
 
 type ByName = ReadonlyMap<string, HostCertificate>;
@@ -16,25 +16,25 @@ export interface CertificateEntries {
  */
 const filterLengthMax = 8_000;
 
-const known = new WeakMap<ByName, CertificateEntries>();
+const cache = new WeakMap<ByName, CertificateEntries>();
 
 /**
  * Gives all hosts that share a wildcard certificate a single entry, so that an additional host needs no file and no
  * command.
  */
 export function certificateEntries(certificates: ByName): CertificateEntries {
-	const found = known.get(certificates) ?? entriesOf(certificates);
-	known.set(certificates, found);
+	const found = cache.get(certificates) ?? buildEntries(certificates);
+	cache.set(certificates, found);
 	return found;
 }
 
-function entriesOf(certificates: ByName): CertificateEntries {
+function buildEntries(certificates: ByName): CertificateEntries {
 	const hasWildcard = ({ names }: HostCertificate) => names?.some((name) => name.startsWith("*"));
 	if (![...certificates.values()].some(hasWildcard)) return { entries: certificates, filterOf: (host) => host };
 
 	const siblings = new Map<string, string[]>();
 	for (const host of certificates.keys()) {
-		const wildcard = wildcardOf(host) ?? host;
+		const wildcard = wildcardForHost(host) ?? host;
 		const hosts = siblings.get(wildcard) ?? [];
 		siblings.set(wildcard, hosts);
 		hosts.push(host);

@@ -5,7 +5,7 @@ import { HaproxyMaster, isNotListening } from "../../../lib/haproxy/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { createTarget, otherServers, RuntimeMap, type Target, type TargetStatus } from "../../haproxy/index.ts";
 import { BackendGoals } from "./backend-goals.ts";
-import { numberOf } from "./backends.ts";
+import { backendNumber } from "./backends.ts";
 import { certificateEntries } from "./certificate-entries.ts";
 import { CertificateSync } from "./certificate-sync.ts";
 import type { ProxyDependencies } from "./dependencies.ts";
@@ -68,10 +68,10 @@ export class RouteDriver {
 		this.#config = config;
 		this.#dependencies = dependencies;
 
-		const tell = async (command: string) => (await this.ask(command)).trim();
-		this.#map = new RuntimeMap(files.paths.map, tell);
+		const send = async (command: string) => (await this.ask(command)).trim();
+		this.#map = new RuntimeMap(files.paths.map, send);
 		this.#goals = new BackendGoals(clock);
-		this.#certificates = new CertificateSync(files, tell, log);
+		this.#certificates = new CertificateSync(files, send, log);
 
 		this.#target = createTarget({
 			socket: files.paths.socket,
@@ -82,10 +82,10 @@ export class RouteDriver {
 			idle: { activity, pollMs: idlePollMs },
 			onProcess: () => activity.notify(),
 			goals: () => this.#goals.byName,
-			others: (backends) => this.#found(backends),
+			others: (backends) => this.#processChanged(backends),
 			canReload: false,
-			beforeServers: () => this.#close(),
-			afterServers: () => this.#open(),
+			beforeServers: () => this.#closeAddresses(),
+			afterServers: () => this.#openAddresses(),
 			onFailed: (error) => {
 				activity.notify();
 				this.#failure = { code: errorCode(error), sinceMs: this.#failure?.sinceMs ?? clock.monotonicMs() };
@@ -183,15 +183,15 @@ export class RouteDriver {
 	}
 
 	/** Called when a different process replies. Returns the servers of each backend that are not instances. */
-	async #found(backends: readonly string[]): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
+	async #processChanged(backends: readonly string[]): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
 		this.#goals.processChanged(backends);
 		this.#isRead = false;
 		this.#version++;
 
 		const written = otherServers(await this.#dependencies.files.readRendered());
-		const usual = new Set([holdServer]);
-		const othersOf = (name: string) => new Set(written.get(name)).add(holdServer);
-		return new Map(backends.map((name) => [name, othersOf(name).size === 1 ? usual : othersOf(name)]));
+		const holdOnly = new Set([holdServer]);
+		const extraServers = (name: string) => new Set(written.get(name)).add(holdServer);
+		return new Map(backends.map((name) => [name, extraServers(name).size === 1 ? holdOnly : extraServers(name)]));
 	}
 
 	async #read(): Promise<void> {
@@ -204,7 +204,7 @@ export class RouteDriver {
 	/**
 	 * Sends the map entries that do not lead to an instance, deletes obsolete ones, and sets the goals of the backends.
 	 */
-	async #close(): Promise<void> {
+	async #closeAddresses(): Promise<void> {
 		if (this.#reload?.isRunning === false && !this.#target.isCheckDue) this.#reload = undefined;
 		if (!this.#isRead) await this.#read();
 
@@ -212,18 +212,18 @@ export class RouteDriver {
 		if (snapshot === undefined || snapshot === this.#rollout?.snapshot) return;
 
 		const entries = mapEntries(snapshot, { backends: this.#goals.numbered, entries: this.#map.entries }, this.#config);
-		await this.#mayFail(async () => {
-			for (const [key, value] of this.#map.differing(entries)) {
+		await this.#rereadOnFailure(async () => {
+			for (const [key, value] of this.#map.changedEntries(entries)) {
 				// An ACME order starts as soon as its challenge is served, so that entry must also wait for the end of a
 				// reload.
-				const opens = numberOf(value) !== undefined || value.startsWith("acme:") || value === "known";
-				if (!opens) await this.#closing(() => this.#map.set(key, value));
+				const opens = backendNumber(value) !== undefined || value.startsWith("acme:") || value === "known";
+				if (!opens) await this.#applyClosing(() => this.#map.set(key, value));
 			}
 
 			// `known` entries are deleted first, so that the next container at that address waits instead of being rejected.
 			const obsolete = [...this.#map.entries.keys()].filter((key) => !entries.has(key));
 			const rank = (key: string) => (this.#map.entries.get(key) === "known" ? 0 : 1);
-			for (const key of obsolete.sort((a, b) => rank(a) - rank(b))) await this.#closing(() => this.#map.delete(key));
+			for (const key of obsolete.sort((a, b) => rank(a) - rank(b))) await this.#applyClosing(() => this.#map.delete(key));
 		});
 
 		// Add no servers yet. In the new process, they could be reached by a path that was closed only in the previous
@@ -234,20 +234,20 @@ export class RouteDriver {
 		for (const backend of this.#goals.update(snapshot)) this.#target.wake(backend);
 	}
 
-	#closing(change: () => Promise<void>): Promise<void> {
+	#applyClosing(change: () => Promise<void>): Promise<void> {
 		if (this.#reload !== undefined) this.#reload.hasClosed = true;
 		return change();
 	}
 
 	/** Sends the map entries that lead to instances, and the certificates. */
-	async #open(): Promise<void> {
+	async #openAddresses(): Promise<void> {
 		const rollout = this.#rollout;
 		this.#failure = undefined;
 		this.#served = rollout?.snapshot;
 		if (rollout === undefined || rollout.isComplete || this.#reload !== undefined) return;
 
-		await this.#mayFail(async () => {
-			const changed = this.#map.differing(rollout.entries);
+		await this.#rereadOnFailure(async () => {
+			const changed = this.#map.changedEntries(rollout.entries);
 			// `known` entries are set last, because requests wait for them and then need the other entries.
 			const rank = ([key, value]: readonly [string, string]) => (value === "known" ? 0 : key.length);
 			for (const [key, value] of changed.sort((a, b) => rank(b) - rank(a))) {
@@ -264,7 +264,7 @@ export class RouteDriver {
 	}
 
 	/** After a failed command, HAProxy's state is unknown, so the next pass reads it again. */
-	async #mayFail(change: () => Promise<void>): Promise<void> {
+	async #rereadOnFailure(change: () => Promise<void>): Promise<void> {
 		try {
 			await change();
 		} catch (error) {

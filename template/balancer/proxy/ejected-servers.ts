@@ -7,7 +7,7 @@ import { type Server, takesRequests } from "../../haproxy/index.ts";
 export type Ejected = ReadonlyMap<string, string>;
 
 /** Returns the part of a server's name that identifies its instance. */
-export function suffixOf(serverName: string): string {
+export function serverNameSuffix(serverName: string): string {
 	return serverName.slice(serverName.lastIndexOf("."));
 }
 
@@ -19,11 +19,11 @@ export function withEjections(servers: readonly Server[], ejected: Ejected | und
 	if (ejected === undefined) return servers;
 
 	const active = servers.filter(takesRequests);
-	const out = active.filter(({ name }) => ejected.has(suffixOf(name))).slice(0, Math.floor(active.length / 2));
-	return servers.map((server) => (out.includes(server) ? { ...server, state: "maint" } : server));
+	const excluded = active.filter(({ name }) => ejected.has(serverNameSuffix(name))).slice(0, Math.floor(active.length / 2));
+	return servers.map((server) => (excluded.includes(server) ? { ...server, state: "maint" } : server));
 }
 
 /** The state alone does not show an ejection, because `disco deploy` also puts servers into maintenance. */
 export function isEjected({ name, state }: Server, ejected: Ejected | undefined): boolean {
-	return state === "maint" && ejected?.has(suffixOf(name)) === true;
+	return state === "maint" && ejected?.has(serverNameSuffix(name)) === true;
 }

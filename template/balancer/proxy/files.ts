@@ -29,7 +29,7 @@ export function routePaths(dataDir: string) {
 	};
 }
 
-const privately = { mode: 0o600 };
+const ownerOnly = { mode: 0o600 };
 
 /**
  * Makes a socket's full path work inside the jail, too. HAProxy uses one address for its local peer, but binds to it
@@ -71,8 +71,8 @@ export class RouteFiles {
 		if (this.#isJailed) linkInsideJail(jail, "limits.sock");
 
 		// Create these files, because the rendered file is first checked before any map has been written.
-		appendFileSync(this.paths.map, "", privately);
-		appendFileSync(this.paths.bans, "", privately);
+		appendFileSync(this.paths.map, "", ownerOnly);
+		appendFileSync(this.paths.bans, "", ownerOnly);
 	}
 
 	/** Returns the configuration file that the template has written. */
@@ -107,7 +107,7 @@ export class RouteFiles {
 		const temporary = join(this.paths.certificates, `.${process.pid}.tmp`);
 		for (const [filter, certificate] of certificates) {
 			if (this.#written.get(filter) === certificate) continue;
-			writeFileSync(temporary, certificate.pem, privately);
+			writeFileSync(temporary, certificate.pem, ownerOnly);
 			renameSync(temporary, this.certificateFile(filter));
 			this.#written.set(filter, certificate);
 			yield;
@@ -119,7 +119,7 @@ export class RouteFiles {
 		const list = filters.map((filter) => `${this.certificateFile(filter)} ${filter}\n`).join("");
 		if (list === this.#list) return;
 
-		await writeFileAtomic(this.paths.certificateList, list, privately);
+		await writeFileAtomic(this.paths.certificateList, list, ownerOnly);
 		this.#list = list;
 		this.#written = new Map(certificates);
 
@@ -132,7 +132,7 @@ export class RouteFiles {
 
 	async writeMap(entries: ReadonlyMap<string, string>): Promise<void> {
 		const text = mapText(entries);
-		if (text !== this.#map) await writeFileAtomic(this.paths.map, text, privately);
+		if (text !== this.#map) await writeFileAtomic(this.paths.map, text, ownerOnly);
 		this.#map = text;
 	}
 }

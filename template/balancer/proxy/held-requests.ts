@@ -1,10 +1,10 @@
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import { countersCommand, parseCounters, takesRequests } from "../../haproxy/index.ts";
-import { numberOf } from "./backends.ts";
+import { backendNumber } from "./backends.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 const pollMs = 100;
-const patienceMs = 15_000;
+const waitMsMax = 15_000;
 
 /**
  * Waits until no request is held for a route whose instances are gone, but at most for the default hold time. After a
@@ -18,7 +18,7 @@ export async function heldRequestsEnded(
 	signal: AbortSignal,
 ): Promise<boolean> {
 	let hasWaited = false;
-	const endMs = clock.monotonicMs() + patienceMs;
+	const endMs = clock.monotonicMs() + waitMsMax;
 
 	while (!signal.aborted && clock.monotonicMs() < endMs) {
 		// Compare backends by number, because the running process may still have the name from the previous rules.
@@ -26,13 +26,13 @@ export async function heldRequestsEnded(
 		for (const { route, backend } of snapshots().flatMap((each) => [...(each?.backends.values() ?? [])])) {
 			if (!route?.isAvailable || route.redirectTo !== undefined || backend.servers.some(takesRequests)) continue;
 			// The link to a new machine needs this very reload, so waiting would only make more requests fail.
-			if (!route.claims.some(({ instance }) => instance.Link?.way === "down")) holding.add(numberOf(backend.name));
+			if (!route.claims.some(({ instance }) => instance.Link?.way === "down")) holding.add(backendNumber(backend.name));
 		}
 		if (holding.size === 0) break;
 
 		const counters = parseCounters(await ask(countersCommand));
 		const busy = counters.filter(({ server, open }) => server === undefined && open > 0);
-		if (!busy.some(({ backend }) => holding.has(numberOf(backend)))) break;
+		if (!busy.some(({ backend }) => holding.has(backendNumber(backend)))) break;
 
 		hasWaited = true;
 		await pause(pollMs, clock, signal);

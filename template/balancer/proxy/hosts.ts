@@ -13,21 +13,21 @@ export function hostRecords(
 	const byHost = new Map<string, RouteRecord[]>();
 	for (const route of routes) {
 		if (route.Mode !== "http") continue;
-		const own = byHost.get(route.Host) ?? [];
-		byHost.set(route.Host, own);
-		own.push(route);
+		const hostRoutes = byHost.get(route.Host) ?? [];
+		byHost.set(route.Host, hostRoutes);
+		hostRoutes.push(route);
 	}
 
-	const certificateOf = new Map(certificates.map((certificate) => [certificate.Host, certificate]));
-	return [...byHost].map(([Name, own]) => ({
+	const certificateByHost = new Map(certificates.map((certificate) => [certificate.Host, certificate]));
+	return [...byHost].map(([Name, hostRoutes]) => ({
 		Name,
-		NeedsCertificate: own.some(({ Scheme }) => Scheme === "https"),
+		NeedsCertificate: hostRoutes.some(({ Scheme }) => Scheme === "https"),
 		ChallengePrefixes: ownTokenPrefixes(state, Name),
-		Certificate: certificateOf.get(Name),
-		HTTP: onePerPath(own, "http"),
+		Certificate: certificateByHost.get(Name),
+		HTTP: onePerPath(hostRoutes, "http"),
 		// A protected HTTP path must not be reachable through a shorter path over HTTPS.
 		HTTPS: onePerPath(
-			own.filter((route) => route.Scheme === "https" || route.Protected || !route.Available),
+			hostRoutes.filter((route) => route.Scheme === "https" || route.Protected || !route.Available),
 			"https",
 		),
 	}));
@@ -35,10 +35,10 @@ export function hostRecords(
 
 /** Returns one route per path, longest path first. If two routes have the same path, the one with this scheme wins. */
 function onePerPath(routes: readonly RouteRecord[], scheme: string): readonly RouteRecord[] {
-	const pathOf = ({ WholePath, Path }: RouteRecord) => WholePath || Path;
+	const effectivePath = ({ WholePath, Path }: RouteRecord) => WholePath || Path;
 
 	const byPath = new Map<string, RouteRecord>();
 	for (const route of routes)
-		if (route.Scheme === scheme || !byPath.has(pathOf(route))) byPath.set(pathOf(route), route);
-	return [...byPath.values()].sort((a, b) => pathOf(b).length - pathOf(a).length);
+		if (route.Scheme === scheme || !byPath.has(effectivePath(route))) byPath.set(effectivePath(route), route);
+	return [...byPath.values()].sort((a, b) => effectivePath(b).length - effectivePath(a).length);
 }

@@ -1,6 +1,6 @@
 import type { ToolProblem } from "../../../lib/api/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { refusedFile } from "../../../lib/haproxy/index.ts";
+import { configRejectedError } from "../../../lib/haproxy/index.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import type { Template } from "../../runner/index.ts";
@@ -9,7 +9,7 @@ import type { ProxyDependencies } from "./dependencies.ts";
 import { RouteDriver } from "./driver.ts";
 import type { ProxyFiles } from "./files.ts";
 import { type BoundPorts, boundPorts, newPortProblem } from "./new-ports.ts";
-import { mendedTemplate, PartialCheck, type PartialFault } from "./partial-check.ts";
+import { withRepair, PartialCheck, type PartialFailure } from "./partial-check.ts";
 import { type Publication, RoutePublisher } from "./publisher.ts";
 
 /** The state that HAProxy or nginx should have. */
@@ -69,7 +69,7 @@ export class ManagedProxy {
 	/** Wraps the template of the configuration file, so that it leaves out invalid partials. */
 	useTemplate(template: Template): Template {
 		this.#template = template;
-		return mendedTemplate(template, (text) => this.publisher.fileWork.run(() => this.#partialCheck.mended(text)));
+		return withRepair(template, (text) => this.publisher.fileWork.run(() => this.#partialCheck.repair(text)));
 	}
 
 	get template(): { readonly text: string; readonly builtIn: string } {
@@ -118,7 +118,7 @@ export class ManagedProxy {
 		await driver?.announceSuccessor();
 		const error = await process.rendered(changed);
 		if (!this.#config.namesOnly) driver?.started();
-		this.#loaded();
+		this.#markLoaded();
 		return error;
 	}
 
@@ -137,7 +137,7 @@ export class ManagedProxy {
 			this.#file = "due";
 			this.#isRenderingFresh = this.publisher.repeat();
 			this.apply(this.#desired, false);
-		} else if (await this.#attempt(() => this.#load(driver))) this.#loaded();
+		} else if (await this.#attempt(() => this.#load(driver))) this.#markLoaded();
 	}
 
 	/**
@@ -147,7 +147,7 @@ export class ManagedProxy {
 	 */
 	async #check(): Promise<void> {
 		const text = await this.files.readRendered();
-		if ((await this.#dependencies.checkFile(text)) !== undefined) throw refusedFile();
+		if ((await this.#dependencies.checkFile(text)) !== undefined) throw configRejectedError();
 	}
 
 	/** Errors: `HAPROXY_REFUSED`, and those of the driver. */
@@ -174,7 +174,7 @@ export class ManagedProxy {
 		}
 	}
 
-	#loaded(): void {
+	#markLoaded(): void {
 		this.#file = "loaded";
 		this.#reloadError = undefined;
 		this.#dependencies.onLoaded(this.#config.file);
@@ -184,7 +184,7 @@ export class ManagedProxy {
 		return this.#reloadError;
 	}
 
-	get partialFaults(): readonly PartialFault[] {
+	get partialFailures(): readonly PartialFailure[] {
 		return this.#partialCheck.failures;
 	}
 

@@ -1,9 +1,9 @@
 import { failedPartialWord } from "../../functions/nested-template.ts";
-import { structureOf } from "../../haproxy/index.ts";
+import { extractStructure } from "../../haproxy/index.ts";
 import type { Template } from "../../runner/index.ts";
 
 /** A partial that was left out of the balancer's configuration. */
-export interface PartialFault {
+export interface PartialFailure {
 	/** Name of its file. */
 	readonly name: string;
 	readonly reason: string;
@@ -45,72 +45,72 @@ const sharedOrder = ["global.tpl", "frontend.tpl", "backend.tpl"];
  */
 export class PartialCheck {
 	/** Returns why the program rejects a file; undefined if the file is valid. */
-	readonly #refusal: (text: string) => Promise<string | undefined>;
-	#checked: string | undefined;
+	readonly #checkFile: (text: string) => Promise<string | undefined>;
+	#checkedStructure: string | undefined;
 	#replacements: Replacements = new Map();
 	/** The bodies of the shared partials in the last file, by `head`. Undefined before the first file. */
 	#previous: ReadonlyMap<string, string> | undefined;
-	#faults: readonly PartialFault[] = [];
+	#failures: readonly PartialFailure[] = [];
 
-	constructor(refusal: (text: string) => Promise<string | undefined>) {
-		this.#refusal = refusal;
+	constructor(check: (text: string) => Promise<string | undefined>) {
+		this.#checkFile = check;
 	}
 
-	get failures(): readonly PartialFault[] {
-		return this.#faults;
+	get failures(): readonly PartialFailure[] {
+		return this.#failures;
 	}
 
 	/** Returns the rendered text without its invalid partials. */
-	async mended(text: string): Promise<string> {
-		const blocks = [...text.matchAll(blockPattern)].map(blockOf);
-		const structure = blocks.length === 0 ? "" : structureOf(text);
-		if (structure !== this.#checked) {
-			this.#replacements = blocks.length === 0 ? new Map() : await this.#search(text, blocks);
-			this.#checked = structure;
+	async repair(text: string): Promise<string> {
+		const blocks = [...text.matchAll(blockPattern)].map(parseBlock);
+		const structure = blocks.length === 0 ? "" : extractStructure(text);
+		if (structure !== this.#checkedStructure) {
+			this.#replacements = blocks.length === 0 ? new Map() : await this.#findReplacements(text, blocks);
+			this.#checkedStructure = structure;
 		}
 
 		const replacements = this.#replacements;
-		const repaired = this.#composed(text, replacements);
+		const repaired = this.#compose(text, replacements);
 		const shared = blocks.filter(({ backend }) => backend === undefined);
-		this.#previous = new Map(shared.map((block) => [block.head, this.#bodyOf(block, replacements)]));
+		this.#previous = new Map(shared.map((block) => [block.head, this.#effectiveBody(block, replacements)]));
 
-		const faults = faultsOf(blocks, replacements);
-		if (faults.length > 0 || this.#faults.length > 0) this.#faults = faults;
+		const failures = collectFailures(blocks, replacements);
+		if (failures.length > 0 || this.#failures.length > 0) this.#failures = failures;
 		return repaired;
 	}
 
-	async #search(text: string, blocks: readonly Block[]): Promise<Replacements> {
-		const refusal = (replacements: Replacements) => this.#refusal(this.#composed(text, replacements));
-		if ((await refusal(new Map())) === undefined) return new Map();
+	async #findReplacements(text: string, blocks: readonly Block[]): Promise<Replacements> {
+		const check = (replacements: Replacements) => this.#checkFile(this.#compose(text, replacements));
+		if ((await check(new Map())) === undefined) return new Map();
 
 		const present = new Set(blocks.map(({ name }) => name));
 		const names = new Set([...sharedOrder.filter((name) => present.has(name)), ...present]);
 		const found = new Map<string, Replacement>([...names].map((name) => [name, { by: "fallback", reason: "" }]));
 		// If the file is invalid even without partials, the error is elsewhere, and the balancer will report where.
-		if ((await refusal(found)) !== undefined) return new Map();
+		if ((await check(found)) !== undefined) return new Map();
 
 		for (const name of names) {
 			const shared = blocks.filter((block) => block.name === name && block.backend === undefined);
 			found.delete(name);
-			const reason = shared.find(({ failure }) => failure !== undefined)?.failure ?? (await refusal(found));
+			const reason = shared.find(({ failure }) => failure !== undefined)?.failure ?? (await check(found));
 			if (reason === undefined) continue;
 
 			// Prefer the previous text, because a typo must not disable all sites of a running balancer.
 			const hasPrevious = shared.length > 0 && this.#previous && this.#replacements.get(name)?.by !== "fallback";
-			if (!hasPrevious || (await refusal(found.set(name, { by: "previous", reason }))) !== undefined)
+			if (!hasPrevious || (await check(found.set(name, { by: "previous", reason }))) !== undefined)
 				found.set(name, { by: "fallback", reason });
 		}
 		return found;
 	}
 
-	#composed(text: string, replacements: Replacements): string {
+	#compose(text: string, replacements: Replacements): string {
 		return text.replace(blockPattern, (...match) => {
-			const block = blockOf(match);
-			return `${block.head}\n${this.#bodyOf(block, replacements)}`;
+			const block = parseBlock(match);
+			return `${block.head}\n${this.#effectiveBody(block, replacements)}`;
 		});
 	}
 
-	#bodyOf({ head, name, backend, fallback, body, failure }: Block, replacements: Replacements): string {
+	#effectiveBody({ head, name, backend, fallback, body, failure }: Block, replacements: Replacements): string {
 		const by = replacements.get(name)?.by;
 		if (by === "previous") return this.#previous?.get(head) ?? "";
 		const isReplaced = by === "fallback" || (backend !== undefined && failure !== undefined);
@@ -119,7 +119,7 @@ export class PartialCheck {
 }
 
 /** Returns a template that passes each complete rendering through `repair`. */
-export function mendedTemplate(template: Template, mend: (text: string) => Promise<string>): Template {
+export function withRepair(template: Template, repair: (text: string) => Promise<string>): Template {
 	return {
 		name: template.name,
 		// A reload of the source replaces the text.
@@ -129,17 +129,17 @@ export function mendedTemplate(template: Template, mend: (text: string) => Promi
 		async execute(lookup, pacer) {
 			const rendering = await template.execute(lookup, pacer);
 			if (rendering.missing.length > 0 || !("text" in rendering.result)) return rendering;
-			return { ...rendering, result: { text: await mend(rendering.result.text) } };
+			return { ...rendering, result: { text: await repair(rendering.result.text) } };
 		},
 	};
 }
 
-function blockOf([, head = "", name = "", backend, fallback = "", body = ""]: readonly (string | undefined)[]): Block {
+function parseBlock([, head = "", name = "", backend, fallback = "", body = ""]: readonly (string | undefined)[]): Block {
 	return { head, name, backend, fallback: fallback.trim(), body, failure: failurePattern.exec(body)?.[1] };
 }
 
-function faultsOf(blocks: readonly Block[], replacements: Replacements): readonly PartialFault[] {
-	const faults = new Map<string, PartialFault & { closes: Set<string> | "all" }>();
+function collectFailures(blocks: readonly Block[], replacements: Replacements): readonly PartialFailure[] {
+	const failures = new Map<string, PartialFailure & { closes: Set<string> | "all" }>();
 	for (const { name, backend, fallback, failure } of blocks) {
 		const replacement = replacements.get(name);
 		const reason = replacement?.reason ?? failure;
@@ -147,11 +147,11 @@ function faultsOf(blocks: readonly Block[], replacements: Replacements): readonl
 
 		const keepsPrevious = replacement?.by === "previous";
 		const key = `${name} ${reason}`;
-		const fault = faults.get(key) ?? { name, reason, closes: new Set<string>(), keepsPrevious };
-		faults.set(key, fault);
-		if (keepsPrevious || fallback === "" || fault.closes === "all") continue;
-		fault.closes = backend === undefined ? "all" : fault.closes.add(backend);
+		const entry = failures.get(key) ?? { name, reason, closes: new Set<string>(), keepsPrevious };
+		failures.set(key, entry);
+		if (keepsPrevious || fallback === "" || entry.closes === "all") continue;
+		entry.closes = backend === undefined ? "all" : entry.closes.add(backend);
 	}
 
-	return [...faults.values()];
+	return [...failures.values()];
 }

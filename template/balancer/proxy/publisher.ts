@@ -15,7 +15,7 @@ import { type RoutesRecord, TemplateData } from "./template-data.ts";
  * A change that HAProxy receives through its Runtime API is written to the files after this delay, together with any
  * later changes.
  */
-const relaxedMs = 500;
+const batchDelayMs = 500;
 const retryMs = 5_000;
 
 interface Options {
@@ -78,7 +78,7 @@ export class RoutePublisher {
 	publish(publication: Publication, isUrgent: boolean): void {
 		this.#next = { ...publication, repetition: this.#repetition };
 		if (this.#timer !== undefined && (this.#timer.isUrgent || !isUrgent)) return;
-		this.#schedule(isUrgent ? 0 : relaxedMs, isUrgent);
+		this.#schedule(isUrgent ? 0 : batchDelayMs, isUrgent);
 	}
 
 	/**

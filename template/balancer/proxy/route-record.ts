@@ -9,21 +9,21 @@ import type { RouteBackend } from "./backends.ts";
 
 export type RouteRecord = ReturnType<typeof routeRecord>;
 
-function fieldsOf(options: RouteOptions, context = emptyContext) {
+function optionFields(options: RouteOptions, context = emptyContext) {
 	return Object.fromEntries(
 		allOptions.flatMap(({ key, fields }) => Object.entries(fields?.(options[key], context) ?? {})),
 	);
 }
 
 /** All routes without options share these values. */
-const usualFields = fieldsOf({});
+const defaultFields = optionFields({});
 
 /** Returns a backend as templates see it. Without a route, it has no address and the default options. */
 export function routeRecord(backend: RouteBackend, route?: Route, context = emptyContext, redirectTo = "") {
 	const { name, servers, serverLine } = backend;
 	const { scheme = "", host = "", path = "", port = 0 } = route?.address ?? {};
 	const options =
-		route === undefined || optionsIn(route.options).length === 0 ? usualFields : fieldsOf(route.options, context);
+		route === undefined || optionsIn(route.options).length === 0 ? defaultFields : optionFields(route.options, context);
 
 	return {
 		Backend: name,

@@ -1,11 +1,11 @@
 import type { CertificateState } from "../certificates/index.ts";
-import type { InsideState } from "../inside/inside.ts";
+import type { InternalNamesState } from "../inside/inside.ts";
 import type { LinkState } from "../link/link.ts";
-import { type Deliveries, deliveriesOf } from "../link/servers.ts";
+import { type Deliveries, buildDeliveries } from "../link/servers.ts";
 import type { OptionContext } from "../options/option.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Route, RouteRecords, RouteTable } from "../routes/types.ts";
-import { backendOf, type RouteBackend, serversOf, spareName } from "./backends.ts";
+import { buildBackend, type RouteBackend, buildServers, spareName } from "./backends.ts";
 import type { Ejected } from "./ejected-servers.ts";
 
 /** The complete desired state of the balancer at one moment. */
@@ -16,7 +16,7 @@ export interface Snapshot {
 	readonly backends: ReadonlyMap<number, { readonly route: Route | undefined; readonly backend: RouteBackend }>;
 	readonly certificates: CertificateState;
 	readonly link?: (LinkState & { readonly deliveries: Deliveries }) | undefined;
-	readonly inside?: InsideState | undefined;
+	readonly inside?: InternalNamesState | undefined;
 }
 
 export interface SnapshotInput {
@@ -26,11 +26,11 @@ export interface SnapshotInput {
 	readonly certificates: CertificateState;
 	readonly link?: LinkState | undefined;
 	readonly ejectedOf?: (routeKey: string) => Ejected | undefined;
-	readonly inside?: InsideState | undefined;
+	readonly inside?: InternalNamesState | undefined;
 }
 
 /** Builds a snapshot. The backends of unchanged routes are the same objects as in `previous`. */
-export function snapshotOf(
+export function buildSnapshot(
 	{ table, users, instancesOf, certificates, link, inside, ejectedOf }: SnapshotInput,
 	previous: Snapshot | undefined,
 ): Snapshot {
@@ -43,27 +43,27 @@ export function snapshotOf(
 		const isSame = before?.route === route && (route.options.auth === undefined || previous?.context.users === users);
 		const ejected = ejectedOf?.(route.key);
 		const isCurrent = isSame && before.backend.ejected === ejected;
-		backends.set(route.number, isCurrent ? before : { route, backend: backendOf(route, context, ejected) });
+		backends.set(route.number, isCurrent ? before : { route, backend: buildBackend(route, context, ejected) });
 	}
 
 	for (const [service, number] of table.authServices) {
-		const backend = { name: spareName(number), servers: serversOf(instancesOf(service), "http"), serverLine: "" };
+		const backend = { name: spareName(number), servers: buildServers(instancesOf(service), "http"), serverLine: "" };
 		backends.set(number, { route: undefined, backend });
 	}
 
-	const logins = [...table.authServices.keys()].flatMap(instancesOf);
+	const authInstances = [...table.authServices.keys()].flatMap(instancesOf);
 	return {
 		table,
 		context,
 		backends,
 		certificates,
 		inside,
-		link: link && { ...link, deliveries: deliveriesOf(table, logins) },
+		link: link && { ...link, deliveries: buildDeliveries(table, authInstances) },
 	};
 }
 
 /** Returns the hosts and wildcards that need a certificate. */
-export function hostsOf({ routes }: RouteTable): ReadonlySet<string> {
+export function httpsHosts({ routes }: RouteTable): ReadonlySet<string> {
 	const hosts = new Set<string>();
 	for (const { address } of routes.values()) if (address.scheme === "https") hosts.add(address.host);
 	return hosts;

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { join } from "node:path";
-import { onceForEach } from "../../../lib/collections/memoize.ts";
+import { memoizeByObject } from "../../../lib/collections/memoize.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { sectionText } from "../../haproxy/index.ts";
 import type { HostCertificate } from "../certificates/index.ts";
@@ -20,7 +20,7 @@ import type { Snapshot } from "./snapshot.ts";
 
 export type RoutesRecord = ReturnType<TemplateData["build"]>;
 
-const certificateFields = onceForEach(({ source, notAfterMs, pem }: HostCertificate) => ({
+const certificateFields = memoizeByObject(({ source, notAfterMs, pem }: HostCertificate) => ({
 	Source: source,
 	NotAfter: new Date(notAfterMs).toISOString(),
 	Checksum: hash("sha256", pem.slice(0, pem.indexOf("-----END")), "hex").slice(0, 16),

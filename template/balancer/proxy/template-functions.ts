@@ -12,17 +12,17 @@ const plainTypes: Types = { string: go.stringType, number: go.intType, boolean: 
  * Derives a Go struct type from a sample record. Lists are taken to be lists of strings, unless `overrides` gives their
  * type.
  */
-function typeLike(name: string, record: object, others: Types = {}) {
-	const typeOf = (key: string, value: unknown) => others[key] ?? plainTypes[typeof value] ?? go.sliceOf(go.stringType);
-	return go.structType(name, Object.fromEntries(Object.entries(record).map((each) => [each[0], typeOf(...each)])));
+function inferStructType(name: string, record: object, overrides: Types = {}) {
+	const fieldType = (key: string, value: unknown) => overrides[key] ?? plainTypes[typeof value] ?? go.sliceOf(go.stringType);
+	return go.structType(name, Object.fromEntries(Object.entries(record).map((each) => [each[0], fieldType(...each)])));
 }
 
-const route = typeLike("routes.Route", routeRecord({ name: "", servers: [], serverLine: "" }), {
+const route = inferStructType("routes.Route", routeRecord({ name: "", servers: [], serverLine: "" }), {
 	...Object.assign({}, ...allOptions.map(({ types }) => types)),
-	Servers: go.sliceOf(typeLike("routes.Server", { Name: "", Address: "", Port: 0, Weight: 0 })),
+	Servers: go.sliceOf(inferStructType("routes.Server", { Name: "", Address: "", Port: 0, Weight: 0 })),
 });
 
-const certificate = typeLike("routes.Certificate", { Host: "", File: "", Source: "", NotAfter: "", Checksum: "" });
+const certificate = inferStructType("routes.Certificate", { Host: "", File: "", Source: "", NotAfter: "", Checksum: "" });
 
 const host = go.structType("routes.Host", {
 	Name: go.stringType,
@@ -34,10 +34,10 @@ const host = go.structType("routes.Host", {
 });
 
 const settings = { ...balancerRecord(routesConfig({ config: "", "data-dir": "/" })), Hosts: [] };
-const balancer = typeLike("routes.Balancer", settings, {
+const balancer = inferStructType("routes.Balancer", settings, {
 	TCPPorts: go.sliceOf(go.intType),
 	Hosts: go.sliceOf(host),
-	ErrorPages: go.sliceOf(typeLike("routes.ErrorPage", { Status: "", HTML: "" })),
+	ErrorPages: go.sliceOf(inferStructType("routes.ErrorPage", { Status: "", HTML: "" })),
 });
 
 const types = { "routes.Route": route, "routes.Certificate": certificate };

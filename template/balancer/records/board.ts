@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import { type Client, kvText } from "../../../client/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { listOf, parseObject } from "../../../lib/json/json-object.ts";
+import { asList, parseObject } from "../../../lib/json/json-object.ts";
 import { parseLedger, type RecordLedger, recordKeys } from "../../../lib/routes/dns-records.ts";
 import type { Offers } from "./address-choice.ts";
 
@@ -17,7 +17,7 @@ const waitMs = 1_000;
 const timeoutMs = 5_000;
 const closeMs = 1_000;
 
-export interface BoardView {
+export interface CoordinatorView {
 	readonly offers: Offers;
 	readonly ledger: RecordLedger;
 	readonly adoptions: readonly string[];
@@ -28,7 +28,7 @@ export interface BoardView {
  * Coordinates the balancers through shared KV keys. A single session holds both this balancer's addresses and the lock,
  * so that both are released when its machine fails.
  */
-export class Board {
+export class RecordCoordinator {
 	readonly #client: Client;
 	readonly #clock: Clock;
 	readonly #ended: AbortSignal;
@@ -48,8 +48,8 @@ export class Board {
 		const { session, kv } = this.#client;
 		const nowMs = this.#clock.monotonicMs();
 		if (this.#session === "" || nowMs - this.#renewedMs >= renewMs) {
-			if (this.#session === "" || (await session.renew(this.#session, this.#call)) === undefined) {
-				this.#session = await session.create(sessionRequest, this.#call);
+			if (this.#session === "" || (await session.renew(this.#session, this.#callOptions)) === undefined) {
+				this.#session = await session.create(sessionRequest, this.#callOptions);
 				this.#offered = undefined;
 			}
 			this.#renewedMs = nowMs;
@@ -57,54 +57,54 @@ export class Board {
 
 		const text = JSON.stringify(offers);
 		if (text !== this.#offered)
-			await kv.put(recordKeys.balancers + this.#session, text, { ...this.#call, acquire: this.#session });
+			await kv.put(recordKeys.balancers + this.#session, text, { ...this.#callOptions, acquire: this.#session });
 	}
 
 	/** Returns the keys after their next change, or after a second. */
-	async read(): Promise<BoardView> {
+	async read(): Promise<CoordinatorView> {
 		const { value: pairs, index } = await this.#client.kv.list(recordKeys.prefix, {
-			...this.#call,
+			...this.#callOptions,
 			index: this.#index,
 			waitMs,
 		});
 		this.#index = index;
 
-		const at = (key: string) => pairs.find(({ Key }) => Key === key);
-		const below = (prefix: string) => pairs.filter(({ Key }) => Key.startsWith(prefix));
-		const [own, ledger] = [at(recordKeys.balancers + this.#session), at(recordKeys.ledger)];
+		const findPair = (key: string) => pairs.find(({ Key }) => Key === key);
+		const pairsBelow = (prefix: string) => pairs.filter(({ Key }) => Key.startsWith(prefix));
+		const [own, ledger] = [findPair(recordKeys.balancers + this.#session), findPair(recordKeys.ledger)];
 		this.#offered = own && kvText(own);
 
 		const offered = (field: keyof Offers) =>
-			below(recordKeys.balancers)
-				.flatMap((pair) => (pair.Session ? listOf(parseObject(kvText(pair))[field]).map(String) : []))
+			pairsBelow(recordKeys.balancers)
+				.flatMap((pair) => (pair.Session ? asList(parseObject(kvText(pair))[field]).map(String) : []))
 				.filter((address) => isIP(address) !== 0);
-		const holder = at(recordKeys.lock)?.Session;
+		const holder = findPair(recordKeys.lock)?.Session;
 		return {
 			offers: { serving: offered("serving"), leaving: offered("leaving") },
 			ledger: parseLedger(ledger ? kvText(ledger) : ""),
-			adoptions: below(recordKeys.adopt).map(({ Key }) => Key.slice(recordKeys.adopt.length)),
+			adoptions: pairsBelow(recordKeys.adopt).map(({ Key }) => Key.slice(recordKeys.adopt.length)),
 			lock: holder === this.#session ? "ours" : holder ? "taken" : "free",
 		};
 	}
 
 	async lock(): Promise<void> {
-		await this.#client.kv.put(recordKeys.lock, "", { ...this.#call, acquire: this.#session });
+		await this.#client.kv.put(recordKeys.lock, "", { ...this.#callOptions, acquire: this.#session });
 	}
 
 	async unlock(): Promise<void> {
-		await this.#client.kv.put(recordKeys.lock, "", { ...this.#call, release: this.#session });
+		await this.#client.kv.put(recordKeys.lock, "", { ...this.#callOptions, release: this.#session });
 	}
 
 	/** Throws unless a quorum of servers confirms that this balancer holds the lock. */
 	async confirm(): Promise<void> {
-		const { value } = await this.#client.kv.get(recordKeys.lock, { ...this.#call, consistency: "consistent" });
+		const { value } = await this.#client.kv.get(recordKeys.lock, { ...this.#callOptions, consistency: "consistent" });
 		if (value?.Session !== this.#session) throw lockLost();
 	}
 
 	/** Updates the ledger, and returns the new one. Throws like `confirm`. */
 	async updateLedger(change: (ledger: RecordLedger) => Partial<RecordLedger>): Promise<RecordLedger> {
 		const { kv } = this.#client;
-		const { value: pair } = await kv.get(recordKeys.ledger, { ...this.#call, consistency: "consistent" });
+		const { value: pair } = await kv.get(recordKeys.ledger, { ...this.#callOptions, consistency: "consistent" });
 		await this.confirm();
 
 		const stored = pair ? kvText(pair) : "";
@@ -112,13 +112,13 @@ export class Board {
 		const ledger = { ...previous, ...change(previous) };
 		const text = JSON.stringify(ledger);
 
-		if (text === stored || (await kv.put(recordKeys.ledger, text, { ...this.#call, cas: pair?.ModifyIndex ?? 0 })))
+		if (text === stored || (await kv.put(recordKeys.ledger, text, { ...this.#callOptions, cas: pair?.ModifyIndex ?? 0 })))
 			return ledger;
 		throw lockLost();
 	}
 
 	async endAdoption(name: string): Promise<void> {
-		await this.#client.kv.delete(recordKeys.adopt + name, this.#call);
+		await this.#client.kv.delete(recordKeys.adopt + name, this.#callOptions);
 	}
 
 	async close(): Promise<void> {
@@ -127,7 +127,7 @@ export class Board {
 	}
 
 	/** The timeout is needed because an agent without a leader holds requests for longer than the session's TTL. */
-	get #call() {
+	get #callOptions() {
 		return { signal: this.#ended, timeoutMs };
 	}
 }

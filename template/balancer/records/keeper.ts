@@ -8,8 +8,8 @@ import { openProvider } from "../dns/providers.ts";
 import { ProviderVariables } from "../dns/variables.ts";
 import type { RouteTable } from "../routes/types.ts";
 import { AddressChoice } from "./address-choice.ts";
-import { Board, type BoardView } from "./board.ts";
-import { namesOf } from "./names.ts";
+import { RecordCoordinator, type CoordinatorView } from "./board.ts";
+import { requiredNames } from "./names.ts";
 import { ownAddresses } from "./own-addresses.ts";
 import { type Goal, RecordWriter, type WriterDependencies } from "./writer.ts";
 
@@ -26,7 +26,7 @@ const pauseMsPerHost = 5;
 const yieldMs = 20_000;
 const abstainMs = 2_000;
 /** How long the agent may fail, as it does during an election, before that is reported as a problem. */
-const patienceMs = 10_000;
+const graceMs = 10_000;
 const problemsMax = 10;
 
 type Settings = NonNullable<RoutesConfig["dnsRecords"]>;
@@ -46,18 +46,18 @@ export interface KeeperDependencies extends Pick<WriterDependencies, "clock" | "
 export class RecordKeeper {
 	readonly #settings: Settings;
 	readonly #deps: KeeperDependencies;
-	readonly #board: Board;
+	readonly #coordinator: RecordCoordinator;
 	readonly #newWriter: () => RecordWriter;
 	readonly #choice = new AddressChoice();
 	#writer: RecordWriter | undefined;
 	#names: { readonly table: RouteTable; readonly names: Goal["names"] } | undefined;
-	#own: readonly string[] = [];
-	#view: BoardView | undefined;
+	#ownAddresses: readonly string[] = [];
+	#view: CoordinatorView | undefined;
 	#isLeaving = false;
 	#isWriting = false;
 	#failingSinceMs: number | undefined;
 	#abstainsUntilMs = 0;
-	readonly #faults = new Map<"read" | "write", { readonly text: string; readonly sinceMs: number }>();
+	readonly #errors = new Map<"read" | "write", { readonly text: string; readonly sinceMs: number }>();
 	#problems: readonly ToolProblem[] = [];
 
 	constructor(settings: Settings, deps: KeeperDependencies) {
@@ -72,8 +72,8 @@ export class RecordKeeper {
 
 		this.#settings = settings;
 		this.#deps = deps;
-		this.#board = new Board(client, clock, signal);
-		this.#newWriter = () => new RecordWriter({ ...deps, provider, board: this.#board, domains: settings.domains });
+		this.#coordinator = new RecordCoordinator(client, clock, signal);
+		this.#newWriter = () => new RecordWriter({ ...deps, provider, coordinator: this.#coordinator, domains: settings.domains });
 	}
 
 	get problems(): readonly ToolProblem[] {
@@ -92,7 +92,7 @@ export class RecordKeeper {
 			await pause(stepMs, clock, signal);
 		}
 
-		await this.#board
+		await this.#coordinator
 			.close()
 			.catch((error: unknown) =>
 				log.warn(`failed to destroy the session for DNS records, so it will expire instead: ${errorMessage(error)}`),
@@ -118,21 +118,21 @@ export class RecordKeeper {
 	#canLeave(): boolean {
 		if (this.#view === undefined) return false;
 		const { offers, ledger } = this.#view;
-		const isOwn = (address: string) => this.#own.includes(address);
+		const isOwn = (address: string) => this.#ownAddresses.includes(address);
 		return ledger.Written.some(isOwn) && !offers.serving.every(isOwn);
 	}
 
 	async #step(): Promise<void> {
 		const { clock, bind, isServing } = this.#deps;
 		const own = this.#settings.addresses ?? ownAddresses(bind);
-		this.#own = own;
-		await this.#board.offer(
+		this.#ownAddresses = own;
+		await this.#coordinator.offer(
 			this.#isLeaving ? { serving: [], leaving: own } : { serving: isServing() ? own : [], leaving: [] },
 		);
 
 		// A view that was read during a round of writes may be older than that round's ledger.
 		const wasWriting = this.#isWriting;
-		const view = await this.#board.read();
+		const view = await this.#coordinator.read();
 		this.#view = view;
 
 		const nowMs = clock.monotonicMs();
@@ -145,19 +145,19 @@ export class RecordKeeper {
 
 		if (view.lock === "taken") {
 			this.#writer = undefined;
-			this.#faults.delete("write");
+			this.#errors.delete("write");
 		} else if (view.lock === "free") {
-			if (table !== undefined && nowMs >= this.#abstainsUntilMs) await this.#board.lock();
+			if (table !== undefined && nowMs >= this.#abstainsUntilMs) await this.#coordinator.lock();
 		} else if (table === undefined || nowMs - (this.#failingSinceMs ?? nowMs) > yieldMs) {
 			this.#abstainsUntilMs = nowMs + abstainMs;
-			await this.#board.unlock();
+			await this.#coordinator.unlock();
 		} else {
 			// Do not await the write, because the session must still be renewed while the provider is slow.
-			void this.#write({ names: this.#namesOf(table), addresses, adoptions: view.adoptions }, view);
+			void this.#write({ names: this.#wantedNames(table), addresses, adoptions: view.adoptions }, view);
 		}
 	}
 
-	async #write(goal: Goal, { ledger }: BoardView): Promise<void> {
+	async #write(goal: Goal, { ledger }: CoordinatorView): Promise<void> {
 		const { clock, signal } = this.#deps;
 		this.#isWriting = true;
 		await this.#attempt("write", async () => {
@@ -168,10 +168,10 @@ export class RecordKeeper {
 		this.#isWriting = false;
 	}
 
-	#namesOf(table: RouteTable): Goal["names"] {
+	#wantedNames(table: RouteTable): Goal["names"] {
 		if (this.#names?.table !== table) {
 			const routes = Array.from(table.routes.values(), ({ address }) => address);
-			this.#names = { table, names: namesOf(routes, this.#settings) };
+			this.#names = { table, names: requiredNames(routes, this.#settings) };
 		}
 		return this.#names.names;
 	}
@@ -180,11 +180,11 @@ export class RecordKeeper {
 		const { clock, signal } = this.#deps;
 		try {
 			await work();
-			this.#faults.delete(kind);
+			this.#errors.delete(kind);
 		} catch (error) {
-			this.#faults.set(kind, {
+			this.#errors.set(kind, {
 				text: errorMessage(error),
-				sinceMs: this.#faults.get(kind)?.sinceMs ?? clock.monotonicMs(),
+				sinceMs: this.#errors.get(kind)?.sinceMs ?? clock.monotonicMs(),
 			});
 			// Discard what is known, because another balancer may change the records before this one reaches the servers
 			// again.
@@ -197,14 +197,14 @@ export class RecordKeeper {
 		const { clock, log } = this.#deps;
 
 		const found: ToolProblem[] = [];
-		const fault = [...this.#faults.values()].find(({ sinceMs }) => clock.monotonicMs() - sinceMs >= patienceMs);
-		if (fault !== undefined)
+		const lastingError = [...this.#errors.values()].find(({ sinceMs }) => clock.monotonicMs() - sinceMs >= graceMs);
+		if (lastingError !== undefined)
 			found.push({
 				Code: "dns-records-failed",
-				Text: `failed to coordinate DNS records with the other balancers: ${fault.text}`,
+				Text: `failed to coordinate DNS records with the other balancers: ${lastingError.text}`,
 			});
 
-		if (this.#own.length === 0 && this.#settings.addresses === undefined) {
+		if (this.#ownAddresses.length === 0 && this.#settings.addresses === undefined) {
 			found.push({
 				Code: "public-address-unknown",
 				Text: "this machine is not in the DNS records, because it does not listen on a public address",

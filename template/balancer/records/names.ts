@@ -8,7 +8,7 @@ import { isWithin } from "../dns/provider.ts";
 export type Need = "own" | "covered" | "gone";
 
 /** Returns the names that must resolve to the balancers. */
-export function namesOf(
+export function requiredNames(
 	routes: readonly Pick<RouteAddress, "scheme" | "host">[],
 	{ domains, wildcards }: { readonly domains: readonly string[]; readonly wildcards: readonly string[] },
 ): ReadonlyMap<string, Need> {

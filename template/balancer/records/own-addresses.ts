@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
-import { formatIpAddress, ipAddressOf } from "../../../lib/net/ip-address.ts";
+import { formatIpAddress, ipAddressFromBytes } from "../../../lib/net/ip-address.ts";
 import { isPublicAddress, machineAddresses } from "../../../lib/net/machine-addresses.ts";
 
 const ipv6File = "/proc/net/if_inet6";
@@ -16,7 +16,7 @@ export function ownAddresses(
 ): readonly string[] {
 	const unstable = ipv6Table.split("\n").flatMap((line) => {
 		const [hex = "", , , , flags = ""] = line.split(/\s+/);
-		const address = ipAddressOf(Buffer.from(hex, "hex"));
+		const address = ipAddressFromBytes(Buffer.from(hex, "hex"));
 		return address && Number.parseInt(flags, 16) & unstableFlags ? formatIpAddress(address) : [];
 	});
 

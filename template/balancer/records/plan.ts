@@ -27,18 +27,18 @@ export function planHost(
 	const own = present.filter(({ value }) => isOurs && (value === mark.value || Known.includes(value)));
 	const foreign = present.filter((record) => !own.includes(record));
 
-	const nothing = { host, remove: [], add: [], foreign: [], isOurs };
-	if (host.obstacle !== undefined || (need === "covered" && !host.exists)) return nothing;
+	const unchanged = { host, remove: [], add: [], foreign: [], isOurs };
+	if (host.obstacle !== undefined || (need === "covered" && !host.exists)) return unchanged;
 	// A proxied host is kept, because a new record would expose the machines' addresses when the route returns.
-	if (need === "gone" && !own.some(({ isProxied }) => isProxied)) return { ...nothing, remove: own, isOurs: false };
+	if (need === "gone" && !own.some(({ isProxied }) => isProxied)) return { ...unchanged, remove: own, isOurs: false };
 
 	const wanted = [mark, ...Addresses.map((value): DnsRecord => ({ name, type: isIpv4(value) ? "A" : "AAAA", value }))];
 	const remove = without(own, wanted);
 	const add = without(wanted, own);
-	if (foreign.length === 0 || adopts) return { ...nothing, remove: [...foreign, ...remove], add, isOurs: true };
+	if (foreign.length === 0 || adopts) return { ...unchanged, remove: [...foreign, ...remove], add, isOurs: true };
 
 	// If foreign records were added next to ours, keep updating ours. If they have replaced ours, do not add ours back.
-	return { ...nothing, foreign, ...(own.some(({ type }) => type !== "TXT") && { remove, add }) };
+	return { ...unchanged, foreign, ...(own.some(({ type }) => type !== "TXT") && { remove, add }) };
 }
 
 function without<Each extends DnsRecord>(records: readonly Each[], others: readonly DnsRecord[]): readonly Each[] {

@@ -5,7 +5,7 @@ import { routesConfig } from "../../config/index.ts";
 import { markPrefix, type StoredRecord } from "../dns/host-records.ts";
 import { DnsError } from "../dns/provider.ts";
 import { AddressChoice } from "./address-choice.ts";
-import { type Need, namesOf } from "./names.ts";
+import { type Need, requiredNames } from "./names.ts";
 import { ownAddresses } from "./own-addresses.ts";
 import { planHost } from "./plan.ts";
 import { sendChanges } from "./send-changes.ts";
@@ -36,7 +36,7 @@ test("an address leaves after 15 s and returns after 30 s, and the last one stay
 
 test("a wildcard covers the hosts that do not hide it", () => {
 	const routes = "a.org x.a.org y.a.org z.y.a.org *.b.org http://x.b.org y.b.org nota.org";
-	const names = namesOf(
+	const names = requiredNames(
 		words(routes).map((each) => parseRouteAddress(each)),
 		{ domains: ["a.org", "b.org"], wildcards: ["a.org"] },
 	);

@@ -1,5 +1,5 @@
 import { type Clock, pause } from "../../../lib/env/index.ts";
-import { batchesOf, type HostChange } from "../dns/host-records.ts";
+import { splitIntoBatches, type HostChange } from "../dns/host-records.ts";
 import { DnsError } from "../dns/provider.ts";
 
 /** Route 53 allows five requests per second, and Cloudflare four on average. */
@@ -17,7 +17,7 @@ export async function sendChanges(
 	{ clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<ReadonlyMap<string, string>> {
 	const refused = new Map<string, string>();
-	const batches = batchesOf(changes.filter(({ add, remove }) => add.length + remove.length > 0));
+	const batches = splitIntoBatches(changes.filter(({ add, remove }) => add.length + remove.length > 0));
 	let splits = 0;
 
 	for (const [at, batch] of batches.entries()) {

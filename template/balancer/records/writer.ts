@@ -5,7 +5,7 @@ import type { RecordLedger } from "../../../lib/routes/dns-records.ts";
 import { type HostChange, type HostProvider, markName, withParents } from "../dns/host-records.ts";
 import type { DnsRecord } from "../dns/message.ts";
 import { DnsError, type DnsProvider } from "../dns/provider.ts";
-import type { Board } from "./board.ts";
+import type { RecordCoordinator } from "./board.ts";
 import type { Need } from "./names.ts";
 import { type HostPlan, planHost } from "./plan.ts";
 import { sendChanges } from "./send-changes.ts";
@@ -14,11 +14,11 @@ const namesMax = 5_000;
 const knownMax = 500;
 const nameLengthMax = 253;
 /** How long to wait before a host is read again, depending on its last result. */
-const againMs = { correct: 300_000, foreign: 60_000, blocked: 60_000, failed: 15_000 };
+const recheckMs = { correct: 300_000, foreign: 60_000, blocked: 60_000, failed: 15_000 };
 
 export interface WriterDependencies {
 	readonly provider: Pick<DnsProvider, "findZone"> & HostProvider;
-	readonly board: Pick<Board, "updateLedger" | "confirm" | "endAdoption">;
+	readonly coordinator: Pick<RecordCoordinator, "updateLedger" | "confirm" | "endAdoption">;
 	readonly domains: readonly string[];
 	readonly clock: Clock;
 	readonly random: Random;
@@ -33,7 +33,7 @@ export interface Goal {
 }
 
 interface Result {
-	readonly kind: keyof typeof againMs;
+	readonly kind: keyof typeof recheckMs;
 	readonly reason?: string;
 }
 
@@ -51,7 +51,7 @@ export class RecordWriter {
 	}
 
 	get hasFailures(): boolean {
-		return this.#having("failed").length > 0;
+		return this.#hostsWithResult("failed").length > 0;
 	}
 
 	/** Returns one problem per distinct reason. */
@@ -82,22 +82,22 @@ export class RecordWriter {
 
 	/** Updates the hosts that are due, and returns whether there were any. Throws if the lock cannot be confirmed. */
 	async update(goal: Goal, seen: RecordLedger): Promise<boolean> {
-		const { board, clock, random, domains } = this.#deps;
+		const { coordinator, clock, random, domains } = this.#deps;
 		const { addresses, adoptions } = goal;
 		if (addresses.length === 0) return false;
 
-		const domainOf = (name: string) => withParents(name).find((each) => domains.includes(each));
-		const keyOf = (name: string) => [goal.names.get(name), adoptions.includes(name), addresses].join();
+		const findDomain = (name: string) => withParents(name).find((each) => domains.includes(each));
+		const goalKey = (name: string) => [goal.names.get(name), adoptions.includes(name), addresses].join();
 
 		const all = new Set([...seen.Names, ...goal.names.keys()]);
 		for (const name of this.#results.keys()) if (!all.has(name)) this.#results.delete(name);
 		const due = [...all].filter((name) => {
 			const last = this.#results.get(name);
-			return (last?.key !== keyOf(name) || last.dueMs <= clock.monotonicMs()) && domainOf(name) !== undefined;
+			return (last?.key !== goalKey(name) || last.dueMs <= clock.monotonicMs()) && findDomain(name) !== undefined;
 		});
 		if (due.length === 0 && addresses.join() === seen.Addresses.join()) return false;
 
-		const ledger = await board.updateLedger(({ Owner, Known }) => ({
+		const ledger = await coordinator.updateLedger(({ Owner, Known }) => ({
 			Owner: Owner || Buffer.from(random.bytes(8)).toString("hex"),
 			Addresses: addresses,
 			Known: [...Known.filter((each) => !addresses.includes(each)), ...addresses].slice(-knownMax),
@@ -105,17 +105,17 @@ export class RecordWriter {
 
 		const settle = (name: string, result: Result) => {
 			// Align the due times, so that hosts become due together, because each round lists the whole zone.
-			const stepMs = againMs[result.kind];
+			const stepMs = recheckMs[result.kind];
 			const dueMs = (Math.floor(clock.monotonicMs() / stepMs) + 1) * stepMs;
-			this.#results.set(name, { ...result, key: keyOf(name), dueMs });
+			this.#results.set(name, { ...result, key: goalKey(name), dueMs });
 		};
 
 		const fits = (name: string) => markName(name).length <= nameLengthMax;
 		for (const name of due)
 			if (!fits(name)) settle(name, { kind: "blocked", reason: "the name is too long for its TXT record" });
 
-		for (const domain of new Set(due.flatMap((name) => domainOf(name) ?? []))) {
-			const names = due.filter((name) => domainOf(name) === domain && fits(name));
+		for (const domain of new Set(due.flatMap((name) => findDomain(name) ?? []))) {
+			const names = due.filter((name) => findDomain(name) === domain && fits(name));
 			try {
 				for (const [name, result] of await this.#updateDomain(domain, names, goal, ledger)) settle(name, result);
 			} catch (error) {
@@ -124,11 +124,11 @@ export class RecordWriter {
 			}
 		}
 
-		await board.updateLedger(() => ({
-			Foreign: this.#having("foreign").slice(0, namesMax),
+		await coordinator.updateLedger(() => ({
+			Foreign: this.#hostsWithResult("foreign").slice(0, namesMax),
 			...(!this.hasFailures && { Written: addresses }),
 		}));
-		for (const name of adoptions) if (this.#results.get(name)?.kind === "correct") await board.endAdoption(name);
+		for (const name of adoptions) if (this.#results.get(name)?.kind === "correct") await coordinator.endAdoption(name);
 		return true;
 	}
 
@@ -138,7 +138,7 @@ export class RecordWriter {
 		goal: Goal,
 		ledger: RecordLedger,
 	): Promise<ReadonlyMap<string, Result>> {
-		const { provider, board, log } = this.#deps;
+		const { provider, coordinator, log } = this.#deps;
 		const zone = await provider.findZone(domain);
 		if (zone === undefined) throw new DnsError(`the DNS provider has no zone for ${domain}`);
 
@@ -148,41 +148,41 @@ export class RecordWriter {
 		const namesWith = (isOurs: boolean) => plans.filter((plan) => plan.isOurs === isOurs).map(({ host }) => host.name);
 
 		// Update the ledger first, so that no record is forgotten if this machine fails now.
-		const noted = await board.updateLedger(({ Names }) => ({
+		const updatedLedger = await coordinator.updateLedger(({ Names }) => ({
 			Names: [...new Set([...Names, ...namesWith(true)])].slice(0, namesMax),
 		}));
-		const listed = new Set(noted.Names);
+		const listed = new Set(updatedLedger.Names);
 		const hasRoom = ({ isOurs, host }: HostPlan) => !isOurs || listed.has(host.name);
 
 		const send = async (batch: readonly HostChange[]) => {
-			await board.confirm();
+			await coordinator.confirm();
 			await provider.changeHosts(zone, batch);
 			for (const { host, add, remove } of batch)
-				log.info(`changed the DNS records of ${host.name}: added ${listText(add)}; removed ${listText(remove)}`);
+				log.info(`changed the DNS records of ${host.name}: added ${formatRecords(add)}; removed ${formatRecords(remove)}`);
 		};
 		const refused = await sendChanges(plans.filter(hasRoom), send, this.#deps);
 
 		const gone = new Set(namesWith(false).filter((name) => !refused.has(name)));
-		await board.updateLedger(({ Names }) => ({ Names: Names.filter((name) => !gone.has(name)) }));
+		await coordinator.updateLedger(({ Names }) => ({ Names: Names.filter((name) => !gone.has(name)) }));
 
 		const full: Result = { kind: "blocked", reason: `the limit is ${namesMax} hosts; use a wildcard` };
 		return new Map(
-			plans.map((plan) => [plan.host.name, hasRoom(plan) ? resultOf(plan, refused.get(plan.host.name)) : full]),
+			plans.map((plan) => [plan.host.name, hasRoom(plan) ? planResult(plan, refused.get(plan.host.name)) : full]),
 		);
 	}
 
-	#having(wanted: Result["kind"]): readonly string[] {
+	#hostsWithResult(wanted: Result["kind"]): readonly string[] {
 		return [...this.#results].filter(([, { kind }]) => kind === wanted).map(([name]) => name);
 	}
 }
 
-function resultOf({ host, foreign }: HostPlan, refusal: string | undefined): Result {
+function planResult({ host, foreign }: HostPlan, refusal: string | undefined): Result {
 	if (refusal !== undefined) return { kind: "failed", reason: refusal };
 	if (host.obstacle !== undefined) return { kind: "blocked", reason: host.obstacle };
-	return foreign.length > 0 ? { kind: "foreign", reason: listText(foreign) } : { kind: "correct" };
+	return foreign.length > 0 ? { kind: "foreign", reason: formatRecords(foreign) } : { kind: "correct" };
 }
 
-function listText(records: readonly DnsRecord[]): string {
+function formatRecords(records: readonly DnsRecord[]): string {
 	return (
 		records
 			.map(({ type, value }) => `${type} ${value}`)

@@ -1,5 +1,5 @@
 import { groupBy } from "../../../lib/collections/group-by.ts";
-import { onceForEach } from "../../../lib/collections/memoize.ts";
+import { memoizeByObject } from "../../../lib/collections/memoize.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import { isProtected } from "../options/list.ts";
 import { isPrivate } from "../routes/private-names.ts";
@@ -8,7 +8,7 @@ import type { Route, RouteTable } from "../routes/types.ts";
 /**
  * Returns a warning for each protected path that is unprotected on another host of the same service, such as `www.`.
  */
-export const bypassWarnings = onceForEach(({ routes }: RouteTable): ReadonlyMap<Route, string> => {
+export const bypassWarnings = memoizeByObject(({ routes }: RouteTable): ReadonlyMap<Route, string> => {
 	const warnings = new Map<Route, string>();
 	const guarded = [...routes.values()].filter(({ address, options }) => address.path !== "" && isProtected(options));
 	if (guarded.length === 0) return warnings;

@@ -3,7 +3,7 @@ import type { Activity, Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { isLinked } from "../link/servers.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
-import type { PartialFault } from "../proxy/partial-check.ts";
+import type { PartialFailure } from "../proxy/partial-check.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import { regularReadingMs, type TrafficWatch } from "../traffic/watch.ts";
 import { Reachability } from "./reachability.ts";
@@ -18,7 +18,7 @@ interface Options {
 	readonly driver: RouteDriver | undefined;
 	/** Returns why no route is served. */
 	readonly outage: () => string | undefined;
-	readonly partialFaults: () => readonly PartialFault[];
+	readonly partialFailures: () => readonly PartialFailure[];
 	readonly traffic: TrafficWatch;
 	readonly clock: Clock;
 	readonly activity: Activity;
@@ -75,14 +75,14 @@ export class RouteObserver {
 		const { driver, traffic, clock } = this.#options;
 		const snapshot = this.#options.snapshot();
 		const outage = this.#options.outage();
-		const partialFaults = this.#options.partialFaults();
+		const partialFailures = this.#options.partialFailures();
 		if (snapshot === undefined) return [];
 
-		const sources = [snapshot, outage, partialFaults, driver?.version, traffic.version];
+		const sources = [snapshot, outage, partialFailures, driver?.version, traffic.version];
 		if (this.#cache?.sources.every((source, at) => source === sources[at])) return this.#cache.reports;
 
-		const seen = { traffic, reachability: this.reachability, driver, outage, partialFaults, nowMs: clock.nowMs() };
-		this.#cache = { sources, reports: this.#dates.update(routeReports(snapshot, seen), seen.nowMs) };
+		const observations = { traffic, reachability: this.reachability, driver, outage, partialFailures, nowMs: clock.nowMs() };
+		this.#cache = { sources, reports: this.#dates.update(routeReports(snapshot, observations), observations.nowMs) };
 		return this.#cache.reports;
 	}
 

@@ -12,7 +12,7 @@ import type { RoutesConfig } from "../../config/index.ts";
 type Dependencies = Readonly<{ client: Client; clock: Clock; log: Logger; signal: AbortSignal }>;
 
 /** Returns a function that starts a registration, and retries it until it succeeds or a newer one replaces it. */
-export function ownService(config: RoutesConfig, { client, clock, log, signal }: Dependencies): () => void {
+export function createSelfRegistration(config: RoutesConfig, { client, clock, log, signal }: Dependencies): () => void {
 	const work = new InOrder();
 	let newest = 0;
 

@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import { onceForEach } from "../../../lib/collections/memoize.ts";
+import { memoizeByObject } from "../../../lib/collections/memoize.ts";
 import { errorCode } from "../../../lib/errors.ts";
 import { endpointText, type Server } from "../../haproxy/index.ts";
 
@@ -26,7 +26,7 @@ export class Reachability {
 	 * reason why it is not.
 	 */
 	of(server: Server): string | undefined {
-		return this.#results.get(keyOf(server));
+		return this.#results.get(serverKey(server));
 	}
 
 	get hasFailures(): boolean {
@@ -39,8 +39,8 @@ export class Reachability {
 		for (const server of servers) {
 			// Forget the result of a server in maintenance, because its successor can get the same name and address.
 			if (server.state === "maint") continue;
-			if (this.of(server) === "" && !failing.has(server.name)) results.set(keyOf(server), "");
-			else if (server.state === "ready") due.set(keyOf(server), server);
+			if (this.of(server) === "" && !failing.has(server.name)) results.set(serverKey(server), "");
+			else if (server.state === "ready") due.set(serverKey(server), server);
 		}
 
 		const waiting = due.entries();
@@ -52,7 +52,7 @@ export class Reachability {
 	}
 }
 
-const keyOf = onceForEach((server: Server) => `${server.name} ${endpointText(server)}`);
+const serverKey = memoizeByObject((server: Server) => `${server.name} ${endpointText(server)}`);
 
 function connectionProblem({ address, port }: Server): Promise<string> {
 	return new Promise((resolve) => {

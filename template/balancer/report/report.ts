@@ -3,12 +3,12 @@ import { containerKey } from "../../../lib/catalog/container-instances.ts";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { compareRoutes, routeAddressText, routeKeys } from "../../../lib/routes/index.ts";
-import { endpointText, instancesOf, type Server, takesRequests } from "../../haproxy/index.ts";
+import { endpointText, selectInstances, type Server, takesRequests } from "../../haproxy/index.ts";
 import { optionsIn } from "../options/list.ts";
 import { serverSuffix } from "../proxy/backends.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
-import { isEjected, suffixOf } from "../proxy/ejected-servers.ts";
-import type { PartialFault } from "../proxy/partial-check.ts";
+import { isEjected, serverNameSuffix } from "../proxy/ejected-servers.ts";
+import type { PartialFailure } from "../proxy/partial-check.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import { inUse } from "../routes/in-use.ts";
 import type { Claim } from "../routes/labels.ts";
@@ -29,7 +29,7 @@ export interface Observations {
 	readonly driver: Pick<RouteDriver, "hasBackend" | "leadsToInstances" | "certificateRefusal"> | undefined;
 	/** The reason why no route is served at all. */
 	readonly outage: string | undefined;
-	readonly partialFaults: readonly PartialFault[];
+	readonly partialFailures: readonly PartialFailure[];
 	readonly nowMs: number;
 }
 
@@ -48,23 +48,23 @@ const instanceCauses = {
 } as const;
 
 /** Returns reports for the routes and the refused claims, failing ones first. */
-export function routeReports(snapshot: Snapshot, seen: Observations): readonly RouteReport[] {
-	const reports = [...snapshot.table.routes.values()].map((route) => currentReport(route, snapshot, seen));
+export function routeReports(snapshot: Snapshot, observed: Observations): readonly RouteReport[] {
+	const reports = [...snapshot.table.routes.values()].map((route) => currentReport(route, snapshot, observed));
 	return [...reports, ...refusedReports(snapshot.table.refused)].sort(compareRoutes);
 }
 
 const lastReports = new WeakMap<Route, { readonly facts: readonly unknown[]; readonly report: RouteReport }>();
 
 /** Returns a route's report. It reuses the last one if nothing that `routeReport` reads has changed. */
-function currentReport(route: Route, snapshot: Snapshot, seen: Observations): RouteReport {
+function currentReport(route: Route, snapshot: Snapshot, observed: Observations): RouteReport {
 	const { key, address, options, number } = route;
 	const { backends, certificates, inside } = snapshot;
-	const { driver, traffic, reachability, outage, partialFaults } = seen;
+	const { driver, traffic, reachability, outage, partialFailures } = observed;
 	const backend = backends.get(number)?.backend;
 	if (backend === undefined || options.forwardAuth !== undefined || driver?.hasBackend(backend.name) === false)
-		return routeReport(route, snapshot, seen);
+		return routeReport(route, snapshot, observed);
 
-	const facts: unknown[] = [backend, outage, partialFaults, inside?.problems.get(key), traffic.of(key)];
+	const facts: unknown[] = [backend, outage, partialFailures, inside?.problems.get(key), traffic.of(key)];
 	facts.push(traffic.failure(key), bypassWarnings(snapshot.table).get(route));
 	for (const server of backend.servers) facts.push(reachability.of(server), traffic.of(key, server.name));
 	const { scheme, host } = address;
@@ -73,21 +73,21 @@ function currentReport(route: Route, snapshot: Snapshot, seen: Observations): Ro
 
 	const last = lastReports.get(route);
 	if (last?.facts.every((fact, at) => fact === facts[at])) return last.report;
-	const report = routeReport(route, snapshot, seen);
+	const report = routeReport(route, snapshot, observed);
 	lastReports.set(route, { facts, report });
 	return report;
 }
 
-function routeReport(route: Route, snapshot: Snapshot, seen: Observations): RouteReport {
+function routeReport(route: Route, snapshot: Snapshot, observed: Observations): RouteReport {
 	const { key, address, options, redirectTo } = route;
-	const [isUsed, only] = [inUse(route), findPrimary(route.claims, route.primary)?.instance];
+	const [isUsed, primaryInstance] = [inUse(route), findPrimary(route.claims, route.primary)?.instance];
 	const { name = "", servers = [], ejected } = snapshot.backends.get(route.number)?.backend ?? {};
-	const bySuffix = new Map(servers.map((server) => [suffixOf(server.name), server]));
+	const bySuffix = new Map(servers.map((server) => [serverNameSuffix(server.name), server]));
 
 	const instances = route.claims.map((claim): RouteInstanceReport => {
 		const suffix = serverSuffix(claim.instance);
 		const server = bySuffix.get(suffix);
-		const report = instanceReport(claim, route, server, seen);
+		const report = instanceReport(claim, route, server, observed);
 		if (server !== undefined && isEjected(server, ejected)) {
 			const evidence = ejected?.get(suffix);
 			return evidence
@@ -101,25 +101,25 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 	});
 
 	const ready = instances.filter(({ State, Reachable }) => State === "ready" && Reachable !== false).length;
-	const { Certificate, problem: certificateProblem, isUnusable = false } = certificateOf(route, snapshot, seen);
-	const failure = ready === 0 ? undefined : seen.traffic.failure(key);
+	const { Certificate, problem: certificateProblem, isUnusable = false } = certificateStatus(route, snapshot, observed);
+	const failure = ready === 0 ? undefined : observed.traffic.failure(key);
 	const failureCause = failure?.evidence === "counts" ? "requests-failing" : "probes-failing";
 
 	const isAllDraining =
 		ready === 0 &&
 		instances.length > 0 &&
-		(route.primary === undefined || only !== undefined) &&
+		(route.primary === undefined || primaryInstance !== undefined) &&
 		instances.every(({ Problem }) => Problem === "");
 	const found = [
-		finding("not-loaded", seen.outage, true),
-		partialFindings(route, name, seen.partialFaults),
+		finding("not-loaded", observed.outage, true),
+		partialFindings(route, name, observed.partialFailures),
 		finding(
 			"no-instance",
 			route.vacantSinceMs === undefined ? undefined : "no instance has this address any more",
 			true,
 		),
 		primaryFindings(route),
-		(options.forwardAuth ?? []).flatMap(({ service }) => loginFinding(service, snapshot, seen)),
+		(options.forwardAuth ?? []).flatMap(({ service }) => forwardAuthFinding(service, snapshot, observed)),
 		instances.flatMap(({ ID, Node, State, Problem, Ejected }) =>
 			finding(
 				Ejected ? "ejected" : instanceCauses[State],
@@ -129,7 +129,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 		),
 		isAllDraining ? finding("no-instance", "all instances are draining or have weight 0", true) : [],
 		finding("invalid", snapshot.inside?.problems.get(key), false),
-		loadingFinding(route, name, seen),
+		loadingFinding(route, name, observed),
 		finding(failureCause, failure?.text, failure?.isDown === true),
 		finding("certificate", certificateProblem, isUnusable),
 		(options.auth ?? []).flatMap((list) => usersFinding(list, snapshot)),
@@ -141,19 +141,19 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 	const warnings = [...new Set(route.claims.flatMap(({ warning }) => warning ?? []))];
 	const gaps = [describeDisagreement(route), bypassWarnings(snapshot.table).get(route)];
 	warnings.push(...gaps.filter((text) => text !== undefined));
-	if (only !== undefined && instances.length > 1)
+	if (primaryInstance !== undefined && instances.length > 1)
 		warnings.push(
-			`only ${shortInstanceName(only)} is used, because the instances may have different data; set ROUTE_BALANCE=true to use all of them`,
+			`only ${shortInstanceName(primaryInstance)} is used, because the instances may have different data; set ROUTE_BALANCE=true to use all of them`,
 		);
 
 	const origins = route.claims.find((claim) => claim.options === options)?.origins;
-	const texts = optionsIn(options).flatMap((option) => {
+	const optionTexts = optionsIn(options).flatMap((option) => {
 		const from = origins?.get(option.key)?.join(", ");
 		return [option.describe?.(options[option.key]) ?? []]
 			.flat()
 			.map((text) => (from ? `${text} (from ${from})` : text));
 	});
-	if (isPrivate(route)) texts.unshift("private networks only");
+	if (isPrivate(route)) optionTexts.unshift("private networks only");
 
 	return {
 		Address: routeAddressText(address),
@@ -167,9 +167,9 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 		...(first && { Cause: first.cause }),
 		...(failure && first?.cause === failureCause && { Since: failure.since }),
 		...(warnings.length > 0 && { Warnings: warnings }),
-		Options: redirectTo === undefined ? texts : [`redirect to ${routeAddressText(redirectTo)}`],
+		Options: redirectTo === undefined ? optionTexts : [`redirect to ${routeAddressText(redirectTo)}`],
 		...(Certificate && { Certificate }),
-		Traffic: seen.traffic.of(key),
+		Traffic: observed.traffic.of(key),
 		Instances: instances,
 	};
 }
@@ -192,9 +192,9 @@ function primaryFindings({ primary, claims }: Route): readonly Finding[] {
 	);
 }
 
-function partialFindings(route: Route, backend: string, faults: readonly PartialFault[]): readonly Finding[] {
+function partialFindings(route: Route, backend: string, failures: readonly PartialFailure[]): readonly Finding[] {
 	const isHttp = route.address.scheme === "http" || route.address.scheme === "https";
-	return faults.flatMap(({ name, reason, closes }) => {
+	return failures.flatMap(({ name, reason, closes }) => {
 		const isClosed =
 			closes === "all" ? isHttp && (name !== "backend.tpl" || route.redirectTo === undefined) : closes.has(backend);
 		return finding("invalid", isClosed ? `the partial ${name} is invalid: ${reason}` : undefined, true);
@@ -202,8 +202,8 @@ function partialFindings(route: Route, backend: string, faults: readonly Partial
 }
 
 /** Returns the problems with shared partials, which do not belong to a particular route. */
-export function sharedPartialProblems(faults: readonly PartialFault[]): readonly ToolProblem[] {
-	return faults.flatMap(({ name, reason, closes, keepsPrevious }) => {
+export function sharedPartialProblems(failures: readonly PartialFailure[]): readonly ToolProblem[] {
+	return failures.flatMap(({ name, reason, closes, keepsPrevious }) => {
 		if (closes !== "all" && closes.size > 0) return [];
 
 		const effect = keepsPrevious
@@ -215,15 +215,15 @@ export function sharedPartialProblems(faults: readonly PartialFault[]): readonly
 	});
 }
 
-function loginFinding(service: string, { backends, table }: Snapshot, seen: Observations): readonly Finding[] {
+function forwardAuthFinding(service: string, { backends, table }: Snapshot, observed: Observations): readonly Finding[] {
 	const servers = backends.get(table.authServices.get(service) ?? 0)?.backend.servers.filter(takesRequests);
-	if (servers === undefined || servers.some((server) => !seen.reachability.of(server))) return [];
+	if (servers === undefined || servers.some((server) => !observed.reachability.of(server))) return [];
 
 	const [first] = servers;
 	const text =
 		first === undefined
 			? `the service ${service} has no instance that can authenticate clients`
-			: `the balancer cannot connect to the forward auth service ${service} at ${endpointText(first)}: ${seen.reachability.of(first)}`;
+			: `the balancer cannot connect to the forward auth service ${service} at ${endpointText(first)}: ${observed.reachability.of(first)}`;
 	return finding("login-service", text, true);
 }
 
@@ -240,7 +240,7 @@ function usersFinding(auth: string, { context }: Snapshot): readonly Finding[] {
 	return finding("invalid", leftOut && `a user in ${routeKeys.users}${auth} cannot log in: ${leftOut}`, false);
 }
 
-function certificateOf({ address }: Route, { certificates }: Snapshot, { driver, nowMs }: Observations) {
+function certificateStatus({ address }: Route, { certificates }: Snapshot, { driver, nowMs }: Observations) {
 	if (address.scheme !== "https") return {};
 
 	const refusal = driver?.certificateRefusal(address.host);
@@ -264,12 +264,12 @@ function instanceReport(
 	claim: Claim,
 	route: Route,
 	server: Server | undefined,
-	seen: Observations,
+	observed: Observations,
 ): RouteInstanceReport {
 	const { instance, problem, redirectTo } = claim;
 	const base = {
-		...placeOf(claim),
-		Traffic: server === undefined ? noTraffic : seen.traffic.of(route.key, server.name),
+		...instanceLocation(claim),
+		Traffic: server === undefined ? noTraffic : observed.traffic.of(route.key, server.name),
 	};
 
 	if (problem !== undefined) return { ...base, State: "invalid", Problem: problem };
@@ -293,22 +293,22 @@ function instanceReport(
 	}
 
 	if (server === undefined) {
-		const [leftOut = "its ROUTE_PROTOCOL differs from that of the newest instance"] = instancesOf([instance]).leftOut;
+		const [leftOut = "its ROUTE_PROTOCOL differs from that of the newest instance"] = selectInstances([instance]).leftOut;
 		return { ...base, State: "invalid", Problem: leftOut.replace(/^.* is left out: /s, "") };
 	}
 	if (server.state !== "ready" || server.weight === 0) return { ...base, State: "draining", Problem: "" };
 
-	const why = seen.reachability.of(server);
-	if (why === undefined) return { ...base, State: "ready", Problem: "" };
+	const connectError = observed.reachability.of(server);
+	if (connectError === undefined) return { ...base, State: "ready", Problem: "" };
 	return {
 		...base,
 		State: "ready",
-		Reachable: why === "",
-		Problem: why && `the balancer cannot connect to ${base.Address}: ${why}`,
+		Reachable: connectError === "",
+		Problem: connectError && `the balancer cannot connect to ${base.Address}: ${connectError}`,
 	};
 }
 
-function placeOf({ instance: { ID, Node, Address, Port, Link: link } }: Claim) {
+function instanceLocation({ instance: { ID, Node, Address, Port, Link: link } }: Claim) {
 	const address = link?.way === "linked" ? hostPort(link.address, link.port) : hostPort(Address, Port);
 	return { ID, Node, Address: address, ...(link && { Way: link.way }) };
 }
@@ -336,7 +336,7 @@ function refusedReports(claims: readonly Claim[]): readonly RouteReport[] {
 		Options: [],
 		Traffic: noTraffic,
 		Instances: own.map((claim) => ({
-			...placeOf(claim),
+			...instanceLocation(claim),
 			State: "invalid",
 			Problem: claim.problem ?? "",
 			Traffic: noTraffic,

@@ -1,8 +1,8 @@
 import type { RouteReport, RouteTraffic } from "../../../lib/api/index.ts";
-import { doubtfulResponsesMin } from "../traffic/failure-streak.ts";
+import { inconclusiveResponsesMin } from "../traffic/failure-streak.ts";
 import { noTraffic } from "../traffic/tally.ts";
 
-interface Known {
+interface DatedReport {
 	readonly given: RouteReport;
 	readonly dated: RouteReport;
 	/** The number of responses since `ServedAt`, or since a later reading in which most requests failed. */
@@ -11,7 +11,7 @@ interface Known {
 
 /** Adds two times to each report: when its problem began, and when the route last served visitors. */
 export class RouteDates {
-	#known = new Map<string, Known>();
+	#known = new Map<string, DatedReport>();
 
 	/** Must be called with all reports. For an unchanged report, it returns the same object as before. */
 	update(reports: readonly RouteReport[], nowMs: number): readonly RouteReport[] {
@@ -29,7 +29,7 @@ export class RouteDates {
 	}
 }
 
-function withDates(report: RouteReport, known: Known | undefined, now: string): Known {
+function withDates(report: RouteReport, known: DatedReport | undefined, now: string): DatedReport {
 	const before = known?.dated;
 
 	// An outage keeps its start time when its cause changes. But a new outage must not inherit the time of an old
@@ -40,10 +40,10 @@ function withDates(report: RouteReport, known: Known | undefined, now: string): 
 	const [Since] = report.State === "ok" ? [] : [report.Since ?? now, lasting ?? now].sort();
 
 	// A broken site may still return 404, so it takes many 4xx responses to show that the site works.
-	const { finished, failed, clientErrors } = increase(before?.Traffic ?? noTraffic, report.Traffic);
+	const { finished, failed, clientErrors } = trafficDelta(before?.Traffic ?? noTraffic, report.Traffic);
 	const mostSucceed = finished > 2 * failed;
 	const responses = failed > 0 && !mostSucceed ? 0 : (known?.responses ?? 0) + finished - failed;
-	const hasServed = mostSucceed && (finished - failed > clientErrors || responses >= doubtfulResponsesMin);
+	const hasServed = mostSucceed && (finished - failed > clientErrors || responses >= inconclusiveResponsesMin);
 
 	const ServedAt = hasServed ? now : before?.ServedAt;
 	const dated = { ...report, ...(Since && { Since }), ...(ServedAt && { ServedAt }) };
@@ -51,7 +51,7 @@ function withDates(report: RouteReport, known: Known | undefined, now: string): 
 }
 
 /** Counts the requests that have finished between two readings. */
-function increase(before: RouteTraffic, after: RouteTraffic) {
+function trafficDelta(before: RouteTraffic, after: RouteTraffic) {
 	const finished = ({ Requests, Open = 0 }: RouteTraffic) => Requests - Open;
 
 	return {

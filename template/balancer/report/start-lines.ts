@@ -3,7 +3,7 @@ import type { RoutesConfig } from "../../config/index.ts";
 
 const sources = { file: "from your files", local: "from the local CA", acme: "from ACME" } as const;
 
-export function portsText({ httpPort, httpsPort, http3, tcpPorts }: RoutesConfig): string {
+export function describePorts({ httpPort, httpsPort, http3, tcpPorts }: RoutesConfig): string {
 	const tcp = tcpPorts.length > 5 ? `${tcpPorts.length} ports` : tcpPorts.join(", ");
 	return `HTTP on port ${httpPort}, HTTPS${http3 ? " and HTTP/3" : ""} on ${httpsPort}${tcp && `, TCP on ${tcp}`}`;
 }
@@ -12,10 +12,10 @@ export function portsText({ httpPort, httpsPort, http3, tcpPorts }: RoutesConfig
 export function routeLines(reports: readonly RouteReport[]): readonly string[] {
 	return reports
 		.filter(({ State, Address }) => State !== "refused" && Address !== "")
-		.map(({ Address, Service, Certificate }) => `route ${Address} -> ${Service}${certificateText(Certificate)}`);
+		.map(({ Address, Service, Certificate }) => `route ${Address} -> ${Service}${describeCertificate(Certificate)}`);
 }
 
-function certificateText(certificate: RouteReport["Certificate"]): string {
+function describeCertificate(certificate: RouteReport["Certificate"]): string {
 	if (certificate === undefined) return "";
 	const { Source, NotAfter } = certificate;
 	return Source === "" ? ", no certificate yet" : `, certificate ${sources[Source]} until ${NotAfter.slice(0, 10)}`;

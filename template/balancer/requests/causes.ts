@@ -51,7 +51,7 @@ const rules: Readonly<Record<string, string>> = {
 const noRoute = "no route has this address";
 
 /** Returns why a request failed or was refused, or an empty string if it succeeded. */
-export function causeOf(line: LogLine, route: Route | undefined): string {
+export function describeCause(line: LogLine, route: Route | undefined): string {
 	const { termination, status, server, backend, rule } = line;
 
 	if (rule === "login" && status < 400) return "";
@@ -67,7 +67,7 @@ export function causeOf(line: LogLine, route: Route | undefined): string {
 	if (backend === "unknown") return noRoute;
 	if (backend === "unavailable" || backend === "closed")
 		return route === undefined ? noRoute : "the route is not available; run disco routes to see why";
-	if (termination === "PR" || (termination.startsWith("L") && status >= 400)) return refusal(line, route);
+	if (termination === "PR" || (termination.startsWith("L") && status >= 400)) return describeRefusal(line, route);
 
 	if (server === "hold" || (server === "" && termination === "SC"))
 		return "the route has no instance that is healthy and accepts connections";
@@ -85,7 +85,7 @@ export function causeOf(line: LogLine, route: Route | undefined): string {
 }
 
 /** Infers which option rejected a request from the status, because each option uses its own. */
-function refusal({ status, isOutsider, backend, method, scheme }: LogLine, route: Route | undefined): string {
+function describeRefusal({ status, isOutsider, backend, method, scheme }: LogLine, route: Route | undefined): string {
 	if (method === "" && scheme !== "tcp") return "the request is not valid HTTP, or its headers are too large";
 	if (backend === "server_names") return "the client did not begin with a TLS handshake";
 	if (backend === "acme") return "the path is not an ACME challenge path";

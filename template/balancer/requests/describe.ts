@@ -1,18 +1,18 @@
 import type { BalancerLog } from "../../../lib/api/index.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
-import { numberOf, serverSuffix } from "../proxy/backends.ts";
+import { backendNumber, serverSuffix } from "../proxy/backends.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import { shortInstanceName } from "../routes/instance.ts";
 import { lookupPath, matchRoute } from "../routes/match.ts";
 import type { Route } from "../routes/types.ts";
-import { causeOf } from "./causes.ts";
+import { describeCause } from "./causes.ts";
 import type { LogLine } from "./log-line.ts";
 
 export type OwnRequest = BalancerLog["Requests"][number];
 
 /** Turns a log line into a request record, adding the route, the instance and the cause. */
 export function describeRequest(line: LogLine, snapshot: Snapshot | undefined): OwnRequest {
-	const route = snapshot && routeOf(line, snapshot);
+	const route = snapshot && findRoute(line, snapshot);
 	return {
 		Time: line.time,
 		Client: line.client,
@@ -23,9 +23,9 @@ export function describeRequest(line: LogLine, snapshot: Snapshot | undefined): 
 		DurationMs: line.durationMs,
 		Route: route === undefined ? "" : routeAddressText(route.address),
 		Service: route?.service ?? /^(.+)_backend$/.exec(line.backend)?.[1] ?? "",
-		Instance: instanceOf(line.server, route),
+		Instance: instanceLabel(line.server, route),
 		Termination: line.termination,
-		Cause: causeOf(line, route),
+		Cause: describeCause(line, route),
 	};
 }
 
@@ -33,20 +33,20 @@ export function describeRequest(line: LogLine, snapshot: Snapshot | undefined): 
  * Finds the route of a log line. A request that was rejected before it reached a route's backend is looked up by its
  * address.
  */
-function routeOf(
+function findRoute(
 	{ backend, scheme, host, path, port, isInside }: LogLine,
 	{ backends, table: { routes } }: Snapshot,
 ): Route | undefined {
-	const number = numberOf(backend);
+	const number = backendNumber(backend);
 	if (number !== undefined) return backends.get(number)?.route;
 	if (backend === "unknown" || backend.endsWith("_backend")) return undefined;
 
 	if (isInside || backend === "forbidden") {
 		// Several projects may use the same address. In that case, it is unknown which one the client meant.
-		const meant = [...routes.values()].filter(
+		const candidates = [...routes.values()].filter(
 			({ address }) => address.scope !== undefined && address.port === port && (isInside || address.host === host),
 		);
-		return meant.length === 1 ? meant[0] : undefined;
+		return candidates.length === 1 ? candidates[0] : undefined;
 	}
 
 	if (scheme !== "tcp")
@@ -60,7 +60,7 @@ function routeOf(
 	);
 }
 
-function instanceOf(server: string, route: Route | undefined): string {
+function instanceLabel(server: string, route: Route | undefined): string {
 	if (server === "" || server === "hold" || server.startsWith("<")) return "";
 	const instance = route?.claims.find((claim) => server.endsWith(serverSuffix(claim.instance)))?.instance;
 	// The instance may have left the catalog already.

@@ -48,15 +48,15 @@ export class LogSocket {
 
 		this.#server?.close();
 		// Listen on a temporary path, because closing a server removes its path, which by then may be a successor's socket.
-		const own = join(dirname(path), `${id}.sock`);
+		const temporary = join(dirname(path), `${id}.sock`);
 		this.#server = createServer((socket) => this.#read(socket));
 		this.#server.on("error", (error) => this.#options.log.debug(`routes: request log: ${error.message}`));
-		await once(this.#server.listen(own), "listening");
+		await once(this.#server.listen(temporary), "listening");
 
 		// HAProxy connects as another user. The parent directory of its jail keeps all other users out.
-		chmodSync(own, 0o666);
-		this.#inode = statSync(own).ino;
-		renameSync(own, path);
+		chmodSync(temporary, 0o666);
+		this.#inode = statSync(temporary).ino;
+		renameSync(temporary, path);
 	}
 
 	#read(socket: Socket): void {

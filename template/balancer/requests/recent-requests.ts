@@ -1,5 +1,5 @@
 import { type BalancerLog, type BalancerQuestion, loggedRequestsMax } from "../../../lib/api/index.ts";
-import { parseRouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
+import { parseRouteAddress, wildcardForHost } from "../../../lib/routes/index.ts";
 import type { OwnRequest } from "./describe.ts";
 
 /** The agent rejects responses larger than 1 MiB. */
@@ -49,31 +49,31 @@ export class RecentRequests {
 		Limit,
 	}: BalancerQuestion): Pick<BalancerLog, "Requests" | "Last" | "HasGap"> {
 		const continues = After >= 0;
-		const isAtAddress = addressTest(Address);
+		const isAtAddress = addressMatcher(Address);
 		const entries = [...this.#failed, ...(Follow && continues ? this.#successful : [])].filter(
 			({ number }) => number > After,
 		);
 
 		const found: OwnRequest[] = [];
-		let [bytes, isCut] = [0, false];
+		let [bytes, isTruncated] = [0, false];
 		for (const { json } of entries.sort((a, b) => b.number - a.number)) {
 			const request = JSON.parse(json) as OwnRequest;
 			if (!isAtAddress(request) || (Route !== "" && request.Route !== Route)) continue;
 			bytes += Buffer.byteLength(json);
-			isCut = found.length >= Limit || bytes > responseBytesMax;
-			if (isCut) break;
+			isTruncated = found.length >= Limit || bytes > responseBytesMax;
+			if (isTruncated) break;
 			found.push(request);
 		}
 
-		return { Requests: found.reverse(), Last: this.#last, HasGap: continues && (isCut || this.#lost > After) };
+		return { Requests: found.reverse(), Last: this.#last, HasGap: continues && (isTruncated || this.#lost > After) };
 	}
 }
 
-function addressTest(address: string): (request: OwnRequest) => boolean {
+function addressMatcher(address: string): (request: OwnRequest) => boolean {
 	if (address === "") return () => true;
 	const { host, path, port } = parseRouteAddress(address);
 	if (port !== 0) return ({ Host }) => Host === `:${port}`;
 
 	return ({ Host, Path }) =>
-		(Host === host || wildcardOf(Host) === host) && (path === "" || `${Path.toLowerCase()}/`.startsWith(`${path}/`));
+		(Host === host || wildcardForHost(Host) === host) && (path === "" || `${Path.toLowerCase()}/`.startsWith(`${path}/`));
 }

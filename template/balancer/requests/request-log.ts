@@ -6,18 +6,18 @@ import { type Activity, type Clock, pause, type Random } from "../../../lib/env/
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
-import { refused } from "../../haproxy/index.ts";
+import { commandRefusedError } from "../../haproxy/index.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { routePaths } from "../proxy/files.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import type { Reachability } from "../report/reachability.ts";
-import { answerTraffic } from "../traffic/questions.ts";
+import { handleTrafficQuestion } from "../traffic/questions.ts";
 import type { TrafficWatch } from "../traffic/watch.ts";
 import { describeRequest } from "./describe.ts";
 import { parseLogLine } from "./log-line.ts";
 import { LogSocket } from "./log-socket.ts";
 import { RecentRequests } from "./recent-requests.ts";
-import { symptomOf } from "./symptoms.ts";
+import { detectSymptom } from "./symptoms.ts";
 
 /** Successful requests are logged for this long after the last question from a client that follows the log. */
 const followMs = 6_000;
@@ -56,7 +56,7 @@ export class RequestLog {
 	readonly #recent = new RecentRequests();
 	#followsUntilMs = Number.NEGATIVE_INFINITY;
 	/** The PID of the HAProxy process that is currently logging all requests. */
-	#followed: number | undefined;
+	#followedPid: number | undefined;
 	#socketError: string | undefined;
 
 	constructor(config: RoutesConfig, deps: Dependencies) {
@@ -69,7 +69,7 @@ export class RequestLog {
 			...deps,
 			path,
 			id: this.#id,
-			onLine: (line) => this.#take(line),
+			onLine: (line) => this.#handleLine(line),
 			// This is the first sign that HAProxy has exited, or that another program has reloaded it.
 			onConnections: () => deps.activity.notify(),
 			onMissed: () => this.#recent.missed(),
@@ -78,14 +78,14 @@ export class RequestLog {
 
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
-		await Promise.all([this.#listen(), this.#answerQuestions()]);
+		await Promise.all([this.#listen(), this.#serveQuestions()]);
 	}
 
 	get #isFollowed(): boolean {
 		return this.#deps.clock.monotonicMs() < this.#followsUntilMs;
 	}
 
-	#take(text: string): void {
+	#handleLine(text: string): void {
 		const line = parseLogLine(text);
 		if (line === undefined) {
 			if (/ \d+ events? dropped$/.test(text)) this.#recent.missed();
@@ -93,7 +93,7 @@ export class RequestLog {
 		}
 
 		const request = describeRequest(line, this.#deps.snapshot());
-		this.#deps.traffic.requestLogged(line, symptomOf(line));
+		this.#deps.traffic.requestLogged(line, detectSymptom(line));
 		if (request.Cause !== "" || this.#isFollowed) this.#recent.add(request);
 	}
 
@@ -108,7 +108,7 @@ export class RequestLog {
 				this.#socketError = text;
 			});
 			await this.#setFollowing();
-			await activity.pause(socketPoll, signal, this.#followed !== undefined);
+			await activity.pause(socketPoll, signal, this.#followedPid !== undefined);
 		}
 		this.#socket.close();
 	}
@@ -117,13 +117,13 @@ export class RequestLog {
 		const { driver, log } = this.#deps;
 		const wanted = this.#isFollowed ? driver?.status().process?.pid : undefined;
 		if (!this.#isFollowed) this.#recent.forgetSuccessful();
-		if (driver === undefined || wanted === this.#followed) return;
+		if (driver === undefined || wanted === this.#followedPid) return;
 
 		const command = `experimental-mode on; set var proc.follow int(${wanted === undefined ? 0 : 1})`;
 		try {
 			const response = (await driver.ask(command)).trim();
-			if (response !== "") throw refused(command, response);
-			this.#followed = wanted;
+			if (response !== "") throw commandRefusedError(command, response);
+			this.#followedPid = wanted;
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
 			// The driver already warns if HAProxy does not reply, and the next tick retries.
@@ -131,7 +131,7 @@ export class RequestLog {
 		}
 	}
 
-	async #answerQuestions(): Promise<void> {
+	async #serveQuestions(): Promise<void> {
 		const { client, clock, log, signal } = this.#deps;
 		const idle: BalancerTurn = { Balancer: this.#id };
 		const refusals = new Backoff({ firstMs: 2 * tickMs, maxMs: refusedMsMax });
@@ -140,7 +140,7 @@ export class RequestLog {
 			try {
 				const askedMs = clock.monotonicMs();
 				const question = await client.consumers.balancerTurn(turn, { signal, timeoutMs: turnTimeoutMs });
-				turn = question === null ? idle : { ...idle, Question: question.ID, Log: await this.#answer(question) };
+				turn = question === null ? idle : { ...idle, Question: question.ID, Log: await this.#respond(question) };
 				refusals.reset();
 				// An agent that is stopping returns immediately instead of waiting for a question.
 				if (question === null && clock.monotonicMs() - askedMs < tickMs) await pause(idleMs, clock, signal);
@@ -156,7 +156,7 @@ export class RequestLog {
 		}
 	}
 
-	async #answer(question: BalancerQuestion): Promise<BalancerLog> {
+	async #respond(question: BalancerQuestion): Promise<BalancerLog> {
 		const { clock, activity, abilities } = this.#deps;
 		if (question.Follow) {
 			activity.notify();
@@ -165,16 +165,16 @@ export class RequestLog {
 		}
 
 		const log = { ...this.#recent.select(question), ...abilities(), TrustedProxies: this.#config.trustedProxies };
-		const Traffic = await this.#answerTraffic(question);
+		const Traffic = await this.#readTraffic(question);
 		return Traffic === undefined ? log : { ...log, Traffic };
 	}
 
-	async #answerTraffic({ Traffic: question }: BalancerQuestion): Promise<BalancerLog["Traffic"]> {
+	async #readTraffic({ Traffic: question }: BalancerQuestion): Promise<BalancerLog["Traffic"]> {
 		const { driver, traffic, reachability, snapshot, clock, log } = this.#deps;
 		if (question === undefined || driver === undefined) return undefined;
 
 		const masterSocket = routePaths(this.#config.dataDir).master;
-		return answerTraffic(question, { traffic, reachability, snapshot: snapshot(), masterSocket, clock }).catch(
+		return handleTrafficQuestion(question, { traffic, reachability, snapshot: snapshot(), masterSocket, clock }).catch(
 			(error: unknown) => {
 				// The reader is told that this balancer's traffic is unknown.
 				log.debug(`routes: failed to read the traffic: ${errorMessage(error)}`);

@@ -2,11 +2,11 @@ import type { Symptom } from "../traffic/symptom.ts";
 import type { LogLine } from "./log-line.ts";
 
 /** A client that disconnects sooner than this has probably just clicked another link. */
-const patienceMs = 1_000;
+const abandonedAfterMs = 1_000;
 
 /** Classifies a failed request. Returns undefined for a success, a rejection, or a failure caused by the client. */
-export function symptomOf({ termination, status, server, rule, method, durationMs }: LogLine): Symptom | undefined {
-	const hasWaited = durationMs >= patienceMs;
+export function detectSymptom({ termination, status, server, rule, method, durationMs }: LogLine): Symptom | undefined {
+	const hasWaited = durationMs >= abandonedAfterMs;
 	if (rule === "login") return status >= 500 || (termination === "CR" && hasWaited) ? "login-failed" : undefined;
 
 	const hasLeft = /^C[CHQ]$/.test(termination);

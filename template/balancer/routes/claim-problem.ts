@@ -3,12 +3,12 @@ import type { Claim } from "./labels.ts";
 import type { RouteRecords, RouteSettings } from "./types.ts";
 
 /** Adds a problem to the claim if it needs something that this balancer does not have. */
-export function checkedClaim(claim: Claim, users: RouteRecords["users"], settings: RouteSettings): Claim {
-	const problem = claim.problem === undefined ? lackOf(claim, users, settings) : undefined;
+export function checkClaim(claim: Claim, users: RouteRecords["users"], settings: RouteSettings): Claim {
+	const problem = claim.problem === undefined ? findUnmetRequirement(claim, users, settings) : undefined;
 	return problem === undefined ? claim : { ...claim, problem };
 }
 
-function lackOf(
+function findUnmetRequirement(
 	{ address, options }: Claim,
 	users: RouteRecords["users"],
 	{ kind, tcpPorts, partials }: RouteSettings,
@@ -16,8 +16,8 @@ function lackOf(
 	const used = optionsIn(options);
 	if (used.length === 0 && address?.scheme.startsWith("http")) return undefined;
 
-	const lonely = used.find(({ needs }) => needs !== undefined && !used.some(({ label }) => label === needs));
-	if (lonely !== undefined) return `ROUTE_${lonely.label} is set, but ROUTE_${lonely.needs} is missing`;
+	const orphan = used.find(({ needs }) => needs !== undefined && !used.some(({ label }) => label === needs));
+	if (orphan !== undefined) return `ROUTE_${orphan.label} is set, but ROUTE_${orphan.needs} is missing`;
 
 	const misplaced = address?.scheme.startsWith("http") ? undefined : used.find(({ worksWithTcp }) => !worksWithTcp);
 	if (misplaced?.key === "use")

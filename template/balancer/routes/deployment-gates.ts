@@ -51,7 +51,7 @@ export class GateIndex {
  * Returns a predicate for the containers of a route that must get no requests. A waiting container is used as soon as
  * no serving container is usable, so that a record left behind by a killed command cannot keep a site down.
  */
-export function standsByAmong(usable: readonly (Gate | undefined)[]): (gate: Gate | undefined) => boolean {
+export function standbyPredicate(usable: readonly (Gate | undefined)[]): (gate: Gate | undefined) => boolean {
 	const served = new Set(usable.flatMap((gate) => (gate?.Role === "serves" ? gate.Group : [])));
 
 	return (gate) => gate?.Role === "held" || (gate?.Role === "waits" && served.has(gate.Group));

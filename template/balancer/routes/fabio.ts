@@ -8,10 +8,10 @@ const shareFactor = 100;
 
 /** Translates fabio's tags, such as `urlprefix-example.com/api strip=/api`. */
 export function fabioLabels(tags: readonly string[]): readonly RouteLabels[] {
-	return tags.filter((tag) => tag.trim().startsWith(fabioPrefix)).map(translated);
+	return tags.filter((tag) => tag.trim().startsWith(fabioPrefix)).map(translateTag);
 }
 
-function translated(tag: string): RouteLabels {
+function translateTag(tag: string): RouteLabels {
 	const [target = "", ...words] = tag.trim().slice(fabioPrefix.length).split(/\s+/);
 	const given = new Map(words.map((word) => [word.replace(/=.*/, ""), word.replace(/^[^=]*=?/, "")]));
 	const protocol = given.get("proto") ?? "http";
@@ -23,7 +23,7 @@ function translated(tag: string): RouteLabels {
 
 	const labels: RouteLabels = { prefix: "route", addresses, options: new Map() };
 	for (const [name, value] of given) {
-		const option = optionOf(name, value, path);
+		const option = translateOption(name, value, path);
 		if (option === undefined) labels.problem ??= `fabio's option ${quoteShort(`${name}=${value}`)} is not supported`;
 		else if (option.length === 2) labels.options.set(...option);
 	}
@@ -31,7 +31,7 @@ function translated(tag: string): RouteLabels {
 }
 
 /** Returns the equivalent disco option, an empty array if none is needed, or undefined if there is no equivalent. */
-function optionOf(name: string, value: string, path: string): [string, string] | [] | undefined {
+function translateOption(name: string, value: string, path: string): [string, string] | [] | undefined {
 	const withoutSlash = (text: string) => text.replace(/\/$/, "");
 
 	switch (name) {

@@ -5,8 +5,8 @@ import type { Route } from "./types.ts";
 
 /** Returns a predicate for the instances of a route that may get new requests. The others are on standby. */
 export function inUse(route: Route): (instance: RouteInstance) => boolean {
-	const only = findPrimary(route.claims, route.primary)?.instance;
-	if (route.primary !== undefined) return (instance) => instance === only;
+	const primaryInstance = findPrimary(route.claims, route.primary)?.instance;
+	if (route.primary !== undefined) return (instance) => instance === primaryInstance;
 
 	const isLocal = ({ Link }: RouteInstance) => Link?.way === "local";
 	const staysLocal =

@@ -45,13 +45,13 @@ export type InstanceLink =
 			readonly tls: string;
 	  };
 
-function healthOf(checks: ServiceEntry["Checks"]): Pick<RouteInstance, "Status" | "Failing"> {
+function summarizeChecks(checks: ServiceEntry["Checks"]): Pick<RouteInstance, "Status" | "Failing"> {
 	return { Status: worstStatus(checks), Failing: checks.find(({ Status }) => Status !== "passing")?.Name ?? "" };
 }
 
 export function routeInstance({ Node: node, Service: service, Checks: all }: ServiceEntry): RouteInstance {
 	const checks = all.filter(({ CheckID }) => !CheckID.startsWith(unconfirmedPrefix));
-	const own = checks.filter(({ CheckID, Status }) => CheckID !== "serfHealth" || Status === "passing");
+	const withoutAgentFailure = checks.filter(({ CheckID, Status }) => CheckID !== "serfHealth" || Status === "passing");
 
 	return {
 		Node: node.Node,
@@ -59,14 +59,14 @@ export function routeInstance({ Node: node, Service: service, Checks: all }: Ser
 		Name: service.Service,
 		Address: service.Address === "" ? node.Address : service.Address,
 		Port: service.Port ?? 0,
-		...healthOf(checks),
+		...summarizeChecks(checks),
 		Weights: service.Weights,
 		Tags: service.Tags ?? [],
 		Meta: service.Meta ?? {},
 		CreateIndex: service.CreateIndex,
 		ModifyIndex: service.ModifyIndex,
-		...(own.length < checks.length && { WithoutAgent: healthOf(own) }),
-		...(checks.some(isStartingCheck) && { OnceStarted: healthOf(checks.filter((each) => !isStartingCheck(each))) }),
+		...(withoutAgentFailure.length < checks.length && { WithoutAgent: summarizeChecks(withoutAgentFailure) }),
+		...(checks.some(isStartingCheck) && { OnceStarted: summarizeChecks(checks.filter((each) => !isStartingCheck(each))) }),
 		...(checks.some(({ Notes }) => Notes === replacementReason) && { IsReplaced: true }),
 		...(checks.length < all.length && { IsUnconfirmed: true }),
 	};

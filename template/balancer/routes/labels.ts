@@ -4,7 +4,7 @@ import { orderMeta } from "../../../lib/routes/translated-routers.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import type { RouteOptions } from "../options/list.ts";
 import { optionNamed, parseOptions, type RouteLabels } from "../options/parse.ts";
-import { listOf } from "../options/values.ts";
+import { parseList } from "../options/values.ts";
 import { fabioLabels } from "./fabio.ts";
 import type { RouteInstance } from "./instance.ts";
 import { withWholePath } from "./traefik-origins.ts";
@@ -35,8 +35,8 @@ export function withWarning(claim: Claim, text: string): Claim {
 }
 
 /** Turns an instance's labels into claims. */
-export function claimsOf(instance: RouteInstance, readsFabioTags: boolean): readonly Claim[] {
-	const routes = [...labelsOf(instance.Meta), ...(readsFabioTags ? fabioLabels(instance.Tags) : [])];
+export function parseClaims(instance: RouteInstance, readsFabioTags: boolean): readonly Claim[] {
+	const routes = [...groupLabels(instance.Meta), ...(readsFabioTags ? fabioLabels(instance.Tags) : [])];
 	const claims = routes.map((labels) => {
 		const warning = instance.Meta[`warning_${labels.prefix}`];
 		const order = instance.Meta[orderMeta(labels.prefix)]?.split(",");
@@ -48,17 +48,17 @@ export function claimsOf(instance: RouteInstance, readsFabioTags: boolean): read
 
 	// If a route with protective options has no valid address, it is unknown what they should protect. All routes of the
 	// instance are then disabled, because any of them may lead to the same content.
-	const lost = claims
+	const addressProblem = claims
 		.flatMap((own, at) => (mayProtect(routes[at] as RouteLabels) ? own : []))
 		.find(({ address }) => address === undefined)?.problem;
-	return claims.flat().map((claim) => (lost === undefined ? claim : { problem: lost, ...claim }));
+	return claims.flat().map((claim) => (addressProblem === undefined ? claim : { problem: addressProblem, ...claim }));
 }
 
 /** Groups the route labels in an instance's Meta by route. */
-function labelsOf(meta: RouteInstance["Meta"]): readonly RouteLabels[] {
+function groupLabels(meta: RouteInstance["Meta"]): readonly RouteLabels[] {
 	const routes = new Map<string, RouteLabels>();
 	for (const [key, value] of Object.entries(meta)) {
-		const { prefix, name, meant } = labelOf(key) ?? {};
+		const { prefix, name, meant } = parseLabelKey(key) ?? {};
 		if (prefix === undefined) continue;
 
 		const labels: RouteLabels = routes.get(prefix) ?? { prefix, addresses: undefined, options: new Map() };
@@ -82,7 +82,7 @@ function labelsOf(meta: RouteInstance["Meta"]): readonly RouteLabels[] {
  * `route.allow`, it also returns the label that was probably meant. Unrelated keys, such as `router` and
  * `route53_zone`, return undefined.
  */
-function labelOf(key: string): { prefix: string; name: string | undefined; meant?: string } | undefined {
+function parseLabelKey(key: string): { prefix: string; name: string | undefined; meant?: string } | undefined {
 	const text = key.toLowerCase().replaceAll("-", "_");
 	const [, prefix, name] = /^(route(?:_\d+)?)(?:_(.*))?$/.exec(text) ?? [];
 	if (prefix !== undefined) return { prefix, name };
@@ -90,8 +90,8 @@ function labelOf(key: string): { prefix: string; name: string | undefined; meant
 	const [found, number, rest] = /^routes?[\W_]*(\d+)?[\W_]*(.+)?$/.exec(text) ?? [];
 	const option = rest?.replaceAll(/\W/g, "_");
 	if (found === undefined || number === "53") return undefined;
-	const isNear = option === undefined ? number !== undefined : optionNamed(option) !== undefined;
-	if (!isNear) return undefined;
+	const isAlmostLabel = option === undefined ? number !== undefined : optionNamed(option) !== undefined;
+	if (!isAlmostLabel) return undefined;
 
 	const meant = ["route", number, option].filter((part) => part !== undefined).join("_");
 	// A separate prefix keeps it apart from the correctly spelled route, which it must not change silently.
@@ -104,7 +104,7 @@ function routeClaims(instance: RouteInstance, labels: RouteLabels): readonly Cla
 	if (labels.addresses === undefined)
 		return [refused(labels.problem ?? `${name} is missing, but options are set for it`)];
 
-	const texts = attempt(() => listOf(labels.addresses ?? ""));
+	const texts = attempt(() => parseList(labels.addresses ?? ""));
 	if (typeof texts === "string") return [refused(`${name}: ${texts}`)];
 	const options = labels.problem ?? attempt(() => parseOptions(labels));
 

@@ -5,7 +5,7 @@
 import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { isTranslated, orderMarks } from "../../../lib/routes/translated-routers.ts";
 import type { RouteOptions } from "../options/list.ts";
-import { both } from "../options/values.ts";
+import { union } from "../options/values.ts";
 import type { Claim } from "./labels.ts";
 
 type Steps = readonly RouteOptions[];
@@ -43,8 +43,8 @@ export function withLoginOrder(
 
 	const steps = [...defaults, ...(isKnown ? order : [...parts.keys()]).flatMap((name) => parts.get(name) ?? [])];
 	const at = steps.findIndex(changesPath);
-	const loginsOf = (some: Steps) => some.flatMap((step) => step.forwardAuth ?? []);
-	const later = loginsOf(steps.slice(at + 1));
+	const forwardAuthIn = (some: Steps) => some.flatMap((step) => step.forwardAuth ?? []);
+	const later = forwardAuthIn(steps.slice(at + 1));
 	if (later.length === 0) return claim;
 
 	if (options.rewrite !== undefined && options.rewrite !== "/")
@@ -56,5 +56,5 @@ export function withLoginOrder(
 
 	const without = options.strip?.join() ?? address.path;
 	const stripped = later.map((login) => (without === "" ? login : { ...login, without: login.without ?? without }));
-	return { ...claim, options: { ...options, forwardAuth: both(loginsOf(steps.slice(0, at + 1)), stripped) } };
+	return { ...claim, options: { ...options, forwardAuth: union(forwardAuthIn(steps.slice(0, at + 1)), stripped) } };
 }

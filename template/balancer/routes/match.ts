@@ -1,6 +1,6 @@
 /** Finds a request's route the same way as HAProxy's map lookup, for `disco routes URL` and the request log. */
-import { type RouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
-import { keyOf } from "./table.ts";
+import { type RouteAddress, wildcardForHost } from "../../../lib/routes/index.ts";
+import { routeMapKey } from "./table.ts";
 
 /**
  * Returns a request's path as the lookup sees it: decoded, in lower case, and without parameters or repeated slashes.
@@ -28,10 +28,10 @@ export function matchRoute<Route>(
 	const prefixes = [...`${path}/`.matchAll(/\//g)].map(({ index }) => ({ path: path.slice(0, index) }));
 	const paths = [{ path, wholePath: path }, ...prefixes.reverse()];
 
-	for (const name of new Set([host, wildcardOf(host) ?? host])) {
+	for (const name of new Set([host, wildcardForHost(host) ?? host])) {
 		for (const candidate of paths) {
 			for (const scheme of schemes) {
-				const route = routes.get(keyOf({ scheme, host: name, port, ...candidate }));
+				const route = routes.get(routeMapKey({ scheme, host: name, port, ...candidate }));
 				if (route !== undefined) return route;
 			}
 		}

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { parseRouteAddress, type RouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
+import { parseRouteAddress, type RouteAddress, wildcardForHost } from "../../../lib/routes/index.ts";
 import { holdSecondsDefault } from "../options/hold.ts";
 import { instanceName } from "./instance.ts";
 import type { Claim } from "./labels.ts";
@@ -17,7 +17,7 @@ const newcomerShare = 0.8;
  * Returns an address's place, which is the unit that a service owns. All schemes of a host and path share one place, so
  * that another service cannot take over just plain HTTP.
  */
-export function placeOf({ host, path, port, scope, wholePath }: RouteAddress): string {
+export function placeName({ host, path, port, scope, wholePath }: RouteAddress): string {
 	const owned = wholePath === "/" ? wholePath : path;
 	return `${host}${scope === undefined ? "" : `@${scope}`}${port === 0 ? owned : `:${port}`}`;
 }
@@ -29,12 +29,12 @@ export function hostOfPlace(place: string): string {
 /**
  * Returns the host or wildcard whose reservation bars the service from this host; undefined if the service may use it.
  */
-export function reservationAgainst(
+export function blockingReservation(
 	service: string,
 	host: string,
 	reserved: RouteRecords["reserved"],
 ): string | undefined {
-	const name = reserved.has(host) ? host : (wildcardOf(host) ?? "");
+	const name = reserved.has(host) ? host : (wildcardForHost(host) ?? "");
 	return reserved.get(name)?.includes(service) === false ? name : undefined;
 }
 
@@ -50,7 +50,7 @@ export function holdsUntilMs(
  * Returns the service whose claims win a place; undefined if the place stays without instances. `keeper` is the
  * recorded owner, if it may still use the host. `previous` is one of the place's routes in the last table.
  */
-export function ownerAmong(
+export function chooseOwner(
 	claims: readonly Claim[],
 	keeper: string | undefined,
 	previous: Route | undefined,
@@ -93,7 +93,7 @@ export function claimsOfOwner(claims: readonly Claim[], owner: string | undefine
  */
 function successors(claims: readonly Claim[], route: Route | undefined, nowMs: number): readonly Claim[] {
 	if (route === undefined) return [];
-	const { instances, routers, groups, rivals } = departureOf(route, claims);
+	const { instances, routers, groups, rivals } = captureDeparture(route, claims);
 
 	const renamed = claims.filter(
 		(claim) =>
@@ -111,7 +111,7 @@ export function newcomerTakesOverAtMs(route: Route, nowMs: number): number {
 }
 
 /** Describes the situation in which a route lost its instances. `waiting` contains the claims of other services. */
-export function departureOf(route: Route, waiting: readonly Claim[]): Departure {
+export function captureDeparture(route: Route, waiting: readonly Claim[]): Departure {
 	if (route.departure !== undefined) return route.departure;
 	return {
 		instances: route.claims.map(({ instance }) => instanceName(instance)),

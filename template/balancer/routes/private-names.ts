@@ -9,13 +9,13 @@ export { privateDomains };
 /** Loopback, the private and link-local networks, and the shared addresses that Tailscale uses. */
 const privateRanges = ["lan", "tailscale"].flatMap((name) => namedNetworks.get(name) ?? []);
 
-const known = new BlockList();
+const privateSubnets = new BlockList();
 for (const range of privateRanges) {
 	const [address = "", bits] = range.split("/");
-	known.addSubnet(address, Number(bits), address.includes(":") ? "ipv6" : "ipv4");
+	privateSubnets.addSubnet(address, Number(bits), address.includes(":") ? "ipv6" : "ipv4");
 }
 
-export const isPrivateAddress = (address: string) => known.check(address, address.includes(":") ? "ipv6" : "ipv4");
+export const isPrivateAddress = (address: string) => privateSubnets.check(address, address.includes(":") ? "ipv6" : "ipv4");
 
 const containerBridge = /^(?:docker\d+$|br-[0-9a-f]{12}$|podman\d+$|cni-podman\d+$)/;
 

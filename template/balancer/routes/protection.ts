@@ -64,8 +64,8 @@ function opensPrivateName({ address, options }: Claim, applied: RouteOptions): b
  * claim expects.
  */
 export function canServeWith(claim: Claim, applied: RouteOptions): boolean {
-	const forms = allOptions.filter(({ changesAccess, refuses }) => changesAccess && refuses === undefined);
-	return isProtectedBy(claim, applied) && forms.every(({ key }) => isDeepStrictEqual(claim.options[key], applied[key]));
+	const forwardingOptions = allOptions.filter(({ changesAccess, refuses }) => changesAccess && refuses === undefined);
+	return isProtectedBy(claim, applied) && forwardingOptions.every(({ key }) => isDeepStrictEqual(claim.options[key], applied[key]));
 }
 
 /** Returns a warning if the instances of a route ask for different protection. */

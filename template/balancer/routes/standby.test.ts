@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import type { Gates } from "../../../lib/catalog/deployments.ts";
 import { takesRequests } from "../../haproxy/index.ts";
-import { backendOf } from "../proxy/backends.ts";
+import { buildBackend } from "../proxy/backends.ts";
 import { DeploymentGates } from "../sources/gates.ts";
 import type { RouteInstance } from "./instance.ts";
-import { claimsOf } from "./labels.ts";
+import { parseClaims } from "./labels.ts";
 import { buildTable } from "./table.ts";
 
 function instance(container: string, fields: Partial<RouteInstance> = {}, meta = {}): RouteInstance {
@@ -28,13 +28,13 @@ function serve(instances: readonly RouteInstance[], given: Partial<Gates>) {
 	gates.projects = [["shop", { Switches: {}, Held: [], Healthy: [], ...given }]];
 
 	const { routes } = buildTable({
-		claims: instances.flatMap((each) => claimsOf(gates.apply(each), false)),
+		claims: instances.flatMap((each) => parseClaims(gates.apply(each), false)),
 		records: { users: new Map(), reserved: new Map(), owners: new Map() },
 		settings: { kind: "haproxy", tcpPorts: [], partials: new Set() },
 		...{ previous: new Map(), numbers: new Map(), backendCount: 0, nowMs: 0 },
 	});
 	const [route] = routes.values();
-	const servers = route === undefined ? [] : backendOf(route, { users: new Map(), authBackends: new Map() }).servers;
+	const servers = route === undefined ? [] : buildBackend(route, { users: new Map(), authBackends: new Map() }).servers;
 	return { route, servers, used: servers.filter(takesRequests).map(({ address }) => Number(address.at(-1))) };
 }
 

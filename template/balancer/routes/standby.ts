@@ -1,4 +1,4 @@
-import { standsByAmong } from "./deployment-gates.ts";
+import { standbyPredicate } from "./deployment-gates.ts";
 import type { RouteInstance } from "./instance.ts";
 import type { Claim } from "./labels.ts";
 
@@ -8,7 +8,7 @@ export function inStandby(claims: readonly Claim[]): (instance: RouteInstance) =
 		({ instance: { Status, Link }, problem }) =>
 			problem === undefined && (Status === "passing" || Status === "warning") && Link?.way !== "down",
 	);
-	const standsBy = standsByAmong(usable.map(({ instance }) => instance.Gate));
+	const standsBy = standbyPredicate(usable.map(({ instance }) => instance.Gate));
 
 	return ({ Gate }) => standsBy(Gate);
 }

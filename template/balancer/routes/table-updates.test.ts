@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { type Claim, claimsOf } from "./labels.ts";
-import { buildTable, numbersOf } from "./table.ts";
+import { type Claim, parseClaims } from "./labels.ts";
+import { buildTable, backendNumbersByKey } from "./table.ts";
 import { updateTable } from "./table-updates.ts";
 import type { RouteTable } from "./types.ts";
 
@@ -25,7 +25,7 @@ const step = fc.record({
 });
 
 /** Strips everything that depends on the order in which the hosts are built. */
-function essence({ routes, refused, authServices, owners, ...rest }: RouteTable) {
+function normalizeTable({ routes, refused, authServices, owners, ...rest }: RouteTable) {
 	return {
 		...rest,
 		routes: Object.fromEntries([...routes].map(([key, route]) => [key, { ...route, number: 0 }])),
@@ -64,12 +64,12 @@ test("an updated table equals one that is built from all claims", () => {
 				ModifyIndex: at,
 			};
 			const state = { Status: "passing", Failing: "", Tags: [], Weights: { Passing: 1, Warning: 1 } } as const;
-			slots[slot] = route === null ? [] : claimsOf({ ...place, ...state, Meta: { route, ...labels } }, false);
+			slots[slot] = route === null ? [] : parseClaims({ ...place, ...state, Meta: { route, ...labels } }, false);
 			nowMs += passedMs;
 			if (stored === "owners") records.owners = new Map(last.owners);
 			if (stored === "other owner") records.owners = new Map([["c.test", { Service: Name, Address: "c.test" }]]);
 			if (stored === "reservation") records.reserved = new Map([["b.test", [Name]]]);
-			const numbers = numbersOf(last);
+			const numbers = backendNumbersByKey(last);
 			const input = {
 				claims: slots.flat(),
 				records: { ...records },
@@ -81,9 +81,9 @@ test("an updated table equals one that is built from all claims", () => {
 			const wanted = buildTable({ ...input, previous: last.routes });
 			updated = updateTable(input, updated);
 			last = updated.table;
-			expect(essence(last)).toEqual(essence(wanted));
+			expect(normalizeTable(last)).toEqual(normalizeTable(wanted));
 			// Each key keeps its number, and a new key gets a number that the previous table did not use.
-			const both = new Map([...numbers, ...numbersOf(last)]);
+			const both = new Map([...numbers, ...backendNumbersByKey(last)]);
 			expect([...numbers].filter(([key, number]) => both.get(key) !== number)).toEqual([]);
 			expect(new Set(both.values()).size).toBe(both.size);
 		}

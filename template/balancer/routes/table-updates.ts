@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Claim } from "./labels.ts";
-import { hostOfPlace, placeOf } from "./ownership.ts";
-import { buildTable, numbersOf, type TableInput } from "./table.ts";
+import { hostOfPlace, placeName } from "./ownership.ts";
+import { buildTable, backendNumbersByKey, type TableInput } from "./table.ts";
 import type { Owner, Route, RouteTable } from "./types.ts";
 
 /** The input for a table. `numbers` and `backendCount` are used only for the first table. */
@@ -21,7 +21,7 @@ export interface TableState {
  * Pure.
  */
 export function updateTable(input: UpdateInput, last: TableState | undefined): TableState {
-	return last !== undefined && hasSameRules(input, last.input) ? patched(input, last) : whole(input, last);
+	return last !== undefined && hasSameRules(input, last.input) ? rebuildChanged(input, last) : rebuildAll(input, last);
 }
 
 function hasSameRules({ records, settings }: UpdateInput, last: UpdateInput): boolean {
@@ -29,15 +29,15 @@ function hasSameRules({ records, settings }: UpdateInput, last: UpdateInput): bo
 	return records.users === users && records.reserved === reserved && isDeepStrictEqual(settings, last.settings);
 }
 
-function whole(input: UpdateInput, last: TableState | undefined): TableState {
+function rebuildAll(input: UpdateInput, last: TableState | undefined): TableState {
 	const kept = last && { previous: last.table.routes, numbers: last.numbers, backendCount: last.table.backendCount };
 	const table = buildTable({ ...input, previous: new Map(), ...kept });
-	return { input, table, numbers: numbersOf(table), unsettled: unsettledPlaces(table) };
+	return { input, table, numbers: backendNumbersByKey(table), unsettled: unsettledPlaces(table) };
 }
 
-function patched(input: UpdateInput, { table, numbers: kept, unsettled, input: before }: TableState): TableState {
+function rebuildChanged(input: UpdateInput, { table, numbers: kept, unsettled, input: before }: TableState): TableState {
 	// Find the affected hosts and their claims.
-	const places = new Set([...unsettled, ...placesOf(changedClaims(before.claims, input.claims))]);
+	const places = new Set([...unsettled, ...placeNames(changedClaims(before.claims, input.claims))]);
 	for (const place of input.records.owners.keys()) if (!table.owners.has(place)) places.add(place);
 	const hosts = new Set([...places].map(hostOfPlace));
 	const claims = input.claims.filter(({ address }) => address === undefined || hosts.has(address.host));
@@ -47,7 +47,7 @@ function patched(input: UpdateInput, { table, numbers: kept, unsettled, input: b
 	for (const route of table.routes.values()) (hosts.has(route.address.host) ? previous : routes).set(route.key, route);
 
 	const [recorded, owners] = [new Map<string, Owner>(), new Map(table.owners)];
-	for (const place of [...places, ...placesOf([...claims, ...previous.values()])]) {
+	for (const place of [...places, ...placeNames([...claims, ...previous.values()])]) {
 		const owner = input.records.owners.get(place);
 		if (owner !== undefined) recorded.set(place, owner);
 		owners.delete(place);
@@ -56,14 +56,14 @@ function patched(input: UpdateInput, { table, numbers: kept, unsettled, input: b
 	// Build a table for these hosts only.
 	const numbers = new Map(kept);
 	const records = { ...input.records, owners: recorded };
-	const part = buildTable({ ...input, claims, records, previous, numbers, backendCount: table.backendCount });
+	const rebuilt = buildTable({ ...input, claims, records, previous, numbers, backendCount: table.backendCount });
 
 	// Merge it with the unaffected hosts.
-	for (const [key, route] of part.routes) routes.set(key, route);
-	for (const [place, owner] of part.owners) owners.set(place, owner);
-	for (const key of numbersOf({ ...table, routes: previous }).keys()) numbers.delete(key);
-	for (const [key, number] of numbersOf(part)) numbers.set(key, number);
-	return { input, table: { ...part, routes, owners }, numbers, unsettled: unsettledPlaces(part) };
+	for (const [key, route] of rebuilt.routes) routes.set(key, route);
+	for (const [place, owner] of rebuilt.owners) owners.set(place, owner);
+	for (const key of backendNumbersByKey({ ...table, routes: previous }).keys()) numbers.delete(key);
+	for (const [key, number] of backendNumbersByKey(rebuilt)) numbers.set(key, number);
+	return { input, table: { ...rebuilt, routes, owners }, numbers, unsettled: unsettledPlaces(rebuilt) };
 }
 
 /**
@@ -72,17 +72,17 @@ function patched(input: UpdateInput, { table, numbers: kept, unsettled, input: b
  */
 function unsettledPlaces({ routes, refused, owners }: RouteTable): readonly string[] {
 	const all = [...routes.values()];
-	const served = new Set(placesOf(all));
+	const served = new Set(placeNames(all));
 	return [
-		...placesOf(refused),
-		...placesOf(all.filter(({ vacantSinceMs, options }) => vacantSinceMs !== undefined || options.forwardAuth)),
-		...placesOf(all.filter(({ primary }) => primary !== undefined)),
+		...placeNames(refused),
+		...placeNames(all.filter(({ vacantSinceMs, options }) => vacantSinceMs !== undefined || options.forwardAuth)),
+		...placeNames(all.filter(({ primary }) => primary !== undefined)),
 		...[...owners.keys()].filter((place) => !served.has(place)),
 	];
 }
 
-function placesOf(items: readonly Pick<Claim, "address">[]): readonly string[] {
-	return items.flatMap(({ address }) => (address === undefined ? [] : placeOf(address)));
+function placeNames(items: readonly Pick<Claim, "address">[]): readonly string[] {
+	return items.flatMap(({ address }) => (address === undefined ? [] : placeName(address)));
 }
 
 /** Returns the claims that are in only one of the lists. The lists usually differ in a single short range. */

@@ -1,20 +1,20 @@
 import { isDeepStrictEqual } from "node:util";
 import { externalNode, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
 import type { RouteOptions } from "../options/list.ts";
-import { checkedClaim } from "./claim-problem.ts";
+import { checkClaim } from "./claim-problem.ts";
 import type { Claim } from "./labels.ts";
 import { BackendNumbers } from "./numbers.ts";
 import {
 	claimsOfOwner,
-	departureOf,
+	captureDeparture,
 	describeRival,
 	holdsUntilMs,
 	hostOfPlace,
 	newcomerTakesOverAtMs,
 	ownedAddress,
-	ownerAmong,
-	placeOf,
-	reservationAgainst,
+	chooseOwner,
+	placeName,
+	blockingReservation,
 } from "./ownership.ts";
 import { findPrimary, firstPrimary, pinnedPrimary, primaryToRecord } from "./primary.ts";
 import { mergeProtection } from "./protection.ts";
@@ -56,7 +56,7 @@ export function buildTable(input: TableInput): RouteTable {
 	const owners = new Map<string, Owner>();
 	let expiresAtMs = Number.POSITIVE_INFINITY;
 
-	for (const [name, place] of placesOf(input, refused)) {
+	for (const [name, place] of groupByPlace(input, refused)) {
 		const decision = decidePlace(name, place, input, numbers);
 		for (const route of decision.routes) routes.set(route.key, route);
 		for (const claim of decision.refused) refused.push(claim);
@@ -68,7 +68,7 @@ export function buildTable(input: TableInput): RouteTable {
 		if (takeoverMs > nowMs) expiresAtMs = Math.min(expiresAtMs, takeoverMs);
 	}
 
-	refuseHidingRoutes(routes, refused);
+	refuseShadowingRoutes(routes, refused);
 
 	const authServices = new Map<string, number>();
 	for (const route of routes.values()) {
@@ -92,12 +92,12 @@ function decidePlace(name: string, place: Place, input: TableInput, numbers: Bac
 	const { records, nowMs } = input;
 	const recorded = records.owners.get(name);
 	const holder = recorded?.Service ?? previous[0]?.service;
-	const mayKeep = holder !== undefined && reservationAgainst(holder, hostOfPlace(name), records.reserved) === undefined;
+	const mayKeep = holder !== undefined && blockingReservation(holder, hostOfPlace(name), records.reserved) === undefined;
 
 	const pinned = mayKeep ? pinnedPrimary(claims, recorded) : undefined;
 	const service =
 		pinned === undefined
-			? ownerAmong(claims, mayKeep ? holder : undefined, previous[0], nowMs)
+			? chooseOwner(claims, mayKeep ? holder : undefined, previous[0], nowMs)
 			: (findPrimary(claims, pinned)?.instance.Name ?? holder);
 
 	const own = claimsOfOwner(claims, service);
@@ -133,7 +133,7 @@ function ownerRecord(
 }
 
 /** Returns the numbers of a table's backends, for the next table. */
-export function numbersOf({ routes, authServices }: RouteTable): ReadonlyMap<string, number> {
+export function backendNumbersByKey({ routes, authServices }: RouteTable): ReadonlyMap<string, number> {
 	const numbers = new Map<string, number>();
 	for (const { key, number } of routes.values()) numbers.set(key, number);
 	for (const [service, number] of authServices) numbers.set(authKey(service), number);
@@ -144,7 +144,7 @@ export function numbersOf({ routes, authServices }: RouteTable): ReadonlyMap<str
  * Returns the key of an address in HAProxy's map. No request matches a key with a scope; the route's callers get their
  * own map entries instead.
  */
-export function keyOf({ scheme, host, path, port, scope, wholePath }: RouteAddress): string {
+export function routeMapKey({ scheme, host, path, port, scope, wholePath }: RouteAddress): string {
 	// The lookup merges slashes and appends "/?", so no longer path begins with "PATH/?" or "PATH//".
 	const end = wholePath === undefined ? "" : wholePath === path ? "?" : "/";
 	const prefix = scope === undefined ? "" : `${scope}@`;
@@ -160,7 +160,7 @@ function authKey(service: string): string {
  * Groups claims, previous routes and owners by place. Claims with no valid address, or with a host reserved for others,
  * are added to `refused`.
  */
-function placesOf({ claims, records, previous }: TableInput, refused: Claim[]): ReadonlyMap<string, Place> {
+function groupByPlace({ claims, records, previous }: TableInput, refused: Claim[]): ReadonlyMap<string, Place> {
 	const places = new Map<string, Place>();
 	const ensurePlace = (name: string) => {
 		const place = places.get(name) ?? { claims: [], previous: [] };
@@ -170,16 +170,16 @@ function placesOf({ claims, records, previous }: TableInput, refused: Claim[]): 
 
 	for (const claim of claims) {
 		const { address, instance } = claim;
-		const reservation = address && reservationAgainst(instance.Name, address.host, records.reserved);
+		const reservation = address && blockingReservation(instance.Name, address.host, records.reserved);
 		if (address === undefined) refused.push(claim);
-		else if (reservation === undefined) ensurePlace(placeOf(address)).claims.push(claim);
+		else if (reservation === undefined) ensurePlace(placeName(address)).claims.push(claim);
 		else {
 			const services = records.reserved.get(reservation)?.join(", ") || "no service";
 			refused.push({ ...claim, problem: `${reservation} is reserved for ${services}`, isReserved: true });
 		}
 	}
 
-	for (const route of previous.values()) ensurePlace(placeOf(route.address)).previous.push(route);
+	for (const route of previous.values()) ensurePlace(placeName(route.address)).previous.push(route);
 	for (const name of records.owners.keys()) ensurePlace(name);
 	return places;
 }
@@ -193,10 +193,10 @@ function servedRoutes(
 ): readonly Route[] {
 	const byKey = new Map<string, Claim[]>();
 	for (const claim of own) {
-		const key = keyOf(claim.address as RouteAddress);
+		const key = routeMapKey(claim.address as RouteAddress);
 		const claims = byKey.get(key) ?? [];
 		byKey.set(key, claims);
-		claims.push(checkedClaim(claim, input.records.users, input.settings));
+		claims.push(checkClaim(claim, input.records.users, input.settings));
 	}
 
 	return [...byKey].map(([key, all]) => {
@@ -207,11 +207,11 @@ function servedRoutes(
 		if (hasSameClaims && (previous.primary === undefined || previous.primary === pinned)) return previous;
 
 		const [{ address, instance }] = all as [Claim];
-		const claims = withoutRepeats(all);
+		const claims = withoutDuplicates(all);
 
 		const ranked = decidingClaims(claims);
-		const usesOne = address?.scheme === "tcp" && address.host !== "" && !ranked[0]?.options.balance;
-		const primary = usesOne ? (pinned ?? firstPrimary(claims)) : undefined;
+		const needsPrimary = address?.scheme === "tcp" && address.host !== "" && !ranked[0]?.options.balance;
+		const primary = needsPrimary ? (pinned ?? firstPrimary(claims)) : undefined;
 
 		// The labels of a standby instance must not change who can reach the primary.
 		const primaryClaim = findPrimary(claims, primary);
@@ -238,7 +238,7 @@ function servedRoutes(
  * Keeps one claim per instance. An instance that claims an address twice with different options does not serve it,
  * because either claim could be the wrong one.
  */
-function withoutRepeats(claims: readonly Claim[]): readonly Claim[] {
+function withoutDuplicates(claims: readonly Claim[]): readonly Claim[] {
 	const byInstance = new Map<Claim["instance"], Claim>();
 	for (const claim of claims) {
 		const other = byInstance.get(claim.instance) ?? claim;
@@ -297,14 +297,14 @@ function vacantRoutes(
 		return [
 			isSame
 				? route
-				: { ...route, claims: [], departure: departureOf(route, claims), wasRecorded, vacantSinceMs, isAvailable },
+				: { ...route, claims: [], departure: captureDeparture(route, claims), wasRecorded, vacantSinceMs, isAvailable },
 		];
 	});
 }
 
 function recordedRoute(owner: Owner, numbers: BackendNumbers): Route {
 	const address = ownedAddress(owner);
-	const key = keyOf(address);
+	const key = routeMapKey(address);
 	return {
 		key,
 		address,
@@ -320,7 +320,7 @@ function recordedRoute(owner: Owner, numbers: BackendNumbers): Route {
 }
 
 /** A `tls://` route would take the connections of all HTTPS routes on its host, so it is refused if there are any. */
-function refuseHidingRoutes(routes: Map<string, Route>, refused: Claim[]): void {
+function refuseShadowingRoutes(routes: Map<string, Route>, refused: Claim[]): void {
 	const forwarded = [...routes.values()].filter(({ address }) => address.scheme === "tls");
 	if (forwarded.length === 0) return;
 

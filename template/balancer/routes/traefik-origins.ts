@@ -2,10 +2,10 @@
 
 import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { isStartPage, routePath } from "../../../lib/routes/router-comparison.ts";
-import { type Router, type RouterMatch, routersOf } from "../../../lib/routes/translated-routers.ts";
+import { type Router, type RouterMatch, parseRoutersMeta } from "../../../lib/routes/translated-routers.ts";
 import type { RouteInstance } from "./instance.ts";
 
-interface Claimed {
+interface ClaimedAddress {
 	readonly instance: RouteInstance;
 	readonly address: RouteAddress | undefined;
 }
@@ -13,7 +13,7 @@ interface Claimed {
 const parsed = new WeakMap<RouteInstance, readonly Router[] | undefined>();
 
 export function instanceRouters(instance: RouteInstance): readonly Router[] | undefined {
-	if (!parsed.has(instance)) parsed.set(instance, routersOf(instance.Meta));
+	if (!parsed.has(instance)) parsed.set(instance, parseRoutersMeta(instance.Meta));
 	return parsed.get(instance);
 }
 
@@ -35,7 +35,7 @@ export function routersBehind(instance: RouteInstance, address: RouteAddress) {
 }
 
 /** Narrows a claim's address to exactly one path if its `ROUTE_EXACT` came from Traefik's `Path` matcher. */
-export function withWholePath<Claim extends Claimed>(claim: Claim, exact: string | undefined): Claim {
+export function withWholePath<Claim extends ClaimedAddress>(claim: Claim, exact: string | undefined): Claim {
 	if (exact === undefined || claim.address === undefined) return claim;
 
 	const address = { ...claim.address, wholePath: exact.toLowerCase() };
@@ -49,7 +49,7 @@ export function withWholePath<Claim extends Claimed>(claim: Claim, exact: string
  * Undoes `withWholePath`, so that the claim covers the paths below its own again, which `ROUTE_EXACT` then rejects. The
  * start page keeps its address, because it has no such paths.
  */
-export function withPathsBelow<Claim extends Claimed>(claim: Claim): Claim {
+export function withPathsBelow<Claim extends ClaimedAddress>(claim: Claim): Claim {
 	if (claim.address?.wholePath === undefined || claim.address.path === "") return claim;
 
 	const { wholePath: _, ...address } = claim.address;
@@ -60,7 +60,7 @@ export function withPathsBelow<Claim extends Claimed>(claim: Claim): Claim {
  * Returns a string that is the same for all claims of one router, across whose containers Traefik would balance;
  * undefined without a router.
  */
-export function routerIdentity({ instance, address }: Claimed): string | undefined {
+export function routerIdentity({ instance, address }: ClaimedAddress): string | undefined {
 	const routers = address === undefined ? [] : routersBehind(instance, address);
 	return routers.length === 0 ? undefined : JSON.stringify(routers.map(({ router }) => router));
 }

@@ -1,27 +1,27 @@
 import { RE2JSException } from "re2js";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
-import { type RouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
-import { closingText, compareRouters } from "../../../lib/routes/router-comparison.ts";
+import { type RouteAddress, wildcardForHost } from "../../../lib/routes/index.ts";
+import { disabledByRouterText, compareRouters } from "../../../lib/routes/router-comparison.ts";
 import type { Router, RouterMatch } from "../../../lib/routes/translated-routers.ts";
 import { compileRe2 } from "../../../lib/text/re2.ts";
 import { type Claim, withWarning } from "./labels.ts";
-import { reservationAgainst } from "./ownership.ts";
+import { blockingReservation } from "./ownership.ts";
 import { hasAddress, instanceRouters, routersBehind, withPathsBelow } from "./traefik-origins.ts";
 import type { RouteRecords } from "./types.ts";
 
 /** Limits the number of hosts for which the result of a regular expression is cached. */
 const hostsMax = 10_000;
-const testers = new WeakMap<RouterMatch, (host: string) => boolean>();
+const hostMatchers = new WeakMap<RouterMatch, (host: string) => boolean>();
 
 /** Returns false if the regular expression of a match rules a host out. */
 function mayMatch(match: RouterMatch, host: string): boolean {
 	if (match.regexp === undefined || host.startsWith("*")) return true;
-	const test = testers.get(match) ?? testerOf(match.regexp);
-	testers.set(match, test);
+	const test = hostMatchers.get(match) ?? compileHostMatcher(match.regexp);
+	hostMatchers.set(match, test);
 	return test(host);
 }
 
-function testerOf(regexp: string): (host: string) => boolean {
+function compileHostMatcher(regexp: string): (host: string) => boolean {
 	const results = new BoundedMap<string, boolean>({ entriesMax: hostsMax });
 
 	try {
@@ -63,16 +63,16 @@ export function indexRouters(
 
 		for (const router of routers) {
 			for (const { host } of router.matches) {
-				const own = host.startsWith("~") ? ["~"] : [host, `below ${wildcardOf(host)}`];
+				const own = host.startsWith("~") ? ["~"] : [host, `below ${wildcardForHost(host)}`];
 				for (const key of own) byHost.set(key, (byHost.get(key) ?? new Map()).set(router, instance.Name));
 			}
 		}
 	}
 
 	return (host) =>
-		[host, wildcardOf(host) ?? `below ${host}`, "~"].flatMap((key) =>
+		[host, wildcardForHost(host) ?? `below ${host}`, "~"].flatMap((key) =>
 			[...(byHost.get(key) ?? [])].flatMap(([router, service]) =>
-				reservationAgainst(service, host, reserved) === undefined
+				blockingReservation(service, host, reserved) === undefined
 					? { ...router, matches: router.matches.filter((match) => mayMatch(match, host)) }
 					: [],
 			),
@@ -91,7 +91,7 @@ export function withTraefikRouters(claims: readonly Claim[], routers: HostRouter
 		if (address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
 		const own = instanceRouters(instance);
 		if (own === undefined) return { ...claim, problem: "its Meta keys translated_routers_* are corrupt" };
-		return own.length === 0 ? claim : compared(claim, address, routers);
+		return own.length === 0 ? claim : applyPriorities(claim, address, routers);
 	});
 }
 
@@ -108,7 +108,7 @@ function sharesAddress(address: RouteAddress, all: readonly Router[]): boolean {
  * Compares a claim's routers with all routers of its host, and drops, disables or narrows the claim where another
  * router would win.
  */
-function compared(claim: Claim, address: RouteAddress, all: readonly Router[]): Claim | [] {
+function applyPriorities(claim: Claim, address: RouteAddress, all: readonly Router[]): Claim | [] {
 	const own = routersBehind(claim.instance, address);
 	const scheme = address.scheme === "https" ? "https" : "http";
 	const results = own.map(({ router, match }) => ({ router, ...compareRouters({ ...router, scheme }, match, all) }));
@@ -117,7 +117,7 @@ function compared(claim: Claim, address: RouteAddress, all: readonly Router[]): 
 	for (const { router, closedBy, replacedBy } of results) {
 		// Drop the claim, so that the router's HTTPS route redirects HTTP.
 		if (closedBy !== undefined && scheme === "http" && router.scheme === "https") return [];
-		if (closedBy !== undefined) return { ...claim, problem: closingText(router, closedBy) };
+		if (closedBy !== undefined) return { ...claim, problem: disabledByRouterText(router, closedBy) };
 		if (replacedBy === undefined) continue;
 		const text = `Traefik router ${router.name} is served here, although ${replacedBy.name} has a higher priority`;
 		result = withWarning(result, text);

@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
-import { checkedClaim } from "./claim-problem.ts";
+import { checkClaim } from "./claim-problem.ts";
 import type { RouteInstance } from "./instance.ts";
-import { type Claim, claimsOf } from "./labels.ts";
+import { type Claim, parseClaims } from "./labels.ts";
 import { withSets } from "./with-sets.ts";
 
 const partials = new Set(["extra"]);
 
 function claimOf(labels: Record<string, string>, sets: Record<string, string>): Claim {
-	const [claim] = claimsOf({ Meta: { route: "a.test", ...labels } } as unknown as RouteInstance, false);
+	const [claim] = parseClaims({ Meta: { route: "a.test", ...labels } } as unknown as RouteInstance, false);
 	const applied = withSets(new Map(Object.entries(sets)), partials)(claim as Claim);
-	return checkedClaim(applied, new Map(), { kind: "haproxy", tcpPorts: [5432], partials });
+	return checkClaim(applied, new Map(), { kind: "haproxy", tcpPorts: [5432], partials });
 }
 
 test("a label wins over the last set, which wins over default", () => {
@@ -25,7 +25,7 @@ test("sets may use each other in a circle, and a partial of the same name stays"
 });
 
 test("Traefik's middleware default still finds the partial of its name", () => {
-	const [claim] = claimsOf(
+	const [claim] = parseClaims(
 		{ Meta: { route: "a.test", route_use: "traefik-default" } } as unknown as RouteInstance,
 		false,
 	);

@@ -25,24 +25,24 @@ export function withSets(texts: ReadonlyMap<string, string>, partials: ReadonlyS
 	return (claim) => {
 		const { address, problem, redirectTo } = claim;
 		if (sets.size === 0 || address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
-		return combined(claim, address, sets, partials);
+		return applySets(claim, address, sets, partials);
 	};
 }
 
 /** Returns the named sets and the sets that they use, with each set after the ones that it uses. */
-function setsOf(names: RouteOptions["use"], sets: Sets, seen = new Set<string>()): NamedSets {
+function resolveSets(names: RouteOptions["use"], sets: Sets, seen = new Set<string>()): NamedSets {
 	return (names ?? []).flatMap((name): NamedSets => {
 		const set = sets.get(name);
 		if (set === undefined || seen.has(name)) return [];
 		if (seen.add(name).size > setsMax)
 			return [[name, { options: {}, problem: `a route can use at most ${setsMax} sets` }]];
-		return [...setsOf(set.options.use, sets, seen), [name, set]];
+		return [...resolveSets(set.options.use, sets, seen), [name, set]];
 	});
 }
 
-function combined(claim: Claim, address: RouteAddress, all: Sets, partials: ReadonlySet<string>): Claim {
-	const chosen = setsOf(claim.options.use, all);
-	const sets = [...setsOf([defaultSet], all), ...chosen];
+function applySets(claim: Claim, address: RouteAddress, all: Sets, partials: ReadonlySet<string>): Claim {
+	const chosen = resolveSets(claim.options.use, all);
+	const sets = [...resolveSets([defaultSet], all), ...chosen];
 	if (sets.length === 0) return claim;
 
 	for (const [name, { problem }] of sets)
@@ -54,13 +54,13 @@ function combined(claim: Claim, address: RouteAddress, all: Sets, partials: Read
 	if (staysPrivate && layers.some(({ options }) => options.allow))
 		layers.push({ from: "private name", options: { allow: [["lan", "tailscale"]] } });
 
-	const { options, origins } = added([...layers, { from: "label", options: claim.options }], address);
+	const { options, origins } = mergeLayers([...layers, { from: "label", options: claim.options }], address);
 	const { use: names = [], ...others } = options;
 	// A name that is neither a set nor a partial is kept, so that it disables the route.
 	const use = names.filter((name) => partials.has(name) || !all.has(name));
 	const result = { ...claim, options: { ...others, ...(use.length > 0 && { use }) }, origins };
 
-	const optionsOf = (name: string) => setsOf([name], all).map(([, set]) => set.options);
+	const optionsOf = (name: string) => resolveSets([name], all).map(([, set]) => set.options);
 	const withMiddlewares = withAllMiddlewares(result, [...layers, claim]);
 	const ordered = withLoginOrder(withMiddlewares, address, {
 		own: claim.options,
@@ -76,7 +76,7 @@ function combined(claim: Claim, address: RouteAddress, all: Sets, partials: Read
  * Merges layers of options. A later layer wins, even with a value that turns an option off, unless the option's values
  * accumulate.
  */
-function added(layers: readonly { from: string; options: RouteOptions }[], { scheme }: RouteAddress) {
+function mergeLayers(layers: readonly { from: string; options: RouteOptions }[], { scheme }: RouteAddress) {
 	const options: Record<string, unknown> = {};
 	const origins = new Map<string, readonly string[]>();
 	for (const { key, add, worksWithTcp, refuses } of allOptions) {

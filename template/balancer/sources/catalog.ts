@@ -3,20 +3,20 @@ import type { ReadResult, WatchQuery } from "../../../client/index.ts";
 import type { ServiceEntry } from "../../../lib/api/index.ts";
 import { EmptyHold } from "../../haproxy/index.ts";
 import { type RouteInstance, routeInstance } from "../routes/instance.ts";
-import { type Claim, claimsOf } from "../routes/labels.ts";
-import { type Following, responses } from "./following.ts";
-import { isRefusal, type ListedServices, serviceList } from "./service-list.ts";
+import { type Claim, parseClaims } from "../routes/labels.ts";
+import { type FollowContext, followQuery } from "./following.ts";
+import { isPermanentRejection, type ListedServices, createServiceListQuery } from "./service-list.ts";
 
 /** How long instances are kept after the agent has lost its data. */
 const emptyHoldMs = 60_000;
 /** The agent's limit for the number of services in one request. */
 const servicesPerRead = 64;
 /** The number of such requests that run at the same time. */
-const readsAtOnce = 3;
+const concurrentReads = 3;
 /** This pause is short, because it delays the changes of all services. */
 const burstPauseMs = 20;
 
-interface Followed {
+interface FollowedService {
 	readonly name: string;
 	readonly hold: EmptyHold;
 	/** Whether the service list indicates that it may have routes. */
@@ -38,19 +38,19 @@ interface Followed {
  * token may hide its instances.
  */
 export class RoutedServices {
-	readonly #following: Following;
+	readonly #following: FollowContext;
 	readonly #readsFabioTags: boolean;
 	readonly #trusted: (instance: RouteInstance) => RouteInstance;
 	/** Keyed by lowercase name, because the catalog is case-insensitive. */
-	readonly #services = new Map<string, Followed>();
+	readonly #services = new Map<string, FollowedService>();
 	readonly #running = new Set<Promise<void>>();
 	/** The services that have changed and have not been read yet. */
-	readonly #due = new Set<Followed>();
+	readonly #due = new Set<FollowedService>();
 	#isListed = false;
 	#extra: ReadonlySet<string> = new Set();
 	#isComplete = false;
 
-	constructor(following: Following, readsFabioTags: boolean, trusted: (instance: RouteInstance) => RouteInstance) {
+	constructor(following: FollowContext, readsFabioTags: boolean, trusted: (instance: RouteInstance) => RouteInstance) {
 		this.#trusted = trusted;
 		this.#following = following;
 		this.#readsFabioTags = readsFabioTags;
@@ -58,22 +58,22 @@ export class RoutedServices {
 
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
-		const list = serviceList(this.#following, this.#readsFabioTags);
+		const list = createServiceListQuery(this.#following, this.#readsFabioTags);
 
 		// The instances are read as part of the query, so that a failure retries both.
 		const read = async (query: WatchQuery): Promise<ReadResult<undefined>> => {
 			const response = await list(query);
 			// A query with index 0 rereads everything, because after an outage the same index can mean a different state.
-			if (response.index >= query.index) await this.#review(response.value, query.index === 0);
+			if (response.index >= query.index) await this.#applyList(response.value, query.index === 0);
 			return { ...response, value: undefined };
 		};
 
-		for await (const _ of responses(this.#following, "the list of services", read, burstPauseMs)) {
+		for await (const _ of followQuery(this.#following, "the list of services", read, burstPauseMs)) {
 			if (!this.#isListed) this.#following.onChange();
 			this.#isListed = true;
 		}
 
-		for (const followed of this.#services.values()) end(followed);
+		for (const followed of this.#services.values()) stopFollowing(followed);
 		await Promise.all(this.#running);
 	}
 
@@ -107,21 +107,21 @@ export class RoutedServices {
 	 * Recomputes a service's instances and claims. Unchanged claims stay the same objects, because data derived from them
 	 * is cached.
 	 */
-	#derive(followed: Followed): void {
+	#derive(followed: FollowedService): void {
 		const instances = (followed.reported ?? []).map(this.#trusted);
-		if (isSame(instances, followed.instances)) return;
+		if (areSameInstances(instances, followed.instances)) return;
 		followed.instances = instances;
-		followed.claims = instances.flatMap((instance) => claimsOf(instance, this.#readsFabioTags));
+		followed.claims = instances.flatMap((instance) => parseClaims(instance, this.#readsFabioTags));
 	}
 
 	/** Sets the services to follow even though they have no route. */
 	alsoFollow(services: Iterable<string>): void {
 		const names = [...services];
 		this.#extra = new Set(names.map((name) => name.toLowerCase()));
-		for (const name of names) if (!this.#services.has(name.toLowerCase())) this.#followAlone(this.#add(name));
+		for (const name of names) if (!this.#services.has(name.toLowerCase())) this.#followSeparately(this.#add(name));
 	}
 
-	#add(name: string): Followed {
+	#add(name: string): FollowedService {
 		const hold = new EmptyHold(this.#following.clock, emptyHoldMs, false);
 		const followed = {
 			name,
@@ -138,9 +138,9 @@ export class RoutedServices {
 	}
 
 	/** Updates the followed services from the service list, and reads the ones that have changed. */
-	async #review({ services, isWhole, hasIndexes }: ListedServices, readsAll: boolean): Promise<void> {
-		const note = (followed: Followed, index: number, isRouted: boolean) => {
-			if (!hasIndexes) this.#followAlone(followed);
+	async #applyList({ services, isWhole, hasIndexes }: ListedServices, readsAll: boolean): Promise<void> {
+		const update = (followed: FollowedService, index: number, isRouted: boolean) => {
+			if (!hasIndexes) this.#followSeparately(followed);
 			else if (readsAll || index !== followed.index) this.#due.add(followed);
 			Object.assign(followed, { index, isRouted });
 			this.#dropIfUnused(followed);
@@ -151,20 +151,20 @@ export class RoutedServices {
 			const followed = this.#services.get(name.toLowerCase()) ?? (isRouted ? this.#add(name) : undefined);
 			if (followed === undefined) continue;
 			missing.delete(followed);
-			note(followed, index, isRouted);
+			update(followed, index, isRouted);
 		}
-		for (const followed of missing) note(followed, 0, false);
+		for (const followed of missing) update(followed, 0, false);
 
 		const waiting = [...this.#due];
 		const work = async () => {
-			while (waiting.length > 0) await this.#readTogether(waiting.splice(0, servicesPerRead));
+			while (waiting.length > 0) await this.#readBatch(waiting.splice(0, servicesPerRead));
 		};
 		// Wait for all reads even if one fails, because a late response could overwrite a newer one.
-		for (const result of await Promise.allSettled(Array.from({ length: readsAtOnce }, work)))
+		for (const result of await Promise.allSettled(Array.from({ length: concurrentReads }, work)))
 			if (result.status === "rejected") throw result.reason;
 	}
 
-	async #readTogether(services: readonly Followed[]): Promise<void> {
+	async #readBatch(services: readonly FollowedService[]): Promise<void> {
 		const { client, signal } = this.#following;
 		for (const followed of services) {
 			followed.ownQuery?.abort();
@@ -173,7 +173,7 @@ export class RoutedServices {
 
 		const names = services.map(({ name }) => name);
 		const response = await client.health.services(names, { signal }).catch((error: unknown) => {
-			if (!isRefusal(error)) throw error;
+			if (!isPermanentRejection(error)) throw error;
 			return undefined;
 		});
 
@@ -181,12 +181,12 @@ export class RoutedServices {
 			if (!this.#due.delete(followed)) continue;
 			const found = response?.value[at];
 			const mayHide = found?.Filtered === true || (found?.Instances.length === 0 && response?.deniesByDefault === true);
-			if (found === undefined || mayHide) this.#followAlone(followed);
-			else this.#take(followed, found.Instances, found.Index);
+			if (found === undefined || mayHide) this.#followSeparately(followed);
+			else this.#applyEntries(followed, found.Instances, found.Index);
 		}
 	}
 
-	#followAlone(followed: Followed): void {
+	#followSeparately(followed: FollowedService): void {
 		const { client, onError, onChange } = this.#following;
 		this.#due.delete(followed);
 		if (followed.ownQuery !== undefined || this.#following.signal.aborted) return;
@@ -194,7 +194,7 @@ export class RoutedServices {
 		followed.ownQuery = new AbortController();
 		const { signal } = followed.ownQuery;
 
-		const failed: Following["onError"] = (what, message) => {
+		const handleError: FollowContext["onError"] = (what, message) => {
 			onError(what, message);
 			if (message === undefined || followed.reported !== undefined) return;
 			// One service that cannot be read must not keep the others from being served.
@@ -202,8 +202,8 @@ export class RoutedServices {
 			onChange();
 		};
 
-		const updates = responses(
-			{ ...this.#following, signal, onError: failed },
+		const updates = followQuery(
+			{ ...this.#following, signal, onError: handleError },
 			`the service ${followed.name}`,
 			async (query) => {
 				const response = await client.health.service(followed.name, query);
@@ -212,20 +212,20 @@ export class RoutedServices {
 		);
 
 		const follow = async () => {
-			for await (const { value, index } of updates) if (!signal.aborted) this.#take(followed, value, index);
+			for await (const { value, index } of updates) if (!signal.aborted) this.#applyEntries(followed, value, index);
 		};
 		const running = follow().finally(() => this.#running.delete(running));
 		this.#running.add(running);
 	}
 
-	#take(followed: Followed, entries: readonly ServiceEntry[], index: number): void {
+	#applyEntries(followed: FollowedService, entries: readonly ServiceEntry[], index: number): void {
 		const { onError, onChange } = this.#following;
 		const what = `the service ${followed.name}`;
 		const instances = entries.map(routeInstance);
 
 		const isHeld = followed.hold.delays(instances.length, index, () => {
 			onError(what, undefined);
-			if (isSame(instances, followed.reported)) return;
+			if (areSameInstances(instances, followed.reported)) return;
 			followed.reported = instances;
 			this.#derive(followed);
 			this.#dropIfUnused(followed);
@@ -238,11 +238,11 @@ export class RoutedServices {
 	 * Keeps a service that still has claims, because the list may be ahead of the service's own response, and that
 	 * response is ignored for a while if the agent has lost its data.
 	 */
-	#dropIfUnused(followed: Followed): void {
+	#dropIfUnused(followed: FollowedService): void {
 		const { name, claims, isRouted } = followed;
 		if (claims.length > 0 || isRouted || this.#extra.has(name.toLowerCase())) return;
 
-		end(followed);
+		stopFollowing(followed);
 		this.#services.delete(name.toLowerCase());
 		this.#due.delete(followed);
 		this.#following.onError(`the service ${name}`, undefined);
@@ -250,11 +250,11 @@ export class RoutedServices {
 	}
 }
 
-function end({ ownQuery, hold }: Followed): void {
+function stopFollowing({ ownQuery, hold }: FollowedService): void {
 	ownQuery?.abort();
 	hold.cancel();
 }
 
-function isSame(instances: readonly RouteInstance[], others: readonly RouteInstance[] | undefined): boolean {
+function areSameInstances(instances: readonly RouteInstance[], others: readonly RouteInstance[] | undefined): boolean {
 	return instances.length === others?.length && instances.every((each, at) => isDeepStrictEqual(each, others[at]));
 }

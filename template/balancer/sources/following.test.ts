@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { Client, WatchQuery } from "../../../client/index.ts";
 import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
-import { responses } from "./following.ts";
+import { followQuery } from "./following.ts";
 
 it("stops reporting a failed read soon after the agent recovers, even if nothing has changed", async () => {
 	const [clock, ended] = [new FakeClock(), new AbortController()];
@@ -23,7 +23,7 @@ it("stops reporting a failed read soon after the agent recovers, even if nothing
 		signal: ended.signal,
 		onError,
 	};
-	const all = responses(following, "a key", read);
+	const all = followQuery(following, "a key", read);
 	await all.next();
 	const next = all.next();
 	await clock.advanceAsync(500);

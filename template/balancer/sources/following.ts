@@ -2,7 +2,7 @@ import { type Client, watch } from "../../../client/index.ts";
 import type { Clock, Random } from "../../../lib/env/index.ts";
 
 /** The dependencies of everything that follows data in the agent. */
-export interface Following {
+export interface FollowContext {
 	readonly client: Client;
 	readonly clock: Clock;
 	readonly random: Random;
@@ -25,14 +25,14 @@ const waitAfterFailureMs = 1_000;
  * Yields the results of a blocking query until the signal is aborted. Failures are reported under the name `what`, and
  * retried.
  */
-export async function* responses<Value>(
-	{ clock, random, waitMs, signal, onError }: Omit<Following, "onChange">,
+export async function* followQuery<Value>(
+	{ clock, random, waitMs, signal, onError }: Omit<FollowContext, "onChange">,
 	what: string,
 	read: Parameters<typeof watch<Value>>[0],
 	burstPauseMs = 200,
 ): AsyncGenerator<Value> {
 	let hasFailed = false;
-	const reported: typeof read = async (query) => {
+	const readAndReport: typeof read = async (query) => {
 		const response = await read(hasFailed ? { ...query, waitMs: Math.min(query.waitMs, waitAfterFailureMs) } : query);
 		hasFailed = false;
 		onError(what, undefined);
@@ -45,7 +45,7 @@ export async function* responses<Value>(
 		return "retry" as const;
 	};
 
-	for await (const { value } of watch(reported, {
+	for await (const { value } of watch(readAndReport, {
 		clock,
 		random,
 		signal,

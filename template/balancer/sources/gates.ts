@@ -7,11 +7,11 @@ import {
 	deploymentPrefix,
 	type Gates,
 	parseProgress,
-	projectOfKey,
+	parseDeploymentKey,
 } from "../../../lib/catalog/deployments.ts";
 import { GateIndex } from "../routes/deployment-gates.ts";
 import type { RouteInstance } from "../routes/instance.ts";
-import { type Following, responses } from "./following.ts";
+import { type FollowContext, followQuery } from "./following.ts";
 
 /** This pause is short, because it delays the rollback from a bad version. */
 const burstPauseMs = 10;
@@ -26,10 +26,10 @@ export class DeploymentGates {
 	#index = new GateIndex([]);
 
 	/** Resolves after the signal has been aborted. */
-	async run(following: Following): Promise<void> {
+	async run(following: FollowContext): Promise<void> {
 		const read = (query: WatchQuery) => following.client.kv.list(deploymentPrefix, query);
 
-		for await (const pairs of responses(following, deploymentPrefix, read, burstPauseMs)) {
+		for await (const pairs of followQuery(following, deploymentPrefix, read, burstPauseMs)) {
 			const projects = pairs.slice(0, deploymentKeysMax).flatMap(parseLock);
 			if (this.isRead && isDeepStrictEqual(projects, this.#projects)) continue;
 
@@ -62,7 +62,7 @@ export class DeploymentGates {
 }
 
 function parseLock(pair: KvPair): ProjectGates {
-	const project = projectOfKey(pair.Key, "lock");
+	const project = parseDeploymentKey(pair.Key, "lock");
 	const gates = project === undefined ? undefined : parseProgress(kvText(pair))?.Gates;
 	if (project === undefined || gates === undefined) return [];
 

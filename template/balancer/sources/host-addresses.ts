@@ -18,11 +18,11 @@ interface Host {
 export class HostAddresses {
 	readonly #hosts = new Map<string, Host>();
 	readonly #onChange: () => void;
-	readonly #readerOf: typeof hostAddressReader;
+	readonly #createReader: typeof hostAddressReader;
 
-	constructor(onChange: () => void, readerOf = hostAddressReader) {
+	constructor(onChange: () => void, createReader = hostAddressReader) {
 		this.#onChange = onChange;
-		this.#readerOf = readerOf;
+		this.#createReader = createReader;
 	}
 
 	/** Returns the instance with an IP address. Until its host name resolves, the instance counts as critical. */
@@ -30,7 +30,7 @@ export class HostAddresses {
 		const name = instance.Address;
 		if (/^[\d.]+$/.test(name) || !hostName.test(name)) return instance;
 
-		const host = this.#hosts.get(name) ?? { read: this.#readerOf(name), address: "" };
+		const host = this.#hosts.get(name) ?? { read: this.#createReader(name), address: "" };
 		if (!this.#hosts.has(name)) void this.#lookUp(host);
 		this.#hosts.set(name, host);
 

@@ -78,7 +78,7 @@ export class Machine {
 
 		for (let polls = 0; !signal.aborted; polls++) {
 			const keepsNetworks = activity.isIdle && polls % idlePollsPerListing > 0;
-			this.#look(keepsNetworks ? this.#state.privateNetworks : undefined);
+			this.#refresh(keepsNetworks ? this.#state.privateNetworks : undefined);
 			await pause(untilBeatMs(pollMs, clock), clock, signal);
 		}
 	}
@@ -92,7 +92,7 @@ export class Machine {
 		};
 	}
 
-	#look(networks: readonly string[] | undefined): void {
+	#refresh(networks: readonly string[] | undefined): void {
 		try {
 			const state = this.#read(networks);
 			this.#report(undefined);

@@ -5,7 +5,7 @@ import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { type NginxProxyMarks, nginxProxyMarks } from "../../../lib/routes/nginx-proxy-meta.ts";
 import { type Claim, withWarning } from "../routes/labels.ts";
 
-const usualDir = "/etc/nginx";
+const defaultDir = "/etc/nginx";
 const entriesMax = 10_000;
 
 /** The files with which nginx-proxy protected hosts. Only their names are read. */
@@ -21,7 +21,7 @@ export interface NginxProxyFiles {
 /** Lists the `-certificates` directory, and nginx-proxy's directories next to it and in their default location. */
 export function listNginxProxyFiles(certificatesDir: string | undefined): NginxProxyFiles {
 	const given = certificatesDir === undefined ? [] : [resolve(certificatesDir)];
-	const dirs = [join(usualDir, "certs"), ...given].flatMap((certs) => [
+	const dirs = [join(defaultDir, "certs"), ...given].flatMap((certs) => [
 		["certs", certs] as const,
 		...["htpasswd", "vhost.d"].map((kind) => [kind, join(dirname(certs), kind)] as const),
 	]);
@@ -60,17 +60,17 @@ export function withNginxProxyFiles(claim: Claim, files: NginxProxyFiles): Claim
 		return file ? withWarning(claim, `${file} does not make the balancer require client certificates`) : claim;
 	}
 
-	const problem = files.problem ?? protectionOf(claim, address, marks, files);
+	const problem = files.problem ?? findLostProtection(claim, address, marks, files);
 	if (problem !== undefined) return { ...claim, problem };
 
-	const certificate = certificateOf(host, marks, files);
+	const certificate = findCertificate(host, marks, files);
 	const hasHttps = instance.Meta["route"]?.split(",").some((each) => each.split("/")[0] === host);
 	const warnings = [
 		certificate &&
 			!hasHttps &&
 			`it is served only over plain HTTP, although ${certificate} turned on HTTPS in nginx-proxy; set CERT_NAME`,
 		!files.hasDirs &&
-			`nginx-proxy's files may have protected it; mount nginx-proxy's directories certs, htpasswd and vhost.d in ${usualDir}, or empty ones if there were none`,
+			`nginx-proxy's files may have protected it; mount nginx-proxy's directories certs, htpasswd and vhost.d in ${defaultDir}, or empty ones if there were none`,
 	];
 
 	const sendsHsts = marks.hasDefaultHsts && scheme === "https";
@@ -78,13 +78,13 @@ export function withNginxProxyFiles(claim: Claim, files: NginxProxyFiles): Claim
 	return warnings.filter((text) => typeof text === "string").reduce(withWarning, served);
 }
 
-function certificateOf(host: string, marks: NginxProxyMarks, files: NginxProxyFiles): string | undefined {
+function findCertificate(host: string, marks: NginxProxyMarks, files: NginxProxyFiles): string | undefined {
 	const names = [host, host.slice(host.indexOf(".") + 1), "default"].map((name) => `certs/${name}.crt`);
-	return marks.ignoresCertificates ? undefined : firstOf(files, names);
+	return marks.ignoresCertificates ? undefined : firstExisting(files, names);
 }
 
 /** Returns a problem if a file of nginx-proxy protected this address and the claim has no equivalent protection. */
-function protectionOf(
+function findLostProtection(
 	{ options }: Claim,
 	{ host, path, scheme }: RouteAddress,
 	marks: NginxProxyMarks,
@@ -92,19 +92,19 @@ function protectionOf(
 ): string | undefined {
 	const place = `${host}_${marks.pathHash}`;
 
-	const ca = firstOf(files, [`certs/${host}.ca.crt`, "certs/ca.crt"]);
-	if (ca && !marks.ignoresAuthorities && (scheme === "https" || certificateOf(host, marks, files))) {
+	const ca = firstExisting(files, [`certs/${host}.ca.crt`, "certs/ca.crt"]);
+	if (ca && !marks.ignoresClientCas && (scheme === "https" || findCertificate(host, marks, files))) {
 		return `${ca} makes nginx-proxy require client certificates, which the balancer cannot do; remove the file to serve all clients`;
 	}
 
-	const users = firstOf(files, [`htpasswd/${place}`, `htpasswd/${host}`]);
+	const users = firstExisting(files, [`htpasswd/${place}`, `htpasswd/${host}`]);
 	if (users && options.auth === undefined && options.forwardAuth === undefined) {
 		return `${users} makes nginx-proxy ask for a password; store the users in a list, and set SERVICE_ROUTE_AUTH`;
 	}
 
 	const locations = [host, place, "default"].map((name) => `${name}_location`);
 	const overrides = [place, ...(path === "" ? [host] : [])].map((name) => `${name}_location_override`);
-	const settings = firstOf(
+	const settings = firstExisting(
 		files,
 		[host, "default", ...locations, ...overrides].map((name) => `vhost.d/${name}`),
 	);
@@ -113,6 +113,6 @@ function protectionOf(
 		: undefined;
 }
 
-function firstOf({ paths }: NginxProxyFiles, names: readonly string[]): string | undefined {
+function firstExisting({ paths }: NginxProxyFiles, names: readonly string[]): string | undefined {
 	return names.map((name) => paths[name]).find((path) => path !== undefined);
 }

@@ -2,7 +2,7 @@ import { type Client, kvBytes } from "../../../client/index.ts";
 import type { KvPair } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { routeKeys } from "../../../lib/routes/index.ts";
-import { ownedAddress, placeOf } from "../routes/ownership.ts";
+import { ownedAddress, placeName } from "../routes/ownership.ts";
 import type { Owner, Primary } from "../routes/types.ts";
 
 /**
@@ -26,7 +26,7 @@ export function parseOwner(pair: KvPair): Owner | undefined {
 		const hasProject = typeof Project === "string" && /^[\w.-]+$/.test(Project);
 		const primary = parsePrimary(fields["Primary"]);
 		const owner = { Service, Address, ...(hasProject && { Project }), ...(primary && { Primary: primary }) };
-		return placeOf(ownedAddress(owner)) === placeOfKey(pair.Key) ? owner : undefined;
+		return placeName(ownedAddress(owner)) === placeOfKey(pair.Key) ? owner : undefined;
 	} catch (error) {
 		if (error instanceof SyntaxError || error instanceof DiscoError) return undefined;
 		throw error;

@@ -21,14 +21,14 @@ export function readPartialDir(dir: string | undefined): PartialDirectory {
 	try {
 		const states: string[] = [];
 		addStates(dir, states);
-		return { files: namesIn(dir), checksum: hash("sha256", states.join("\n"), "hex").slice(0, 16) };
+		return { files: listVisible(dir), checksum: hash("sha256", states.join("\n"), "hex").slice(0, 16) };
 	} catch (error) {
 		throw new DiscoError("CONFIG_UNREADABLE", `partials: ${errorMessage(error)}`, { cause: error });
 	}
 }
 
 function addStates(dir: string, states: string[]): void {
-	for (const name of namesIn(dir)) {
+	for (const name of listVisible(dir)) {
 		const path = join(dir, name);
 		const found = statSync(path, { throwIfNoEntry: false });
 		if (states.length === filesMax) throw new Error(`the directory has more than ${filesMax} files`);
@@ -38,7 +38,7 @@ function addStates(dir: string, states: string[]): void {
 }
 
 /** Skips hidden files, which belong to editors and git. */
-function namesIn(dir: string): readonly string[] {
+function listVisible(dir: string): readonly string[] {
 	return readdirSync(dir)
 		.filter((name) => !name.startsWith("."))
 		.sort();

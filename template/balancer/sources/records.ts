@@ -8,9 +8,9 @@ import { decodeText } from "../../../lib/text/index.ts";
 import { parseUsers, type UserList } from "../options/auth-users.ts";
 import { defaultSet } from "../options/sets.ts";
 import type { Owner, RouteRecords } from "../routes/types.ts";
-import { type Following, responses } from "./following.ts";
+import { type FollowContext, followQuery } from "./following.ts";
 import { ownerKey, parseOwner, placeOfKey } from "./owner-records.ts";
-import { isRefusal } from "./service-list.ts";
+import { isPermanentRejection } from "./service-list.ts";
 
 /** The pause after a record could not be written. */
 const retryMs = 5_000;
@@ -29,7 +29,7 @@ const hiddenSet = `problem=the balancer's token needs key:read for all keys in $
 
 /** Follows the KV keys that affect routes, and writes the owner records. */
 export class StoredRecords {
-	readonly #following: Following;
+	readonly #following: FollowContext;
 	#users: RouteRecords["users"] | undefined;
 	#sets: RouteRecords["sets"] | undefined;
 	#reserved: RouteRecords["reserved"] | undefined;
@@ -50,7 +50,7 @@ export class StoredRecords {
 	/** Resolves when the current series of transactions has finished. */
 	#sending: Promise<unknown> | undefined;
 
-	constructor(following: Following) {
+	constructor(following: FollowContext) {
 		this.#following = following;
 	}
 
@@ -58,15 +58,15 @@ export class StoredRecords {
 	async run(): Promise<void> {
 		await Promise.all([
 			this.#follow(routeKeys.users, (pairs) => {
-				this.#users = new Map(pairs.map(([name, pair]) => [name, usersOf(pair)]));
+				this.#users = new Map(pairs.map(([name, pair]) => [name, readUsers(pair)]));
 			}),
 			this.#follow(routeKeys.options, (pairs, isFiltered) => {
-				const sets = new Map(pairs.map(([name, pair]) => [name, textOf(pair) ?? "problem=the value is not text"]));
+				const sets = new Map(pairs.map(([name, pair]) => [name, readText(pair) ?? "problem=the value is not text"]));
 				if (isFiltered && !sets.has(defaultSet)) sets.set(defaultSet, hiddenSet);
 				this.#sets = sets;
 			}),
 			this.#follow(routeKeys.reserved, (pairs) => {
-				this.#reserved = new Map(pairs.map(([host, pair]) => [host.toLowerCase(), servicesOf(pair)]));
+				this.#reserved = new Map(pairs.map(([host, pair]) => [host.toLowerCase(), readServices(pair)]));
 			}),
 			this.#follow(routeKeys.owners, (pairs) => this.#readOwners(pairs)),
 		]);
@@ -101,7 +101,7 @@ export class StoredRecords {
 			return { ...response, value: response };
 		};
 
-		for await (const { value, filteredByAcls = false } of responses(this.#following, prefix, read)) {
+		for await (const { value, filteredByAcls = false } of followQuery(this.#following, prefix, read)) {
 			// Compare the keys themselves, because the index of an empty prefix changes whenever any other key does.
 			const state = filteredByAcls + value.map(({ ModifyIndex, Key }) => `${ModifyIndex}${Key}`).join();
 			if (state === seen) continue;
@@ -193,12 +193,12 @@ export class StoredRecords {
 			if ((this.#indexes.get(place) ?? 0) === index) this.#sent.set(place, index);
 		};
 
-		const together = () =>
+		const sendTransaction = () =>
 			client.txn.kv(writes, { signal }).catch((error: unknown) => {
-				if (!isRefusal(error)) throw error;
+				if (!isPermanentRejection(error)) throw error;
 				return undefined;
 			});
-		if (writes.length > 1 && (await together())?.committed) {
+		if (writes.length > 1 && (await sendTransaction())?.committed) {
 			writes.forEach(markSent);
 			return true;
 		}
@@ -237,18 +237,18 @@ function isSameOwner(one: Owner | undefined, other: Owner | undefined): boolean 
 	return one?.Service === other?.Service && isDeepStrictEqual(one?.Primary, other?.Primary);
 }
 
-function usersOf(pair: KvPair): UserList {
-	const text = textOf(pair);
+function readUsers(pair: KvPair): UserList {
+	const text = readText(pair);
 	return text === undefined ? { problem: "the value is not text" } : parseUsers(text);
 }
 
 /** A reservation that cannot be read allows no service. */
-function servicesOf(pair: KvPair): readonly string[] {
-	const names = (textOf(pair) ?? "").split(/[\r\n,]+/).map((name) => name.trim());
+function readServices(pair: KvPair): readonly string[] {
+	const names = (readText(pair) ?? "").split(/[\r\n,]+/).map((name) => name.trim());
 	return names.filter((name) => name !== "");
 }
 
-function textOf(pair: KvPair): string | undefined {
+function readText(pair: KvPair): string | undefined {
 	try {
 		return decodeText(kvBytes(pair), pair.Key);
 	} catch (error) {

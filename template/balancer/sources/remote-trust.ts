@@ -2,7 +2,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { edgeStartOf } from "../../../lib/process/edge-start.ts";
+import { readEdgeStart } from "../../../lib/process/edge-start.ts";
 import type { BalancerDependencies } from "../dependencies.ts";
 
 const settleMs = 2_000;
@@ -21,7 +21,7 @@ export class RemoteTrust {
 
 	constructor(dataDir: string, dependencies: BalancerDependencies) {
 		this.#dependencies = dependencies;
-		const start = dependencies.passive ? undefined : edgeStartOf(dependencies.environment);
+		const start = dependencies.passive ? undefined : readEdgeStart(dependencies.environment);
 		if (start === undefined) return;
 
 		this.#file = join(dataDir, "run", "settled");

@@ -49,7 +49,7 @@ export async function readSavedRoutes(path: string): Promise<SavedRoutes | undef
 	if (saved?.format !== format) throw new Error("unknown file format");
 
 	return {
-		instances: saved.hasMarks === true ? saved.instances : saved.instances.map(withGuessedMark),
+		instances: saved.hasMarks === true ? saved.instances : saved.instances.map(withInferredContainerMarker),
 		records: {
 			users: new Map(saved.users),
 			sets: new Map(saved.sets),
@@ -66,7 +66,7 @@ export async function readSavedRoutes(path: string): Promise<SavedRoutes | undef
  * Adds the container marker to an instance that has a registrator-style ID. Files written by 0.3.0 do not record which
  * instances are containers.
  */
-function withGuessedMark(instance: RouteInstance): RouteInstance {
-	const mark = /^(.+:[^:]+):\d+$/.exec(instance.ID)?.[1];
-	return mark === undefined ? instance : { ...instance, Meta: { [containerKey]: mark, ...instance.Meta } };
+function withInferredContainerMarker(instance: RouteInstance): RouteInstance {
+	const marker = /^(.+:[^:]+):\d+$/.exec(instance.ID)?.[1];
+	return marker === undefined ? instance : { ...instance, Meta: { [containerKey]: marker, ...instance.Meta } };
 }

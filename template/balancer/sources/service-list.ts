@@ -1,12 +1,12 @@
 import { isClientError, type ReadResult, type WatchQuery } from "../../../client/index.ts";
 import { routeMetaKeys } from "../../../lib/catalog/route-meta-keys.ts";
-import type { Following } from "./following.ts";
+import type { FollowContext } from "./following.ts";
 
 /**
  * How long to wait before asking an agent for changes again after it has rejected the request. It may have been
  * upgraded by then.
  */
-const refusedMs = 600_000;
+const retryAfterRejectionMs = 600_000;
 const routedFilter = routeMetaKeys.map((key) => `"${key}" in ServiceMeta`).join(" or ");
 
 export interface ListedServices {
@@ -21,21 +21,21 @@ export interface ListedServices {
  * Returns a blocking query for the services that have changed. With Consul and older agents, the query returns all
  * services that may have routes.
  */
-export function serviceList({ client, clock, waitMs }: Following, readsFabioTags: boolean) {
+export function createServiceListQuery({ client, clock, waitMs }: FollowContext, readsFabioTags: boolean) {
 	const filter = readsFabioTags ? `${routedFilter} or ServiceTags is not empty` : routedFilter;
-	let refusedUntilMs = Number.NEGATIVE_INFINITY;
-	let wholeAtMs = Number.NEGATIVE_INFINITY;
+	let rejectedUntilMs = Number.NEGATIVE_INFINITY;
+	let nextFullListMs = Number.NEGATIVE_INFINITY;
 
-	async function changes(query: WatchQuery): Promise<ReadResult<ListedServices>> {
+	async function readChanges(query: WatchQuery): Promise<ReadResult<ListedServices>> {
 		// A token's permissions can change without a new index, so the full list is read periodically.
-		const response = await client.catalog.serviceChanges({ ...query, all: clock.monotonicMs() >= wholeAtMs });
+		const response = await client.catalog.serviceChanges({ ...query, all: clock.monotonicMs() >= nextFullListMs });
 		const { IsWhole, Services } = response.value;
 
 		// If the list is empty because of the token, this read fails with an error that names the missing permission.
 		if (IsWhole && Services.length === 0) await client.catalog.services({ signal: query.signal });
 
-		if (response.filteredByAcls === true) wholeAtMs = Number.NEGATIVE_INFINITY;
-		else if (IsWhole) wholeAtMs = clock.monotonicMs() + waitMs;
+		if (response.filteredByAcls === true) nextFullListMs = Number.NEGATIVE_INFINITY;
+		else if (IsWhole) nextFullListMs = clock.monotonicMs() + waitMs;
 
 		const services = Services.map(({ Service: name, Index: index, HasRoutes, HasTags }) => ({
 			name,
@@ -45,22 +45,22 @@ export function serviceList({ client, clock, waitMs }: Following, readsFabioTags
 		return { ...response, value: { isWhole: IsWhole, hasIndexes: true, services } };
 	}
 
-	async function names(query: WatchQuery): Promise<ReadResult<ListedServices>> {
+	async function readNames(query: WatchQuery): Promise<ReadResult<ListedServices>> {
 		const response = await client.catalog.services({ ...query, filter });
 		const services = Object.keys(response.value).map((name) => ({ name, index: 0, isRouted: true }));
 		return { ...response, value: { isWhole: true, hasIndexes: false, services } };
 	}
 
 	return async (query: WatchQuery): Promise<ReadResult<ListedServices>> => {
-		if (clock.monotonicMs() < refusedUntilMs) return names(query);
+		if (clock.monotonicMs() < rejectedUntilMs) return readNames(query);
 
 		try {
-			return await changes(query);
+			return await readChanges(query);
 		} catch (error) {
-			if (!isRefusal(error)) throw error;
-			const response = await names({ ...query, index: 0 });
-			refusedUntilMs = clock.monotonicMs() + refusedMs;
-			wholeAtMs = Number.NEGATIVE_INFINITY;
+			if (!isPermanentRejection(error)) throw error;
+			const response = await readNames({ ...query, index: 0 });
+			rejectedUntilMs = clock.monotonicMs() + retryAfterRejectionMs;
+			nextFullListMs = Number.NEGATIVE_INFINITY;
 			return response;
 		}
 	};
@@ -69,7 +69,7 @@ export function serviceList({ client, clock, waitMs }: Following, readsFabioTags
 /**
  * Returns whether the agent, or a proxy in front of it, would reject this request no matter how often it is retried.
  */
-export function isRefusal(error: unknown): boolean {
+export function isPermanentRejection(error: unknown): boolean {
 	if (isClientError(error, "HTTP_STATUS")) return !error.retryable;
 	return isClientError(error, "ANSWER_INVALID") || isClientError(error, "ANSWER_TOO_LARGE");
 }

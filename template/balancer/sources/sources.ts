@@ -5,7 +5,7 @@ import { edgeContainersVariable } from "../../../lib/process/edge-start.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import type { PartDependencies } from "../dependencies.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
-import { type Claim, claimsOf } from "../routes/labels.ts";
+import { type Claim, parseClaims } from "../routes/labels.ts";
 import type { RouteRecords, RouteTable } from "../routes/types.ts";
 import { RoutedServices } from "./catalog.ts";
 import { DeploymentGates, type ProjectGates } from "./gates.ts";
@@ -14,14 +14,14 @@ import { type LocalView, nextLocalView } from "./local-containers.ts";
 import { StoredRecords } from "./records.ts";
 import { RemoteTrust } from "./remote-trust.ts";
 import { readSavedRoutes, type SavedRoutes } from "./saved.ts";
-import { trusted } from "./trust.ts";
-import { Majority, withLocalContainers } from "./without-majority.ts";
+import { applyAddressTrust } from "./trust.ts";
+import { QuorumMonitor, withLocalContainers } from "./without-majority.ts";
 
 /**
  * How long to wait for the agent before using the saved routes. Requests to an agent that hangs or has no leader take
  * much longer to fail.
  */
-const patienceMs = 3_000;
+const agentWaitMs = 3_000;
 /**
  * disco-edge starts the agent together with the balancer, so a missing agent is only logged as a warning after this
  * long.
@@ -47,7 +47,7 @@ export interface RouteInput {
 
 type Dependencies = PartDependencies & {
 	readonly onChange: () => void;
-	readonly wayTo?: (instance: RouteInstance) => InstanceLink | undefined;
+	readonly linkTo?: (instance: RouteInstance) => InstanceLink | undefined;
 };
 
 /**
@@ -63,7 +63,7 @@ export class RouteSources {
 	readonly #errors = new Map<string, string>();
 	readonly #remote: RemoteTrust;
 	readonly #hosts: HostAddresses;
-	readonly #majority = new Majority();
+	readonly #quorum = new QuorumMonitor();
 	readonly #gates = new DeploymentGates();
 	#saved: SavedRoutes | undefined;
 	#local: LocalView | undefined;
@@ -72,7 +72,7 @@ export class RouteSources {
 
 	constructor(config: RoutesConfig, savedPath: string, deps: Dependencies) {
 		const { readsFabioTags, dataDir } = config;
-		const following = { ...deps, onError: (what: string, message: string | undefined) => this.#failed(what, message) };
+		const following = { ...deps, onError: (what: string, message: string | undefined) => this.#updateError(what, message) };
 
 		this.#deps = deps;
 		this.#savedPath = savedPath;
@@ -80,9 +80,9 @@ export class RouteSources {
 
 		this.#remote = new RemoteTrust(dataDir, deps);
 		this.#services = new RoutedServices(following, readsFabioTags, (instance) =>
-			this.#trusted(instance, this.local !== undefined && !this.#remote.isSettled),
+			this.#applyTrust(instance, this.local !== undefined && !this.#remote.isSettled),
 		);
-		this.#hosts = new HostAddresses(() => this.waysChanged());
+		this.#hosts = new HostAddresses(() => this.reachabilityChanged());
 		this.#records = new StoredRecords(following);
 	}
 
@@ -102,22 +102,22 @@ export class RouteSources {
 		});
 		this.#gates.projects = this.#saved?.gates ?? [];
 
-		const patience = clock.after(patienceMs, () => this.#stopWaiting());
+		const waitTimer = clock.after(agentWaitMs, () => this.#stopWaiting());
 		const inUse = () => [...(this.#saved?.instances ?? []), ...this.#services.answered()];
 		await Promise.all([
 			this.#hosts.run(inUse, this.#deps),
 			this.#followLocal(),
-			this.#local && this.#config.linkPort > 0 && this.#majority.run(this.#deps, () => this.#isBehind()),
+			this.#local && this.#config.linkPort > 0 && this.#quorum.run(this.#deps, () => this.#isCatalogBehind()),
 			this.#services.run(),
 			this.#records.run(),
 			this.#gates.run({
 				...this.#deps,
-				onChange: () => this.waysChanged(),
-				onError: (what, message) => this.#failed(what, message),
+				onChange: () => this.reachabilityChanged(),
+				onError: (what, message) => this.#updateError(what, message),
 			}),
 		]);
 
-		patience.cancel();
+		waitTimer.cancel();
 		this.#remote.close();
 	}
 
@@ -126,21 +126,21 @@ export class RouteSources {
 			const next = await nextLocalView(this.#deps.signal);
 			if (next === undefined) return;
 			this.#local = next;
-			this.waysChanged();
+			this.reachabilityChanged();
 		}
 	}
 
 	/** Returns whether a local container is missing from a service that the catalog already lists. */
-	#isBehind(): boolean {
+	#isCatalogBehind(): boolean {
 		const { local } = this;
 		const known = this.#services.answered().filter(({ Node }) => Node === local?.node);
 		const ids = new Set(known.map(({ ID }) => ID));
-		const lacks = ({ id, name }: ContainerService) => !ids.has(id) && this.#services.instancesOf(name).length > 0;
-		return [...(local?.services.values() ?? [])].some(lacks);
+		const isMissing = ({ id, name }: ContainerService) => !ids.has(id) && this.#services.instancesOf(name).length > 0;
+		return [...(local?.services.values() ?? [])].some(isMissing);
 	}
 
-	get lacksMajority(): boolean {
-		return this.#majority.isLost && this.#majority.checks !== undefined;
+	get lacksQuorum(): boolean {
+		return this.#quorum.isLost && this.#quorum.checks !== undefined;
 	}
 
 	/** Returns the gates to save. Holds are omitted, because only the agent knows when they end. */
@@ -153,14 +153,14 @@ export class RouteSources {
 	}
 
 	/** Called when an instance's address, or the network path to it, may have changed. */
-	waysChanged(): void {
+	reachabilityChanged(): void {
 		this.#services.trustChanged();
 		this.#deps.onChange();
 	}
 
-	#trusted(instance: RouteInstance, mayBeOld: boolean): RouteInstance {
+	#applyTrust(instance: RouteInstance, mayBeOld: boolean): RouteInstance {
 		return this.#hosts.resolved(
-			trusted(this.#gates.apply(instance), { local: this.local, mayBeOld, link: this.#deps.wayTo?.(instance) }),
+			applyAddressTrust(this.#gates.apply(instance), { local: this.local, mayBeOld, link: this.#deps.linkTo?.(instance) }),
 		);
 	}
 
@@ -174,12 +174,12 @@ export class RouteSources {
 		if (records !== undefined && services.isComplete && this.#gates.isRead) {
 			this.#isLive = true;
 			this.#saved = undefined;
-			this.#remote.catalogResponded(() => this.waysChanged());
+			this.#remote.catalogResponded(() => this.reachabilityChanged());
 
 			const followed = { claims: services.claims(), instancesOf: (name: string) => services.instancesOf(name) };
 			return {
 				isLive: true,
-				...(this.#majority.checks === undefined
+				...(this.#quorum.checks === undefined
 					? followed
 					: this.#lastKnown(services.answered(), !this.#remote.isSettled)),
 				records,
@@ -202,11 +202,11 @@ export class RouteSources {
 	/** Returns the last known claims and instances, for use while the catalog cannot keep up with the containers. */
 	#lastKnown(known: readonly RouteInstance[], mayBeOld: boolean): Pick<RouteInput, "claims" | "instancesOf"> {
 		const { local } = this;
-		const { checks } = this.#majority;
+		const { checks } = this.#quorum;
 		const found = local && checks ? withLocalContainers(known, local, checks) : { instances: known, waiting: [] };
-		const instances = found.instances.map((instance) => this.#trusted(instance, mayBeOld));
+		const instances = found.instances.map((instance) => this.#applyTrust(instance, mayBeOld));
 
-		const claims = (instance: RouteInstance) => claimsOf(instance, this.#config.readsFabioTags);
+		const claims = (instance: RouteInstance) => parseClaims(instance, this.#config.readsFabioTags);
 		const problem = "its route is new or has changed, so it waits until the cluster has a leader";
 		const waiting = found.waiting.flatMap((each) => claims(each).slice(0, 1));
 
@@ -225,7 +225,7 @@ export class RouteSources {
 	}
 
 	problems(): readonly string[] {
-		if (this.lacksMajority)
+		if (this.lacksQuorum)
 			return [
 				"the cluster has no leader, so this is the machine's local view: its own containers, with the last known routes",
 			];
@@ -236,7 +236,7 @@ export class RouteSources {
 		return [`${first[0]}: ${first[1]}${more}`];
 	}
 
-	#failed(what: string, message: string | undefined): void {
+	#updateError(what: string, message: string | undefined): void {
 		if (message === undefined) {
 			this.#errors.delete(what);
 			return;

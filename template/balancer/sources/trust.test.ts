@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { ContainerService } from "../../../lib/catalog/container-instances.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import { readSavedRoutes, saveRoutes } from "./saved.ts";
-import { trusted } from "./trust.ts";
+import { applyAddressTrust } from "./trust.ts";
 
 const labels = { route: "shop.test" };
 const plain: RouteInstance = {
@@ -27,7 +27,7 @@ test.each<[string, RouteInstance, boolean, string]>([
 	["a saved instance that is not a container", plain, true, "172.17.0.2 passing"],
 ])("%s of another machine", (_, instance, mayBeOld, expected) => {
 	for (const local of [undefined, { node: "m2", services: new Map([[running.id, running]]) }])
-		expect(placeOf(trusted(instance, { local, mayBeOld }))).toBe(expected);
+		expect(placeOf(applyAddressTrust(instance, { local, mayBeOld }))).toBe(expected);
 });
 
 test.each<[string, RouteInstance, Partial<ContainerService> | undefined, string]>([
@@ -45,7 +45,7 @@ test.each<[string, RouteInstance, Partial<ContainerService> | undefined, string]
 ])("a container of this machine that %s", (_, instance, change, expected) => {
 	const services = new Map(change && [[running.id, { ...running, ...change }]]);
 	for (const mayBeOld of [false, true])
-		expect(placeOf(trusted(instance, { local: { node: "m1", services }, mayBeOld }))).toBe(expected);
+		expect(placeOf(applyAddressTrust(instance, { local: { node: "m1", services }, mayBeOld }))).toBe(expected);
 });
 
 test("only in a file of 0.3.0 do all instances with a registrator's ID count as containers", async () => {
@@ -54,7 +54,7 @@ test("only in a file of 0.3.0 do all instances with a registrator's ID count as 
 	const path = join(dir, "routes.json");
 	const instances = [plain, { ...plain, ID: "shop-1" }];
 	const statuses = async () =>
-		(await readSavedRoutes(path))?.instances.map((each) => trusted(each, { local: undefined, mayBeOld: true }).Status);
+		(await readSavedRoutes(path))?.instances.map((each) => applyAddressTrust(each, { local: undefined, mayBeOld: true }).Status);
 	writeFileSync(
 		path,
 		JSON.stringify({ format: 1, backendCount: 1, instances, users: [], reserved: [], owners: [], numbers: [] }),
@@ -71,7 +71,7 @@ test("a failed agent takes out only the containers that neither Docker nor a wor
 	const linked = { way: "linked", name: "m1", address: "10.0.0.1", port: 8303, tls: "" } as const;
 
 	const statuses = [{ local }, { link: linked }, { link: { way: "published" } as const }].map(
-		(evidence) => trusted(instance, { local: undefined, mayBeOld: false, ...evidence }).Status,
+		(evidence) => applyAddressTrust(instance, { local: undefined, mayBeOld: false, ...evidence }).Status,
 	);
 	expect(statuses).toEqual(["passing", "passing", "critical"]);
 });

@@ -2,7 +2,7 @@ import { isClientError } from "../../../client/index.ts";
 import type { AgentCheck } from "../../../lib/api/index.ts";
 import {
 	type ContainerService,
-	isContainerOf,
+	isOwnedContainer,
 	projectKey,
 	unconfirmedPrefix,
 } from "../../../lib/catalog/container-instances.ts";
@@ -10,7 +10,7 @@ import { groupBy } from "../../../lib/collections/group-by.ts";
 import type { Activity } from "../../../lib/env/index.ts";
 import { worstStatus } from "../../dependencies/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
-import type { Following } from "./following.ts";
+import type { FollowContext } from "./following.ts";
 import type { LocalView } from "./local-containers.ts";
 
 const poll = { activeMs: 1_000, idleMs: 2_000 };
@@ -24,7 +24,7 @@ type Checks = readonly Pick<AgentCheck, "CheckID" | "ServiceID" | "Name" | "Stat
  * Detects whether the cluster has lost its quorum. While it has, this class reads this machine's check results from the
  * agent.
  */
-export class Majority {
+export class QuorumMonitor {
 	isLost = false;
 	/** The local check results; undefined while the catalog can be used as it is. */
 	checks: Checks | undefined;
@@ -34,19 +34,19 @@ export class Majority {
 	 * machine.
 	 */
 	async run(
-		{ client, clock, activity, signal, onChange }: Omit<Following, "onError"> & { readonly activity: Activity },
+		{ client, clock, activity, signal, onChange }: Omit<FollowContext, "onError"> & { readonly activity: Activity },
 		isBehind: () => boolean,
 	): Promise<void> {
 		const nextPoll = () => activity.pause(poll, signal, this.checks !== undefined);
 
 		for (let lostAtMs = Number.NEGATIVE_INFINITY; !signal.aborted; await nextPoll()) {
 			const before = JSON.stringify(this.checks);
-			this.isLost = !(await client.status.leader({ timeoutMs }).catch(unknown));
+			this.isLost = !(await client.status.leader({ timeoutMs }).catch(ignoreClientError));
 			if (this.isLost) lostAtMs = clock.monotonicMs();
 
-			const catchesUp = this.checks !== undefined && clock.monotonicMs() - lostAtMs < catchUpMs && isBehind();
-			if (this.isLost || catchesUp) {
-				const read = await client.agent.checks({ timeoutMs }).catch(unknown);
+			const isCatchingUp = this.checks !== undefined && clock.monotonicMs() - lostAtMs < catchUpMs && isBehind();
+			if (this.isLost || isCatchingUp) {
+				const read = await client.agent.checks({ timeoutMs }).catch(ignoreClientError);
 				this.checks = Object.values<Checks[number]>(read ?? this.checks ?? [])
 					.filter(({ CheckID }) => !CheckID.startsWith(unconfirmedPrefix))
 					.map(({ CheckID, ServiceID, Name, Status }) => ({ CheckID, ServiceID, Name, Status }));
@@ -58,7 +58,7 @@ export class Majority {
 }
 
 /** Ignores a failed request, because the catalog reads already report why the agent is failing. */
-function unknown(error: unknown): undefined {
+function ignoreClientError(error: unknown): undefined {
 	if (!isClientError(error)) throw error;
 	return undefined;
 }
@@ -69,38 +69,38 @@ function unknown(error: unknown): undefined {
  * and no protection changes. The others are returned as `waiting`. This function is pure.
  */
 export function withLocalContainers(known: readonly RouteInstance[], local: LocalView, checks: Checks) {
-	const isLocal = ({ Node, ID, Meta }: RouteInstance) => Node === local.node && isContainerOf(Node, ID, Meta);
-	const byRules = groupBy(known, rulesOf);
-	const checksOf = groupBy(checks, ({ ServiceID }) => ServiceID);
+	const isLocal = ({ Node, ID, Meta }: RouteInstance) => Node === local.node && isOwnedContainer(Node, ID, Meta);
+	const byRules = groupBy(known, routeRulesKey);
+	const checksByService = groupBy(checks, ({ ServiceID }) => ServiceID);
 
 	const admitted: RouteInstance[] = [];
 	const waiting: RouteInstance[] = [];
 	for (const service of local.services.values()) {
-		const instance = instanceOf(service, local.node, checksOf.get(service.id) ?? []);
-		const alike = byRules.get(rulesOf(instance)) ?? [];
-		const own = alike.filter(isLocal);
+		const instance = toRouteInstance(service, local.node, checksByService.get(service.id) ?? []);
+		const withSameRules = byRules.get(routeRulesKey(instance)) ?? [];
+		const own = withSameRules.filter(isLocal);
 		const previous = own.find(({ ID }) => ID === service.id) ?? own.find(({ ID }) => !local.services.has(ID));
-		const { ModifyIndex, Weights } = previous ?? alike[0] ?? instance;
+		const { ModifyIndex, Weights } = previous ?? withSameRules[0] ?? instance;
 
 		// Until the agent responds, a check keeps its last result.
-		const keepsLastResult = service.hasCheck && !checksOf.has(service.id);
+		const keepsLastResult = service.hasCheck && !checksByService.has(service.id);
 		const { Status, Failing } = keepsLastResult && previous?.ID === service.id ? previous : instance;
 		const { CreateIndex } = previous ?? instance;
-		(alike.length > 0 ? admitted : waiting).push({ ...instance, CreateIndex, ModifyIndex, Weights, Status, Failing });
+		(withSameRules.length > 0 ? admitted : waiting).push({ ...instance, CreateIndex, ModifyIndex, Weights, Status, Failing });
 	}
 
 	// A container that has not been replaced keeps its route.
-	const served = new Set(admitted.map(rulesOf));
-	return { instances: [...known.filter((each) => !isLocal(each) || !served.has(rulesOf(each))), ...admitted], waiting };
+	const served = new Set(admitted.map(routeRulesKey));
+	return { instances: [...known.filter((each) => !isLocal(each) || !served.has(routeRulesKey(each))), ...admitted], waiting };
 }
 
-function rulesOf({ Name, Meta, Tags }: RouteInstance): string {
+function routeRulesKey({ Name, Meta, Tags }: RouteInstance): string {
 	const labels = Object.entries(Meta).filter(([key]) => /^route/i.test(key) || key === projectKey);
 	const tags = Tags.filter((tag) => tag.startsWith("urlprefix-"));
 	return JSON.stringify([Name, labels.sort(([a], [b]) => (a < b ? -1 : 1)), tags]);
 }
 
-function instanceOf(service: ContainerService, Node: string, checks: Checks): RouteInstance {
+function toRouteInstance(service: ContainerService, Node: string, checks: Checks): RouteInstance {
 	const { id: ID, name: Name, address: Address, port: Port, meta: Meta, tags: Tags = [], hasCheck } = service;
 	const isUnchecked = hasCheck === true && checks.length === 0;
 

@@ -11,7 +11,7 @@ import {
 	servedShare,
 	unansweredRequests,
 } from "../../../lib/traffic/index.ts";
-import { compareProbes, mayReturn, type ProbeState } from "./probes/comparison.ts";
+import { compareProbes, decideReadmission, type ProbeState } from "./probes/comparison.ts";
 import type { Increase } from "./server-meter.ts";
 import { type Window, Windows, windowMsMax, withoutPinnedVisitors } from "./windows.ts";
 
@@ -26,12 +26,12 @@ const closeReadingMs = 100;
 /** How often the counters are read while one of the route's instances is ejected. */
 const siblingsReadingMs = 500;
 /** If the failures move to the siblings after an ejection, no instance is ejected for this long. */
-const restMs = 120_000;
+const cooldownMs = 120_000;
 /**
  * Failures from fewer clients than this only lead to a trial ejection. A few clients could aim all their failures at
  * one instance by alternating between a failing and a working page in step with the round robin.
  */
-const severalClients = 3;
+const clientsMin = 3;
 /** Two shares of served requests count as clearly different if they differ by more than this. */
 const servedMargin = 0.25;
 
@@ -59,7 +59,7 @@ interface Ejection {
 	readonly isTrial: boolean;
 }
 
-interface Standing {
+interface InstanceState {
 	candidate: Candidate;
 	ejection: Ejection | undefined;
 	ejections: number;
@@ -75,16 +75,16 @@ interface Outlier {
 
 /** Decides from a series of readings which instances of one route are ejected. */
 export class Ejector {
-	#standings: readonly Standing[] = [];
+	#states: readonly InstanceState[] = [];
 	/** The instances that are not ejected, in the order of their counts in the windows. */
-	#active: readonly Standing[] = [];
+	#active: readonly InstanceState[] = [];
 	#windows = new Windows();
-	#restsUntilMs = -Infinity;
+	#cooldownUntilMs = -Infinity;
 
 	/** Processes a reading. Returns the reason for each ejection by instance ID; the reason is empty during a trial. */
 	update(candidates: readonly Candidate[], nowMs: number): ReadonlyMap<string, string> {
-		const known = new Map(this.#standings.map((standing) => [standing.candidate.id, standing]));
-		this.#standings = candidates.map((candidate) => updateStanding(known.get(candidate.id), candidate, nowMs));
+		const known = new Map(this.#states.map((state) => [state.candidate.id, state]));
+		this.#states = candidates.map((candidate) => updateState(known.get(candidate.id), candidate, nowMs));
 		if (!this.#restartWindows(nowMs)) this.#addReading(nowMs);
 
 		const windows = [...this.#windows];
@@ -93,11 +93,11 @@ export class Ejector {
 
 		this.#readmit(windows, outliers.size > 0, nowMs);
 		this.#ejectByProbes(windows, nowMs);
-		for (const [standing, outlier] of outliers) this.#ejectOutlier(standing, outlier, nowMs);
+		for (const [state, outlier] of outliers) this.#ejectOutlier(state, outlier, nowMs);
 		this.#restartWindows(nowMs);
 
 		return new Map(
-			this.#standings.flatMap(({ candidate, ejection }) =>
+			this.#states.flatMap(({ candidate, ejection }) =>
 				ejection ? [[candidate.id, ejection.isTrial ? "" : ejection.text]] : [],
 			),
 		);
@@ -108,7 +108,7 @@ export class Ejector {
 		const isRecent = (timeMs: number) => Math.abs(nowMs - timeMs) < closeWatchMs;
 		if (this.#active.some((each) => isRecent(each.readmittedMs) || isRecent(each.backlogSinceMs)))
 			return nowMs + closeReadingMs;
-		return this.#active.length < this.#standings.length ? nowMs + siblingsReadingMs : Infinity;
+		return this.#active.length < this.#states.length ? nowMs + siblingsReadingMs : Infinity;
 	}
 
 	/**
@@ -116,7 +116,7 @@ export class Ejector {
 	 * compared while the same ones share the traffic.
 	 */
 	#restartWindows(nowMs: number): boolean {
-		const active = this.#standings.filter(({ ejection }) => ejection === undefined);
+		const active = this.#states.filter(({ ejection }) => ejection === undefined);
 		if (active.length === this.#active.length && active.every((each, at) => each === this.#active[at])) return false;
 
 		this.#active = active;
@@ -130,8 +130,8 @@ export class Ejector {
 		this.#windows.add(totals, nowMs);
 	}
 
-	#findOutliers(windows: readonly Window[], nowMs: number): ReadonlyMap<Standing, Outlier> {
-		const outliers = new Map<Standing, Outlier>();
+	#findOutliers(windows: readonly Window[], nowMs: number): ReadonlyMap<InstanceState, Outlier> {
+		const outliers = new Map<InstanceState, Outlier>();
 		const options = {
 			expectsFailures: this.#active.filter(({ failedMs }) => nowMs - failedMs < windowMsMax).length > 1,
 		};
@@ -141,119 +141,119 @@ export class Ejector {
 			if (!counts.some(hasSymptoms)) continue;
 
 			for (const [at, judgement] of judge(counts, options).entries()) {
-				const [standing, own] = [this.#active[at], window.traffic[at]];
-				if (judgement.state !== "bad" || standing === undefined || own === undefined) continue;
+				const [state, own] = [this.#active[at], window.traffic[at]];
+				if (judgement.state !== "bad" || state === undefined || own === undefined) continue;
 
-				const { isSticky, failedClients } = standing.candidate;
+				const { isSticky, failedClients } = state.candidate;
 				const isProven =
 					!isSticky ||
 					judgeAgainst(withoutPinnedVisitors(own, failedClients(window.startMs)), sum(counts.toSpliced(at, 1)), options)
 						.state === "bad";
-				if (isProven) outliers.set(standing, { judgement, window });
+				if (isProven) outliers.set(state, { judgement, window });
 			}
 		}
 		return outliers;
 	}
 
-	#trackBacklogs(outliers: ReadonlyMap<Standing, Outlier>, nowMs: number): void {
-		const waiting = ({ candidate }: Standing) => candidate.total.counts.Waiting;
+	#trackBacklogs(outliers: ReadonlyMap<InstanceState, Outlier>, nowMs: number): void {
+		const waiting = ({ candidate }: InstanceState) => candidate.total.counts.Waiting;
 		const fewest = Math.min(...this.#active.map(waiting));
 
-		for (const standing of this.#active) {
+		for (const state of this.#active) {
 			const hasBacklog =
-				waiting(standing) >= 2 * fewest + 4 || outliers.get(standing)?.judgement.reason === "unanswered";
-			standing.backlogSinceMs = hasBacklog ? Math.min(standing.backlogSinceMs, nowMs) : Infinity;
+				waiting(state) >= 2 * fewest + 4 || outliers.get(state)?.judgement.reason === "unanswered";
+			state.backlogSinceMs = hasBacklog ? Math.min(state.backlogSinceMs, nowMs) : Infinity;
 		}
 	}
 
 	#readmit(windows: readonly Window[], hasOutliers: boolean, nowMs: number): void {
-		const since = windows[0] && routeCounts(windows[0]);
+		const sinceEjection = windows[0] && routeCounts(windows[0]);
 
-		for (const standing of this.#standings) {
-			const { ejection, candidate } = standing;
+		for (const state of this.#states) {
+			const { ejection, candidate } = state;
 			if (ejection === undefined) continue;
 
-			const byProbes = mayReturn(candidate.probes, this.#activeProbes());
-			const isHeld = byProbes === "no" && this.#surplus() >= 0;
+			const probeDecision = decideReadmission(candidate.probes, this.#activeProbes());
+			const isHeld = probeDecision === "no" && this.#surplus() >= 0;
 			const isNeeded =
-				byProbes === "now" ||
+				probeDecision === "now" ||
 				this.#surplus() < 0 ||
 				windows.some((window) => allFail(window, nowMs)) ||
-				serveFewer(ejection, since);
+				othersServeFewer(ejection, sinceEjection);
 
-			const wasUseless = !isHeld && !isNeeded && !hasOutliers && haveFailuresMoved(ejection, since);
-			if (wasUseless) this.#restsUntilMs = nowMs + restMs;
+			const wasUseless = !isHeld && !isNeeded && !hasOutliers && haveFailuresMoved(ejection, sinceEjection);
+			if (wasUseless) this.#cooldownUntilMs = nowMs + cooldownMs;
 
 			if (!isHeld && (isNeeded || wasUseless || nowMs >= ejection.untilMs)) {
-				standing.ejection = undefined;
-				standing.readmittedMs = nowMs;
-			} else if (ejection.isTrial && (candidate.probes?.hasFailedTwice || hasPassedTrial(ejection, since))) {
-				standing.ejection = { ...ejection, isTrial: false };
+				state.ejection = undefined;
+				state.readmittedMs = nowMs;
+			} else if (ejection.isTrial && (candidate.probes?.hasFailedTwice || hasPassedTrial(ejection, sinceEjection))) {
+				state.ejection = { ...ejection, isTrial: false };
 			}
 		}
 	}
 
-	#activeProbes(except?: Standing): readonly ProbeState[] {
-		return this.#standings.flatMap((standing) => {
-			const { ejection, candidate } = standing;
-			return standing !== except && ejection === undefined && candidate.inRotation ? (candidate.probes ?? []) : [];
+	#activeProbes(except?: InstanceState): readonly ProbeState[] {
+		return this.#states.flatMap((state) => {
+			const { ejection, candidate } = state;
+			return state !== except && ejection === undefined && candidate.inRotation ? (candidate.probes ?? []) : [];
 		});
 	}
 
 	#ejectByProbes(windows: readonly Window[], nowMs: number): void {
-		for (const [at, standing] of this.#active.entries()) {
-			const { probes } = standing.candidate;
-			const comparison = probes?.hasFailedTwice ? compareProbes(probes, this.#activeProbes(standing)) : undefined;
+		for (const [at, state] of this.#active.entries()) {
+			const { probes } = state.candidate;
+			const comparison = probes?.hasFailedTwice ? compareProbes(probes, this.#activeProbes(state)) : undefined;
 			if (comparison === undefined) continue;
 
 			// A sibling that merely responds may be returning 404 for every page. In that case, keep this instance if it
 			// serves real requests clearly better than the others.
 			const totals = this.#active.map(({ candidate }) => candidate.total);
 			const periods = [totals, ...windows.map(({ traffic }) => traffic)];
-			if (!comparison.siblingWorks && periods.some((traffic) => servesMost(traffic, at))) continue;
+			if (!comparison.siblingWorks && periods.some((traffic) => servesMoreThanOthers(traffic, at))) continue;
 
-			this.#eject(standing, { text: comparison.text, failedShare: undefined, servedShare: 0, isTrial: false }, nowMs);
+			this.#eject(state, { text: comparison.text, failedShare: undefined, servedShare: 0, isTrial: false }, nowMs);
 		}
 	}
 
-	#ejectOutlier(standing: Standing, { judgement, window }: Outlier, nowMs: number): void {
-		if (standing.ejection !== undefined || nowMs < this.#restsUntilMs) return;
-		if (judgement.reason === "unanswered" && nowMs - standing.backlogSinceMs < backlogMsMin) return;
-		if (mayReturn(standing.candidate.probes, this.#activeProbes(standing)) === "now") return;
+	#ejectOutlier(state: InstanceState, { judgement, window }: Outlier, nowMs: number): void {
+		if (state.ejection !== undefined || nowMs < this.#cooldownUntilMs) return;
+		if (judgement.reason === "unanswered" && nowMs - state.backlogSinceMs < backlogMsMin) return;
+		if (decideReadmission(state.candidate.probes, this.#activeProbes(state)) === "now") return;
 
 		const all = routeCounts(window);
-		const own = window.traffic[this.#active.indexOf(standing)]?.counts ?? noCounts;
+		const own = window.traffic[this.#active.indexOf(state)]?.counts ?? noCounts;
 		const hasErrors = judgement.reason === "errors";
 
 		const ejection = {
 			text: `${judgement.text} (other instances: ${judgement.siblingsText})`,
 			failedShare: hasErrors ? failedRequests(all) / all.Requests : undefined,
 			servedShare: servedShare(own) ?? 0,
-			isTrial: hasErrors && standing.candidate.failedClients(window.startMs) < severalClients,
+			isTrial: hasErrors && state.candidate.failedClients(window.startMs) < clientsMin,
 		};
-		this.#eject(standing, ejection, nowMs);
+		this.#eject(state, ejection, nowMs);
 	}
 
-	#eject(standing: Standing, ejection: Omit<Ejection, "untilMs">, nowMs: number): void {
+	#eject(state: InstanceState, ejection: Omit<Ejection, "untilMs">, nowMs: number): void {
 		if (this.#surplus() < 2) return;
 
-		const isRelapse = nowMs - standing.readmittedMs < ejectionMsMax;
-		standing.ejections = isRelapse ? standing.ejections + 1 : 1;
-		standing.backlogSinceMs = Infinity;
+		const isRelapse = nowMs - state.readmittedMs < ejectionMsMax;
+		state.ejections = isRelapse ? state.ejections + 1 : 1;
+		state.backlogSinceMs = Infinity;
 
-		const lengthMs = backoffMs({ firstMs: firstEjectionMs, maxMs: ejectionMsMax }, standing.ejections);
-		standing.ejection = { ...ejection, untilMs: nowMs + lengthMs };
+		const lengthMs = backoffMs({ firstMs: firstEjectionMs, maxMs: ejectionMsMax }, state.ejections);
+		state.ejection = { ...ejection, untilMs: nowMs + lengthMs };
 	}
 
 	/** Returns the number of usable instances minus the number of ejected ones. */
 	#surplus(): number {
-		const ejected = this.#standings.filter(({ ejection }) => ejection !== undefined);
-		const usable = this.#standings.filter(({ ejection, candidate }) => ejection === undefined && candidate.inRotation);
+		const ejected = this.#states.filter(({ ejection }) => ejection !== undefined);
+		const usable = this.#states.filter(({ ejection, candidate }) => ejection === undefined && candidate.inRotation);
 		return usable.length - ejected.length;
 	}
 }
 
-function updateStanding(known: Standing | undefined, candidate: Candidate, nowMs: number): Standing {
+function updateState(known: InstanceState | undefined, candidate: Candidate, nowMs: number): InstanceState {
 	if (known === undefined) {
 		const never = { readmittedMs: -Infinity, failedMs: -Infinity, backlogSinceMs: Infinity };
 		return { candidate, ejection: undefined, ejections: 1, ...never };
@@ -270,12 +270,12 @@ function allFail({ startMs, traffic }: Window, nowMs: number): boolean {
 		failedRequests(counts) + unansweredRequests(counts) + failedConnections;
 	const losesMost = (each: Increase) => lost(each) >= 0.7 * (each.counts.Requests + each.failedConnections);
 
-	const lostInAll = traffic.reduce((total, each) => total + lost(each), 0);
-	return nowMs - startMs >= siblingsReadingMs && lostInAll >= 5 && traffic.every(losesMost);
+	const totalLost = traffic.reduce((total, each) => total + lost(each), 0);
+	return nowMs - startMs >= siblingsReadingMs && totalLost >= 5 && traffic.every(losesMost);
 }
 
 /** Returns whether the instance at index `at` serves a clearly larger share of its requests than the others do. */
-function servesMost(traffic: readonly Increase[], at: number): boolean {
+function servesMoreThanOthers(traffic: readonly Increase[], at: number): boolean {
 	const counts = traffic.map((each) => each.counts);
 	const [own = 0, others = 1] = [counts[at] ?? noCounts, sum(counts.toSpliced(at, 1))].map(servedShare);
 
@@ -283,28 +283,28 @@ function servesMost(traffic: readonly Increase[], at: number): boolean {
 }
 
 /** Returns whether the remaining instances serve a clearly smaller share of their requests than the ejected one did. */
-function serveFewer(ejection: Ejection, since: TrafficCounts = noCounts): boolean {
-	return since.Responses >= 20 && (servedShare(since) ?? 1) < ejection.servedShare - servedMargin;
+function othersServeFewer(ejection: Ejection, sinceEjection: TrafficCounts = noCounts): boolean {
+	return sinceEjection.Responses >= 20 && (servedShare(sinceEjection) ?? 1) < ejection.servedShare - servedMargin;
 }
 
 /**
  * Returns whether the route fails about as often as before the ejection, which means that the instance was not the
  * cause.
  */
-function haveFailuresMoved({ failedShare, isTrial }: Ejection, since: TrafficCounts = noCounts): boolean {
+function haveFailuresMoved({ failedShare, isTrial }: Ejection, sinceEjection: TrafficCounts = noCounts): boolean {
 	if (failedShare === undefined) return false;
 
 	const [failuresMin, shareMin] = isTrial ? [3, 0.5 * failedShare] : [20, 0.8 * failedShare];
-	return failedRequests(since) >= failuresMin && failedRequests(since) / since.Requests >= shareMin;
+	return failedRequests(sinceEjection) >= failuresMin && failedRequests(sinceEjection) / sinceEjection.Requests >= shareMin;
 }
 
 /**
  * Returns whether the siblings have handled enough requests to expect five failures at the previous rate, and have had
  * less than half of the expected number.
  */
-function hasPassedTrial({ failedShare = 1 }: Ejection, since: TrafficCounts = noCounts): boolean {
-	const expected = failedShare * since.Responses;
-	return expected >= 5 && failedRequests(since) < expected / 2;
+function hasPassedTrial({ failedShare = 1 }: Ejection, sinceEjection: TrafficCounts = noCounts): boolean {
+	const expected = failedShare * sinceEjection.Responses;
+	return expected >= 5 && failedRequests(sinceEjection) < expected / 2;
 }
 
 const sum = (all: readonly TrafficCounts[]) => all.reduce(addCounts, noCounts);

@@ -1,7 +1,7 @@
 import type { Visits } from "./visits.ts";
 
 /** Requests must keep failing for this long, so that a restart is not mistaken for an outage. */
-const lastsMs = 15_000;
+const durationMsMin = 15_000;
 const periodsMin = 3;
 const failuresMin = 5;
 /** This many requests end a streak immediately if more than two thirds of them succeed. */
@@ -10,10 +10,10 @@ const recoveryRequests = 5;
  * Responses that a broken site could also send only prove a recovery if at least this many arrive after the failures
  * have stopped.
  */
-export const doubtfulResponsesMin = 10;
+export const inconclusiveResponsesMin = 10;
 
 /** Which responses do not prove a recovery, because the broken site could also send them. */
-export type Doubtful = "none" | "4xx" | "all";
+export type InconclusiveResponses = "none" | "4xx" | "all";
 
 const noRequests = { failed: 0, succeeded: 0, clientErrors: 0 };
 
@@ -28,7 +28,7 @@ export class FailureStreak {
 	expiredHolds = 0;
 	#periods = 0;
 	/** The requests since `lastMs`. */
-	#later = noRequests;
+	#sinceLastFailure = noRequests;
 
 	/** Starts a streak if most requests have failed; otherwise returns undefined. */
 	static begin(visits: Visits): FailureStreak | undefined {
@@ -51,29 +51,29 @@ export class FailureStreak {
 		if (failed > succeeded) {
 			this.#periods++;
 			this.lastMs = failedMs;
-			this.#later = noRequests;
+			this.#sinceLastFailure = noRequests;
 		} else {
-			this.#later = {
-				failed: this.#later.failed + failed,
-				succeeded: this.#later.succeeded + succeeded,
-				clientErrors: this.#later.clientErrors + clientErrors,
+			this.#sinceLastFailure = {
+				failed: this.#sinceLastFailure.failed + failed,
+				succeeded: this.#sinceLastFailure.succeeded + succeeded,
+				clientErrors: this.#sinceLastFailure.clientErrors + clientErrors,
 			};
 		}
 	}
 
 	get hasLasted(): boolean {
-		return this.lastMs - this.startMs >= lastsMs && this.#periods >= periodsMin && this.failed >= failuresMin;
+		return this.lastMs - this.startMs >= durationMsMin && this.#periods >= periodsMin && this.failed >= failuresMin;
 	}
 
 	/**
 	 * Returns whether the visitors' requests are succeeding again. An absence of requests does not count as a recovery.
 	 */
-	hasRecovered(nowMs: number, doubtful: Doubtful): boolean {
-		const { failed, succeeded, clientErrors } = this.#later;
-		const hasProof = doubtful === "none" || (doubtful === "4xx" && succeeded > clientErrors);
-		if (!hasProof && succeeded < doubtfulResponsesMin) return false;
+	hasRecovered(nowMs: number, inconclusive: InconclusiveResponses): boolean {
+		const { failed, succeeded, clientErrors } = this.#sinceLastFailure;
+		const hasProof = inconclusive === "none" || (inconclusive === "4xx" && succeeded > clientErrors);
+		if (!hasProof && succeeded < inconclusiveResponsesMin) return false;
 
-		const isEnough = failed + succeeded >= recoveryRequests || nowMs - this.lastMs >= lastsMs;
+		const isEnough = failed + succeeded >= recoveryRequests || nowMs - this.lastMs >= durationMsMin;
 
 		return (isEnough && succeeded > 2 * failed) || this.succeeded >= this.failed;
 	}

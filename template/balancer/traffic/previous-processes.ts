@@ -1,12 +1,12 @@
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { HaproxyMaster, ignoreSilence, nodeHaproxyClient } from "../../../lib/haproxy/index.ts";
+import { HaproxyMaster, ignoreNoReply, nodeHaproxyClient } from "../../../lib/haproxy/index.ts";
 import { type Counters, countersCommand, parseCounters } from "../../haproxy/index.ts";
 
 /** The timeout for one HAProxy worker. A worker that is in the middle of exiting never responds. */
 const workerTimeoutMs = 1_000;
 /** The overall time limit, which leaves room for one retry after a worker has timed out. */
-const patienceMs = 1_200;
+const totalTimeoutMs = 1_200;
 const retryMs = 25;
 
 /**
@@ -15,10 +15,10 @@ const retryMs = 25;
  * `TRAFFIC_UNKNOWN`.
  */
 export async function openInPreviousProcesses(masterSocket: string, clock: Clock): Promise<readonly Counters[]> {
-	const endMs = clock.monotonicMs() + patienceMs;
+	const endMs = clock.monotonicMs() + totalTimeoutMs;
 
 	while (clock.monotonicMs() < endMs) {
-		const counters = await readCounters(masterSocket).catch(ignoreSilence);
+		const counters = await readCounters(masterSocket).catch(ignoreNoReply);
 		if (counters !== undefined) return counters.filter(({ open }) => open > 0);
 		await pause(retryMs, clock);
 	}

@@ -4,8 +4,8 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import { noCounts } from "../../../lib/traffic/index.ts";
 import type { Counters, Server } from "../../haproxy/index.ts";
-import { numberOf, serverSuffix } from "../proxy/backends.ts";
-import { suffixOf } from "../proxy/ejected-servers.ts";
+import { backendNumber, serverSuffix } from "../proxy/backends.ts";
+import { serverNameSuffix } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import type { Claim } from "../routes/labels.ts";
 import type { Route } from "../routes/types.ts";
@@ -35,11 +35,11 @@ interface Sources {
 }
 
 /** Handles this balancer's part of `GET /v1/disco/traffic`. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`. */
-export async function answerTraffic(
+export async function handleTrafficQuestion(
 	{ Routes, Services, View, Probe: token }: TrafficQuestion,
 	{ traffic, reachability, snapshot, masterSocket, clock }: Sources,
 ): Promise<readonly RouteTrafficDetail[]> {
-	if (snapshot === undefined) throw unknown("the routes have not been read yet");
+	if (snapshot === undefined) throw trafficUnknownError("the routes have not been read yet");
 
 	const [addresses, services] = [new Set(Routes), new Set(Services.map((name) => name.toLowerCase()))];
 	const routes = [...snapshot.table.routes.values()].filter(
@@ -55,18 +55,18 @@ export async function answerTraffic(
 
 	const proxied = routes.filter(({ redirectTo }) => redirectTo === undefined);
 	if (proxied.flatMap(({ claims }) => claims).length > instancesMax)
-		throw unknown(`the routes have more than ${instancesMax} instances`);
+		throw trafficUnknownError(`the routes have more than ${instancesMax} instances`);
 
 	// The current process is read first, so that a reload between the two reads cannot hide its requests.
 	const watches = await Promise.all(proxied.map((route) => traffic.read(route)));
 	const previous = await openInPreviousProcesses(masterSocket, clock);
 	return watches.map((watch) => {
-		if (watch === undefined) throw unknown("HAProxy did not return its counters");
+		if (watch === undefined) throw trafficUnknownError("HAProxy did not return its counters");
 
 		const { route } = watch.served;
-		const probeOf = (claim: Claim) =>
+		const probeState = (claim: Claim) =>
 			token === undefined ? undefined : traffic.requestedProbes.stateOf(token, route, claim);
-		const Instances = instanceCounts(watch, previous, reachability, probeOf);
+		const Instances = instanceCounts(watch, previous, reachability, probeState);
 		const IsLoading = !traffic.isLoaded(watch.served);
 		return { ...identify(route), Instances, Counts: watch.meter.total.total.counts, ...(IsLoading && { IsLoading }) };
 	});
@@ -84,11 +84,11 @@ function instanceCounts(
 	{ served, meter, ejected }: RouteWatch,
 	previous: readonly Counters[],
 	reachability: Reachability,
-	probeOf: (claim: Claim) => InstanceProbe | undefined,
+	probeState: (claim: Claim) => InstanceProbe | undefined,
 ): readonly InstanceTraffic[] {
 	const { route, backend } = served;
-	const ofRoute = previous.filter((row) => numberOf(row.backend) === route.number);
-	const servers = new Map(backend.servers.map((server) => [suffixOf(server.name), server]));
+	const routeRows = previous.filter((row) => backendNumber(row.backend) === route.number);
+	const servers = new Map(backend.servers.map((server) => [serverNameSuffix(server.name), server]));
 
 	return route.claims.map((claim) => {
 		const { instance } = claim;
@@ -96,7 +96,7 @@ function instanceCounts(
 		const { tally, inRotation = false } = meter.instances.get(suffix) ?? {};
 		const counts = tally?.total.counts ?? noCounts;
 
-		const own = ofRoute.filter(({ server = "" }) => instanceSuffix(server, backend.servers) === suffix);
+		const own = routeRows.filter(({ server = "" }) => instanceSuffix(server, backend.servers) === suffix);
 		const Open = own.reduce((sum, { open }) => sum + open, counts.Open);
 
 		const wanted = servers.get(suffix);
@@ -105,7 +105,7 @@ function instanceCounts(
 		const problem = isRedirect ? "" : wanted && reachability.of(wanted);
 		const isOnTrial = ejected?.get(suffix) === "";
 		const isSpare = wanted?.state === "ready" && wanted.weight === 0 && !ejected?.has(suffix);
-		const Probe = probeOf(claim);
+		const Probe = probeState(claim);
 
 		return {
 			ID: instance.ID,
@@ -121,4 +121,4 @@ function instanceCounts(
 	});
 }
 
-const unknown = (reason: string) => new DiscoError("TRAFFIC_UNKNOWN", reason);
+const trafficUnknownError = (reason: string) => new DiscoError("TRAFFIC_UNKNOWN", reason);

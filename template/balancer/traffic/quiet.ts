@@ -6,8 +6,8 @@ import type { Counters } from "../../haproxy/index.ts";
  * not use any route's backend.
  */
 export function closedConnections(frontends: readonly Counters[]): number | undefined {
-	const entrances = frontends.filter(({ backend: name }) => name !== "link");
-	if (entrances.some(({ open }) => open > 0)) return undefined;
+	const clientFrontends = frontends.filter(({ backend: name }) => name !== "link");
+	if (clientFrontends.some(({ open }) => open > 0)) return undefined;
 
-	return entrances.reduce((sum, { requests }) => sum + requests, 0);
+	return clientFrontends.reduce((sum, { requests }) => sum + requests, 0);
 }

@@ -1,6 +1,6 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { clientMemoryMs, type FailedClients } from "./failed-clients.ts";
-import { type Doubtful, FailureStreak } from "./failure-streak.ts";
+import { type InconclusiveResponses, FailureStreak } from "./failure-streak.ts";
 import type { FailingProbes, ProbeFindings } from "./probes/findings.ts";
 import { RecentVisits, type Visits } from "./visits.ts";
 
@@ -13,7 +13,7 @@ const probesFailMs = 10_000;
  * Failures from fewer clients may come from a scanner or a forgotten browser tab. They still count after
  * `fewClientsMs`, because an API may have only one caller.
  */
-const severalClients = 3;
+const clientsMin = 3;
 const fewClientsMs = 300_000;
 /** A streak that has not become a problem is forgotten after this long without a failure. */
 const forgetMs = 120_000;
@@ -66,16 +66,16 @@ export class RouteFailure {
 		else this.#streak.add(visits);
 
 		const isForgotten = this.#verdict === undefined && nowMs - (this.#streak?.lastMs ?? nowMs) > forgetMs;
-		if (isForgotten || this.#streak?.hasRecovered(nowMs, this.#doubtful)) this.#streak = undefined;
+		if (isForgotten || this.#streak?.hasRecovered(nowMs, this.#inconclusiveResponses)) this.#streak = undefined;
 	}
 
 	/**
 	 * If the probes do not reveal the problem, the broken site can still send some responses: 4xx, and those from a
 	 * working front page.
 	 */
-	get #doubtful(): Doubtful {
+	get #inconclusiveResponses(): InconclusiveResponses {
 		const streak = this.#streak;
-		if (streak === undefined || this.#verdict?.evidence !== "counts" || ownCause(streak) !== undefined) return "none";
+		if (streak === undefined || this.#verdict?.evidence !== "counts" || describeBalancerCause(streak) !== undefined) return "none";
 
 		return this.#probeWorks ? "all" : "4xx";
 	}
@@ -142,7 +142,7 @@ export class RouteFailure {
 			Math.max(sinceMs - probesFailMs, lastMs - clientMemoryMs),
 			(each) => each.isFrontPage,
 		);
-		const failsAtFrontPage = clients >= severalClients && 20 * lost >= succeeded;
+		const failsAtFrontPage = clients >= clientsMin && 20 * lost >= succeeded;
 		if (!mostSucceed || failsAtFrontPage) {
 			const downSinceMs = previous?.isDown === false ? Math.max(sinceMs, lastMs) : sinceMs;
 			return { evidence: "probes", isDown: true, text, sinceMs: downSinceMs };
@@ -154,10 +154,10 @@ export class RouteFailure {
 
 	#judgeStreak(streak: FailureStreak, probeWorks: boolean): Verdict | undefined {
 		const { startMs, lastMs, failed, succeeded } = streak;
-		const hitsSeveral = this.#clients.count(startMs) >= severalClients;
+		const hitsSeveral = this.#clients.count(startMs) >= clientsMin;
 		const hitsAll = failed >= 9 * succeeded;
 
-		const cause = ownCause(streak);
+		const cause = describeBalancerCause(streak);
 		const isDown = (cause !== undefined || !probeWorks) && (hitsSeveral || hitsAll);
 
 		// The text keeps its original numbers, so that it is logged only once. Only a successful request can make the
@@ -175,7 +175,7 @@ export class RouteFailure {
 const isLoginFailure = ({ failedLogins, failed }: FailureStreak) => failedLogins > failed / 2;
 
 /** Describes failures that originate in the balancer itself, and that probing the instances cannot reveal. */
-function ownCause(streak: FailureStreak): string | undefined {
+function describeBalancerCause(streak: FailureStreak): string | undefined {
 	if (isLoginFailure(streak)) return "because the forward auth service fails or does not respond (ROUTE_FORWARD_AUTH)";
 	return streak.expiredHolds > streak.failed / 2 ? "because no instance accepts connections" : undefined;
 }

@@ -38,7 +38,7 @@ interface Dependencies {
 	readonly onResult: () => void;
 }
 
-const nothingLogged = () => ({
+const emptyLogSummary = () => ({
 	abandoned: 0,
 	"hold-expired": 0,
 	"login-failed": 0,
@@ -60,9 +60,9 @@ export class RouteHealth {
 	readonly #suspicions = new WeakMap<MeteredInstance["tally"], CountSuspicions>();
 	#served: ServedRoute;
 	/** Summarizes this period's logged failures that the instances' counters do not show. */
-	#logged = nothingLogged();
+	#logged = emptyLogSummary();
 	/** The number of open requests that had not reached an instance at the last regular reading. */
-	#atLogin = 0;
+	#openAtForwardAuth = 0;
 
 	constructor(served: ServedRoute, meter: RouteMeter, { clock, prober, currentRoute, onResult }: Dependencies) {
 		this.#served = served;
@@ -116,14 +116,14 @@ export class RouteHealth {
 
 	#isFrontPage(path: string): boolean {
 		const { route } = this.#served;
-		const normal = (text: string) => text.toLowerCase().replace(/\/$/, "");
+		const normalize = (text: string) => text.toLowerCase().replace(/\/$/, "");
 
-		return [route.address.path, withoutQuery(probedPath(route, route.options))].map(normal).includes(normal(path));
+		return [route.address.path, withoutQuery(probedPath(route, route.options))].map(normalize).includes(normalize(path));
 	}
 
 	endPeriod(period: Period, nowMs: number): void {
-		const visits = this.#visitsOf(period, nowMs);
-		this.#logged = nothingLogged();
+		const visits = this.#countVisits(period, nowMs);
+		this.#logged = emptyLogSummary();
 		this.#failure.addPeriod(visits, nowMs);
 
 		for (const [suffix, instance] of this.#meter.instances) this.#suspect(suffix, instance, period, visits);
@@ -147,7 +147,7 @@ export class RouteHealth {
 		if (mayHaveRecovered || isUnknown) probes.suspect(isUnknown ? "comparison" : "new symptom");
 	}
 
-	#visitsOf({ startMs, total, byId }: Period, nowMs: number): Visits {
+	#countVisits({ startMs, total, byId }: Period, nowMs: number): Visits {
 		const instances = [...byId.values()].reduce(addCounts, noCounts);
 		const { abandoned, "hold-expired": expiredHolds, "login-failed": failedLogins, firstMs, lastMs } = this.#logged;
 
@@ -156,10 +156,10 @@ export class RouteHealth {
 		const failed = failedRequests(instances) + expiredHolds + failedLogins + unanswered;
 
 		// A forward auth service counts as working if it rejects a client or redirects it to the login page.
-		const atLogin = total.Open - instances.Open;
-		const endedAtLogin = total.Requests - instances.Requests - (atLogin - this.#atLogin);
-		const refused = this.#failure.isLoginSuspect || failedLogins > 0 ? endedAtLogin - failed : 0;
-		this.#atLogin = atLogin;
+		const openAtForwardAuth = total.Open - instances.Open;
+		const endedAtForwardAuth = total.Requests - instances.Requests - (openAtForwardAuth - this.#openAtForwardAuth);
+		const refused = this.#failure.isLoginSuspect || failedLogins > 0 ? endedAtForwardAuth - failed : 0;
+		this.#openAtForwardAuth = openAtForwardAuth;
 
 		const succeeded = Math.max(0, finishedRequests(instances) - failedRequests(instances)) + Math.max(0, refused);
 

@@ -1,7 +1,7 @@
 import type { TrafficCounts } from "../../../lib/api/index.ts";
 import { type Counters, endpointText, type Server, takesRequests } from "../../haproxy/index.ts";
 import { type RouteBackend, serverSuffix } from "../proxy/backends.ts";
-import { isEjected, suffixOf } from "../proxy/ejected-servers.ts";
+import { isEjected, serverNameSuffix } from "../proxy/ejected-servers.ts";
 import { shortInstanceName } from "../routes/instance.ts";
 import type { Route } from "../routes/types.ts";
 import { type Increase, ServerMeter } from "./server-meter.ts";
@@ -59,7 +59,7 @@ export class RouteMeter {
 	/** Returns the instances that get requests, or would get them if they were not ejected, by `serverSuffix`. */
 	usable({ backend }: ServedRoute): ReadonlyMap<string, MeteredInstance> {
 		const servers = backend.servers.filter((server) => takesRequests(server) || isEjected(server, backend.ejected));
-		const suffixes = new Set(servers.map(({ name }) => suffixOf(name)));
+		const suffixes = new Set(servers.map(({ name }) => serverNameSuffix(name)));
 
 		return new Map([...this.instances].filter(([suffix]) => suffixes.has(suffix)));
 	}
@@ -112,7 +112,7 @@ export const isHttp = ({ address }: Route) => address.scheme.startsWith("http");
 export function instanceSuffix(name: string, servers: readonly Server[]): string {
 	const grpc = name.startsWith("grpc.") ? servers.find((server) => server.name === name) : undefined;
 	const main = grpc && servers.find((server) => endpointText(server) === endpointText(grpc));
-	return suffixOf(main?.name ?? name);
+	return serverNameSuffix(main?.name ?? name);
 }
 
 export interface MeteredRow {

@@ -91,7 +91,7 @@ export class RouteWatch {
 	 * Records a sample of the number of open requests. A hanging instance logs nothing, so a rising number is the first
 	 * sign of a hang.
 	 */
-	openRequestsSeen(open: number, nowMs: number): void {
+	sampleOpenRequests(open: number, nowMs: number): void {
 		if (open < this.#usualPeak + peakMargin || !this.#mayEject) return;
 
 		if (nowMs - this.#abovePeakSinceMs > peakMsMax) this.#abovePeakSinceMs = nowMs;

@@ -44,13 +44,13 @@ export class ServerMeter {
 		// Interim responses are counted in addition to the final one, so a 1xx only counts for requests that have no other
 		// response.
 		const expected = Math.max(0, this.#waiting + Requests - added("connectErrors"));
-		const answered =
+		const responded =
 			now.informational === 0 ? added("responses") : Math.min(added("responses") + added("informational"), expected);
 
 		// The balancer at the other end of the mTLS link reports a reset as status 902.
 		const remoteResets = now.server?.includes(".link-") ? added("otherStatuses") : 0;
-		const Responses = Math.max(0, answered - remoteResets);
-		const withoutResponse = this.#waiting + Requests - answered - added("connectErrors");
+		const Responses = Math.max(0, responded - remoteResets);
+		const withoutResponse = this.#waiting + Requests - responded - added("connectErrors");
 
 		// HAProxy may count a header error twice. The number of requests that ended without a response shows whether it
 		// did.

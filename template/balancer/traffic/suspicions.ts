@@ -19,11 +19,11 @@ export class CountSuspicions {
 	 * failures.
 	 */
 	take(period: TrafficCounts, wasSuspected: boolean): Suspicion | undefined {
-		const suspicions = [this.#ofWaiting(period), this.#ofFailures(period, wasSuspected)];
+		const suspicions = [this.#checkWaiting(period), this.#checkFailures(period, wasSuspected)];
 		return suspicions.includes("new symptom") ? "new symptom" : suspicions.find(Boolean);
 	}
 
-	#ofWaiting(period: TrafficCounts): Suspicion | undefined {
+	#checkWaiting(period: TrafficCounts): Suspicion | undefined {
 		const hasWaitedAllPeriod = period.Waiting > 0 && this.#waiting > finishedRequests(period);
 		const isUnusual = period.Waiting > this.#usualWaiting;
 		this.#waiting = period.Waiting;
@@ -37,7 +37,7 @@ export class CountSuspicions {
 		return isUnusual ? "new symptom" : "known symptom";
 	}
 
-	#ofFailures(period: TrafficCounts, wasSuspected: boolean): Suspicion | undefined {
+	#checkFailures(period: TrafficCounts, wasSuspected: boolean): Suspicion | undefined {
 		const [failed, finished] = [failedRequests(period), finishedRequests(period)];
 		const hadFailed = this.#mostFailed;
 		if (finished > 0) this.#mostFailed = failed > finished / 2;

@@ -13,9 +13,9 @@ import {
 	frontendCountersCommand,
 	parseCounters,
 } from "../../haproxy/index.ts";
-import { numberOf } from "../proxy/backends.ts";
+import { backendNumber } from "../proxy/backends.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
-import { type Ejected, suffixOf } from "../proxy/ejected-servers.ts";
+import { type Ejected, serverNameSuffix } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import type { Route } from "../routes/types.ts";
 import { History } from "./history.ts";
@@ -40,7 +40,7 @@ export function regularReadingMs(snapshot: Snapshot | undefined): number {
 	return Math.max(3_000, 3 * (snapshot?.backends.size ?? 0));
 }
 
-type AskCounters = (command: string) => Promise<readonly Counters[]>;
+type QueryCounters = (command: string) => Promise<readonly Counters[]>;
 
 interface Dependencies {
 	readonly snapshot: () => Snapshot | undefined;
@@ -126,12 +126,12 @@ export class TrafficWatch {
 
 	/** Handles a line of HAProxy's log, and schedules an early reading of the counters if the request looks bad. */
 	requestLogged(line: RequestSample, symptom: Symptom | undefined): void {
-		const watch = line.server === "" && symptom === undefined ? undefined : this.#watchOf(line.backend);
+		const watch = line.server === "" && symptom === undefined ? undefined : this.#watchForBackend(line.backend);
 		if (watch === undefined) return;
 
 		const nowMs = this.#dependencies.clock.monotonicMs();
 		if (symptom !== undefined) watch.requestFailed(line, symptom, nowMs);
-		else watch.openRequestsSeen(line.backendOpen, nowMs);
+		else watch.sampleOpenRequests(line.backendOpen, nowMs);
 		if (watch.dueMs < this.#sleep.untilMs) this.#sleep.ended.abort();
 	}
 
@@ -145,7 +145,7 @@ export class TrafficWatch {
 		const backend = this.#dependencies.driver?.loadedBackend(number);
 		if (backend === undefined) return undefined;
 
-		const watch = this.#watchOf(backend);
+		const watch = this.#watchForBackend(backend);
 		return (await this.#read((ask) => ask(backendCountersCommand(backend)))) ? watch : undefined;
 	}
 
@@ -153,20 +153,20 @@ export class TrafficWatch {
 	 * Reads the counters of all watched backends. An idle balancer checks the few frontends first, and only reads the
 	 * backends if a client has connected.
 	 */
-	async #allCounters(ask: AskCounters): Promise<readonly Counters[]> {
+	async #allCounters(ask: QueryCounters): Promise<readonly Counters[]> {
 		const { isIdle } = this.#dependencies.activity;
 		const connections = isIdle ? closedConnections(await ask(frontendCountersCommand)) : undefined;
 		if (connections !== undefined && connections === this.#last?.connections) return this.#last.counters;
 
 		const all = await ask(countersCommand);
-		const watched = all.filter(({ backend, requests }) => requests > 0 || this.#watchOf(backend, false) !== undefined);
+		const watched = all.filter(({ backend, requests }) => requests > 0 || this.#watchForBackend(backend, false) !== undefined);
 		const names = new Set(watched.map(({ backend }) => backend));
 		this.#last = { connections, counters: all.filter(({ backend }) => names.has(backend)) };
 		return this.#last.counters;
 	}
 
 	/** Performs one reading, and returns whether HAProxy replied with counters. */
-	#read(select: (ask: AskCounters) => Promise<readonly Counters[]>): Promise<boolean> {
+	#read(select: (ask: QueryCounters) => Promise<readonly Counters[]>): Promise<boolean> {
 		const { driver, log } = this.#dependencies;
 
 		return this.#readings.run(async () => {
@@ -193,7 +193,7 @@ export class TrafficWatch {
 	#take(backend: string, counters: readonly Counters[]): void {
 		const { clock, activity } = this.#dependencies;
 		const isUsed = counters.some(({ requests }) => requests > 0);
-		const watch = this.#watchOf(backend, isUsed);
+		const watch = this.#watchForBackend(backend, isUsed);
 		if (!isUsed && watch === undefined) return;
 
 		const meter = this.#backends.get(backend) ?? new BackendMeter();
@@ -208,8 +208,8 @@ export class TrafficWatch {
 		if (watch.dueMs < this.#sleep.untilMs) this.#sleep.ended.abort();
 	}
 
-	#watchOf(backendName: string, mayCreate = true): RouteWatch | undefined {
-		const { route, backend } = this.#dependencies.snapshot()?.backends.get(numberOf(backendName) ?? 0) ?? {};
+	#watchForBackend(backendName: string, mayCreate = true): RouteWatch | undefined {
+		const { route, backend } = this.#dependencies.snapshot()?.backends.get(backendNumber(backendName) ?? 0) ?? {};
 		if (route === undefined || backend === undefined) return undefined;
 
 		const known = this.#routes.get(route.key);
@@ -258,20 +258,20 @@ export class TrafficWatch {
 		this.#periodStartMs = nowMs;
 		this.history.advance(endMs);
 
-		const before = this.#figures();
+		const before = this.#reports();
 		for (const [key, watch] of this.#routes) {
 			const { total, instances } = watch.endPeriod(lengthMs / 1_000, nowMs);
 			if (Number.isFinite(lengthMs)) this.history.add(key, { startMs: endMs - lengthMs, endMs }, total, instances);
 			if (snapshot()?.table.routes.has(key) === false) this.#forget(key);
 		}
 
-		if (isDeepStrictEqual(before, this.#figures())) return;
+		if (isDeepStrictEqual(before, this.#reports())) return;
 		this.version++;
 		activity.wakeOnce();
 	}
 
 	/** Returns the current reports of all routes and instances. */
-	#figures(): readonly unknown[] {
+	#reports(): readonly unknown[] {
 		return [...this.#routes.values()].flatMap(({ meter }) => [
 			meter.total.report,
 			...[...meter.instances.values()].map(({ tally }) => tally.report),
@@ -281,7 +281,7 @@ export class TrafficWatch {
 	/** Returns the traffic of a route or, if `server` is given, of the instance behind that server. */
 	of(route: string, server?: string): RouteTraffic {
 		const meter = this.#routes.get(route)?.meter;
-		const tally = server === undefined ? meter?.total : meter?.instances.get(suffixOf(server))?.tally;
+		const tally = server === undefined ? meter?.total : meter?.instances.get(serverNameSuffix(server))?.tally;
 		return tally?.report ?? noTraffic;
 	}
 

@@ -4,11 +4,11 @@ import { errorMessage } from "../../../lib/errors.ts";
 import { createCertificate } from "../../../lib/x509/index.ts";
 import { type GoValue, goFunc, stringType, structType } from "../../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "../context.ts";
-import { textOf, typeName } from "../values.ts";
-import { newCertificateKey, pemOf, privateKeyOf, publicKeyOf } from "./private-keys.ts";
+import { stringValue, typeName } from "../values.ts";
+import { newCertificateKey, exportPrivateKeyPem, parsePrivateKeyPem, derivePublicKey } from "./private-keys.ts";
 
 /** A certificate and its private key in PEM. */
-interface Pair {
+interface CertificatePair {
 	readonly Cert: string;
 	readonly Key: string;
 }
@@ -21,23 +21,23 @@ type List = readonly GoValue[] | undefined;
  * new certificate.
  */
 export function sprigCertificateFunctions({ nowMs }: FunctionContext): FunctionFamily {
-	const fn = (parameters: string, call: (...raw: never[]) => Pair) =>
+	const certificateFunction = (parameters: string, call: (...raw: never[]) => CertificatePair) =>
 		goFunc(`func(${parameters}) (sprig.certificate, error)`, call, types);
 
-	function createCa(name: string, days: number, key: KeyObject): Pair {
-		const publicKey = publicKeyOf(key);
+	function createCa(name: string, days: number, key: KeyObject): CertificatePair {
+		const publicKey = derivePublicKey(key);
 		const usages = ["server", "client"] as const;
 		const content = { publicKey, days, nowMs: nowMs(), usages };
 
 		return {
 			Cert: createCertificate({ ...content, subject: [["CN", name]], authority: { permittedDomains: [] } }, key),
-			Key: pemOf(key),
+			Key: exportPrivateKeyPem(key),
 		};
 	}
 
-	function leaf(name: string, addresses: List, names: List, days: number, key: KeyObject, signer?: Pair): Pair {
-		const issuer = signer === undefined ? undefined : issuerOf(signer);
-		const publicKey = publicKeyOf(key);
+	function createLeaf(name: string, addresses: List, names: List, days: number, key: KeyObject, signer?: CertificatePair): CertificatePair {
+		const issuer = signer === undefined ? undefined : parseIssuer(signer);
+		const publicKey = derivePublicKey(key);
 		const content = {
 			subject: [["CN", name]] as const,
 			publicKey,
@@ -49,57 +49,57 @@ export function sprigCertificateFunctions({ nowMs }: FunctionContext): FunctionF
 			...(issuer === undefined ? {} : { issuer: issuer.certificate }),
 		};
 
-		return { Cert: createCertificate(content, issuer?.key ?? key), Key: pemOf(key) };
+		return { Cert: createCertificate(content, issuer?.key ?? key), Key: exportPrivateKeyPem(key) };
 	}
 
 	return {
-		buildCustomCert: fn("string, string", customCertificate),
-		genCA: fn("string, int", (name: string, days: number) => createCa(name, days, newCertificateKey())),
-		genCAWithKey: fn("string, int, string", (name: string, days: number, key: string) =>
-			createCa(name, days, parsedKey(key)),
+		buildCustomCert: certificateFunction("string, string", customCertificate),
+		genCA: certificateFunction("string, int", (name: string, days: number) => createCa(name, days, newCertificateKey())),
+		genCAWithKey: certificateFunction("string, int, string", (name: string, days: number, key: string) =>
+			createCa(name, days, parseKeyArgument(key)),
 		),
-		genSelfSignedCert: fn("string, []any, []any, int", (name: string, ips: List, names: List, days: number) =>
-			leaf(name, ips, names, days, newCertificateKey()),
+		genSelfSignedCert: certificateFunction("string, []any, []any, int", (name: string, ips: List, names: List, days: number) =>
+			createLeaf(name, ips, names, days, newCertificateKey()),
 		),
-		genSelfSignedCertWithKey: fn(
+		genSelfSignedCertWithKey: certificateFunction(
 			"string, []any, []any, int, string",
-			(name: string, ips: List, names: List, days: number, key: string) => leaf(name, ips, names, days, parsedKey(key)),
+			(name: string, ips: List, names: List, days: number, key: string) => createLeaf(name, ips, names, days, parseKeyArgument(key)),
 		),
-		genSignedCert: fn(
+		genSignedCert: certificateFunction(
 			"string, []any, []any, int, sprig.certificate",
-			(name: string, ips: List, names: List, days: number, ca: Pair) =>
-				leaf(name, ips, names, days, newCertificateKey(), ca),
+			(name: string, ips: List, names: List, days: number, ca: CertificatePair) =>
+				createLeaf(name, ips, names, days, newCertificateKey(), ca),
 		),
-		genSignedCertWithKey: fn(
+		genSignedCertWithKey: certificateFunction(
 			"string, []any, []any, int, sprig.certificate, string",
-			(name: string, ips: List, names: List, days: number, ca: Pair, key: string) =>
-				leaf(name, ips, names, days, parsedKey(key), ca),
+			(name: string, ips: List, names: List, days: number, ca: CertificatePair, key: string) =>
+				createLeaf(name, ips, names, days, parseKeyArgument(key), ca),
 		),
 	};
 }
 
-function parsedKey(pem: string): KeyObject {
-	return named("parsing private key", () => privateKeyOf(pem));
+function parseKeyArgument(pem: string): KeyObject {
+	return withErrorPrefix("parsing private key", () => parsePrivateKeyPem(pem));
 }
 
-function issuerOf({ Cert, Key }: Pair) {
+function parseIssuer({ Cert, Key }: CertificatePair) {
 	if (!Cert.includes("-----BEGIN ")) throw new Error("unable to decode certificate");
 	return {
-		certificate: named("error parsing certificate", () => new X509Certificate(Cert)),
-		key: named("error parsing private key", () => privateKeyOf(Key)),
+		certificate: withErrorPrefix("error parsing certificate", () => new X509Certificate(Cert)),
+		key: withErrorPrefix("error parsing private key", () => parsePrivateKeyPem(Key)),
 	};
 }
 
 /** Validates and returns an existing certificate and key. Both are passed as base64-encoded PEM. */
-function customCertificate(encodedCertificate: string, encodedKey: string): Pair {
-	const Cert = decoded(encodedCertificate, "certificate");
-	const Key = decoded(encodedKey, "private key");
+function customCertificate(encodedCertificate: string, encodedKey: string): CertificatePair {
+	const Cert = decodeBase64Pem(encodedCertificate, "certificate");
+	const Key = decodeBase64Pem(encodedKey, "private key");
 
-	issuerOf({ Cert, Key });
+	parseIssuer({ Cert, Key });
 	return { Cert, Key };
 }
 
-function decoded(encoded: string, what: string): string {
+function decodeBase64Pem(encoded: string, what: string): string {
 	const plain = encoded.replaceAll(/[\r\n]/g, "");
 	if (!/^[A-Za-z0-9+/]*={0,2}$/.test(plain) || plain.length % 4 !== 0) {
 		throw new Error(`unable to decode base64 ${what}`);
@@ -110,7 +110,7 @@ function decoded(encoded: string, what: string): string {
 
 function ipAddresses(list: List): readonly string[] {
 	return (list ?? []).map((address) => {
-		const text = textOf(address);
+		const text = stringValue(address);
 		if (text === undefined) throw new Error(`error parsing ip: a ${typeName(address)} is not a string`);
 		if (isIP(text) === 0) throw new Error(`error parsing ip: ${text}`);
 		return text;
@@ -119,7 +119,7 @@ function ipAddresses(list: List): readonly string[] {
 
 function dnsNames(list: List): readonly string[] {
 	return (list ?? []).map((name) => {
-		const text = textOf(name);
+		const text = stringValue(name);
 		if (text === undefined) {
 			throw new Error(`error processing alternate dns name: a ${typeName(name)} is not a string`);
 		}
@@ -127,7 +127,7 @@ function dnsNames(list: List): readonly string[] {
 	});
 }
 
-function named<T>(what: string, run: () => T): T {
+function withErrorPrefix<T>(what: string, run: () => T): T {
 	try {
 		return run();
 	} catch (error) {

@@ -1,15 +1,15 @@
 /** The lenient conversions behind sprig's functions, which accept anything that looks like a number or a string. */
 import { type GoValue, kindOf, plainText, Typed } from "../../gotmpl/index.ts";
-import { elementsOf, entriesOf, numberOf, structTypeOf, textOf, typeName } from "../values.ts";
+import { sliceElements, sortedMapEntries, numberValue, structTypeOf, stringValue, typeName } from "../values.ts";
 
 /** Implements `strval`: returns a string unchanged, and formats other values with `%v`. */
 export function textValue(value: GoValue): string {
-	return textOf(value) ?? plainText(value);
+	return stringValue(value) ?? plainText(value);
 }
 
 /** Implements `toInt64`: converts numbers, booleans and numeric strings. Everything else becomes 0. */
-export function wholeValue(value: GoValue): bigint {
-	const number = numberOf(value);
+export function int64Value(value: GoValue): bigint {
+	const number = numberValue(value);
 	if (number !== undefined) {
 		if (typeof number === "bigint") return BigInt.asIntN(64, number);
 		// A float that does not fit in an int64 becomes the same value as in Go.
@@ -17,7 +17,7 @@ export function wholeValue(value: GoValue): bigint {
 	}
 
 	if (value === true) return 1n;
-	const text = textOf(value)?.replace(/\.0*$/, "");
+	const text = stringValue(value)?.replace(/\.0*$/, "");
 	if (text === undefined || !/^[+-]?(?:0[xX][0-9a-fA-F]+|0[oO]?[0-7]*|0[bB][01]+|[1-9]\d*)$/.test(text)) return 0n;
 
 	const digits = text.replace(/^[+-]/, "").replace(/^0(?=[0-7])/, "0o");
@@ -27,22 +27,22 @@ export function wholeValue(value: GoValue): bigint {
 
 /** Like `int64Value`, but returns a JavaScript number, for use as a count or an index. */
 export function countValue(value: GoValue): number {
-	return Number(wholeValue(value));
+	return Number(int64Value(value));
 }
 
 /** Implements `toFloat64`. */
 export function floatValue(value: GoValue): number {
-	const number = numberOf(value);
+	const number = numberValue(value);
 	if (number !== undefined) return Number(number);
 	if (value === true) return 1;
 
-	const parsed = Number(textOf(value)?.trim() || "0");
+	const parsed = Number(stringValue(value)?.trim() || "0");
 	return Number.isNaN(parsed) ? 0 : parsed;
 }
 
 /** Returns the elements of a list. For any other value, it throws an error that names the operation `what`. */
 export function listValue(value: GoValue, what: string): GoValue[] {
-	const elements = elementsOf(value);
+	const elements = sliceElements(value);
 	if (elements === undefined) throw new Error(`Cannot ${what} on type ${kindText(value)}`);
 	return elements;
 }
@@ -53,7 +53,7 @@ export function listValue(value: GoValue, what: string): GoValue[] {
  */
 export function textList(value: GoValue): string[] {
 	if (value === null || value === undefined) return [];
-	const elements = elementsOf(value);
+	const elements = sliceElements(value);
 	if (elements === undefined) return [textValue(value)];
 	return elements.filter((element) => element !== null && element !== undefined).map(textValue);
 }
@@ -65,16 +65,16 @@ export function textList(value: GoValue): string[] {
 export function isEmpty(value: GoValue): boolean {
 	if (value === undefined || value === null || value === false || value === "") return true;
 
-	const number = numberOf(value);
+	const number = numberValue(value);
 	if (number !== undefined) return Number(number) === 0;
 
-	const elements = elementsOf(value);
+	const elements = sliceElements(value);
 	if (elements !== undefined) return elements.length === 0;
-	const entries = entriesOf(value);
+	const entries = sortedMapEntries(value);
 	if (entries !== undefined) return entries.length === 0;
 
 	if (structTypeOf(value) !== undefined) return kindOf(value) === "pointer" && (value as Typed).raw === undefined;
-	return textOf(value) === "" || (value instanceof Typed && value.raw === false);
+	return stringValue(value) === "" || (value instanceof Typed && value.raw === false);
 }
 
 /** Returns the name of a value's kind as Go's `reflect.Kind` prints it. */
@@ -87,13 +87,13 @@ export function kindText(value: GoValue): string {
 export function deepEqual(a: GoValue, b: GoValue): boolean {
 	if (typeName(a) !== typeName(b)) return false;
 
-	const lists = [elementsOf(a), elementsOf(b)] as const;
+	const lists = [sliceElements(a), sliceElements(b)] as const;
 	if (lists[0] !== undefined && lists[1] !== undefined) {
 		const other = lists[1];
 		return lists[0].length === other.length && lists[0].every((item, at) => deepEqual(item, other[at]));
 	}
 
-	const maps = [entriesOf(a), entriesOf(b)] as const;
+	const maps = [sortedMapEntries(a), sortedMapEntries(b)] as const;
 	if (maps[0] !== undefined && maps[1] !== undefined) {
 		const other = maps[1];
 		return (
@@ -102,7 +102,7 @@ export function deepEqual(a: GoValue, b: GoValue): boolean {
 		);
 	}
 
-	const numbers = [numberOf(a), numberOf(b)] as const;
+	const numbers = [numberValue(a), numberValue(b)] as const;
 	// biome-ignore lint/suspicious/noDoubleEquals: 1n == 1
 	if (numbers[0] !== undefined && numbers[1] !== undefined) return numbers[0] == numbers[1];
 	return a === b || textValue(a) === textValue(b);

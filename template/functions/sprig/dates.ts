@@ -2,7 +2,7 @@ import { formatDuration, parseDurationMs } from "../../../lib/duration.ts";
 import { type GoValue, goFunc, goMethod, int64Type, structType, Typed, typeOf } from "../../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "../context.ts";
 import { formatTime, parseTime } from "../go-time.ts";
-import { numberOf, textOf } from "../values.ts";
+import { numberValue, stringValue } from "../values.ts";
 import { countValue } from "./convert.ts";
 
 /** A point in time in UTC. */
@@ -35,7 +35,7 @@ const zeroTimeMs = -62_135_596_800_000;
 
 /** Returns the functions for times and durations. They do not include sprig's `now` and `date` (see FUNCTIONS.md). */
 export function sprigDateFunctions({ nowMs }: FunctionContext): FunctionFamily {
-	const toDate = goFunc("func(string, string) (time.Time, error)", timeOf, types);
+	const toDate = goFunc("func(string, string) (time.Time, error)", parseTimeOrThrow, types);
 	const modify = goFunc(
 		"func(string, time.Time) (time.Time, error)",
 		(duration: string, time: Time) => ({ ms: time.ms + parseDurationMs(duration, "time") }),
@@ -48,7 +48,7 @@ export function sprigDateFunctions({ nowMs }: FunctionContext): FunctionFamily {
 			"func(string, string) time.Time",
 			(layout: string, text: string) => {
 				try {
-					return timeOf(layout, text);
+					return parseTimeOrThrow(layout, text);
 				} catch {
 					return { ms: zeroTimeMs };
 				}
@@ -60,10 +60,10 @@ export function sprigDateFunctions({ nowMs }: FunctionContext): FunctionFamily {
 		unixEpoch: goFunc("func(time.Time) string", ({ ms }: Time) => String(Math.floor(ms / 1000)), types),
 
 		ago: goFunc("func(any) string", (date: GoValue) =>
-			formatDuration(Math.trunc((nowMs() - dateMs(date, nowMs())) / 1000) * 1000),
+			formatDuration(Math.trunc((nowMs() - toEpochMs(date, nowMs())) / 1000) * 1000),
 		),
-		duration: goFunc("func(any) string", (seconds: GoValue) => formatDuration(secondsOf(seconds) * 1000)),
-		durationRound: goFunc("func(any) string", (duration: GoValue) => rounded(durationMs(duration, nowMs()))),
+		duration: goFunc("func(any) string", (seconds: GoValue) => formatDuration(toSeconds(seconds) * 1000)),
+		durationRound: goFunc("func(any) string", (duration: GoValue) => formatLargestUnit(toDurationMs(duration, nowMs()))),
 	};
 }
 
@@ -71,27 +71,27 @@ export function sprigDateFunctions({ nowMs }: FunctionContext): FunctionFamily {
  * Converts a value to a number of seconds. As in sprig, only strings and int64 values are accepted. An int, such as a
  * plain number in the template, counts as 0.
  */
-function secondsOf(value: GoValue): number {
-	const text = textOf(value);
+function toSeconds(value: GoValue): number {
+	const text = stringValue(value);
 	if (text !== undefined) return /^[+-]?\d+$/.test(text) ? Number(text) : 0;
 	return typeOf(value) === int64Type ? countValue(value) : 0;
 }
 
-function timeOf(layout: string, text: string): Time {
+function parseTimeOrThrow(layout: string, text: string): Time {
 	const ms = parseTime(layout, text);
 	if (ms === undefined)
 		throw new Error(`parsing time ${JSON.stringify(text)} as ${JSON.stringify(layout)}: cannot parse`);
 	return { ms };
 }
 
-function dateMs(value: GoValue, nowMs: number): number {
+function toEpochMs(value: GoValue, nowMs: number): number {
 	if (value instanceof Typed && value.type === timeType) return (value.raw as Time).ms;
-	const seconds = numberOf(value);
+	const seconds = numberValue(value);
 	return seconds === undefined ? nowMs : Number(seconds) * 1000;
 }
 
-function durationMs(value: GoValue, nowMs: number): number {
-	const text = textOf(value);
+function toDurationMs(value: GoValue, nowMs: number): number {
+	const text = stringValue(value);
 	if (text !== undefined) {
 		try {
 			return parseDurationMs(text, "duration");
@@ -101,11 +101,11 @@ function durationMs(value: GoValue, nowMs: number): number {
 	}
 
 	if (value instanceof Typed && value.type === timeType) return nowMs - (value.raw as Time).ms;
-	return typeOf(value) === int64Type ? Number(numberOf(value)) / 1e6 : 0;
+	return typeOf(value) === int64Type ? Number(numberValue(value)) / 1e6 : 0;
 }
 
 /** Formats a duration with only its largest unit: `2h`, `3d`, `1y`. */
-function rounded(ms: number): string {
+function formatLargestUnit(ms: number): string {
 	const seconds = Math.abs(ms) / 1000;
 	const units: readonly (readonly [string, number])[] = [
 		["y", 365 * 86_400],

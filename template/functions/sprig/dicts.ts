@@ -1,8 +1,8 @@
 import { type GoValue, goFunc } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
 import { parseJson, toJson } from "../json.ts";
-import { mergedMaps } from "../nesting.ts";
-import { asAny, elementsOf, entriesOf, textMap, typeName } from "../values.ts";
+import { mergeMaps } from "../nesting.ts";
+import { asAny, sliceElements, sortedMapEntries, textMap, typeName } from "../values.ts";
 import { isEmpty, textValue } from "./convert.ts";
 
 type Dict = Map<string, GoValue>;
@@ -10,28 +10,28 @@ type Dict = Map<string, GoValue>;
 /**
  * Returns the template's own `Map`, so that a function can change it in place. Other values are converted to a `Map`.
  */
-function dictOf(value: ReadonlyMap<string, GoValue> | undefined): Dict {
+function asDict(value: ReadonlyMap<string, GoValue> | undefined): Dict {
 	return value instanceof Map ? value : (textMap(value as unknown as GoValue) ?? new Map());
 }
 
-function keep(dict: Dict, wanted: (key: string) => boolean): Dict {
-	return new Map([...dict].filter(([key]) => wanted(key)));
+function filterKeys(dict: Dict, isWanted: (key: string) => boolean): Dict {
+	return new Map([...dict].filter(([key]) => isWanted(key)));
 }
 
 /** Merges `sources` into `dict`, changing it in place as sprig does. `choose` resolves conflicts. */
-function mergeInto(dict: Dict, sources: readonly GoValue[], choose: (kept: GoValue, taken: GoValue) => GoValue): Dict {
+function mergeInto(dict: Dict, sources: readonly GoValue[], choose: (existing: GoValue, incoming: GoValue) => GoValue): Dict {
 	for (const source of sources) {
-		for (const [key, value] of mergedMaps(dict, textMap(source) ?? new Map(), choose)) dict.set(key, value);
+		for (const [key, value] of mergeMaps(dict, textMap(source) ?? new Map(), choose)) dict.set(key, value);
 	}
 	return dict;
 }
 
 const merge = goFunc("func(map[string]any, ...map[string]any) any", (dict: Dict, ...sources: GoValue[]) =>
-	mergeInto(dictOf(dict), sources, (kept, taken) => (isEmpty(kept) ? taken : kept)),
+	mergeInto(asDict(dict), sources, (existing, incoming) => (isEmpty(existing) ? incoming : existing)),
 );
 
 const mergeOverwrite = goFunc("func(map[string]any, ...map[string]any) any", (dict: Dict, ...sources: GoValue[]) =>
-	mergeInto(dictOf(dict), sources, (kept, taken) => (isEmpty(taken) ? kept : taken)),
+	mergeInto(asDict(dict), sources, (existing, incoming) => (isEmpty(incoming) ? existing : incoming)),
 );
 
 const deepCopyFunction = goFunc("func(any) any", deepCopy);
@@ -48,7 +48,7 @@ const fromJson = goFunc("func(string) any", (text: string) => {
  * Returns a JSON encoder that returns an empty string for values that JSON cannot represent, as sprig's variants
  * without `must` do.
  */
-const forgivingJson = (style: Parameters<typeof toJson>[1]) =>
+const lenientJson = (style: Parameters<typeof toJson>[1]) =>
 	goFunc("func(any) string", (value: GoValue) => {
 		try {
 			return toJson(value, style);
@@ -57,7 +57,7 @@ const forgivingJson = (style: Parameters<typeof toJson>[1]) =>
 		}
 	});
 
-const json = (style: Parameters<typeof toJson>[1]) =>
+const strictJson = (style: Parameters<typeof toJson>[1]) =>
 	goFunc("func(any) (string, error)", (value: GoValue) => toJson(value, style));
 
 /** Functions for dicts. As in sprig, `set`, `unset` and the merge functions change their first argument. */
@@ -70,30 +70,30 @@ export const sprigDictFunctions: FunctionFamily = {
 		return dict;
 	}),
 
-	get: goFunc("func(map[string]any, string) any", (dict: Dict, key: string) => dictOf(dict).get(key) ?? ""),
+	get: goFunc("func(map[string]any, string) any", (dict: Dict, key: string) => asDict(dict).get(key) ?? ""),
 	set: goFunc("func(map[string]any, string, any) map[string]any", (dict: Dict, key: string, value: GoValue) =>
-		dictOf(dict).set(key, value),
+		asDict(dict).set(key, value),
 	),
 
 	unset: goFunc("func(map[string]any, string) map[string]any", (dict: Dict, key: string) => {
-		dictOf(dict).delete(key);
-		return dictOf(dict);
+		asDict(dict).delete(key);
+		return asDict(dict);
 	}),
 
-	hasKey: goFunc("func(map[string]any, string) bool", (dict: Dict, key: string) => dictOf(dict).has(key)),
+	hasKey: goFunc("func(map[string]any, string) bool", (dict: Dict, key: string) => asDict(dict).has(key)),
 	keys: goFunc("func(...map[string]any) []string", (...dicts: Dict[]) =>
-		dicts.flatMap((dict) => [...dictOf(dict).keys()]),
+		dicts.flatMap((dict) => [...asDict(dict).keys()]),
 	),
-	values: goFunc("func(map[string]any) []any", (dict: Dict) => [...dictOf(dict).values()]),
+	values: goFunc("func(map[string]any) []any", (dict: Dict) => [...asDict(dict).values()]),
 	pluck: goFunc("func(string, ...map[string]any) []any", (key: string, ...dicts: Dict[]) =>
-		dicts.filter((dict) => dictOf(dict).has(key)).map((dict) => asAny(dictOf(dict).get(key))),
+		dicts.filter((dict) => asDict(dict).has(key)).map((dict) => asAny(asDict(dict).get(key))),
 	),
 
 	pick: goFunc("func(map[string]any, ...string) map[string]any", (dict: Dict, ...keys: string[]) =>
-		keep(dictOf(dict), (key) => keys.includes(key)),
+		filterKeys(asDict(dict), (key) => keys.includes(key)),
 	),
 	omit: goFunc("func(map[string]any, ...string) map[string]any", (dict: Dict, ...keys: string[]) =>
-		keep(dictOf(dict), (key) => !keys.includes(key)),
+		filterKeys(asDict(dict), (key) => !keys.includes(key)),
 	),
 
 	dig: goFunc("func(...any) (any, error)", (...path: GoValue[]) => {
@@ -118,12 +118,12 @@ export const sprigDictFunctions: FunctionFamily = {
 
 	fromJson,
 	mustFromJson,
-	toJson: forgivingJson({}),
-	mustToJson: json({}),
-	toPrettyJson: forgivingJson({ indent: "  " }),
-	mustToPrettyJson: json({ indent: "  " }),
-	toRawJson: json({ html: false }),
-	mustToRawJson: json({ html: false }),
+	toJson: lenientJson({}),
+	mustToJson: strictJson({}),
+	toPrettyJson: lenientJson({ indent: "  " }),
+	mustToPrettyJson: strictJson({ indent: "  " }),
+	toRawJson: strictJson({ html: false }),
+	mustToRawJson: strictJson({ html: false }),
 
 	typeOf: goFunc("func(any) string", typeName),
 	typeIs: goFunc("func(string, any) bool", (name: string, value: GoValue) => typeName(value) === name),
@@ -139,6 +139,6 @@ export const sprigDictFunctions: FunctionFamily = {
 function deepCopy(value: GoValue): GoValue {
 	const type = typeName(value);
 	if (type === "map[string]interface {}")
-		return new Map((entriesOf(value) ?? []).map(([key, item]) => [String(key), deepCopy(item)]));
-	return type === "[]interface {}" ? (elementsOf(value) ?? []).map(deepCopy) : value;
+		return new Map((sortedMapEntries(value) ?? []).map(([key, item]) => [String(key), deepCopy(item)]));
+	return type === "[]interface {}" ? (sliceElements(value) ?? []).map(deepCopy) : value;
 }

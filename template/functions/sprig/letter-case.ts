@@ -1,10 +1,10 @@
-import { withoutEnd, withoutEnds } from "../../../lib/text/index.ts";
+import { trimEndMatching, trimMatching } from "../../../lib/text/index.ts";
 
 /**
  * Splits a string into lowercase words, at separators and where the case changes: `HTTPServer2` becomes `http` and
  * `server2`.
  */
-export function words(text: string): string[] {
+export function splitWords(text: string): string[] {
 	return text
 		.replace(/(\p{Ll}|\d)(\p{Lu})/gu, "$1_$2")
 		.replace(/(\p{Lu})(\p{Lu}\p{Ll})/gu, "$1_$2")
@@ -18,16 +18,16 @@ export function words(text: string): string[] {
  */
 export function camelCase(text: string): string {
 	const separator = /[\s_-]/;
-	const start = withoutEnd(text, separator);
-	const middle = withoutEnds(start, separator);
-	const before = start.slice(0, start.length - middle.length);
-	const after = text.slice(start.length);
+	const withoutTrailing = trimEndMatching(text, separator);
+	const middle = trimMatching(withoutTrailing, separator);
+	const leadingSeparators = withoutTrailing.slice(0, withoutTrailing.length - middle.length);
+	const trailingSeparators = text.slice(withoutTrailing.length);
 
 	const parts = middle.split(/[\s_-]+/).map((part) => {
 		const [first = "", ...rest] = part;
 		return first.toUpperCase() + rest.join("");
 	});
-	return before + parts.join("") + after;
+	return leadingSeparators + parts.join("") + trailingSeparators;
 }
 
 /** Swaps upper and lower case. */

@@ -1,6 +1,6 @@
 import { anyType, type GoValue, goFunc, goSlice, rawOf, sliceOf } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
-import { asAny, sliceTypeOf, textOf } from "../values.ts";
+import { asAny, sliceTypeOf, stringValue } from "../values.ts";
 import { countValue, deepEqual, isEmpty, kindText, listValue } from "./convert.ts";
 
 type List = readonly GoValue[];
@@ -9,12 +9,12 @@ type List = readonly GoValue[];
  * Registers a function under its plain name and under the prefix `must`. In sprig, the plain variant panics and the
  * `must` variant returns an error; here both fail in the same way.
  */
-function both(name: string, signature: string, call: (...raw: never[]) => unknown): FunctionFamily {
-	const made = goFunc(signature, call);
-	return { [name]: made, [`must${name[0]?.toUpperCase()}${name.slice(1)}`]: made };
+function withMustVariant(name: string, signature: string, call: (...raw: never[]) => unknown): FunctionFamily {
+	const goFunction = goFunc(signature, call);
+	return { [name]: goFunction, [`must${name[0]?.toUpperCase()}${name.slice(1)}`]: goFunction };
 }
 
-const end = (what: string, pick: (list: List) => GoValue | undefined) => (list: GoValue) =>
+const elementPicker = (what: string, pick: (list: List) => GoValue | undefined) => (list: GoValue) =>
 	asAny(pick(listValue(list, `find ${what}`)));
 
 const append = (list: GoValue, value: GoValue) => [...listValue(list, "push"), value];
@@ -23,36 +23,36 @@ const append = (list: GoValue, value: GoValue) => [...listValue(list, "push"), v
 export const sprigListFunctions: FunctionFamily = {
 	list: goFunc("func(...any) []any", (...values: GoValue[]) => values),
 	tuple: goFunc("func(...any) []any", (...values: GoValue[]) => values),
-	...both("append", "func(any, any) []any", append),
-	...both("push", "func(any, any) []any", append),
-	...both("prepend", "func(any, any) []any", (list: GoValue, value: GoValue) => [value, ...listValue(list, "prepend")]),
+	...withMustVariant("append", "func(any, any) []any", append),
+	...withMustVariant("push", "func(any, any) []any", append),
+	...withMustVariant("prepend", "func(any, any) []any", (list: GoValue, value: GoValue) => [value, ...listValue(list, "prepend")]),
 
-	...both(
+	...withMustVariant(
 		"first",
 		"func(any) any",
-		end("first", (list) => list[0]),
+		elementPicker("first", (list) => list[0]),
 	),
-	...both(
+	...withMustVariant(
 		"last",
 		"func(any) any",
-		end("last", (list) => list.at(-1)),
+		elementPicker("last", (list) => list.at(-1)),
 	),
 
-	...both("rest", "func(any) []any", (list: GoValue) => orNil(listValue(list, "find rest"), (items) => items.slice(1))),
-	...both("initial", "func(any) []any", (list: GoValue) =>
-		orNil(listValue(list, "find initial"), (items) => items.slice(0, -1)),
+	...withMustVariant("rest", "func(any) []any", (list: GoValue) => partOrNil(listValue(list, "find rest"), (items) => items.slice(1))),
+	...withMustVariant("initial", "func(any) []any", (list: GoValue) =>
+		partOrNil(listValue(list, "find initial"), (items) => items.slice(0, -1)),
 	),
-	...both("reverse", "func(any) []any", (list: GoValue) => listValue(list, "find reverse").reverse()),
-	...both("uniq", "func(any) []any", (list: GoValue) => unique(listValue(list, "find uniq"))),
-	...both("compact", "func(any) []any", (list: GoValue) => listValue(list, "compact").filter((item) => !isEmpty(item))),
-	...both("without", "func(any, ...any) []any", (list: GoValue, ...omitted: GoValue[]) =>
+	...withMustVariant("reverse", "func(any) []any", (list: GoValue) => listValue(list, "find reverse").reverse()),
+	...withMustVariant("uniq", "func(any) []any", (list: GoValue) => unique(listValue(list, "find uniq"))),
+	...withMustVariant("compact", "func(any) []any", (list: GoValue) => listValue(list, "compact").filter((item) => !isEmpty(item))),
+	...withMustVariant("without", "func(any, ...any) []any", (list: GoValue, ...omitted: GoValue[]) =>
 		listValue(list, "find without").filter((item) => !omitted.some((other) => deepEqual(item, other))),
 	),
-	...both("has", "func(any, any) bool", (wanted: GoValue, list: GoValue) =>
+	...withMustVariant("has", "func(any, any) bool", (wanted: GoValue, list: GoValue) =>
 		list === null ? false : listValue(list, "find has").some((item) => deepEqual(item, wanted)),
 	),
 
-	...both("slice", "func(any, ...any) any", (list: GoValue, ...bounds: GoValue[]) => {
+	...withMustVariant("slice", "func(any, ...any) any", (list: GoValue, ...bounds: GoValue[]) => {
 		const { length } = listValue(list, "slice");
 		if (length === 0) return null;
 
@@ -61,7 +61,7 @@ export const sprigListFunctions: FunctionFamily = {
 		return goSlice(sliceTypeOf(list)?.elem ?? anyType, (rawOf(list) as readonly unknown[]).slice(from, to));
 	}),
 
-	...both("chunk", "func(int, any) any", (size: number, list: GoValue) => {
+	...withMustVariant("chunk", "func(int, any) any", (size: number, list: GoValue) => {
 		const items = listValue(list, "chunk");
 		const chunks: List[] = [];
 		if (size < 1) throw new Error("runtime error: makeslice: len out of range");
@@ -84,8 +84,8 @@ export const sprigListFunctions: FunctionFamily = {
 	}),
 
 	empty: goFunc("func(any) bool", isEmpty),
-	default: goFunc("func(any, ...any) any", (otherwise: GoValue, ...given: GoValue[]) =>
-		isEmpty(given[0]) ? otherwise : asAny(given[0]),
+	default: goFunc("func(any, ...any) any", (fallback: GoValue, ...given: GoValue[]) =>
+		isEmpty(given[0]) ? fallback : asAny(given[0]),
 	),
 	coalesce: goFunc("func(...any) any", (...values: GoValue[]) => asAny(values.find((value) => !isEmpty(value)))),
 	all: goFunc("func(...any) bool", (...values: GoValue[]) => values.every((value) => !isEmpty(value))),
@@ -98,12 +98,12 @@ export const sprigListFunctions: FunctionFamily = {
 	kindOf: goFunc("func(any) string", kindText),
 	kindIs: goFunc("func(string, any) bool", (kind: string, value: GoValue) => kindText(value) === kind),
 	fail: goFunc("func(string) (string, error)", (message: string) => {
-		throw new Error(textOf(message));
+		throw new Error(stringValue(message));
 	}),
 };
 
 /** Returns `part(items)`, or nil if the list is empty, as sprig does. */
-function orNil(items: List, part: (items: List) => List): List | undefined {
+function partOrNil(items: List, part: (items: List) => List): List | undefined {
 	return items.length === 0 ? undefined : part(items);
 }
 

@@ -52,7 +52,7 @@ const patterns: Readonly<Record<string, readonly string[]>> = {
 
 const consonants = "bcdfghjklmnpqrstvwxyz";
 const letters = `AEIOUaeiou${consonants.toUpperCase()}${consonants}`;
-const classes: Readonly<Record<string, string>> = {
+const characterClasses: Readonly<Record<string, string>> = {
 	V: "AEIOU",
 	C: consonants.toUpperCase(),
 	v: "aeiou",
@@ -70,26 +70,26 @@ function derivePassword(counter: number, kind: string, password: string, user: s
 	const choices = Object.hasOwn(patterns, kind) ? patterns[kind] : undefined;
 	if (choices === undefined) return `cannot find password template ${kind}`;
 
-	const salt = Buffer.concat([Buffer.from(scope), counted(user)]);
+	const salt = Buffer.concat([Buffer.from(scope), lengthPrefixed(user)]);
 	const key = scryptSync(bytesOfText(password), salt, 64, { N: 32_768, r: 8, p: 2, maxmem: 128 * 1024 * 1024 });
-	const message = Buffer.concat([Buffer.from(scope), counted(site), unsigned32(counter)]);
+	const message = Buffer.concat([Buffer.from(scope), lengthPrefixed(site), encodeUint32(counter)]);
 	const seed = createHmac("sha256", key).update(message).digest();
 
 	const pattern = choices[(seed[0] ?? 0) % choices.length] ?? "";
 	return [...pattern]
-		.map((one, position) => {
-			const characters = classes[one] ?? "";
+		.map((classLetter, position) => {
+			const characters = characterClasses[classLetter] ?? "";
 			return characters[(seed[position + 1] ?? 0) % characters.length];
 		})
 		.join("");
 }
 
-function counted(text: string): Buffer {
+function lengthPrefixed(text: string): Buffer {
 	const bytes = bytesOfText(text);
-	return Buffer.concat([unsigned32(bytes.length), bytes]);
+	return Buffer.concat([encodeUint32(bytes.length), bytes]);
 }
 
-function unsigned32(value: number): Buffer {
+function encodeUint32(value: number): Buffer {
 	const bytes = Buffer.alloc(4);
 	bytes.writeUInt32BE(value);
 	return bytes;

@@ -15,13 +15,13 @@ export function newPrivateKey(kind: string): string {
 	switch (kind) {
 		case "":
 		case "rsa":
-			return pemOf(generateKeyPairSync("rsa", { modulusLength: 4096 }).privateKey);
+			return exportPrivateKeyPem(generateKeyPairSync("rsa", { modulusLength: 4096 }).privateKey);
 		case "dsa":
-			return pemOf(generateKeyPairSync("dsa", { modulusLength: 2048, divisorLength: 256 }).privateKey);
+			return exportPrivateKeyPem(generateKeyPairSync("dsa", { modulusLength: 2048, divisorLength: 256 }).privateKey);
 		case "ecdsa":
-			return pemOf(generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey);
+			return exportPrivateKeyPem(generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey);
 		case "ed25519":
-			return pemOf(generateKeyPairSync("ed25519").privateKey);
+			return exportPrivateKeyPem(generateKeyPairSync("ed25519").privateKey);
 		default:
 			return `Unknown type ${kind}`;
 	}
@@ -33,7 +33,7 @@ export function newCertificateKey(): KeyObject {
 }
 
 /** Parses a private key in PEM. If the input is not a private key, the error says what it contains instead. */
-export function privateKeyOf(pem: string): KeyObject {
+export function parsePrivateKeyPem(pem: string): KeyObject {
 	const type = /-----BEGIN ([A-Z0-9 ]+)-----/.exec(pem)?.[1];
 	if (type === undefined) throw new Error("no PEM data in input");
 	if (!type.endsWith("PRIVATE KEY")) throw new Error(`no private key data in PEM block of type ${type}`);
@@ -46,12 +46,12 @@ export function privateKeyOf(pem: string): KeyObject {
 }
 
 /** Encodes a private key as PEM, in the usual format for its key type. */
-export function pemOf(key: KeyObject): string {
+export function exportPrivateKeyPem(key: KeyObject): string {
 	const { asymmetricKeyType } = key;
 	const type = asymmetricKeyType === "rsa" ? "pkcs1" : asymmetricKeyType === "ec" ? "sec1" : "pkcs8";
 	return String(key.export({ type, format: "pem" } as KeyExportOptions<"pem">));
 }
 
-export function publicKeyOf(key: KeyObject): KeyObject {
+export function derivePublicKey(key: KeyObject): KeyObject {
 	return createPublicKey(key);
 }

@@ -21,8 +21,8 @@ const versionType = structType(
 		Prerelease: goMethod("func() string", ({ prerelease }: Version) => prerelease),
 		Metadata: goMethod("func() string", ({ metadata }: Version) => metadata),
 		Original: goMethod("func() string", ({ original }: Version) => original),
-		String: goMethod("func() string", versionText),
-		MarshalJSON: goMethod("func() string", (version: Version) => JSON.stringify(versionText(version))),
+		String: goMethod("func() string", formatVersion),
+		MarshalJSON: goMethod("func() string", (version: Version) => JSON.stringify(formatVersion(version))),
 	},
 );
 
@@ -50,7 +50,7 @@ function parseVersion(text: string): Version {
 	};
 }
 
-function versionText({ numbers, prerelease, metadata }: Version): string {
+function formatVersion({ numbers, prerelease, metadata }: Version): string {
 	return numbers.join(".") + (prerelease === "" ? "" : `-${prerelease}`) + (metadata === "" ? "" : `+${metadata}`);
 }
 
@@ -94,21 +94,21 @@ function satisfies(version: Version, constraint: string): boolean {
 			.filter((part) => part !== "");
 
 		if (parts.length === 0) throw new Error(`improper constraint: ${constraint}`);
-		return parts.every((part) => holds(version, part, constraint));
+		return parts.every((part) => satisfiesPart(version, part, constraint));
 	});
 }
 
-function holds(version: Version, part: string, constraint: string): boolean {
+function satisfiesPart(version: Version, part: string, constraint: string): boolean {
 	const match = /^(==|!=|>=|=>|<=|=<|~>|=|>|<|~|\^)?v?(.*)$/.exec(part);
 	const operator = match?.[1] ?? "";
 	const operand = match?.[2] ?? "";
-	const wild = operand.replace(/(?:^|\.)[xX*](?:\.[xX*])*$/, "");
-	const isOnlyWildcards = wild === "" && operand !== "";
+	const withoutWildcards = operand.replace(/(?:^|\.)[xX*](?:\.[xX*])*$/, "");
+	const isOnlyWildcards = withoutWildcards === "" && operand !== "";
 	if (isOnlyWildcards) return version.prerelease === "" && operator !== "!=";
 
 	let wanted: Version;
 	try {
-		wanted = parseVersion(wild);
+		wanted = parseVersion(withoutWildcards);
 	} catch {
 		throw new Error(`improper constraint: ${constraint}`);
 	}
@@ -117,10 +117,10 @@ function holds(version: Version, part: string, constraint: string): boolean {
 	if (version.prerelease !== "" && wanted.prerelease === "") return false;
 
 	const order = compareVersions(version, wanted);
-	const same = (count: number) => wanted.numbers.slice(0, count).every((number, at) => version.numbers[at] === number);
+	const matchesFirst = (count: number) => wanted.numbers.slice(0, count).every((number, at) => version.numbers[at] === number);
 	switch (operator) {
 		case ">":
-			return wanted.written < 3 ? order > 0 && !same(wanted.written) : order > 0;
+			return wanted.written < 3 ? order > 0 && !matchesFirst(wanted.written) : order > 0;
 		case "<":
 			return order < 0;
 		case ">=":
@@ -128,16 +128,16 @@ function holds(version: Version, part: string, constraint: string): boolean {
 			return order >= 0;
 		case "<=":
 		case "=<":
-			return order <= 0 || (wanted.written < 3 && same(wanted.written));
+			return order <= 0 || (wanted.written < 3 && matchesFirst(wanted.written));
 		case "!=":
-			return wanted.written < 3 ? !same(wanted.written) : order !== 0;
+			return wanted.written < 3 ? !matchesFirst(wanted.written) : order !== 0;
 		case "~":
 		case "~>":
-			return order >= 0 && same(Math.min(2, wanted.written));
+			return order >= 0 && matchesFirst(Math.min(2, wanted.written));
 		case "^":
-			return order >= 0 && same(caretDigits(wanted));
+			return order >= 0 && matchesFirst(caretDigits(wanted));
 		default: // =, == or none
-			return wanted.written < 3 ? order >= 0 && same(wanted.written) : order === 0;
+			return wanted.written < 3 ? order >= 0 && matchesFirst(wanted.written) : order === 0;
 	}
 }
 

@@ -1,45 +1,45 @@
 import { createHash } from "node:crypto";
-import { withoutEnd } from "../../../lib/text/index.ts";
+import { trimEndMatching } from "../../../lib/text/index.ts";
 import { bytesOfText, type GoValue, goFunc, textOfBytes } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
 import { base64, decodeBase64, hashHex } from "../encoding.ts";
 import { jsonString } from "../json.ts";
 import { mapRunes, splitText, titleCase, trimSet, trimSpace } from "../text.ts";
 import { textList, textValue } from "./convert.ts";
-import { camelCase, swapCase, words } from "./letter-case.ts";
+import { camelCase, swapCase, splitWords } from "./letter-case.ts";
 import { wrapText } from "./wrap.ts";
 
-const text1 = "func(string) string";
-const text2 = "func(string, string) string";
+const unarySignature = "func(string) string";
+const binarySignature = "func(string, string) string";
 
 /** Functions for strings. */
 export const stringFunctions: FunctionFamily = {
 	hello: goFunc("func() string", () => "Hello!"),
-	upper: goFunc(text1, (text: string) => mapRunes(text, (rune) => rune.toUpperCase())),
-	lower: goFunc(text1, (text: string) => mapRunes(text, (rune) => rune.toLowerCase())),
-	title: goFunc(text1, titleCase),
-	untitle: goFunc(text1, (text: string) => text.replace(/(^|\s)(\S)/g, (_, gap, letter) => gap + letter.toLowerCase())),
-	swapcase: goFunc(text1, swapCase),
-	camelcase: goFunc(text1, camelCase),
-	snakecase: goFunc(text1, (text: string) => words(text).join("_")),
-	kebabcase: goFunc(text1, (text: string) => words(text).join("-")),
-	initials: goFunc(text1, (text: string) => (text.match(/(?<=^|\s)\S/gu) ?? []).join("")),
+	upper: goFunc(unarySignature, (text: string) => mapRunes(text, (rune) => rune.toUpperCase())),
+	lower: goFunc(unarySignature, (text: string) => mapRunes(text, (rune) => rune.toLowerCase())),
+	title: goFunc(unarySignature, titleCase),
+	untitle: goFunc(unarySignature, (text: string) => text.replace(/(^|\s)(\S)/g, (_, gap, letter) => gap + letter.toLowerCase())),
+	swapcase: goFunc(unarySignature, swapCase),
+	camelcase: goFunc(unarySignature, camelCase),
+	snakecase: goFunc(unarySignature, (text: string) => splitWords(text).join("_")),
+	kebabcase: goFunc(unarySignature, (text: string) => splitWords(text).join("-")),
+	initials: goFunc(unarySignature, (text: string) => (text.match(/(?<=^|\s)\S/gu) ?? []).join("")),
 
-	nospace: goFunc(text1, (text: string) => text.replace(/\s+/g, "")),
-	trim: goFunc(text1, trimSpace),
-	trimAll: goFunc(text2, (cutset: string, text: string) => trimSet(text, cutset)),
-	trimall: goFunc(text2, (cutset: string, text: string) => trimSet(text, cutset)),
-	trimPrefix: goFunc(text2, (prefix: string, text: string) =>
+	nospace: goFunc(unarySignature, (text: string) => text.replace(/\s+/g, "")),
+	trim: goFunc(unarySignature, trimSpace),
+	trimAll: goFunc(binarySignature, (cutset: string, text: string) => trimSet(text, cutset)),
+	trimall: goFunc(binarySignature, (cutset: string, text: string) => trimSet(text, cutset)),
+	trimPrefix: goFunc(binarySignature, (prefix: string, text: string) =>
 		text.startsWith(prefix) ? text.slice(prefix.length) : text,
 	),
-	trimSuffix: goFunc(text2, (suffix: string, text: string) =>
+	trimSuffix: goFunc(binarySignature, (suffix: string, text: string) =>
 		suffix !== "" && text.endsWith(suffix) ? text.slice(0, -suffix.length) : text,
 	),
 
 	contains: goFunc("func(string, string) bool", (part: string, text: string) => text.includes(part)),
 	hasPrefix: goFunc("func(string, string) bool", (prefix: string, text: string) => text.startsWith(prefix)),
 	hasSuffix: goFunc("func(string, string) bool", (suffix: string, text: string) => text.endsWith(suffix)),
-	repeat: goFunc("func(int, string) string", (count: number, text: string) => text.repeat(notNegative(count))),
+	repeat: goFunc("func(int, string) string", (count: number, text: string) => text.repeat(checkRepeatCount(count))),
 	replace: goFunc("func(string, string, string) string", (from: string, to: string, text: string) =>
 		from === "" ? to + [...text].map((rune) => rune + to).join("") : text.replaceAll(from, () => to),
 	),
@@ -53,33 +53,33 @@ export const stringFunctions: FunctionFamily = {
 		return bytes.length > count ? textOfBytes(bytes.subarray(0, count)) : text;
 	}),
 	abbrev: goFunc("func(int, string) string", (width: number, text: string) =>
-		width < 4 ? text : abbreviated(text, 0, width),
+		width < 4 ? text : abbreviate(text, 0, width),
 	),
 	abbrevboth: goFunc("func(int, int, string) string", (left: number, right: number, text: string) =>
-		right < 4 || (left > 0 && right < 7) ? text : abbreviated(text, left, right),
+		right < 4 || (left > 0 && right < 7) ? text : abbreviate(text, left, right),
 	),
 
 	wrap: goFunc("func(int, string) string", (width: number, text: string) => wrapText(text, width, "\n", false)),
 	wrapWith: goFunc("func(int, string, string) string", (width: number, newline: string, text: string) =>
 		wrapText(text, width, newline === "" ? "\n" : newline, true),
 	),
-	indent: goFunc("func(int, string) string", (spaces: number, text: string) => indented(spaces, text)),
-	nindent: goFunc("func(int, string) string", (spaces: number, text: string) => `\n${indented(spaces, text)}`),
+	indent: goFunc("func(int, string) string", (spaces: number, text: string) => indentLines(spaces, text)),
+	nindent: goFunc("func(int, string) string", (spaces: number, text: string) => `\n${indentLines(spaces, text)}`),
 	plural: goFunc("func(string, string, int) string", (one: string, many: string, count: number) =>
 		count === 1 ? one : many,
 	),
 
 	quote: goFunc("func(...any) string", (...values: GoValue[]) =>
-		present(values)
+		withoutNils(values)
 			.map((value) => jsonString(textValue(value), false))
 			.join(" "),
 	),
 	squote: goFunc("func(...any) string", (...values: GoValue[]) =>
-		present(values)
+		withoutNils(values)
 			.map((value) => `'${textValue(value)}'`)
 			.join(" "),
 	),
-	cat: goFunc("func(...any) string", (...values: GoValue[]) => present(values).map(textValue).join(" ")),
+	cat: goFunc("func(...any) string", (...values: GoValue[]) => withoutNils(values).map(textValue).join(" ")),
 	toString: goFunc("func(any) string", textValue),
 	toStrings: goFunc("func(any) []string", textList),
 
@@ -89,27 +89,27 @@ export const stringFunctions: FunctionFamily = {
 	),
 	splitList: goFunc("func(string, string) []string", (separator: string, text: string) => splitText(text, separator)),
 	split: goFunc("func(string, string) map[string]string", (separator: string, text: string) =>
-		numbered(splitText(text, separator)),
+		toNumberedMap(splitText(text, separator)),
 	),
 	splitn: goFunc("func(string, int, string) map[string]string", (separator: string, count: number, text: string) => {
 		const parts = splitText(text, separator);
 		const kept = count < 0 ? parts : parts.slice(0, Math.max(0, count - 1));
 		const rest = count > 0 && parts.length >= count ? [parts.slice(count - 1).join(separator)] : [];
-		return numbered(count < 0 ? parts : [...kept, ...rest]);
+		return toNumberedMap(count < 0 ? parts : [...kept, ...rest]);
 	}),
 
-	b64enc: goFunc(text1, base64),
-	b64dec: goFunc(text1, (text: string) => orMessage(() => decodeBase64(text))),
-	b32enc: goFunc(text1, base32),
-	b32dec: goFunc(text1, (text: string) => orMessage(() => fromBase32(text))),
+	b64enc: goFunc(unarySignature, base64),
+	b64dec: goFunc(unarySignature, (text: string) => resultOrErrorMessage(() => decodeBase64(text))),
+	b32enc: goFunc(unarySignature, toBase32),
+	b32dec: goFunc(unarySignature, (text: string) => resultOrErrorMessage(() => fromBase32(text))),
 
-	sha1sum: goFunc(text1, (text: string) => hashHex("sha1", text)),
-	sha256sum: goFunc(text1, (text: string) => hashHex("sha256", text)),
-	sha512sum: goFunc(text1, (text: string) => createHash("sha512").update(bytesOfText(text)).digest("hex")),
-	adler32sum: goFunc(text1, adler32),
+	sha1sum: goFunc(unarySignature, (text: string) => hashHex("sha1", text)),
+	sha256sum: goFunc(unarySignature, (text: string) => hashHex("sha256", text)),
+	sha512sum: goFunc(unarySignature, (text: string) => createHash("sha512").update(bytesOfText(text)).digest("hex")),
+	adler32sum: goFunc(unarySignature, adler32),
 };
 
-function present(values: readonly GoValue[]): readonly GoValue[] {
+function withoutNils(values: readonly GoValue[]): readonly GoValue[] {
 	return values.filter((value) => value !== null && value !== undefined);
 }
 
@@ -125,7 +125,7 @@ function outOfRange(bounds: string): Error {
 	return new Error(`runtime error: slice bounds out of range [${bounds}`);
 }
 
-function notNegative(count: number): number {
+function checkRepeatCount(count: number): number {
 	if (count < 0) throw new Error("strings: negative Repeat count");
 	return count;
 }
@@ -134,26 +134,26 @@ function notNegative(count: number): number {
  * Implements `AbbreviateFull` from goutils: returns a part of the string that contains `offset`, with `...` at each end
  * that was cut off.
  */
-function abbreviated(text: string, offset: number, width: number): string {
+function abbreviate(text: string, offset: number, width: number): string {
 	if (text.length <= width) return text;
 
 	const from = Math.min(offset, text.length, text.length - (width - 3));
 	if (offset === 0 || from <= 4) return `${text.slice(0, width - 3)}...`;
-	if (from + width - 3 < text.length) return `...${abbreviated(text.slice(from), 0, width - 3)}`;
+	if (from + width - 3 < text.length) return `...${abbreviate(text.slice(from), 0, width - 3)}`;
 	return `...${text.slice(text.length - (width - 3))}`;
 }
 
-function indented(spaces: number, text: string): string {
-	const blanks = " ".repeat(notNegative(spaces));
-	return blanks + text.replaceAll("\n", `\n${blanks}`);
+function indentLines(spaces: number, text: string): string {
+	const padding = " ".repeat(checkRepeatCount(spaces));
+	return padding + text.replaceAll("\n", `\n${padding}`);
 }
 
-function numbered(parts: readonly string[]): Map<string, string> {
+function toNumberedMap(parts: readonly string[]): Map<string, string> {
 	return new Map(parts.map((part, at) => [`_${at}`, part]));
 }
 
 /** Returns the result of `run`. If it throws, returns the error message instead, as sprig does. */
-function orMessage(run: () => string): string {
+function resultOrErrorMessage(run: () => string): string {
 	try {
 		return run();
 	} catch (error) {
@@ -163,7 +163,7 @@ function orMessage(run: () => string): string {
 
 const base32Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
-function base32(text: string): string {
+function toBase32(text: string): string {
 	const bits = [...bytesOfText(text)].map((byte) => byte.toString(2).padStart(8, "0")).join("");
 	const characters = (bits.match(/.{1,5}/g) ?? []).map(
 		(five) => base32Alphabet[Number.parseInt(five.padEnd(5, "0"), 2)],
@@ -173,7 +173,7 @@ function base32(text: string): string {
 
 function fromBase32(text: string): string {
 	const encoded = text.replace(/[\r\n]/g, "");
-	const digits = withoutEnd(encoded, /=/);
+	const digits = trimEndMatching(encoded, /=/);
 	if (encoded.length % 8 !== 0)
 		throw new Error(`illegal base32 data at input byte ${encoded.length - (encoded.length % 8)}`);
 

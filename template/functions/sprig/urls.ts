@@ -6,9 +6,9 @@ import { textValue } from "./convert.ts";
 /** Functions that split and join URLs. */
 export const sprigUrlFunctions: FunctionFamily = {
 	urlParse: goFunc("func(string) (map[string]any, error)", (text: string) => {
-		if (/\p{Cc}/u.test(text)) throw unparsable(text, "net/url: invalid control character in URL");
+		if (/\p{Cc}/u.test(text)) throw urlParseError(text, "net/url: invalid control character in URL");
 		if (/^[^/?#]*:/.test(text) && !/^[a-zA-Z][a-zA-Z0-9+.-]*:/.test(text)) {
-			throw unparsable(
+			throw urlParseError(
 				text,
 				/^:/.test(text) ? "missing protocol scheme" : "first path segment in URL cannot contain colon",
 			);
@@ -19,15 +19,15 @@ export const sprigUrlFunctions: FunctionFamily = {
 		if (parts === null) throw new Error(`unable to parse url: ${JSON.stringify(text)}`);
 
 		const [, scheme = "", userinfo = "", host = "", path = "", query = "", fragment = ""] = parts;
-		const opaque = scheme !== "" && !text.includes("//") && !path.startsWith("/");
+		const isOpaque = scheme !== "" && !text.includes("//") && !path.startsWith("/");
 		return new Map<string, GoValue>([
 			["scheme", scheme.toLowerCase()],
 			["host", host],
 			["hostname", host.replace(/:\d*$/, "").replace(/^\[|\]$/g, "")],
-			["path", opaque ? "" : decoded(path)],
+			["path", isOpaque ? "" : percentDecode(path)],
 			["query", query],
-			["opaque", opaque ? path : ""],
-			["fragment", decoded(fragment)],
+			["opaque", isOpaque ? path : ""],
+			["fragment", percentDecode(fragment)],
 			["userinfo", userinfo],
 		]);
 	}),
@@ -37,23 +37,23 @@ export const sprigUrlFunctions: FunctionFamily = {
 		const part = (name: string) => textValue(parts.get(name) ?? "");
 
 		const user = part("userinfo") === "" ? "" : `${part("userinfo")}@`;
-		const ca = part("host") === "" && user === "" ? "" : `//${user}${part("host")}`;
-		const slash = ca !== "" && part("path") !== "" && !part("path").startsWith("/") ? "/" : "";
+		const authority = part("host") === "" && user === "" ? "" : `//${user}${part("host")}`;
+		const slash = authority !== "" && part("path") !== "" && !part("path").startsWith("/") ? "/" : "";
 
 		return [
 			part("scheme") === "" ? "" : `${part("scheme")}:`,
-			part("opaque") || `${ca}${slash}${encodeURI(part("path"))}`,
+			part("opaque") || `${authority}${slash}${encodeURI(part("path"))}`,
 			part("query") === "" ? "" : `?${part("query")}`,
 			part("fragment") === "" ? "" : `#${part("fragment")}`,
 		].join("");
 	}),
 };
 
-function unparsable(text: string, reason: string): Error {
+function urlParseError(text: string, reason: string): Error {
 	return new Error(`unable to parse url: parse ${JSON.stringify(text)}: ${reason}`);
 }
 
-function decoded(text: string): string {
+function percentDecode(text: string): string {
 	try {
 		return decodeURIComponent(text);
 	} catch {

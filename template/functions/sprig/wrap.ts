@@ -13,10 +13,10 @@ export function wrapText(text: string, width: number, newline: string, cutWords:
 			continue;
 		}
 
-		const blank = text.slice(offset, offset + limit + 1).lastIndexOf(" ") + offset;
-		if (blank >= offset) {
-			wrapped += text.slice(offset, blank) + newline;
-			offset = blank + 1;
+		const lastSpace = text.slice(offset, offset + limit + 1).lastIndexOf(" ") + offset;
+		if (lastSpace >= offset) {
+			wrapped += text.slice(offset, lastSpace) + newline;
+			offset = lastSpace + 1;
 		} else if (cutWords) {
 			wrapped += text.slice(offset, offset + limit) + newline;
 			offset += limit;

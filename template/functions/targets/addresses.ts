@@ -17,19 +17,19 @@ const hostName =
 	/^(?=.{1,253}$)(?:[A-Za-z0-9_](?:[A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?\.)*(?!\d+\.?$)[A-Za-z0-9_-]{1,63}\.?$/;
 
 /** Validates an address and a port from the catalog for a target that accepts addresses of this `kind`. */
-export function connectionOf(kind: AddressKind, host: string, port: number): Connection {
-	const shown = JSON.stringify(host);
+export function validateEndpoint(kind: AddressKind, host: string, port: number): Connection {
+	const quotedHost = JSON.stringify(host);
 	if (!Number.isInteger(port) || port < 1 || port > 65_535)
 		return { problem: `port ${port} is not between 1 and 65535` };
 
 	const version = isIP(host);
 	if (host === "") return { problem: "it has no address" };
 	if (version === 0 && !hostName.test(host)) {
-		return { problem: `address ${shown} is neither an IP address nor a host name` };
+		return { problem: `address ${quotedHost} is neither an IP address nor a host name` };
 	}
-	if (host.includes("%")) return { problem: `address ${shown} has a zone ID, so it is only valid on one machine` };
-	if (kind === "ipv4" && version !== 4) return { problem: `address ${shown} is not an IPv4 address` };
-	if (kind === "ip" && version === 0) return { problem: `address ${shown} is not an IP address` };
+	if (host.includes("%")) return { problem: `address ${quotedHost} has a zone ID, so it is only valid on one machine` };
+	if (kind === "ipv4" && version !== 4) return { problem: `address ${quotedHost} is not an IPv4 address` };
+	if (kind === "ip" && version === 0) return { problem: `address ${quotedHost} is not an IP address` };
 
 	return { host, port };
 }

@@ -4,11 +4,11 @@
  */
 import { goFunc } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
-import { quoteOf } from "./quoting.ts";
+import { findQuoteFunction } from "./quoting.ts";
 
 export { entryFunctions } from "./entries.ts";
 
 /** Provides the template function `quoteFor`. */
 export const quoteFunctions: FunctionFamily = {
-	quoteFor: goFunc("func(string, string) (string, error)", (target: string, text: string) => quoteOf(target)(text)),
+	quoteFor: goFunc("func(string, string) (string, error)", (target: string, text: string) => findQuoteFunction(target)(text)),
 };

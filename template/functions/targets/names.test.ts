@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { anyNames, hostNames, iniNames, labels, properties, serverNames, uniqueNames, variables } from "./names.ts";
+import { anyNames, hostNames, iniNames, labelNames, propertyNames, serverNames, uniqueNames, variableNames } from "./names.ts";
 
 const written = (rule: typeof hostNames, ...names: readonly string[]) =>
 	uniqueNames(
@@ -17,9 +17,9 @@ describe("names that a target can read", () => {
 
 	it("are changed as little as possible", () => {
 		expect(written(hostNames, "my shop", ".a..b.", "-m")).toEqual(["my_shop", "_a_.b_", "_m"]);
-		expect(written(labels, "1st", "a.b")).toEqual(["_1st", "a_b"]);
-		expect(written(variables, "db/host", "1/x")).toEqual(["DB_HOST", "_1_X"]);
-		expect(written(properties, "1st", "a-b")).toEqual(["n1st", "a_b"]);
+		expect(written(labelNames, "1st", "a.b")).toEqual(["_1st", "a_b"]);
+		expect(written(variableNames, "db/host", "1/x")).toEqual(["DB_HOST", "_1_X"]);
+		expect(written(propertyNames, "1st", "a-b")).toEqual(["n1st", "a_b"]);
 		expect(written(iniNames, "a]/b=c", " a/ b")).toEqual(["a_/b_c", "_a/_b"]);
 	});
 

@@ -28,17 +28,17 @@ export const hostNames: NameRule = {
 export const serverNames: NameRule = { replaced: /[^A-Za-z0-9_.:-]|^[.:-]/g, lengthMax };
 
 /** Names of labels: letters, digits and `_`. */
-export const labels: NameRule = { replaced: /[^A-Za-z0-9_]|^(?=[0-9])/g, lengthMax };
+export const labelNames: NameRule = { replaced: /[^A-Za-z0-9_]|^(?=[0-9])/g, lengthMax };
 
 /** Names of properties in a declaration for F5's AS3. */
-export const properties: NameRule = {
+export const propertyNames: NameRule = {
 	prepare: (name) => (/^[A-Za-z]/.test(name) ? name : `n${name}`),
 	replaced: /[^A-Za-z0-9_]/g,
 	lengthMax: 64,
 };
 
 /** Names of environment variables, in upper case. */
-export const variables: NameRule = {
+export const variableNames: NameRule = {
 	prepare: (name) => name.replace(/[^A-Za-z0-9]+/g, "_").toUpperCase(),
 	replaced: /^(?=[0-9])/g,
 	lengthMax: 1_000,
@@ -59,23 +59,23 @@ export const anyNames: NameRule = { replaced: /(?!)/g, lengthMax: Number.POSITIV
  */
 function safeName(rule: NameRule, name: string): string {
 	const replaced = (rule.prepare?.(name) ?? name).replace(rule.replaced, "_");
-	if (rule !== anyNames && !/[\p{L}\p{N}]/u.test(replaced)) return `n${hashOf(name)}`;
-	return replaced.length <= rule.lengthMax ? replaced : `${replaced.slice(0, rule.lengthMax - 9)}_${hashOf(name)}`;
+	if (rule !== anyNames && !/[\p{L}\p{N}]/u.test(replaced)) return `n${shortHash(name)}`;
+	return replaced.length <= rule.lengthMax ? replaced : `${replaced.slice(0, rule.lengthMax - 9)}_${shortHash(name)}`;
 }
 
-function hashOf(text: string): string {
+function shortHash(text: string): string {
 	return createHash("sha256").update(text).digest("hex").slice(0, 8);
 }
 
 /** A name to write, and a suffix that distinguishes it from other entries with the same name. */
-export interface Named {
+export interface NameRequest {
 	readonly name: string;
 	/** Appended to the name if another entry has the same name. */
 	readonly distinction?: string;
 }
 
 /** The name under which an entry is written. */
-export interface Written {
+export interface AssignedName {
 	readonly safe: string;
 	/** Whether another entry had already taken the preferred name. */
 	readonly clashes: boolean;
@@ -85,38 +85,38 @@ export interface Written {
  * Returns a unique safe name for each entry. Names that need no change are assigned first, and among them the lowercase
  * ones, so that a new entry with an unusual name never causes an existing one to be renamed.
  */
-export function uniqueNames(rule: NameRule, entries: readonly Named[]): readonly Written[] {
+export function uniqueNames(rule: NameRule, entries: readonly NameRequest[]): readonly AssignedName[] {
 	if (rule === anyNames) return entries.map(({ name }) => ({ safe: name, clashes: false }));
 
-	const wanted = entries.map(({ name }) => safeName(rule, name));
+	const preferred = entries.map(({ name }) => safeName(rule, name));
 	const rank = (at: number) => {
 		const name = entries[at]?.name ?? "";
-		if (wanted[at] !== name) return 2;
+		if (preferred[at] !== name) return 2;
 		return name === name.toLowerCase() ? 0 : 1;
 	};
 
 	const taken = new Set<string>();
-	const take = (name: string) => {
+	const tryClaim = (name: string) => {
 		const key = rule.same?.(name) ?? name;
 		if (taken.has(key)) return false;
 		taken.add(key);
 		return true;
 	};
 
-	const written: Written[] = [];
+	const assigned: AssignedName[] = [];
 	const order = entries.map((_, at) => at).sort((a, b) => rank(a) - rank(b) || a - b);
 	for (const at of order) {
-		const { name, distinction = "" } = entries[at] as Named;
-		let safe = wanted[at] ?? "";
-		const clashes = !take(safe);
+		const { name, distinction = "" } = entries[at] as NameRequest;
+		let safe = preferred[at] ?? "";
+		const clashes = !tryClaim(safe);
 		if (clashes) {
-			const first = distinction === "" ? hashOf(name) : distinction;
+			const suffix = distinction === "" ? shortHash(name) : distinction;
 			const stem = safe;
-			safe = safeName(rule, `${stem}-${first}`);
-			for (let more = 2; !take(safe); more++) safe = safeName(rule, `${stem}-${hashOf(`${name} ${first} ${more}`)}`);
+			safe = safeName(rule, `${stem}-${suffix}`);
+			for (let attempt = 2; !tryClaim(safe); attempt++) safe = safeName(rule, `${stem}-${shortHash(`${name} ${suffix} ${attempt}`)}`);
 		}
-		written[at] = { safe, clashes };
+		assigned[at] = { safe, clashes };
 	}
 
-	return written;
+	return assigned;
 }

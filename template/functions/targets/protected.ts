@@ -8,12 +8,12 @@ import {
 import type { FunctionContext } from "../context.ts";
 
 /** Returns the protection that an instance's route requires. Test fixtures may omit fields. */
-function protectionOf({ ServiceMeta, Tags }: Partial<ServiceInstanceRecord>) {
+function instanceProtection({ ServiceMeta, Tags }: Partial<ServiceInstanceRecord>) {
 	return routeProtection(ServiceMeta ?? {}, Tags ?? []);
 }
 
 export function hasRoute(instance: ServiceInstanceRecord): boolean {
-	return protectionOf(instance).kind !== "none";
+	return instanceProtection(instance).kind !== "none";
 }
 
 /**
@@ -25,12 +25,12 @@ export function mayServe(
 	data: FunctionContext["data"],
 	onRefused: (reason: string) => void,
 ): boolean {
-	const own = protectionOf(instance);
-	if (own.kind === "none") return true;
+	const protection = instanceProtection(instance);
+	if (protection.kind === "none") return true;
 
 	const remedy = "which this file cannot enforce; serve it with disco-template balancer or disco-edge";
-	if (own.kind === "protected") {
-		onRefused(`its route requires protection (${own.cause}), ${remedy}`);
+	if (protection.kind === "protected") {
+		onRefused(`its route requires protection (${protection.cause}), ${remedy}`);
 		return false;
 	}
 

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { parseEnv } from "node:util";
 import { describe, expect, it } from "vitest";
 import { parse as parseYaml } from "yaml";
-import { quoteOf, quotes } from "./quoting.ts";
+import { findQuoteFunction, quotes } from "./quoting.ts";
 
 const texts = [
 	...[
@@ -40,13 +40,13 @@ const readers: Readonly<Record<string, (quoted: string) => unknown>> = {
 describe("quoteFor", () => {
 	for (const [target, read] of Object.entries(readers)) {
 		it(`${target} reads every text as it was`, () => {
-			for (const text of texts) expect(read(quoteOf(target)(text)), text).toBe(text);
+			for (const text of texts) expect(read(findQuoteFunction(target)(text)), text).toBe(text);
 		});
 	}
 
 	it("never starts another line in formats in which a line ends a value", () => {
 		for (const target of ["haproxy", "ini", "systemd", "compose", "prometheus", "zone"]) {
-			for (const text of [...texts, "a\r\nb", "a\nb"]) expect(quoteOf(target)(text)).not.toContain("\n");
+			for (const text of [...texts, "a\r\nb", "a\nb"]) expect(findQuoteFunction(target)(text)).not.toContain("\n");
 		}
 	});
 
@@ -60,7 +60,7 @@ describe("quoteFor", () => {
 		["prometheus", 'a "b" \\ \n', '"a \\"b\\" \\\\ \\n"'],
 		["zone", 'a "b" é', '"a \\"b\\" \\195\\169"'],
 		["zone", "x".repeat(256), `"${"x".repeat(255)}" "x"`],
-	])("%s: %j", (target, text, wanted) => expect(quoteOf(target)(text)).toBe(wanted));
+	])("%s: %j", (target, text, wanted) => expect(findQuoteFunction(target)(text)).toBe(wanted));
 
 	it("refuses values that a target cannot represent", () => {
 		expect(() => quotes.docker("a\nb")).toThrow("line breaks");
@@ -68,6 +68,6 @@ describe("quoteFor", () => {
 		for (const target of ["ini", "compose", "dotenv", "docker"] as const) {
 			expect(() => quotes[target]("a\udcff")).toThrow("not UTF-8 text");
 		}
-		expect(() => quoteOf("word")).toThrow('unknown target "word"; valid targets are compose, docker');
+		expect(() => findQuoteFunction("word")).toThrow('unknown target "word"; valid targets are compose, docker');
 	});
 });

@@ -11,7 +11,7 @@ const lineBreaks = /\r\n|(?!\t)[\p{Cc}\u2028\u2029]/gu;
  * Returns a function that wraps a string in double quotes and puts a backslash before each character that `special`
  * matches. `letters` maps control characters to their escape letters.
  */
-function quoted(special: RegExp, letters: Readonly<Record<string, string>> = {}): Quote {
+function doubleQuoter(special: RegExp, letters: Readonly<Record<string, string>> = {}): Quote {
 	return (text) => {
 		const escaped = text.replaceAll("\0", "").replace(special, (character) => `\\${letters[character] ?? character}`);
 		return `"${escaped}"`;
@@ -24,36 +24,36 @@ const nginxDollar = ["$", "{dollar}"].join("");
 /** Quoting functions by target. Each is tested with the target's own program or parser. */
 export const quotes = {
 	/** An argument in HAProxy's configuration file. */
-	haproxy: quoted(/["\\$\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" }),
+	haproxy: doubleQuoter(/["\\$\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" }),
 	/**
 	 * An argument in nginx's configuration file. nginx cannot escape a dollar sign, so the file must contain
 	 * `geo $dollar { default "$"; }`.
 	 */
-	nginx: (text) => quoted(/["\\]/g)(text).replaceAll("$", () => nginxDollar),
+	nginx: (text) => doubleQuoter(/["\\]/g)(text).replaceAll("$", () => nginxDollar),
 	/** A value in an INI file: one line without quotes, because most programs would keep the quotes. */
-	ini: (text) => textOnly(text).replaceAll("\0", "").replace(lineBreaks, " ").trim(),
-	yaml: yamlText,
+	ini: (text) => requireUtf8(text).replaceAll("\0", "").replace(lineBreaks, " ").trim(),
+	yaml: quoteYaml,
 	json: (text) => jsonString(text, false),
 	/** A word in a shell command; systemd's `EnvironmentFile` has the same syntax. */
-	shell: quoted(/["\\$`]/g),
+	shell: doubleQuoter(/["\\$`]/g),
 	/** A value in a systemd unit file, for example after `Environment=`. */
 	systemd: (text) =>
-		quoted(/["\\\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" })(text)
+		doubleQuoter(/["\\\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" })(text)
 			.replaceAll("%", "%%")
 			.replace(/\p{Cc}/gu, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`),
 	dotenv,
 	/** A value in a Docker Compose env file. */
-	compose: (text) => quoted(/["\\$\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" })(textOnly(text)),
-	docker: dockerText,
+	compose: (text) => doubleQuoter(/["\\$\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" })(requireUtf8(text)),
+	docker: formatDockerValue,
 	/** A label value in the Prometheus text format or in PromQL. */
-	prometheus: quoted(/["\\\n]/g, { "\n": "n" }),
-	zone: zoneText,
+	prometheus: doubleQuoter(/["\\\n]/g, { "\n": "n" }),
+	zone: quoteTxtRecord,
 } as const satisfies Readonly<Record<string, Quote>>;
 
 export type QuoteTarget = keyof typeof quotes;
 
 /** Returns the quoting function of a target; throws if the target is unknown. */
-export function quoteOf(target: string): Quote {
+export function findQuoteFunction(target: string): Quote {
 	if (Object.hasOwn(quotes, target)) return quotes[target as QuoteTarget];
 	throw new Error(
 		`unknown target ${JSON.stringify(target)}; valid targets are ${Object.keys(quotes).sort().join(", ")}`,
@@ -64,7 +64,7 @@ export function quoteOf(target: string): Quote {
  * Quotes a string for YAML. YAML supports all of JSON's escapes, but also requires unprintable characters to be
  * escaped.
  */
-function yamlText(text: string): string {
+function quoteYaml(text: string): string {
 	return jsonString(text, false).replace(
 		/[\p{Cc}\ufeff\ufffe\uffff]/gu,
 		(character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
@@ -76,7 +76,7 @@ function yamlText(text: string): string {
  * quote that the value does not contain.
  */
 function dotenv(text: string): string {
-	const plain = textOnly(text).replaceAll("\0", "");
+	const plain = requireUtf8(text).replaceAll("\0", "");
 	if (plain.includes("\r")) throw new Error("a value in an env file cannot contain a carriage return");
 
 	if (!plain.includes("'")) return `'${plain}'`;
@@ -86,22 +86,22 @@ function dotenv(text: string): string {
 }
 
 /** Writes a value for `docker run --env-file`, which reads the rest of the line unchanged. */
-function dockerText(text: string): string {
+function formatDockerValue(text: string): string {
 	if (/[\n\r\0]/.test(text)) throw new Error("a value for docker run --env-file cannot contain line breaks");
-	return textOnly(text);
+	return requireUtf8(text);
 }
 
 /**
  * Returns the string unchanged. Throws if it is not valid UTF-8, because one such value makes many programs reject the
  * whole file.
  */
-function textOnly(text: string): string {
+function requireUtf8(text: string): string {
 	if (wellFormed(text) === text) return text;
 	throw new Error("the value is not UTF-8 text");
 }
 
 /** Formats a value as the strings of a TXT record in a zone file, with at most 255 bytes each. */
-function zoneText(text: string): string {
+function quoteTxtRecord(text: string): string {
 	const bytes = bytesOfText(text);
 	const strings: string[] = [];
 

@@ -1,5 +1,5 @@
 import type { AddressKind } from "./addresses.ts";
-import { anyNames, hostNames, iniNames, labels, type NameRule, properties, serverNames, variables } from "./names.ts";
+import { anyNames, hostNames, iniNames, labelNames, type NameRule, propertyNames, serverNames, variableNames } from "./names.ts";
 import type { QuoteTarget } from "./quoting.ts";
 
 /** The rules for writing names, addresses and values for one target program or file format. */
@@ -25,18 +25,18 @@ export interface Target {
 	readonly serves?: true;
 }
 
-const all = (rule: NameRule) => ({ services: rule, instances: rule, keys: rule });
+const forAllNames = (rule: NameRule) => ({ services: rule, instances: rule, keys: rule });
 const proxy = { services: hostNames, instances: anyNames, keys: hostNames, serves: true } as const;
-const environment: Target = { ...all(variables), address: "host", omitsClashes: true };
-const document: Target = { ...all(anyNames), address: "host", omitsClashes: true, nests: true };
+const environment: Target = { ...forAllNames(variableNames), address: "host", omitsClashes: true };
+const document: Target = { ...forAllNames(anyNames), address: "host", omitsClashes: true, nests: true };
 
 const targets: Readonly<Record<string, Target>> = {
 	haproxy: { ...proxy, instances: serverNames, address: "host" },
 	nginx: { ...proxy, address: "resolved" },
 	iptables: { ...proxy, address: "ipv4" },
 	nftables: { ...proxy, address: "ipv4" },
-	f5: { services: properties, instances: serverNames, keys: properties, address: "ip", serves: true },
-	prometheus: { services: anyNames, instances: anyNames, keys: labels, address: "host" },
+	f5: { services: propertyNames, instances: serverNames, keys: propertyNames, address: "ip", serves: true },
+	prometheus: { services: anyNames, instances: anyNames, keys: labelNames, address: "host" },
 	dotenv: { ...environment, quote: "dotenv" },
 	compose: { ...environment, quote: "compose" },
 	docker: { ...environment, quote: "docker" },
@@ -47,10 +47,10 @@ const targets: Readonly<Record<string, Target>> = {
 };
 
 /** The rules for which each changed name is logged as a warning, because they rarely change a name. */
-export const reported: ReadonlySet<NameRule> = new Set([hostNames, serverNames, iniNames]);
+export const rulesThatWarn: ReadonlySet<NameRule> = new Set([hostNames, serverNames, iniNames]);
 
 /** Returns the rules of a target; throws if the target is unknown. */
-export function targetOf(name: string): Target {
+export function findTarget(name: string): Target {
 	const target = Object.hasOwn(targets, name) ? targets[name] : undefined;
 	if (target !== undefined) return target;
 	throw new Error(

@@ -11,46 +11,46 @@ export function formatFloat(value: number, verb: FloatVerb, precision: number | 
 	if (!Number.isFinite(value)) return value > 0 ? "+Inf" : "-Inf";
 
 	const sign = value < 0 || Object.is(value, -0) ? "-" : "";
-	const size = Math.abs(value);
-	if (verb === "b") return sign + formatBinary(size);
-	if (verb === "x") return sign + formatHex(size, precision);
-	return sign + formatDecimal(size, verb, precision);
+	const magnitude = Math.abs(value);
+	if (verb === "b") return sign + formatBinary(magnitude);
+	if (verb === "x") return sign + formatHex(magnitude, precision);
+	return sign + formatDecimal(magnitude, verb, precision);
 }
 
 /** The number 0.DIGITS * 10^point, without trailing zeros. `digits` is empty for 0. */
 type Decimal = { readonly digits: string; readonly point: number };
 
-function formatDecimal(size: number, verb: "e" | "f" | "g", precision: number | undefined): string {
+function formatDecimal(magnitude: number, verb: "e" | "f" | "g", precision: number | undefined): string {
 	if (precision === undefined) {
 		// In this range, JavaScript produces the same digits as Go and uses no exponent either.
-		if (verb !== "e" && size >= 1e-4 && size < 1e6) return String(size);
+		if (verb !== "e" && magnitude >= 1e-4 && magnitude < 1e6) return String(magnitude);
 
-		const decimal = shortest(size);
+		const decimal = shortestDecimal(magnitude);
 		const count = decimal.digits.length;
-		if (verb === "f") return fixed(decimal, Math.max(count - decimal.point, 0));
-		if (verb === "e") return exponential(decimal, Math.max(count - 1, 0));
+		if (verb === "f") return formatFixed(decimal, Math.max(count - decimal.point, 0));
+		if (verb === "e") return formatExponential(decimal, Math.max(count - 1, 0));
 
 		// As in strconv, the shortest form chooses between the two notations as if the precision were 6.
 		const exponent = decimal.point - 1;
-		if (count > 0 && (exponent < -4 || exponent >= 6)) return exponential(decimal, count - 1);
-		return fixed(decimal, Math.max(count - decimal.point, 0));
+		if (count > 0 && (exponent < -4 || exponent >= 6)) return formatExponential(decimal, count - 1);
+		return formatFixed(decimal, Math.max(count - decimal.point, 0));
 	}
 
-	const all = exact(size);
-	if (verb === "f") return fixed(rounded(all, all.point + precision), precision);
-	if (verb === "e") return exponential(rounded(all, precision + 1), precision);
+	const allDigits = exactDecimal(magnitude);
+	if (verb === "f") return formatFixed(roundDigits(allDigits, allDigits.point + precision), precision);
+	if (verb === "e") return formatExponential(roundDigits(allDigits, precision + 1), precision);
 
-	const wanted = precision === 0 ? 1 : precision;
-	const decimal = rounded(all, wanted);
+	const significantDigits = precision === 0 ? 1 : precision;
+	const decimal = roundDigits(allDigits, significantDigits);
 	const count = decimal.digits.length;
-	const limit = wanted > count && count >= decimal.point ? count : wanted;
+	const limit = significantDigits > count && count >= decimal.point ? count : significantDigits;
 
 	const exponent = decimal.point - 1;
-	if (count > 0 && (exponent < -4 || exponent >= limit)) return exponential(decimal, Math.min(wanted, count) - 1);
-	return fixed(decimal, Math.max(count - decimal.point, 0));
+	if (count > 0 && (exponent < -4 || exponent >= limit)) return formatExponential(decimal, Math.min(significantDigits, count) - 1);
+	return formatFixed(decimal, Math.max(count - decimal.point, 0));
 }
 
-function fixed(decimal: Decimal, fraction: number): string {
+function formatFixed(decimal: Decimal, fraction: number): string {
 	const { digits, point } = decimal;
 	const whole = point > 0 ? digits.slice(0, point).padEnd(point, "0") : "0";
 	if (fraction === 0) return whole;
@@ -58,7 +58,7 @@ function fixed(decimal: Decimal, fraction: number): string {
 	return `${whole}.${after.slice(0, fraction).padEnd(fraction, "0")}`;
 }
 
-function exponential(decimal: Decimal, fraction: number): string {
+function formatExponential(decimal: Decimal, fraction: number): string {
 	const { digits, point } = decimal;
 	const after = fraction > 0 ? `.${digits.slice(1).padEnd(fraction, "0")}` : "";
 	return `${digits[0] ?? "0"}${after}e${formatExponent(digits === "" ? 0 : point - 1)}`;
@@ -69,30 +69,30 @@ function formatExponent(exponent: number): string {
 }
 
 /** Returns the shortest digits that identify the number. ECMAScript's Number::toString chooses the same ones as Go. */
-function shortest(size: number): Decimal {
-	if (size === 0) return { digits: "", point: 0 };
-	const [mantissa = "", exponent = "0"] = size.toExponential().split("e");
+function shortestDecimal(magnitude: number): Decimal {
+	if (magnitude === 0) return { digits: "", point: 0 };
+	const [mantissa = "", exponent = "0"] = magnitude.toExponential().split("e");
 	return { digits: mantissa.replace(".", ""), point: Number(exponent) + 1 };
 }
 
 /** Returns all decimal digits of the number; every float64 has finitely many. */
-function exact(size: number): Decimal {
-	const { mantissa, exponent } = parts(size);
+function exactDecimal(magnitude: number): Decimal {
+	const { mantissa, exponent } = decompose(magnitude);
 	if (mantissa === 0n) return { digits: "", point: 0 };
-	const all = exponent >= 0 ? String(mantissa << BigInt(exponent)) : String(mantissa * 5n ** BigInt(-exponent));
-	return { digits: trimZeros(all), point: exponent >= 0 ? all.length : all.length + exponent };
+	const allDigits = exponent >= 0 ? String(mantissa << BigInt(exponent)) : String(mantissa * 5n ** BigInt(-exponent));
+	return { digits: trimZeros(allDigits), point: exponent >= 0 ? allDigits.length : allDigits.length + exponent };
 }
 
 /** Returns the first `count` digits, rounded half to even. */
-function rounded(decimal: Decimal, count: number): Decimal {
+function roundDigits(decimal: Decimal, count: number): Decimal {
 	const { digits, point } = decimal;
 	if (count >= digits.length) return decimal;
 	if (count < 0) return { digits: "", point: 0 };
 
 	const kept = digits.slice(0, count);
 	const rest = digits.slice(count);
-	const up = rest > "5" || (rest === "5" && Number(kept.at(-1) ?? "0") % 2 === 1);
-	if (!up) return { digits: trimZeros(kept), point: trimZeros(kept) === "" ? 0 : point };
+	const roundsUp = rest > "5" || (rest === "5" && Number(kept.at(-1) ?? "0") % 2 === 1);
+	if (!roundsUp) return { digits: trimZeros(kept), point: trimZeros(kept) === "" ? 0 : point };
 
 	const next = String(BigInt(kept === "" ? "0" : kept) + 1n).padStart(count, "0");
 	return { digits: trimZeros(next), point: point + (next.length - count) };
@@ -105,9 +105,9 @@ function trimZeros(digits: string): string {
 }
 
 /** Returns the number as mantissa * 2^exponent with a mantissa below 2^53 (IEEE 754, binary64). */
-function parts(size: number): { readonly mantissa: bigint; readonly exponent: number } {
+function decompose(magnitude: number): { readonly mantissa: bigint; readonly exponent: number } {
 	const view = new DataView(new ArrayBuffer(8));
-	view.setFloat64(0, size);
+	view.setFloat64(0, magnitude);
 	const bits = view.getBigUint64(0);
 
 	const exponent = Number(bits >> 52n);
@@ -117,14 +117,14 @@ function parts(size: number): { readonly mantissa: bigint; readonly exponent: nu
 }
 
 /** Formats a number for `%b`: `7318349394477056p-51`. */
-function formatBinary(size: number): string {
-	const { mantissa, exponent } = parts(size);
+function formatBinary(magnitude: number): string {
+	const { mantissa, exponent } = decompose(magnitude);
 	return `${mantissa}p${exponent < 0 ? "" : "+"}${exponent}`;
 }
 
 /** Formats a number for `%x`: `0x1.ap+01`. */
-function formatHex(size: number, precision: number | undefined): string {
-	let { mantissa, exponent } = parts(size);
+function formatHex(magnitude: number, precision: number | undefined): string {
+	let { mantissa, exponent } = decompose(magnitude);
 	if (mantissa === 0n) return `0x0${precision === undefined || precision === 0 ? "" : `.${"0".repeat(precision)}`}p+00`;
 
 	while (mantissa < 1n << 52n) {

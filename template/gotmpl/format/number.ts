@@ -15,7 +15,7 @@ export function formatInteger(value: number | bigint, verb: string, flags: Reado
 
 	let digits = (negative ? -value : value).toString(radixes[verb] ?? 10);
 	if (verb === "X") digits = digits.toUpperCase();
-	digits = digits.padStart(leastDigits(negative, flags), "0");
+	digits = digits.padStart(minimumDigits(negative, flags), "0");
 	if (flags.sharp && !(verb === "o" && digits.startsWith("0"))) digits = (prefixes[verb] ?? "") + digits;
 	if (verb === "O") digits = `0o${digits}`;
 
@@ -23,7 +23,7 @@ export function formatInteger(value: number | bigint, verb: string, flags: Reado
 	return pad(sign + digits, flags, false);
 }
 
-function leastDigits(negative: boolean, flags: Readonly<Flags>): number {
+function minimumDigits(negative: boolean, flags: Readonly<Flags>): number {
 	if (flags.precision !== undefined) return flags.precision;
 	if (!flags.zero || flags.minus || flags.width === undefined) return 0;
 	return negative || flags.plus || flags.space ? flags.width - 1 : flags.width;
@@ -56,10 +56,10 @@ export function formatFloatVerb(value: number, verb: string, flags: Readonly<Fla
 
 	if (!Number.isFinite(value)) {
 		const isUnsignedNaN = Number.isNaN(value) && !flags.space && !flags.plus;
-		return pad(isUnsignedNaN ? text.slice(1) : notANumber(text), flags, false);
+		return pad(isUnsignedNaN ? text.slice(1) : restoreInfAndNaN(text), flags, false);
 	}
 
-	if (flags.sharp && verb !== "b") text = withPoint(text, verb, flags.precision);
+	if (flags.sharp && verb !== "b") text = withDecimalPoint(text, verb, flags.precision);
 	if (!flags.plus && text.startsWith("+")) return pad(text.slice(1), flags);
 	// The zeros go between the sign and the digits.
 	if (flags.zero && !flags.minus && flags.width !== undefined) {
@@ -69,27 +69,27 @@ export function formatFloatVerb(value: number, verb: string, flags: Readonly<Fla
 }
 
 /** Restores the case of `Inf` and `NaN`, which stay the same even with an uppercase verb. */
-function notANumber(text: string): string {
+function restoreInfAndNaN(text: string): string {
 	return text.replace("INF", "Inf").replace("NAN", "NaN");
 }
 
 /** Implements `#`: always writes a decimal point, and `%g` keeps its zeros up to the precision (6 by default). */
-function withPoint(text: string, verb: string, precision: number | undefined): string {
+function withDecimalPoint(text: string, verb: string, precision: number | undefined): string {
 	const hex = verb === "x" || verb === "X";
 	const [, number = "", exponent = ""] = (hex ? /^([^pP]*)(.*)$/ : /^([^eE]*)(.*)$/).exec(text) ?? [];
 
-	let missing = "vgGx".includes(verb) ? (precision ?? 6) : 0;
+	let missingDigits = "vgGx".includes(verb) ? (precision ?? 6) : 0;
 	const body = number.slice(1);
 	const significant = body.replace(".", "").replace(/^0+/, "");
-	missing -= significant.length;
+	missingDigits -= significant.length;
 
-	let pointed = number;
+	let result = number;
 	if (!number.includes(".")) {
-		if (body === "0") missing--;
-		pointed += ".";
+		if (body === "0") missingDigits--;
+		result += ".";
 	}
 
-	return pointed + "0".repeat(Math.max(missing, 0)) + exponent;
+	return result + "0".repeat(Math.max(missingDigits, 0)) + exponent;
 }
 
 /** Formats a complex number: `(1+2i)`. */

@@ -9,7 +9,7 @@ const numberMax = 1_000_000;
 
 /** Formats like Go's `Sprintf`. It never throws: errors in the format string are written into the result. */
 export function sprintf(format: string, values: readonly GoValue[]): string {
-	const state: State = { format, values, at: 0, argument: 0, reordered: false, goodArgument: true };
+	const state: State = { format, values, at: 0, argument: 0, reordered: false, isIndexValid: true };
 	const parts: string[] = [];
 
 	while (state.at < format.length) {
@@ -33,7 +33,7 @@ type State = {
 	/** Set after an explicit index: unused values are then not an error. */
 	reordered: boolean;
 	/** False if the directive's explicit argument index is invalid. */
-	goodArgument: boolean;
+	isIndexValid: boolean;
 };
 
 function extraArguments(values: readonly GoValue[]): string {
@@ -47,39 +47,39 @@ function extraArguments(values: readonly GoValue[]): string {
 function formatDirective(state: State): string {
 	const { format, values } = state;
 	const flags = newFlags();
-	state.goodArgument = true;
+	state.isIndexValid = true;
 	readFlags(state, flags);
 	let afterIndex = readIndex(state);
 
-	const complaints: string[] = [];
+	const errors: string[] = [];
 	if (format[state.at] === "*") {
-		if (!takeWidth(state, flags)) complaints.push("%!(BADWIDTH)");
+		if (!takeWidth(state, flags)) errors.push("%!(BADWIDTH)");
 		afterIndex = false;
 	} else {
 		flags.width = readDigits(state);
-		if (afterIndex && flags.width !== undefined) state.goodArgument = false;
+		if (afterIndex && flags.width !== undefined) state.isIndexValid = false;
 	}
 
 	if (format[state.at] === ".") {
 		state.at++;
-		if (afterIndex) state.goodArgument = false;
+		if (afterIndex) state.isIndexValid = false;
 		afterIndex = readIndex(state);
 		if (format[state.at] === "*") {
-			if (!takePrecision(state, flags)) complaints.push("%!(BADPREC)");
+			if (!takePrecision(state, flags)) errors.push("%!(BADPREC)");
 			afterIndex = false;
 		} else flags.precision = readDigits(state) ?? 0;
 	}
 
 	if (!afterIndex) readIndex(state);
 	const verb = String.fromCodePoint(format.codePointAt(state.at) ?? 0);
-	if (state.at >= format.length) return `${complaints.join("")}%!(NOVERB)`;
+	if (state.at >= format.length) return `${errors.join("")}%!(NOVERB)`;
 	state.at += verb.length;
-	return complaints.join("") + formatArgument(state, verb, flags, values);
+	return errors.join("") + formatArgument(state, verb, flags, values);
 }
 
 function formatArgument(state: State, verb: string, flags: Flags, values: readonly GoValue[]): string {
 	if (verb === "%") return "%";
-	if (!state.goodArgument) return `%!${verb}(BADINDEX)`;
+	if (!state.isIndexValid) return `%!${verb}(BADINDEX)`;
 	if (state.argument >= values.length) return `%!${verb}(MISSING)`;
 
 	if (verb === "v") {
@@ -118,7 +118,7 @@ function readIndex(state: State): boolean {
 
 	const close = state.format.indexOf("]", state.at);
 	if (close === -1) {
-		state.goodArgument = false;
+		state.isIndexValid = false;
 		state.at++;
 		return false;
 	}
@@ -131,7 +131,7 @@ function readIndex(state: State): boolean {
 		return true;
 	}
 
-	state.goodArgument = false;
+	state.isIndexValid = false;
 	return index !== undefined && index <= numberMax;
 }
 

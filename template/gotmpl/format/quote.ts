@@ -14,8 +14,8 @@ const letters: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The characters that `quote` escapes, without and with `ascii`. */
-const notPlain = /["\\]|[^ \p{L}\p{M}\p{N}\p{P}\p{S}]/gu;
-const notPlainAscii = /["\\]|[^ -~]/gu;
+const needsEscape = /["\\]|[^ \p{L}\p{M}\p{N}\p{P}\p{S}]/gu;
+const needsEscapeInAscii = /["\\]|[^ -~]/gu;
 
 /**
  * Returns whether Go considers the character printable: letters, marks, numbers, punctuation, symbols and the ASCII
@@ -27,7 +27,7 @@ export function isPrintable(character: string): boolean {
 
 /** Returns the string as a Go literal in double quotes. With `ascii`, all non-ASCII characters are escaped (`%+q`). */
 export function quote(text: string, ascii = false): string {
-	const escaped = replaceCharacters(text, ascii ? notPlainAscii : notPlain, (character) =>
+	const escaped = replaceCharacters(text, ascii ? needsEscapeInAscii : needsEscape, (character) =>
 		character === '"' ? '\\"' : escapeCharacter(character, ascii),
 	);
 	return `"${escaped}"`;
@@ -72,7 +72,7 @@ function hex(code: number, digits: number): string {
 }
 
 /** Formats a character as Go does in errors (`%#U`): `U+00E9 'é'`. */
-export function nameRune(character: string): string {
+export function describeRune(character: string): string {
 	const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
 	return `U+${code}${isPrintable(character) ? ` '${character}'` : ""}`;
 }

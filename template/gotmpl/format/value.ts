@@ -1,5 +1,5 @@
 /** Implements Go's fmt for one value and one verb: `%v %+v %#v %T %d %s %q %x ...`. */
-import { elementType, entriesOf, fieldsOf, isNilValue, itemsOf, pointee } from "../access.ts";
+import { elementType, sortedEntries, structFields, isNilValue, itemsOf, pointee } from "../access.ts";
 import { bytesOfText, textOfBytes } from "../bytes.ts";
 import { type GoType, uint8Type } from "../types.ts";
 import { type GoValue, goValue, rawOf, Typed, typeOf, typeText } from "../values.ts";
@@ -22,25 +22,25 @@ export function plainText(value: GoValue): string {
  */
 export function formatValue(value: GoValue, verb: string, flags: Readonly<Flags>): string {
 	if (value === undefined || value === null) {
-		return verb === "v" || verb === "T" ? pad("<nil>", flags) : wrongVerb(value, verb, flags);
+		return verb === "v" || verb === "T" ? pad("<nil>", flags) : formatWrongVerb(value, verb, flags);
 	}
 	if (verb === "T") return formatString(typeText(value), "s", flags) ?? "";
-	return formatAt(value, verb, flags, { depth: 0, methods: true });
+	return formatNested(value, verb, flags, { depth: 0, methods: true });
 }
 
 /**
  * The context of the value that is being formatted. `depth` is needed because `&` is written only at the top level.
  * `methods` is false inside the error notation for a wrong verb, where `String` and `Error` are not called.
  */
-type Place = { readonly depth: number; readonly methods: boolean };
+type FormatContext = { readonly depth: number; readonly methods: boolean };
 
-function formatAt(value: GoValue, verb: string, flags: Readonly<Flags>, place: Place): string {
+function formatNested(value: GoValue, verb: string, flags: Readonly<Flags>, context: FormatContext): string {
 	const type = typeOf(value);
 	if (type === undefined) return flags.sharpV ? "interface {}(nil)" : "<nil>";
 
-	const described = place.methods ? describeByMethod(value, type, verb, flags) : undefined;
+	const described = context.methods ? describeByMethod(value, type, verb, flags) : undefined;
 	if (described !== undefined) return formatString(described, verb, flags) ?? "";
-	return formatKind(value, type, verb, flags, place) ?? wrongVerb(value, verb, flags);
+	return formatKind(value, type, verb, flags, context) ?? formatWrongVerb(value, verb, flags);
 }
 
 /** Returns the result of a value's `Error` or `String` method, if the verb formats strings. */
@@ -57,7 +57,7 @@ function formatKind(
 	type: GoType,
 	verb: string,
 	flags: Readonly<Flags>,
-	place: Place,
+	context: FormatContext,
 ): string | undefined {
 	const raw = rawOf(value);
 	switch (type.kind) {
@@ -70,17 +70,17 @@ function formatKind(
 		case "complex128":
 			return "vbgGxXfFeE".includes(verb) ? formatComplex(raw as [number, number], verb, flags) : undefined;
 		case "slice":
-			return formatSlice(value, type.text, verb, flags, place);
+			return formatSlice(value, type.text, verb, flags, context);
 		case "map":
-			return formatMap(value, type.text, verb, flags, place);
+			return formatMap(value, type.text, verb, flags, context);
 		case "struct":
-			return formatStruct(value, type.text, verb, flags, place);
+			return formatStruct(value, type.text, verb, flags, context);
 		case "pointer":
-			if (place.depth === 0 && !isNilValue(value)) {
+			if (context.depth === 0 && !isNilValue(value)) {
 				const target = pointee(value);
 				const kind = typeOf(target)?.kind;
 				if (kind === "slice" || kind === "struct" || kind === "map") {
-					return `&${formatAt(target, verb, flags, { ...place, depth: 1 })}`;
+					return `&${formatNested(target, verb, flags, { ...context, depth: 1 })}`;
 				}
 			}
 			return formatAddress(isNilValue(value) ? 0 : address, type.text, verb, flags);
@@ -165,35 +165,35 @@ function formatHexBytes(bytes: Uint8Array, verb: "x" | "X", flags: Readonly<Flag
 	return pad(flags.space ? pairs.map((pair) => prefix + pair).join(" ") : prefix + pairs.join(""), flags);
 }
 
-function formatSlice(value: GoValue, type: string, verb: string, flags: Readonly<Flags>, place: Place): string {
+function formatSlice(value: GoValue, type: string, verb: string, flags: Readonly<Flags>, context: FormatContext): string {
 	const items = itemsOf(value);
 	const elem = elementType(value);
 	if (elem === uint8Type && "sqxX".includes(verb)) {
 		return formatString(textOfBytes(Uint8Array.from(items as readonly number[])), verb, flags) ?? "";
 	}
 
-	const inside = { ...place, depth: place.depth + 1 };
-	const texts = items.map((item) => formatAt(goValue(elem, item), verb, flags, inside));
+	const inside = { ...context, depth: context.depth + 1 };
+	const texts = items.map((item) => formatNested(goValue(elem, item), verb, flags, inside));
 	if (!flags.sharpV) return `[${texts.join(" ")}]`;
 
-	const shown = place.depth === 0 && type === "[]uint8" ? "[]byte" : type;
-	return isNilValue(value) ? `${shown}(nil)` : `${shown}{${texts.join(", ")}}`;
+	const typeName = context.depth === 0 && type === "[]uint8" ? "[]byte" : type;
+	return isNilValue(value) ? `${typeName}(nil)` : `${typeName}{${texts.join(", ")}}`;
 }
 
-function formatMap(value: GoValue, type: string, verb: string, flags: Readonly<Flags>, place: Place): string {
-	const inside = { ...place, depth: place.depth + 1 };
-	const texts = entriesOf(value).map(
-		([key, element]) => `${formatAt(key, verb, flags, inside)}:${formatAt(element, verb, flags, inside)}`,
+function formatMap(value: GoValue, type: string, verb: string, flags: Readonly<Flags>, context: FormatContext): string {
+	const inside = { ...context, depth: context.depth + 1 };
+	const texts = sortedEntries(value).map(
+		([key, element]) => `${formatNested(key, verb, flags, inside)}:${formatNested(element, verb, flags, inside)}`,
 	);
 	if (!flags.sharpV) return `map[${texts.join(" ")}]`;
 	return isNilValue(value) ? `${type}(nil)` : `${type}{${texts.join(", ")}}`;
 }
 
-function formatStruct(value: GoValue, type: string, verb: string, flags: Readonly<Flags>, place: Place): string {
-	const inside = { ...place, depth: place.depth + 1 };
+function formatStruct(value: GoValue, type: string, verb: string, flags: Readonly<Flags>, context: FormatContext): string {
+	const inside = { ...context, depth: context.depth + 1 };
 	const named = flags.plusV || flags.sharpV;
-	const texts = fieldsOf(value).map(
-		([name, field]) => `${named ? `${name}:` : ""}${formatAt(field, verb, flags, inside)}`,
+	const texts = structFields(value).map(
+		([name, field]) => `${named ? `${name}:` : ""}${formatNested(field, verb, flags, inside)}`,
 	);
 	return flags.sharpV ? `${type}{${texts.join(", ")}}` : `{${texts.join(" ")}}`;
 }
@@ -217,9 +217,9 @@ function formatAddress(at: number, type: string, verb: string, flags: Readonly<F
 }
 
 /** Returns what Go writes if a verb does not apply to the value: `%!d(string=x)`. */
-function wrongVerb(value: GoValue, verb: string, flags: Readonly<Flags>): string {
+function formatWrongVerb(value: GoValue, verb: string, flags: Readonly<Flags>): string {
 	if (value === undefined || value === null) return `%!${verb}(<nil>)`;
-	return `%!${verb}(${typeText(value)}=${formatAt(value, "v", flags, { depth: 0, methods: false })})`;
+	return `%!${verb}(${typeText(value)}=${formatNested(value, "v", flags, { depth: 0, methods: false })})`;
 }
 
 /** Formats values as Go's `Sprint` does: with a space between two values if neither is a string. */

@@ -68,19 +68,19 @@ export function createModel(version = "2.6.12"): Model {
 
 			const only = /^show servers state(?: (\S+))?$/.exec(command);
 			if (only?.[1] !== undefined && !model.backends.has(only[1])) return "Can't find backend.\n\n";
-			if (only !== null) return state(only[1]);
+			if (only !== null) return showServersState(only[1]);
 
 			model.log.push(command);
-			const reply = change(command, experimental);
+			const reply = applyCommand(command, experimental);
 			for (const servers of model.backends.values()) {
-				model.fewest = Math.min(model.fewest, servers.filter((one) => one.admin === "ready" && one.weight > 0).length);
+				model.fewest = Math.min(model.fewest, servers.filter((candidate) => candidate.admin === "ready" && candidate.weight > 0).length);
 			}
 
 			return reply === "" ? "\n" : `${reply}\n\n`;
 		},
 	};
 
-	function state(only: string | undefined): string {
+	function showServersState(only: string | undefined): string {
 		const lines = [...model.backends]
 			.filter(([name]) => only === undefined || name === only)
 			.flatMap(([backend, servers]) =>
@@ -92,13 +92,13 @@ export function createModel(version = "2.6.12"): Model {
 		return `1\n# ${columns}\n${lines.map((line) => `${line}\n`).join("")}\n`;
 	}
 
-	function change(command: string, experimental: boolean): string {
+	function applyCommand(command: string, experimental: boolean): string {
 		const match = /^(add|del|set|enable|disable) (server|health|agent) ([^/ ]+)\/(\S+) ?(.*)$/.exec(command);
 		if (match === null) return "Unknown command";
 		const [, verb, what, backend = "", name = "", rest = ""] = match;
 		const servers = model.backends.get(backend);
 		if (servers === undefined) return "No such backend.";
-		const server = servers.find((one) => one.name === name);
+		const server = servers.find((candidate) => candidate.name === name);
 
 		if (verb === "add") {
 			if (model.version.startsWith("2.5") && !experimental)
@@ -108,16 +108,16 @@ export function createModel(version = "2.6.12"): Model {
 			if (server !== undefined) return "Already exists a server with the same name in backend.";
 
 			const [, address = "", port, weight, options = ""] = /^(\S+):(\d+) weight (\d+)(.*)$/.exec(rest) ?? [];
-			const configured = (word: string) => (options.split(" ").includes(word) ? "off" : "none");
-			const at = address.replace(/^\[(.*)\]$/, "$1");
+			const initialCheckState = (word: string) => (options.split(" ").includes(word) ? "off" : "none");
+			const host = address.replace(/^\[(.*)\]$/, "$1");
 			servers.push({
 				name,
-				address: at,
+				address: host,
 				port: Number(port),
 				weight: Number(weight),
 				admin: "maint",
-				checks: configured("check"),
-				agent: configured("agent-check"),
+				checks: initialCheckState("check"),
+				agent: initialCheckState("agent-check"),
 				initialWeight: Number(weight),
 				connections: 0,
 			});

@@ -81,7 +81,7 @@ export function catalogService(dice: Dice) {
 export const externalNodes = nodes.slice(0, 4);
 
 /** Returns an ID that belongs only to this node, because disco and Consul differ when a node takes the ID of another one. */
-export function idOf(node: string): string {
+export function uniqueNodeId(node: string): string {
 	return `${String(nodes.indexOf(node)).repeat(8)}-aaaa-bbbb-cccc-eeeeeeeeeeee`;
 }
 
@@ -113,7 +113,7 @@ export const catalogWrite = (dice: Dice): Step => {
 		body: json({
 			...(dice.chance(20) ? {} : { Node: node }),
 			...(dice.chance(12) ? {} : { Address: dice.one(["10.0.0.1", "10.0.0.2", "ex.com", ""]) }),
-			...dice.maybe(6, () => ({ ID: dice.one([idOf(node), idOf(node), "x", "", idOf(node).toUpperCase()]) })),
+			...dice.maybe(6, () => ({ ID: dice.one([uniqueNodeId(node), uniqueNodeId(node), "x", "", uniqueNodeId(node).toUpperCase()]) })),
 			...dice.maybe(4, () => ({
 				TaggedAddresses: dice.one<unknown>([{ lan: "10.0.0.1" }, {}, { wan: "x", lan_ipv4: "1.2.3.4" }, null]),
 			})),

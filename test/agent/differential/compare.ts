@@ -63,8 +63,8 @@ export class Comparer {
 		if (isJson(reference) && isJson(ours)) {
 			const [a, b] = unordered ? [sorted(parse(left)), sorted(parse(right))] : [parse(left), parse(right)];
 			this.#json(a, b, "", differences);
-			if (differences.every(({ kind }) => kind === "index") && orderOf(a) !== orderOf(b)) {
-				differences.push({ kind: "body", where: "order of fields", reference: orderOf(a), ours: orderOf(b) });
+			if (differences.every(({ kind }) => kind === "index") && fieldOrder(a) !== fieldOrder(b)) {
+				differences.push({ kind: "body", where: "order of fields", reference: fieldOrder(a), ours: fieldOrder(b) });
 			}
 		} else if (left !== right) {
 			differences.push({
@@ -201,11 +201,11 @@ function rank(value: unknown): string {
 }
 
 /** Returns all field names in order, except those that can be missing. */
-function orderOf(value: unknown): string {
-	if (Array.isArray(value)) return value.map(orderOf).join("");
+function fieldOrder(value: unknown): string {
+	if (Array.isArray(value)) return value.map(fieldOrder).join("");
 	if (!isObject(value)) return "";
 	return `{${Object.entries(value)
 		.filter(([name]) => !meshFields.has(name) && !ownFields.has(name))
-		.map(([name, each]) => `${name}${orderOf(each)}`)
+		.map(([name, each]) => `${name}${fieldOrder(each)}`)
 		.join(" ")}}`;
 }

@@ -25,7 +25,7 @@ const state = [
 const unordered = /catalog\/services|session\/|\/query|agent\/health|agent\/checks/;
 
 /** Creates a comparer that ignores what each agent says about itself. */
-export function comparerOf(sides: Sides): Comparer {
+export function createComparer(sides: Sides): Comparer {
 	return new Comparer([new RegExp(sides[0].host, "g"), new RegExp(sides[1].host, "g")]);
 }
 
@@ -40,7 +40,7 @@ export async function compareSequence(
 	requests: number,
 	tokens: readonly string[] = [],
 ) {
-	const comparer = comparerOf(sides);
+	const comparer = createComparer(sides);
 	const dice = new Dice(seed);
 	for (let number = 0; number < requests; number++) {
 		const drawnStep = nextStep(dice, drawn);
@@ -78,7 +78,7 @@ function isRefusal({ status }: WireReply): boolean {
  */
 export async function compareState(sides: Sides, comparer: Comparer, waits: boolean) {
 	for (const path of state) {
-		const differences = await settled(sides, path, comparer, waits);
+		const differences = await compareUntilEqual(sides, path, comparer, waits);
 		if (differences.length > 0) return { path, differences };
 	}
 	return undefined;
@@ -109,7 +109,7 @@ async function sendBoth(
  * Retries a read until the responses match, because the reference needs a moment to write an agent's registrations to
  * its catalog.
  */
-async function settled(sides: Sides, path: string, comparer: Comparer, waits: boolean) {
+async function compareUntilEqual(sides: Sides, path: string, comparer: Comparer, waits: boolean) {
 	const step: Step = { method: "GET", path };
 	let differences: readonly Difference[] = [];
 	const ask = async () => {
@@ -126,7 +126,7 @@ function telling(differences: readonly Difference[], step: Step): readonly Diffe
 }
 
 /** Removes the data of earlier sequences. */
-export async function forget(side: Side): Promise<void> {
+export async function clearSide(side: Side): Promise<void> {
 	const get = async (path: string) => JSON.parse((await side.send({ method: "GET", path })).body);
 	const put = (path: string, body?: unknown) =>
 		side.send({ method: "PUT", path, ...(body === undefined ? {} : { body: JSON.stringify(body) }) });

@@ -1,4 +1,4 @@
-import { catalogCheck, catalogService, externalNodes, idOf } from "./catalog-requests.ts";
+import { catalogCheck, catalogService, externalNodes, uniqueNodeId } from "./catalog-requests.ts";
 import type { Dice, Step } from "./dice.ts";
 import { badJson, json, keys, meta, query, sessionNames } from "./words.ts";
 
@@ -49,7 +49,7 @@ function txnOperation(dice: Dice): unknown {
 						...(dice.chance(15) ? {} : { Node: named }),
 						...dice.maybe(2, () => ({ Address: "10.0.0.7" })),
 						...dice.maybe(4, () => ({ Meta: meta(dice) })),
-						...dice.maybe(6, () => ({ ID: dice.one([idOf(named), "x"]) })),
+						...dice.maybe(6, () => ({ ID: dice.one([uniqueNodeId(named), "x"]) })),
 						...dice.maybe(5, () => ({ ModifyIndex: dice.one([0, 1, 99999]) })),
 						...dice.maybe(6, () => ({ TaggedAddresses: { lan: "1.1.1.1" } })),
 						...dice.maybe(8, () => ({ Datacenter: dice.one(["dc1", "x"]) })),

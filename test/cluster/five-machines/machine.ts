@@ -8,7 +8,7 @@ type Environment = Readonly<Record<string, string>>;
  * Sets the host name and `/var/lib` of the new namespaces, and execs the command. Arguments: host name, directory,
  * command.
  */
-const settle = 'echo "$1" >/proc/sys/kernel/hostname; mount --bind "$2/lib" /var/lib; shift 2; exec "$@"';
+const setupScript = 'echo "$1" >/proc/sys/kernel/hostname; mount --bind "$2/lib" /var/lib; shift 2; exec "$@"';
 
 /**
  * A machine with its own network, host name, data directory and home directory, so that several agents can run here
@@ -29,7 +29,7 @@ export class Machine {
 		this.home = join(own, "home");
 		for (const each of ["home", "lib"]) mkdirSync(join(own, each), { recursive: true });
 		const clean = ["env", "-i", `PATH=${process.env["PATH"]}`, `HOME=${this.home}`];
-		this.#prefix = [...inside, "unshare", "--mount", "--uts", ...clean, "sh", "-ec", settle, "sh", name, own];
+		this.#prefix = [...inside, "unshare", "--mount", "--uts", ...clean, "sh", "-ec", setupScript, "sh", name, own];
 	}
 
 	/** Starts a program that runs until it is stopped or `close` is called. */

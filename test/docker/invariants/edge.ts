@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { eventually, outcome, succeed } from "../../support/programs.ts";
 import type { EdgeMachine } from "../edge-machine.ts";
-import { logged } from "../edge-upgrade.ts";
+import { waitForLog } from "../edge-upgrade.ts";
 
 const processes = { balancer: /disco-template\.js balancer/, agent: /disco\.js cluster/, HAProxy: /haproxy.* -W / };
 
@@ -24,7 +24,7 @@ export class Edge {
 		await succeed("mount", ["-t", "tmpfs", "-o", "size=4g,mode=755", "disco-volume", this.volume]);
 		await this.machine.docker("network", "create", "second");
 		await this.#run(image, ...words);
-		await logged(this.machine, "disco", "serving HTTP");
+		await waitForLog(this.machine, "disco", "serving HTTP");
 	}
 
 	async #run(...words: readonly string[]): Promise<void> {
@@ -35,7 +35,7 @@ export class Edge {
 	async handOver(image: string): Promise<void> {
 		await this.machine.docker("rename", "disco", "disco-old");
 		await this.#run(image);
-		await logged(this.machine, "disco-old", "can be removed");
+		await waitForLog(this.machine, "disco-old", "can be removed");
 		await this.machine.docker("stop", "disco-old");
 		await this.machine.docker("rm", "disco-old");
 	}
@@ -52,7 +52,7 @@ export class Edge {
 	async restarting(work: () => Promise<unknown>): Promise<void> {
 		const count = (await this.machine.logs()).split("serving HTTP").length;
 		await work();
-		await logged(this.machine, "disco", "serving HTTP", count);
+		await waitForLog(this.machine, "disco", "serving HTTP", count);
 	}
 
 	/** Restarts Docker's daemon with live-restore, which leaves this container with a dead socket. */

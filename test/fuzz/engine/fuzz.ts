@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { Worker } from "node:worker_threads";
 import { bundleTarget } from "./bundle.ts";
-import { lineOf, readCorpus, writeCorpus } from "./corpus.ts";
+import { formatCorpusLine, readCorpus, writeCorpus } from "./corpus.ts";
 import { type Finding, headerBytes, type LoopData, type LoopMessage } from "./loop-messages.ts";
 
 export interface FuzzOptions {
@@ -35,7 +35,7 @@ export async function fuzz(name: string, { timeMs, waitMs, seed, isKept, say }: 
 	const findings: Finding[] = [];
 	const report = (finding: Finding) => {
 		findings.push(finding);
-		const line = lineOf(Buffer.from(finding.input));
+		const line = formatCorpusLine(Buffer.from(finding.input));
 		const shown = line.length > shownMax ? `${line.slice(0, shownMax)}... (${finding.input.length} bytes)` : line;
 		const path = `node_modules/.cache/fuzz/${name}-${seed}-${findings.length}`;
 		writeFileSync(path, finding.input);

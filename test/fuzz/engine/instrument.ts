@@ -73,7 +73,7 @@ export function instrument(path: string, text: string, nextEdge: () => number): 
 		} else ts.forEachChild(node, visit);
 	};
 	visit(source);
-	return { code: inserted(text, [...closings, ...openings]), words };
+	return { code: applyInsertions(text, [...closings, ...openings]), words };
 }
 
 interface Insertion {
@@ -82,7 +82,7 @@ interface Insertion {
 }
 
 /** Applies the insertions. Insertions at the same position keep their order. */
-function inserted(text: string, insertions: readonly Insertion[]): string {
+function applyInsertions(text: string, insertions: readonly Insertion[]): string {
 	let code = "";
 	let from = 0;
 	for (const { at, text: added } of insertions.toSorted((a, b) => a.at - b.at)) {

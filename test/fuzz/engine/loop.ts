@@ -73,7 +73,7 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 			post({ kind: "finding", finding: { ...failure, input: least } });
 			coverage.forget();
 		} else if (isSlow) {
-			const slow = await slownessOf(limitMs, (nextPass) => failureOf(plainTarget, input, nextPass));
+			const slow = await measureSlowness(limitMs, (nextPass) => failureOf(plainTarget, input, nextPass));
 			if (slow !== undefined && !reported.has(slow.key)) {
 				reported.add(slow.key);
 				post({ kind: "finding", finding: { ...slow, input } });
@@ -133,7 +133,7 @@ async function outcomeOf(
 }
 
 /** Measures an input again without instrumentation, and several times, because other programs can delay it. */
-async function slownessOf(
+async function measureSlowness(
 	waitMs: number,
 	run: (nextPass: NextPass) => Promise<unknown>,
 ): Promise<Omit<Finding, "input"> | undefined> {

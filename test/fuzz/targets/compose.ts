@@ -4,9 +4,9 @@ import { plainYaml, readYamlDocuments } from "../../../lib/yaml/index.ts";
 import { parseEnvFile } from "../../../registrator/sources/compose/env-file.ts";
 import type { ProjectFiles } from "../../../registrator/sources/compose/files.ts";
 import { readProject } from "../../../registrator/sources/compose/project.ts";
-import { fillIn } from "../../../registrator/sources/compose/variables.ts";
+import { interpolate } from "../../../registrator/sources/compose/variables.ts";
 import { filesIn } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { catchExpected, type Target, withCode } from "../target.ts";
 
 const isExpected = withCode("SOURCE_INVALID", "SOURCE_UNREADABLE");
 const pathBytesMax = 4096;
@@ -24,8 +24,8 @@ export const target: Target = {
 	],
 	async run(input) {
 		const text = input.toString();
-		refused(() => parseEnvFile(text, lookup, new Map()), isExpected);
-		refused(() => fillIn(text, lookup), isExpected);
+		catchExpected(() => parseEnvFile(text, lookup, new Map()), isExpected);
+		catchExpected(() => interpolate(text, lookup), isExpected);
 		/** As with a real file, the path cannot be longer than the system allows. */
 		const read = async (path: string, content: string) => {
 			if (path.length > pathBytesMax) throw new DiscoError("SOURCE_UNREADABLE", "name too long");

@@ -2,18 +2,18 @@ import { type DecodedPacket, decode, encode } from "dns-packet";
 import { compressNames } from "../../../agent/dns/compress-names.ts";
 import { decodeAddresses } from "../../../agent/dns/decode-reply.ts";
 import { decodeQuery, encodeResponse } from "../../../agent/dns/message.ts";
-import { parseName, zoneNameOf } from "../../../agent/dns/name.ts";
+import { parseName, matchZone } from "../../../agent/dns/name.ts";
 import { responseCode } from "../../../agent/dns/records.ts";
-import { addressOfReverseName } from "../../../agent/dns/reverse.ts";
+import { parseReverseName } from "../../../agent/dns/reverse.ts";
 import { recorded } from "../samples.ts";
-import { refused, type Target } from "../target.ts";
+import { catchExpected, type Target } from "../target.ts";
 
 /** Fuzzes client questions and recursor replies. The dns-packet package is the reference. */
 export const target: Target = {
 	bytesMax: 65_535,
 	*samples() {
 		for (const name of recorded("dns/scenarios", "name").slice(0, 100))
-			yield refused(
+			yield catchExpected(
 				() => encode({ type: "query", id: 1, flags: 0x100, questions: [{ type: "SRV", name }] }),
 				() => true,
 			) ?? "";
@@ -51,7 +51,7 @@ function reference(packet: Buffer): DecodedPacket | undefined {
 	const isSlow =
 		packet.length > comparedBytesMax || [4, 6, 8, 10].some((at) => packet.readUInt16BE(at) > comparedCountMax);
 	if (isSlow) return undefined;
-	return refused(
+	return catchExpected(
 		() => decode(packet),
 		() => true,
 	);
@@ -64,9 +64,9 @@ function checkQuery(input: Buffer, query: Query): void {
 	const expected = reference(input)?.questions?.[0]?.name;
 	if (expected !== undefined && question.name !== (expected === "." ? "" : expected))
 		throw new Error(`the name is ${question.name} instead of ${expected}`);
-	const zone = zoneNameOf(question.name, ["consul"]);
+	const zone = matchZone(question.name, ["consul"]);
 	if (zone !== undefined) parseName(zone.labels, question.type);
-	addressOfReverseName(question.name);
+	parseReverseName(question.name);
 	const empty = {
 		authoritative: true,
 		truncated: false,

@@ -2,9 +2,9 @@ import { parseContainer } from "../../../registrator/docker/container.ts";
 import { parseEvent } from "../../../registrator/docker/events.ts";
 import { metadataSpelling } from "../../../registrator/mapping/metadata.ts";
 import { servicesFromContainer } from "../../../registrator/mapping/services-from-container.ts";
-import { declarationsOfUnits } from "../../../registrator/sources/systemd.ts";
+import { parseSystemdDeclarations } from "../../../registrator/sources/systemd.ts";
 import { inspectResponse } from "../../../registrator/testing/containers.ts";
-import { refused, type Target } from "../target.ts";
+import { catchExpected, type Target } from "../target.ts";
 
 const options = {
 	owner: "host",
@@ -37,13 +37,13 @@ export const target: Target = {
 	],
 	run(input) {
 		const text = input.toString();
-		refused(
-			() => declarationsOfUnits(text, "f"),
+		catchExpected(
+			() => parseSystemdDeclarations(text, "f"),
 			({ message }) => message.startsWith("f"),
 		);
 		const isSyntax = (error: Error) => error instanceof SyntaxError;
-		refused(() => parseEvent(text), isSyntax);
-		const inspect = refused(() => ({ value: JSON.parse(text) as unknown }), isSyntax);
+		catchExpected(() => parseEvent(text), isSyntax);
+		const inspect = catchExpected(() => ({ value: JSON.parse(text) as unknown }), isSyntax);
 		if (inspect !== undefined) servicesFromContainer(parseContainer(inspect.value), undefined, "", options);
 	},
 };

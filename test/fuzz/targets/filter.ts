@@ -1,7 +1,7 @@
 import { compileFilter, parseFilter, schemas } from "../../../agent/http/filter/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { recorded } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { catchExpected, type Target, withCode } from "../target.ts";
 
 const service: Encodable = {
 	ServiceID: "web-1",
@@ -33,11 +33,11 @@ export const target: Target = {
 	},
 	run(input, nextPass) {
 		const isExpected = withCode("FILTER_INVALID");
-		const filter = refused(() => compileFilter(parseFilter(input.toString()), schemas["catalog-service"]), isExpected);
+		const filter = catchExpected(() => compileFilter(parseFilter(input.toString()), schemas["catalog-service"]), isExpected);
 		if (filter === undefined) return;
 		for (const each of [service, longTexts]) {
 			nextPass();
-			const passed = refused(() => filter(each), isExpected);
+			const passed = catchExpected(() => filter(each), isExpected);
 			if (passed === undefined) return;
 			if (typeof passed !== "boolean") throw new Error("the result is not a boolean");
 		}

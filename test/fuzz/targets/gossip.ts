@@ -4,7 +4,7 @@ import { decodeTags } from "../../../agent/gossip/wire/serf-messages.ts";
 import { encodeStream, StreamReader } from "../../../agent/gossip/wire/stream.ts";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
 import { vectors } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { catchExpected, type Target, withCode } from "../target.ts";
 
 const framing: Framing = {
 	random: fakeRandom(1),
@@ -24,13 +24,13 @@ export const target: Target = {
 		// Buffers and other arrays look different as JSON.
 		const input = new Uint8Array(given);
 		decodeTags(input);
-		const messages = refused(() => decodePacket(input, framing), isRefusal);
+		const messages = catchExpected(() => decodePacket(input, framing), isRefusal);
 		const isUsual = messages !== undefined && messages.length > 0 && messages.length < 256;
 		if (isUsual && messages.reduce((sum, { length }) => sum + length + 2, 0) < 60_000) {
 			const again = decodePacket(encodePacket(messages, framing, { crc: true }), framing);
 			if (!same(again, messages)) throw new Error("the messages of a packet change when they are sent again");
 		}
-		const whole = refused(() => new StreamReader(framing).push(input), isRefusal);
+		const whole = catchExpected(() => new StreamReader(framing).push(input), isRefusal);
 		if (whole === undefined) return;
 		const reader = new StreamReader(framing);
 		const half = input.length >> 1;

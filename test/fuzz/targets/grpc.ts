@@ -5,7 +5,7 @@ import {
 	encodeEvent,
 	encodeSubscribeRequest,
 } from "../../../agent/rpc/grpc/messages.ts";
-import { refused, type Target } from "../target.ts";
+import { catchExpected, type Target } from "../target.ts";
 
 const isRefusal = (error: Error) =>
 	error instanceof RangeError ||
@@ -26,13 +26,13 @@ export const target: Target = {
 		Buffer.from("5a0d0801120908011203616263100118022a0162", "hex"),
 	],
 	run(input) {
-		const request = refused(() => decodeSubscribeRequest(input), isRefusal);
+		const request = catchExpected(() => decodeSubscribeRequest(input), isRefusal);
 		if (request !== undefined) {
 			const again = decodeSubscribeRequest(encodeSubscribeRequest(request));
 			if (again.key !== request.key || again.token !== request.token || again.index !== request.index)
 				throw new Error("a request changes when it is sent again");
 		}
-		refused(() => decodeEvent(input), isRefusal);
-		for (const { decode } of [txn, watch, leaseGrant, leaseKeepAlive, status]) refused(() => decode(input), isRefusal);
+		catchExpected(() => decodeEvent(input), isRefusal);
+		for (const { decode } of [txn, watch, leaseGrant, leaseKeepAlive, status]) catchExpected(() => decode(input), isRefusal);
 	},
 };

@@ -1,7 +1,7 @@
 import { parseBackends, parseInfo, parseServers } from "../../../template/haproxy/answers.ts";
-import { otherServers, parseSections, sectionText, structureOf } from "../../../template/haproxy/section.ts";
+import { otherServers, parseSections, sectionText, extractStructure } from "../../../template/haproxy/section.ts";
 import { parseServerOptions } from "../../../template/haproxy/server-options.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { catchExpected, type Target, withCode } from "../target.ts";
 
 const columns =
 	"be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_uweight srv_iweight srv_time_since_last_change";
@@ -23,12 +23,12 @@ export const target: Target = {
 	run(input) {
 		const text = input.toString();
 		for (const parse of [parseInfo, parseBackends, parseServers]) {
-			refused(() => parse(text), withCode("HAPROXY_ANSWER"));
+			catchExpected(() => parse(text), withCode("HAPROXY_ANSWER"));
 		}
 		parseServerOptions(text);
 		parseSections(text);
 		otherServers(text);
-		const structure = structureOf(text);
-		if (structureOf(structure) !== structure) throw new Error("the structure has another structure");
+		const structure = extractStructure(text);
+		if (extractStructure(structure) !== structure) throw new Error("the structure has another structure");
 	},
 };

@@ -1,7 +1,7 @@
 import { compileInSteps, readPolicy } from "../../../agent/security/policy/index.ts";
 import { readConfig } from "../../../lib/hcl/index.ts";
 import { filesIn, filled } from "../samples.ts";
-import { inPasses, refused, type Target } from "../target.ts";
+import { inPasses, catchExpected, type Target } from "../target.ts";
 
 const bytesMax = 512 * 1024;
 
@@ -21,9 +21,9 @@ export const target: Target = {
 	],
 	run(input, nextPass) {
 		const text = input.toString();
-		refused(() => inPasses(readConfig(text, "f"), nextPass), isPlaced);
+		catchExpected(() => inPasses(readConfig(text, "f"), nextPass), isPlaced);
 		nextPass();
-		const policy = refused(() => inPasses(readPolicy(text, "f"), nextPass), isPlaced);
+		const policy = catchExpected(() => inPasses(readPolicy(text, "f"), nextPass), isPlaced);
 		if (policy !== undefined) inPasses(compileInSteps([policy], "deny"), nextPass);
 	},
 };

@@ -1,10 +1,10 @@
 import { parseUint64 } from "../../../agent/http/handler/numbers.ts";
-import { cleanPath, judgePath, routedPath, withoutOrigin } from "../../../agent/http/handler/paths.ts";
+import { cleanPath, checkRequestPath, routedPath, withoutOrigin } from "../../../agent/http/handler/paths.ts";
 import { parseQueryString, type Query } from "../../../agent/http/handler/query-string.ts";
 import { parseQuickRequest, withEscapedUrl } from "../../../agent/http/quick/quick-request.ts";
 import { tryParseDurationMs } from "../../../lib/duration.ts";
 import { recorded } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { catchExpected, type Target, withCode } from "../target.ts";
 
 /** Longer queries are not compared, because the reference is slow. */
 const comparedMax = 4096;
@@ -28,7 +28,7 @@ export const target: Target = {
 		withEscapedUrl(input);
 		const [, url = ""] = input.toString("latin1").split(/[ \r\n]/, 2);
 		const [rawPath = "", search = ""] = withoutOrigin(url).split("?", 2);
-		const verdict = judgePath(rawPath);
+		const verdict = checkRequestPath(rawPath);
 		if (verdict.kind === "good") routedPath(url, verdict.path);
 		const query = parseQueryString(search);
 		nextPass();
@@ -38,7 +38,7 @@ export const target: Target = {
 		for (const name of ["index", "wait"]) {
 			nextPass();
 			tryParseDurationMs(query.first(name) ?? "");
-			refused(() => parseUint64(query.first(name) ?? "", name), withCode("NUMBER_INVALID"));
+			catchExpected(() => parseUint64(query.first(name) ?? "", name), withCode("NUMBER_INVALID"));
 		}
 		if (search.length <= comparedMax) checkQuery(query, search);
 	},
@@ -53,6 +53,6 @@ function checkQuery(query: Query, search: string): void {
 		if (name !== "dc" && name !== "datacenter" && values.join("\0") !== standard.getAll(name).join("\0"))
 			throw new Error(`parameter ${name}: ${values.join()} instead of ${standard.getAll(name).join()}`);
 		tryParseDurationMs(values[0] ?? "");
-		refused(() => parseUint64(values[0] ?? "", name), withCode("NUMBER_INVALID"));
+		catchExpected(() => parseUint64(values[0] ?? "", name), withCode("NUMBER_INVALID"));
 	}
 }

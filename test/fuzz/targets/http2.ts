@@ -28,7 +28,7 @@ export const target: Target = {
 		const server = createGrpcServer({
 			async *open() {},
 		});
-		await server.serve(received(input));
+		await server.serve(fakeConnection(input));
 		server.close();
 		// The server's timers keep it in memory until they have fired, and nothing above lets the event loop run them.
 		await setImmediate();
@@ -36,7 +36,7 @@ export const target: Target = {
 };
 
 /** Returns a connection that receives these bytes and then ends. */
-function received(input: Buffer): Connection {
+function fakeConnection(input: Buffer): Connection {
 	return {
 		remote: address,
 		write: () => Promise.resolve(),

@@ -4,7 +4,7 @@ import { decodeJoinToken, encodeJoinToken } from "../../../agent/security/identi
 import { decodeBoundJoinRequest, decodeJoinRequest } from "../../../agent/security/identity/messages.ts";
 import { decodeNames } from "../../../lib/x509/alternative-names.ts";
 import { createSigningRequest, readSigningRequest } from "../../../lib/x509/signing-request.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { catchExpected, type Target, withCode } from "../target.ts";
 
 const begin = "-----BEGIN CERTIFICATE REQUEST-----\n";
 const end = "\n-----END CERTIFICATE REQUEST-----\n";
@@ -28,16 +28,16 @@ export const target: Target = {
 		yield '{"Name": "a", "PublicKey": "b", "Proof": "c", "ClockMs": 5}';
 	},
 	run(input) {
-		refused(() => readSigningRequest(begin + input.toString("base64") + end), withCode("SIGNING_REQUEST_INVALID"));
-		refused(
+		catchExpected(() => readSigningRequest(begin + input.toString("base64") + end), withCode("SIGNING_REQUEST_INVALID"));
+		catchExpected(
 			() => decodeNames(input),
 			(error) => error.constructor === Error,
 		);
 		const text = input.toString();
-		refused(() => decodeJoinToken(text), withCode("JOIN_TOKEN_INVALID"));
+		catchExpected(() => decodeJoinToken(text), withCode("JOIN_TOKEN_INVALID"));
 		const isRefusal = withCode("JSON_INVALID", "JSON_FIELD_INVALID");
-		refused(() => decodeJoinRequest(text), isRefusal);
-		refused(() => decodeBoundJoinRequest(text), isRefusal);
-		refused(() => parseJwt(text), withCode("ACL_INVALID"));
+		catchExpected(() => decodeJoinRequest(text), isRefusal);
+		catchExpected(() => decodeBoundJoinRequest(text), isRefusal);
+		catchExpected(() => parseJwt(text), withCode("ACL_INVALID"));
 	},
 };

@@ -1,8 +1,8 @@
 import { textInSteps } from "../../../agent/http/handler/body.ts";
 import { readExport } from "../../../lib/formats/kv-export.ts";
-import { bodyLimits, encodeJson, jsonMistake, parseBody, parseFirstJson } from "../../../lib/json/index.ts";
+import { bodyLimits, encodeJson, findJsonSyntaxError, parseBody, parseFirstJson } from "../../../lib/json/index.ts";
 import { filesIn, filled } from "../samples.ts";
-import { inPasses, refused, type Target, withCode } from "../target.ts";
+import { inPasses, catchExpected, type Target, withCode } from "../target.ts";
 
 /** Larger inputs are only parsed, because the reference and the encoder need more time than the parser. */
 const comparedMax = 64 * 1024;
@@ -23,21 +23,21 @@ export const target: Target = {
 		Buffer.alloc(bytesMax, 0xff),
 	],
 	run(input, nextPass) {
-		const text = refused(() => inPasses(textInSteps(input), nextPass), withCode("TEXT_ENCODING"));
+		const text = catchExpected(() => inPasses(textInSteps(input), nextPass), withCode("TEXT_ENCODING"));
 		if (text === undefined) return;
 		nextPass();
-		refused(() => inPasses(parseBody(text), nextPass).value(), withCode("JSON_INVALID"));
+		catchExpected(() => inPasses(parseBody(text), nextPass).value(), withCode("JSON_INVALID"));
 		nextPass();
-		refused(() => inPasses(readExport(text, "f", bodyLimits), nextPass), withCode("KV_EXPORT_INVALID"));
+		catchExpected(() => inPasses(readExport(text, "f", bodyLimits), nextPass), withCode("KV_EXPORT_INVALID"));
 		if (input.length > comparedMax) return;
 		nextPass();
-		const mine = refused(() => parseFirstJson(text), withCode("JSON_INVALID"));
+		const mine = catchExpected(() => parseFirstJson(text), withCode("JSON_INVALID"));
 		nextPass();
-		const mistake = jsonMistake(text);
+		const mistake = findJsonSyntaxError(text);
 		if (mistake !== undefined && mistake.offset > text.length) throw new Error("the mistake is behind the end");
 		nextPass();
 		const isStandard =
-			refused(
+			catchExpected(
 				() => JSON.parse(text) !== undefined,
 				() => true,
 			) === true;

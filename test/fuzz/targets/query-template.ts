@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: it is the syntax of the texts
 import { assertTemplate, renderTemplate } from "../../../agent/datacenter/query-template.ts";
 import type { PreparedQueryRecord } from "../../../agent/state/index.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { catchExpected, type Target, withCode } from "../target.ts";
 
 /**
  * Fuzzes prepared query templates. An input has three lines: a regular expression, a name and a text with expressions.
@@ -29,10 +29,10 @@ export const target: Target = {
 		const template = { type: "name_prefix_match", regexp, removeEmptyTags: true };
 		const query = { name: "geo", template, service } as unknown as PreparedQueryRecord;
 		const isRefusal = withCode("QUERY_INVALID");
-		const accepted = refused(() => assertTemplate(query) ?? true, isRefusal);
+		const accepted = catchExpected(() => assertTemplate(query) ?? true, isRefusal);
 		nextPass();
 		if (accepted === true)
-			refused(
+			catchExpected(
 				() => renderTemplate(query, name),
 				({ message }) => message.startsWith("the name"),
 			);

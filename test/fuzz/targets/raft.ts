@@ -10,7 +10,7 @@ import { scanSegmentInParts } from "../../../agent/raft/segment-scan.ts";
 import { decodeRequest, decodeResponse } from "../../../agent/raft/wire/messages.ts";
 import { Reader } from "../../../lib/msgpack/index.ts";
 import { vectors } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { catchExpected, type Target, withCode } from "../target.ts";
 
 const segment = { path: "log", firstIndex: 5, last: true };
 const isMessageRefusal = withCode("MSGPACK_INVALID", "MSGPACK_TRUNCATED", "RAFT_REQUEST_UNKNOWN");
@@ -34,24 +34,24 @@ export const target: Target = {
 		yield Buffer.concat([encodeSegmentHeader({ firstIndex: 5, salt: 9 }), ...batches]);
 	},
 	async run(input, nextPass) {
-		refused(() => decodeRequest(input[0] ?? 0, new Reader(input, 1)), isMessageRefusal);
+		catchExpected(() => decodeRequest(input[0] ?? 0, new Reader(input, 1)), isMessageRefusal);
 		for (const kind of kinds) {
 			nextPass();
-			refused(() => decodeResponse(kind, new Reader(input)), isMessageRefusal);
+			catchExpected(() => decodeResponse(kind, new Reader(input)), isMessageRefusal);
 		}
 		nextPass();
-		await scanned(input, nextPass, withCode("LOG_CORRUPT", "LOG_FORMAT_UNKNOWN"));
+		await scanInPasses(input, nextPass, withCode("LOG_CORRUPT", "LOG_FORMAT_UNKNOWN"));
 		nextPass();
 		await checkDamaged(input, nextPass);
 		nextPass();
 		// Checksums protect commands from corruption, so the strings in them are always valid JSON.
 		const isBroken = withCode("DATA_NEWER", "BYTES_CUT_SHORT", "BYTES_INVALID");
-		refused(
+		catchExpected(
 			() => decodeCommand(input),
 			(error) => isBroken(error) || error instanceof SyntaxError,
 		);
 		nextPass();
-		refused(
+		catchExpected(
 			() => decodeBatch("log/5", input),
 			(error) => error instanceof RangeError || /is complete/.test(error.message),
 		);
@@ -59,7 +59,7 @@ export const target: Target = {
 };
 
 /** Reads a segment, pausing as a server does. Returns undefined if the segment is rejected. */
-async function scanned(file: Buffer, nextPass: () => void, isExpected: (error: Error) => boolean) {
+async function scanInPasses(file: Buffer, nextPass: () => void, isExpected: (error: Error) => boolean) {
 	return scanSegmentInParts(file, segment, async () => nextPass()).catch((error: Error) => {
 		if (!isExpected(error)) throw error;
 		return undefined;
@@ -70,7 +70,7 @@ async function scanned(file: Buffer, nextPass: () => void, isExpected: (error: E
 async function checkDamaged(input: Buffer, nextPass: () => void): Promise<void> {
 	const whole = encodeBatch([{ type: "command", term: 1, index: 5, command: commands[0] as Uint8Array }], 9);
 	const file = Buffer.concat([encodeSegmentHeader({ firstIndex: 5, salt: 9 }), whole, input]);
-	const { entries } = (await scanned(file, nextPass, withCode("LOG_CORRUPT"))) ?? {};
+	const { entries } = (await scanInPasses(file, nextPass, withCode("LOG_CORRUPT"))) ?? {};
 	if (entries !== undefined && entries[0]?.command.length !== whole.length - entryHeaderBytes)
 		throw new Error("the whole entry is lost");
 }

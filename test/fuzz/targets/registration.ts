@@ -4,7 +4,7 @@ import { parseDeregistration, parseRegistration } from "../../../agent/registrat
 import { parseServiceRegistration, parseServiceRegistrations } from "../../../agent/registration/service-bodies.ts";
 import { parseBody } from "../../../lib/json/index.ts";
 import { filesIn, filled } from "../samples.ts";
-import { inPasses, refused, type Target, withCode } from "../target.ts";
+import { inPasses, catchExpected, type Target, withCode } from "../target.ts";
 
 const bytesMax = 4 * 1024 * 1024;
 const rules = { source: "api", lenient: false, scriptChecks: true } as const;
@@ -43,20 +43,20 @@ export const target: Target = {
 		yield JSON.stringify(Array.from({ length: 1000 }, (_, number) => service(number)));
 	},
 	run(input, nextPass) {
-		const text = refused(() => inPasses(textInSteps(input), nextPass), withCode("TEXT_ENCODING"));
+		const text = catchExpected(() => inPasses(textInSteps(input), nextPass), withCode("TEXT_ENCODING"));
 		if (text === undefined) return;
 		nextPass();
 		const body = inPasses(parseBody(text), nextPass);
 		nextPass();
-		refused(() => parseServiceRegistration(body, rules), isRefusal);
+		catchExpected(() => parseServiceRegistration(body, rules), isRefusal);
 		nextPass();
-		refused(() => inPasses(parseServiceRegistrations(body, rules), nextPass), isRefusal);
+		catchExpected(() => inPasses(parseServiceRegistrations(body, rules), nextPass), isRefusal);
 		nextPass();
-		refused(() => parseRegistration(body, "dc1"), isRefusal);
+		catchExpected(() => parseRegistration(body, "dc1"), isRefusal);
 		nextPass();
-		refused(() => parseDeregistration(body), isRefusal);
+		catchExpected(() => parseDeregistration(body), isRefusal);
 		nextPass();
-		refused(() => parseTxn(body, "dc1"), isRefusal);
+		catchExpected(() => parseTxn(body, "dc1"), isRefusal);
 	},
 };
 

@@ -13,7 +13,7 @@ import {
 	writeValue,
 } from "../../../lib/msgpack/index.ts";
 import { vectors } from "../samples.ts";
-import { inPasses, refused, type Target, withCode } from "../target.ts";
+import { inPasses, catchExpected, type Target, withCode } from "../target.ts";
 
 /** Request codecs are at even positions, and reply codecs at odd ones. */
 const codecs = Object.values(methods).flatMap(({ argument, reply }) => [argument, reply]) as Codec<unknown>[];
@@ -47,7 +47,7 @@ export const target: Target = {
 		yield* vectors("consul-rpc", "yamux");
 		for (const hex of vectors("consul-rpc", "requests", "responses", "rpc")) {
 			for (let type = 0; type < codecs.length; type++) {
-				const read = refused(() => decode(codecs[type] as Codec<unknown>, hex), isRefusal);
+				const read = catchExpected(() => decode(codecs[type] as Codec<unknown>, hex), isRefusal);
 				if (read !== undefined && read !== null && JSON.stringify(read, plain).length > hex.length / 2) {
 					yield Buffer.concat([Buffer.of(type), hex]);
 					break;
@@ -67,7 +67,7 @@ export const target: Target = {
 			onBody: () => undefined,
 			onEnd: () => undefined,
 		});
-		refused(() => {
+		catchExpected(() => {
 			for (let at = 0; at < input.length; at += windowBytes, nextPass())
 				frames.push(input.subarray(at, at + windowBytes));
 		}, withCode("YAMUX_INVALID"));
@@ -75,12 +75,12 @@ export const target: Target = {
 		const type = (input[0] ?? 0) % codecs.length;
 		const codec = codecs[type] as Codec<unknown>;
 		const body = input.subarray(1);
-		const request = () => received(codec, body, nextPass);
+		const request = () => readInWindows(codec, body, nextPass);
 		const inSteps = () => inPasses(readInSteps(codec, new Reader(body)), nextPass);
-		if (body.length > comparedMax) return void refused(type % 2 === 0 ? request : inSteps, isRefusal);
-		refused(() => readValue(new Reader(body)), isRefusal);
+		if (body.length > comparedMax) return void catchExpected(type % 2 === 0 ? request : inSteps, isRefusal);
+		catchExpected(() => readValue(new Reader(body)), isRefusal);
 		nextPass();
-		const read = refused(request, isRefusal);
+		const read = catchExpected(request, isRefusal);
 		if (read === undefined) return;
 		nextPass();
 		const encoded = encode(codec, read);
@@ -94,14 +94,14 @@ export const target: Target = {
 };
 
 /** Reads a request that arrives window by window. */
-function received(codec: Codec<unknown>, body: Buffer, nextPass: () => void): unknown {
+function readInWindows(codec: Codec<unknown>, body: Buffer, nextPass: () => void): unknown {
 	const parse = argumentParser(codec);
 	const argumentOf = ({ value }: ReturnType<typeof parse>) => {
 		if ("refusal" in value) throw value.refusal;
 		return "steps" in value ? inPasses(value.steps, nextPass) : value.argument;
 	};
 	for (let end = windowBytes; end < body.length; end += windowBytes, nextPass()) {
-		const read = refused(() => parse(body.subarray(0, end), 0), withCode("MSGPACK_TRUNCATED"));
+		const read = catchExpected(() => parse(body.subarray(0, end), 0), withCode("MSGPACK_TRUNCATED"));
 		if (read !== undefined) return argumentOf(read);
 	}
 	return argumentOf(parse(body, 0));

@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { ByteWriter } from "../../../agent/fsm/bytes.ts";
-import { snapshotRecordsOf } from "../../../agent/fsm/index.ts";
+import { decodeSnapshotRecords } from "../../../agent/fsm/index.ts";
 import { recordTypes, writeRecord } from "../../../agent/fsm/snapshot-records.ts";
 import { encodeConsulState } from "../../../agent/snapshot/consul/consul-state.ts";
 import type { SnapshotRecord } from "../../../agent/state/index.ts";
 import { decodeTar } from "../../../lib/formats/tar.ts";
-import { inPasses, refused, type Target, withCode } from "../target.ts";
+import { inPasses, catchExpected, type Target, withCode } from "../target.ts";
 
 const isRefusal = withCode("SNAPSHOT_INVALID", "DATA_NEWER");
 
@@ -24,11 +24,11 @@ export const target: Target = {
 		}
 	},
 	run(input, nextPass) {
-		refused(() => decodeTar(input), isRefusal);
+		catchExpected(() => decodeTar(input), isRefusal);
 		nextPass();
-		refused(() => [...snapshotRecordsOf(input)], isRefusal);
+		catchExpected(() => [...decodeSnapshotRecords(input)], isRefusal);
 		nextPass();
-		refused(
+		catchExpected(
 			() => inPasses(encodeConsulState(input, new Map()), nextPass),
 			withCode("SNAPSHOT_INVALID", "MSGPACK_INVALID", "MSGPACK_TRUNCATED"),
 		);

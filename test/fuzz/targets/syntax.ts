@@ -1,7 +1,7 @@
-import { findMistake, syntaxes } from "../../../agent/http/routes/kv/syntax/index.ts";
+import { findSyntaxError, syntaxes } from "../../../agent/http/routes/kv/syntax/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { filesIn } from "../samples.ts";
-import { inPasses, refused, type Target, withCode } from "../target.ts";
+import { inPasses, catchExpected, type Target, withCode } from "../target.ts";
 
 /** Fuzzes the web UI's syntax check, with text in any encoding. The first byte selects JSON, YAML, HCL or TOML. */
 export const target: Target = {
@@ -15,12 +15,12 @@ export const target: Target = {
 		for (const file of filesIn("examples", /\.(?:ya?ml|hcl)$/)) yield Buffer.concat([Buffer.from("1"), file]);
 	},
 	run(input, nextPass) {
-		const whole = refused(() => decodeText(input, "f"), withCode("TEXT_ENCODING"));
+		const whole = catchExpected(() => decodeText(input, "f"), withCode("TEXT_ENCODING"));
 		const syntax = syntaxes[(whole?.charCodeAt(0) ?? 0) % syntaxes.length];
 		if (whole === undefined || syntax === undefined) return;
 		const text = whole.slice(1);
 		nextPass();
-		const mistake = inPasses(findMistake(text, syntax), nextPass);
+		const mistake = inPasses(findSyntaxError(text, syntax), nextPass);
 		nextPass();
 		if (mistake === undefined) return;
 		const lines = text.split(/\r\n?|\n/);

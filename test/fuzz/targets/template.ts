@@ -1,7 +1,7 @@
 import { engineFunctions } from "../../../template/gotmpl/engine-functions.ts";
 import { newBudget, parse } from "../../../template/gotmpl/index.ts";
 import { filesIn, filled, recorded } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { catchExpected, type Target, withCode } from "../target.ts";
 
 const isExpected = withCode("TEMPLATE_PARSE", "TEMPLATE_EXECUTE");
 
@@ -23,10 +23,10 @@ export const target: Target = {
 	],
 	run(input, nextPass) {
 		const text = input.toString();
-		const template = refused(() => parse({ name: "t", text, functions: engineFunctions }), isExpected);
+		const template = catchExpected(() => parse({ name: "t", text, functions: engineFunctions }), isExpected);
 		if (template === undefined) return;
 		nextPass();
-		refused(() => template.execute({ functions: engineFunctions, budget: newBudget({ steps: 1000 }) }), isExpected);
+		catchExpected(() => template.execute({ functions: engineFunctions, budget: newBudget({ steps: 1000 }) }), isExpected);
 		nextPass(asksForLongOutput(text) ? "withLongOutput" : undefined);
 		const printed = String(template);
 		// The printed form cannot be parsed if a text ends with a brace: `{ {{- 1}}` becomes `{{{1}}`.

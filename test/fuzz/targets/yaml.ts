@@ -1,7 +1,7 @@
 import { type Document, isAlias, isMap, isScalar, isSeq, type Node, parseAllDocuments, visit } from "yaml";
 import { readYaml, readYamlDocuments, type YamlValue } from "../../../lib/yaml/index.ts";
 import { filesIn, filled } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { catchExpected, type Target, withCode } from "../target.ts";
 
 const bytesMax = 512 * 1024;
 /** Larger inputs are not compared, because the package is slow. */
@@ -41,11 +41,11 @@ export const target: Target = {
 		const text = input.toString();
 		const isExpected = (error: Error) => withCode("YAML_INVALID")(error) && /^f, line \d+: ./.test(error.message);
 		if (text.length > comparedMax) {
-			refused(() => readYamlDocuments(text, { name: "f" }), isExpected);
+			catchExpected(() => readYamlDocuments(text, { name: "f" }), isExpected);
 			return;
 		}
-		refused(() => readYaml(text, { name: "f", rules: "v2" }), isExpected);
-		const values = refused(() => readYamlDocuments(text, { name: "f", scalars: "source" }), isExpected);
+		catchExpected(() => readYaml(text, { name: "f", rules: "v2" }), isExpected);
+		const values = catchExpected(() => readYamlDocuments(text, { name: "f", scalars: "source" }), isExpected);
 		if (values === undefined || differs.test(text)) return;
 		nextPass();
 		const documents = parseAllDocuments(text, { schema: "failsafe", version: "1.1", uniqueKeys: false });

@@ -5,19 +5,19 @@
 export class Expectation {
 	readonly #known = new Map<string, number>();
 	/** Versions whose write was not acknowledged. An agent that was frozen can still apply them later. */
-	readonly #doubtful = new Map<string, Set<number>>();
+	readonly #unacknowledged = new Map<string, Set<number>>();
 
 	/** Call this before a write. */
 	begin(name: string, version: number): void {
-		const doubtful = this.#doubtful.get(name);
-		if (doubtful === undefined) this.#doubtful.set(name, new Set([version]));
+		const doubtful = this.#unacknowledged.get(name);
+		if (doubtful === undefined) this.#unacknowledged.set(name, new Set([version]));
 		else doubtful.add(version);
 	}
 
 	/** Call this when the write is acknowledged. */
 	acknowledge(name: string, version: number): void {
 		this.#known.set(name, version);
-		const doubtful = this.#doubtful.get(name);
+		const doubtful = this.#unacknowledged.get(name);
 		// All removals share one version. An earlier removal may still be unacknowledged, but it would have the same result
 		// as this one.
 		doubtful?.delete(version);
@@ -25,10 +25,10 @@ export class Expectation {
 
 	/** Returns the entries that contradict the acknowledged writes. */
 	wrong(actual: ReadonlyMap<string, number>): readonly string[] {
-		const names = new Set([...this.#known.keys(), ...this.#doubtful.keys(), ...actual.keys()]);
+		const names = new Set([...this.#known.keys(), ...this.#unacknowledged.keys(), ...actual.keys()]);
 		return [...names].flatMap((name) => {
 			const [version, known] = [actual.get(name) ?? 0, this.#known.get(name) ?? 0];
-			if (version === known || this.#doubtful.get(name)?.has(version) === true) return [];
+			if (version === known || this.#unacknowledged.get(name)?.has(version) === true) return [];
 			return [`${name} is ${version || "absent"}, but ${known || "its removal"} was acknowledged`];
 		});
 	}

@@ -6,7 +6,7 @@ import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
 import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { elementOf } from "../../handler/shapes.ts";
+import { elementEncoder } from "../../handler/shapes.ts";
 import { aclOperation, requiredItem } from "./family.ts";
 
 /** `/v1/acl/auth-methods` and `/v1/acl/auth-method/...` */
@@ -40,7 +40,7 @@ export const aclAuthMethodRoutes: readonly Route[] = [
 	},
 ];
 
-const encodeMethod = elementOf(listedAuthMethodJson.shape);
+const encodeMethod = elementEncoder(listedAuthMethodJson.shape);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const response = await acl.authMethods(readOptions(request));

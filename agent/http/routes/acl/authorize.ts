@@ -4,7 +4,7 @@ import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { aclOf } from "./family.ts";
+import { requireAclEndpoints } from "./family.ts";
 
 const questionsMax = 64;
 
@@ -26,7 +26,7 @@ export const aclAuthorizeRoutes: readonly Route[] = [
 
 function authorize(request: ApiRequest, context: Context): Reply {
 	// Throws if ACLs are disabled.
-	aclOf(context);
+	requireAclEndpoints(context);
 
 	const questions = decodeBodyOr("Failed to decode request body", jsonBody(request), questionsBody);
 	if (questions.length > questionsMax) {
@@ -38,12 +38,12 @@ function authorize(request: ApiRequest, context: Context): Reply {
 			Resource: resource,
 			...(segment === "" ? {} : { Segment: segment }),
 			Access: access,
-			Allow: !meshResources.includes(resource) && request.authorizer.allows(permissionOf(resource, access), segment),
+			Allow: !meshResources.includes(resource) && request.authorizer.allows(parsePermission(resource, access), segment),
 		})),
 	);
 }
 
-function permissionOf(resource: string, access: string): Permission {
+function parsePermission(resource: string, access: string): Permission {
 	const known = [...namedResources, ...wholeResources].find((each) => each === resource);
 	if (known === undefined) throw badRequest(`Invalid ACL resource requested: ${JSON.stringify(resource)}`);
 

@@ -6,10 +6,10 @@ import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
 import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { elementOf } from "../../handler/shapes.ts";
+import { elementEncoder } from "../../handler/shapes.ts";
 import { aclOperation, requiredItem } from "./family.ts";
 
-const missing = "binding rule ID";
+const itemName = "binding rule ID";
 
 /** `/v1/acl/binding-rules` and `/v1/acl/binding-rule/...` */
 export const aclBindingRuleRoutes: readonly Route[] = [
@@ -38,7 +38,7 @@ export const aclBindingRuleRoutes: readonly Route[] = [
 	},
 ];
 
-const encodeRule = elementOf(bindingRuleJson.shape);
+const encodeRule = elementEncoder(bindingRuleJson.shape);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const authMethod = request.query.first("authmethod") ?? "";
@@ -47,7 +47,7 @@ async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise
 }
 
 async function read(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const response = await acl.bindingRule(requiredItem(request, missing), readOptions(request));
+	const response = await acl.bindingRule(requiredItem(request, itemName), readOptions(request));
 	// Consul sends no index with this 404.
 	return response.value === undefined
 		? empty(404)
@@ -62,6 +62,6 @@ async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<
 }
 
 async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	await acl.deleteBindingRule(requiredItem(request, missing), writeOptions(request));
+	await acl.deleteBindingRule(requiredItem(request, itemName), writeOptions(request));
 	return json(true);
 }

@@ -6,10 +6,10 @@ import { authorize } from "../../handler/authorize.ts";
 import { badRequest, failureReply } from "../../handler/failures.ts";
 import { decodePercent, parseQueryString } from "../../handler/query-string.ts";
 import type { ApiRequest, Context, Method, Operation, Route } from "../../handler/route.ts";
-import { type Asked, PermissionRecorder } from "./recorder.ts";
+import { type PermissionChecks, PermissionRecorder } from "./recorder.ts";
 
 /** Limits how often a request is rerun to find all the permissions that it lacks. */
-const refusalsMax = 20;
+const denialsMax = 20;
 
 export interface ExplainedRequest {
 	readonly method: string;
@@ -22,7 +22,7 @@ export interface DryRunResult {
 	/** The permissions without which the request fails. */
 	readonly refused: readonly Need[];
 	/** All other permission checks. A denial among these only filters entries out of the response. */
-	readonly asked: readonly Asked[];
+	readonly asked: readonly PermissionChecks[];
 	/** The error if the request fails for a reason other than permissions; undefined if it succeeds. */
 	readonly otherError: string | undefined;
 }
@@ -32,35 +32,35 @@ export interface DryRunResult {
  * show which names exist. `own` is for a token without `acl:read`, which sees only the number of hidden entries.
  * `anonymous` sees only what the real request would return.
  */
-export type Sight = "all" | "own" | "anonymous";
+export type Visibility = "all" | "own" | "anonymous";
 
 /**
  * Runs a request with the given permissions to find out which ones it needs. The route's real handler runs, so the
  * result cannot differ from that of a real request, but nothing is written.
  */
-export async function runDry(
+export async function dryRunRequest(
 	given: ExplainedRequest,
 	routes: readonly Route[],
 	{
 		request,
 		context,
 		caller,
-		sight,
+		visibility,
 	}: {
 		readonly request: ApiRequest;
 		readonly context: Context;
 		readonly caller: TokenPermissions;
-		readonly sight: Sight;
+		readonly visibility: Visibility;
 	},
 ): Promise<DryRunResult> {
-	const recorder = new PermissionRecorder(caller.permissions, { records: sight !== "anonymous" });
+	const recorder = new PermissionRecorder(caller.permissions, { records: visibility !== "anonymous" });
 	const endpoints = dryRun(context.endpoints, recorder);
-	const { operation, path, item, search } = operationOf(given, routes);
+	const { operation, path, item, search } = findOperation(given, routes);
 	// A client agent has no read-only endpoints, so it explains only requests that use no endpoints.
 	assert(endpoints !== undefined || !usesEndpoints(operation), "requests that use endpoints are explained by a server");
 
 	const isTransaction = path === "/v1/txn";
-	if (isTransaction && sight === "anonymous")
+	if (isTransaction && visibility === "anonymous")
 		throw badRequest(
 			"explaining a transaction requires a token; without one, explain a permission such as key:write NAME",
 		);
@@ -73,7 +73,7 @@ export async function runDry(
 		url: given.url,
 		headers: {},
 		body: new TextEncoder().encode(given.body),
-		bodyStream: nothing(),
+		bodyStream: emptyStream(),
 		clientAddress: () => request.clientAddress(),
 		connectionAddress: () => request.connectionAddress(),
 		token: request.token,
@@ -88,21 +88,21 @@ export async function runDry(
 	const dryContext: Context = {
 		...context,
 		endpoints: endpoints === undefined ? context.endpoints : openToAll(endpoints),
-		local: readingOnly(context.local),
+		local: readOnlyView(context.local),
 		pool: undefined,
 		consumers: undefined,
-		reload: refuse,
+		reload: rejectWrite,
 	};
 
 	const attempt = () => run(operation, dryRequest, dryContext);
-	if (sight === "anonymous") return once(recorder, attempt);
-	const result = await repeat(recorder, attempt, isTransaction);
-	if (sight === "all" || result.refused.length === 0) return result;
+	if (visibility === "anonymous") return runOnce(recorder, attempt);
+	const result = await runUntilAllowed(recorder, attempt, isTransaction);
+	if (visibility === "all" || result.refused.length === 0) return result;
 
 	// The real request would reveal only its first denial. Later denials, and the entries that a transaction omits, come
 	// from hidden data, so report only names that the caller already knows.
-	const question = [context.config.nodeName, path, decodePercent(search) ?? "", given.body].join("\n");
-	const isKnown = (name: string) => question.includes(name) || question.includes(JSON.stringify(name));
+	const knownText = [context.config.nodeName, path, decodePercent(search) ?? "", given.body].join("\n");
+	const isKnown = (name: string) => knownText.includes(name) || knownText.includes(JSON.stringify(name));
 	return {
 		refused: result.refused.filter(({ name }, at) => (at === 0 && !isTransaction) || isKnown(name)),
 		asked: result.asked.map((each) => ({
@@ -115,7 +115,7 @@ export async function runDry(
 }
 
 /** Runs the request once. Like a real request, it stops at the first denial. */
-async function once(recorder: PermissionRecorder, attempt: () => Promise<void>): Promise<DryRunResult> {
+async function runOnce(recorder: PermissionRecorder, attempt: () => Promise<void>): Promise<DryRunResult> {
 	try {
 		await attempt();
 		return { refused: [], asked: [], otherError: undefined };
@@ -130,10 +130,10 @@ async function once(recorder: PermissionRecorder, attempt: () => Promise<void>):
  * Reruns the request, granting one more permission each time, until it is no longer denied. `reportsDenials` is set for
  * transactions, which list their denied operations in the response instead of throwing an error.
  */
-async function repeat(
+async function runUntilAllowed(
 	recorder: PermissionRecorder,
 	attempt: () => Promise<void>,
-	answersDenials: boolean,
+	reportsDenials: boolean,
 ): Promise<DryRunResult> {
 	const refused: Need[] = [];
 	for (;;) {
@@ -144,10 +144,10 @@ async function repeat(
 		);
 
 		const need =
-			errorCode(error) === "PERMISSION_DENIED" && refused.length < refusalsMax ? recorder.grantLast() : undefined;
+			errorCode(error) === "PERMISSION_DENIED" && refused.length < denialsMax ? recorder.grantLast() : undefined;
 		if (need === undefined) {
 			const asked = recorder.asked();
-			const denied = answersDenials
+			const denied = reportsDenials
 				? asked.flatMap(({ permission, hidden }) => [...hidden].map((name) => ({ permission, name })))
 				: [];
 			const others = denied.length === 0 ? asked : asked.map((each) => ({ ...each, hidden: new Set<string>() }));
@@ -181,7 +181,7 @@ function describeOtherError(error: unknown): string | undefined {
 
 /** Returns whether a request needs the datacenter's state. Fails with 400 if the request matches no route. */
 export function needsServer(given: ExplainedRequest, routes: readonly Route[]): boolean {
-	return usesEndpoints(operationOf(given, routes).operation);
+	return usesEndpoints(findOperation(given, routes).operation);
 }
 
 function usesEndpoints({ asks = [] }: Operation): boolean {
@@ -189,14 +189,14 @@ function usesEndpoints({ asks = [] }: Operation): boolean {
 }
 
 /** Finds the operation that handles a request. Fails with 400 if there is no such operation. */
-function operationOf(
+function findOperation(
 	{ method, url }: ExplainedRequest,
 	routes: readonly Route[],
 ): { readonly operation: Operation; readonly path: string; readonly item: string; readonly search: string } {
 	const [rawPath = "", ...rest] = url.split("?");
 	const path = decodePercent(rawPath) ?? "";
-	const fits = (route: Route) => route.path === path || (route.path.endsWith("/") && path.startsWith(route.path));
-	const [route] = routes.filter(fits).sort((a, b) => b.path.length - a.path.length);
+	const matches = (route: Route) => route.path === path || (route.path.endsWith("/") && path.startsWith(route.path));
+	const [route] = routes.filter(matches).sort((a, b) => b.path.length - a.path.length);
 	if (route === undefined) throw badRequest(`no endpoint matches the path ${JSON.stringify(rawPath)}`);
 
 	const operation = Object.hasOwn(route.methods, method) ? route.methods[method as Method] : undefined;
@@ -209,26 +209,26 @@ function operationOf(
 	return { operation, path, item: path.slice(route.path.length), search: rest.join("?") };
 }
 
-async function refuse(): Promise<never> {
+async function rejectWrite(): Promise<never> {
 	throw new DiscoError("DRY_RUN", "this is a dry run: nothing was changed");
 }
 
 /** Returns a read-only view of the agent's services and checks. */
-function readingOnly(local: LocalAgent): LocalAgent {
+function readOnlyView(local: LocalAgent): LocalAgent {
 	return {
 		nodeName: local.nodeName,
 		services: () => local.services(),
 		checks: () => local.checks(),
 		members: () => local.members(),
 		onChange: (listener) => local.onChange(listener),
-		registerService: refuse,
-		deregisterService: refuse,
-		registerCheck: refuse,
-		deregisterCheck: refuse,
-		updateTtlCheck: refuse,
-		serviceMaintenance: refuse,
-		nodeMaintenance: refuse,
+		registerService: rejectWrite,
+		deregisterService: rejectWrite,
+		registerCheck: rejectWrite,
+		deregisterCheck: rejectWrite,
+		updateTtlCheck: rejectWrite,
+		serviceMaintenance: rejectWrite,
+		nodeMaintenance: rejectWrite,
 	};
 }
 
-async function* nothing(): AsyncGenerator<Uint8Array> {}
+async function* emptyStream(): AsyncGenerator<Uint8Array> {}

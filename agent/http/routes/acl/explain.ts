@@ -1,6 +1,6 @@
 import { inSlices } from "../../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../../lib/async/steps.ts";
-import { listOf, objectOf, text, textOfBody } from "../../../../lib/json/index.ts";
+import { listOf, objectOf, text, bodyText } from "../../../../lib/json/index.ts";
 import {
 	type AclEndpoints,
 	type AclExpandedToken,
@@ -11,7 +11,7 @@ import {
 	anonymousToken,
 	compileInSteps,
 	type DefaultPolicy,
-	explainedNeeds,
+	explainNeeds,
 	hasName,
 	type NamedNeed,
 	type Need,
@@ -25,9 +25,9 @@ import { badRequest } from "../../handler/failures.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { type DryRunResult, needsServer, runDry } from "./dry-run.ts";
+import { type DryRunResult, needsServer, dryRunRequest } from "./dry-run.ts";
 import { aclNotFound, aclOperation } from "./family.ts";
-import type { Asked } from "./recorder.ts";
+import type { PermissionChecks } from "./recorder.ts";
 
 const explainBody = objectOf({
 	AccessorID: text,
@@ -70,8 +70,8 @@ async function explain(
 	const question = decodeBodyOr("Failed to decode request body", jsonBody(request), explainBody);
 	const isRequest = (question.Path ?? "") !== "";
 	const askServer = isRequest ? explainAtServer(context.endpoints) : undefined;
-	if (askServer !== undefined && needsServer(requestOf(question), routes)) {
-		const forwarded = { node: context.config.nodeName, token: request.token, body: textOfBody(jsonBody(request)) };
+	if (askServer !== undefined && needsServer(toExplainedRequest(question), routes)) {
+		const forwarded = { node: context.config.nodeName, token: request.token, body: bodyText(jsonBody(request)) };
 		return json(JSON.parse(await askServer(forwarded, request.signal())));
 	}
 
@@ -79,7 +79,7 @@ async function explain(
 	const { value: expanded } = await acl.expandedToken(accessorId, readOptions(request));
 	if (expanded === undefined) throw aclNotFound();
 
-	const policies = await inSlices(policiesOf(expanded, context.config.datacenter), context.clock);
+	const policies = await inSlices(parsePolicies(expanded, context.config.datacenter), context.clock);
 	// A client agent authorizes requests to itself with its own default policy.
 	const configured = askServer === undefined ? expanded.defaultPolicy : context.config.defaultAclPolicy;
 	const defaultPolicy: DefaultPolicy = configured === "allow" ? "allow" : "deny";
@@ -89,25 +89,25 @@ async function explain(
 	// Callers that may read tokens are also allowed to see the names that are hidden from a token.
 	const showsNames = accessorId !== undefined || permissions.allows({ resource: "acl", access: "read" }, "");
 	const isAnonymous = expanded.token.accessorId === anonymousToken.accessorId;
-	const sight = showsNames ? "all" : isAnonymous ? "anonymous" : "own";
+	const visibility = showsNames ? "all" : isAnonymous ? "anonymous" : "own";
 
 	const result = isRequest
-		? await runDry(requestOf(question), routes, { request, context, caller, sight })
-		: { refused: needsOf(question), asked: [], otherError: undefined };
+		? await dryRunRequest(toExplainedRequest(question), routes, { request, context, caller, visibility })
+		: { refused: parseNeeds(question), asked: [], otherError: undefined };
 	return json({
-		...(isRequest && sight === "anonymous" ? { Partial: true } : {}),
-		...explainedNeeds(policies, defaultPolicy, [...result.refused, ...decidingNeeds(result)].map(withName)),
+		...(isRequest && visibility === "anonymous" ? { Partial: true } : {}),
+		...explainNeeds(policies, defaultPolicy, [...result.refused, ...decidingNeeds(result)].map(withName)),
 		...(isRequest ? { Lists: result.asked.filter(isList).map((each) => listJson(each, showsNames)) } : {}),
 		...(result.otherError === undefined ? {} : { OtherError: result.otherError }),
 		Token: { AccessorID: expanded.token.accessorId, Description: expanded.token.description },
 	});
 }
 
-function requestOf({ Method: method = "GET", Path: url = "", Body: body = "" }: Question) {
+function toExplainedRequest({ Method: method = "GET", Path: url = "", Body: body = "" }: Question) {
 	return { method: method.toUpperCase(), url: url.replace(/^https?:\/\/[^/]*/i, ""), body };
 }
 
-function needsOf({ Permissions: given = [] }: Question): readonly Need[] {
+function parseNeeds({ Permissions: given = [] }: Question): readonly Need[] {
 	if (given.length === 0) throw badRequest("nothing to explain: specify Method and Path, or Permissions");
 	return given.map(({ Permission: word = "", Name: name = "" }) => {
 		const permission = permissionNames.get(word);
@@ -118,14 +118,14 @@ function needsOf({ Permissions: given = [] }: Question): readonly Need[] {
 }
 
 /** Parses the policies that apply in this datacenter, and gives them human-readable names. */
-function* policiesOf({ policies }: AclExpandedToken, datacenter: string): Steps<readonly Policy[]> {
+function* parsePolicies({ policies }: AclExpandedToken, datacenter: string): Steps<readonly Policy[]> {
 	const valid = policies.filter(({ datacenters }) => datacenters.length === 0 || datacenters.includes(datacenter));
 	const parsed: Policy[] = [];
-	for (const policy of valid) parsed.push(yield* readPolicy(policy.rules, shownName(policy)));
+	for (const policy of valid) parsed.push(yield* readPolicy(policy.rules, displayName(policy)));
 	return parsed;
 }
 
-function shownName({ name, description }: AclPolicyRecord): string {
+function displayName({ name, description }: AclPolicyRecord): string {
 	return name.startsWith("synthetic-policy-")
 		? description.replace(/^synthetic policy for /, "").replaceAll('"', "")
 		: `policy ${name}`;
@@ -141,11 +141,11 @@ function decidingNeeds({ asked }: DryRunResult): readonly Need[] {
 		.flatMap(({ permission, shown }) => [...shown].map((name) => ({ permission, name })));
 }
 
-function isList({ shown, hidden }: Asked): boolean {
+function isList({ shown, hidden }: PermissionChecks): boolean {
 	return hidden.size > 0 || shown.size > 1;
 }
 
-function listJson({ permission, shown, hidden }: Asked, showsNames: boolean) {
+function listJson({ permission, shown, hidden }: PermissionChecks, showsNames: boolean) {
 	return {
 		Permission: nameOfPermission(permission),
 		Shown: shown.size,

@@ -4,7 +4,7 @@ import { badRequest } from "../../handler/failures.ts";
 import type { ApiRequest, Context, Operation } from "../../handler/route.ts";
 
 /** Returns the ACL endpoints. Fails with `ACL_OFF` (401) if ACLs are disabled. */
-export function aclOf({ endpoints }: Context): AclEndpoints {
+export function requireAclEndpoints({ endpoints }: Context): AclEndpoints {
 	if (endpoints.acl === undefined || isAclOff(endpoints)) throw new DiscoError("ACL_OFF", "ACL support disabled");
 	return endpoints.acl;
 }
@@ -18,7 +18,7 @@ export function aclOperation(
 	return {
 		permission: "guarded",
 		asks: [methods].flat().map((method) => `acl.${method}` as const),
-		handle: (request, context) => handle(request, context, aclOf(context)),
+		handle: (request, context) => handle(request, context, requireAclEndpoints(context)),
 		body,
 	};
 }

@@ -8,7 +8,7 @@ import {
 } from "../../../endpoints/index.ts";
 import { policyJson, roleJson, type Struct, timeText, tokenJson } from "../../../structs/index.ts";
 
-export function shownToken(token: AclToken): Struct {
+export function tokenToJson(token: AclToken): Struct {
 	return tokenJson.shape(tokenMessage(token));
 }
 
@@ -19,7 +19,7 @@ export function shownToken(token: AclToken): Struct {
 export function expandedTokenJson(expanded: AclExpandedToken, agent: string): Struct {
 	const { token, policies, roles } = expanded;
 	return {
-		...shownToken(token),
+		...tokenToJson(token),
 		ExpandedPolicies: policies.length === 0 ? null : policies.map((policy) => policyJson.shape(policyMessage(policy))),
 		ExpandedRoles: roles.length === 0 ? null : roles.map((role) => roleJson.shape(roleMessage(role))),
 		NamespaceDefaultPolicyIDs: null,

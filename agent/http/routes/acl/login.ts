@@ -6,7 +6,7 @@ import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { aclOperation } from "./family.ts";
-import { replicationJson, shownToken } from "./json.ts";
+import { replicationJson, tokenToJson } from "./json.ts";
 
 const bootstrapBody = objectOf({ BootstrapSecret: text });
 const loginBody = objectOf({ AuthMethod: text, BearerToken: text, Meta: mapOf(text) });
@@ -40,7 +40,7 @@ async function bootstrap(request: ApiRequest, _: Context, acl: AclEndpoints): Pr
 	const body = jsonBody(request);
 	const fields = isBlank(body) ? {} : decodeBodyOr("Request decode failed", body, bootstrapBody);
 	const token = await acl.bootstrap(fields.BootstrapSecret ?? "", writeOptions(request));
-	return json({ ID: token.secretId, ...shownToken(token) });
+	return json({ ID: token.secretId, ...tokenToJson(token) });
 }
 
 /**
@@ -64,7 +64,7 @@ async function login(request: ApiRequest, { logins, clock }: Context, acl: AclEn
 	};
 
 	try {
-		return json(shownToken(await acl.login(credential, writeOptions(request))));
+		return json(tokenToJson(await acl.login(credential, writeOptions(request))));
 	} catch (error) {
 		// The client is not to blame if the servers are unavailable.
 		const isTemporary = error instanceof DiscoError && (error.retryable || error.code === "NO_LEADER");

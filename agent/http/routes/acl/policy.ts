@@ -1,6 +1,6 @@
 import type { AclEndpoints, AclReference } from "../../../endpoints/index.ts";
 import { type AclPolicyRecord, policyMessage } from "../../../endpoints/index.ts";
-import { hashingPolicies } from "../../../security/authorization/index.ts";
+import { withPolicyHashes } from "../../../security/authorization/index.ts";
 import { listedPolicyJson, policyInput, policyJson } from "../../../structs/index.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
@@ -8,7 +8,7 @@ import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, jsonList, type Reply } from "../../handler/reply.ts";
 import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { elementOf } from "../../handler/shapes.ts";
+import { elementEncoder } from "../../handler/shapes.ts";
 import { aclNotFound, aclOperation, requiredItem } from "./family.ts";
 
 /** `/v1/acl/policies` and `/v1/acl/policy/...` */
@@ -47,15 +47,15 @@ export const aclPolicyRoutes: readonly Route[] = [
 	},
 ];
 
-const encodePolicy = elementOf((policy: AclPolicyRecord) => listedPolicyJson.shape(policyMessage(policy)));
+const encodePolicy = elementEncoder((policy: AclPolicyRecord) => listedPolicyJson.shape(policyMessage(policy)));
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const response = await hashingPolicies(acl).policies(readOptions(request));
+	const response = await withPolicyHashes(acl).policies(readOptions(request));
 	return jsonList(response.value, encodePolicy, { headers: indexHeaders(response) });
 }
 
 async function read(request: ApiRequest, acl: AclEndpoints, reference: AclReference): Promise<Reply> {
-	const response = await hashingPolicies(acl).policy(reference, readOptions(request));
+	const response = await withPolicyHashes(acl).policy(reference, readOptions(request));
 	if (response.value === undefined) throw aclNotFound();
 	return json(policyJson.shape(policyMessage(response.value)), indexHeaders(response));
 }
@@ -65,7 +65,7 @@ async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<
 	const { item: id } = request;
 	if (id === "" && fields.id !== "") throw badRequest("Cannot specify the ID when creating a new policy");
 	if (fields.id !== "" && fields.id !== id) throw badRequest("Policy ID in URL and payload do not match");
-	const policy = await hashingPolicies(acl).setPolicy({ ...fields, id }, writeOptions(request));
+	const policy = await withPolicyHashes(acl).setPolicy({ ...fields, id }, writeOptions(request));
 	return json(policyJson.shape(policyMessage(policy)));
 }
 

@@ -5,7 +5,7 @@ import type { Authorizer, Need, Permission } from "../../../security/policy/inde
 const namesMax = 10_000;
 
 /** The names for which a request checked one permission, split into allowed (`shown`) and denied (`hidden`). */
-export interface Asked {
+export interface PermissionChecks {
 	readonly permission: Need["permission"];
 	readonly shown: ReadonlySet<string>;
 	readonly hidden: ReadonlySet<string>;
@@ -28,23 +28,23 @@ export class PermissionRecorder implements Authorizer {
 	}
 
 	allows(permission: Permission, name: string): boolean {
-		return this.#answer({ permission, name }, () => this.#permissions.allows(permission, name));
+		return this.#check({ permission, name }, () => this.#permissions.allows(permission, name));
 	}
 
 	allowsTree(prefix: string): boolean {
-		return this.#answer({ permission: "tree", name: prefix }, () => this.#permissions.allowsTree(prefix));
+		return this.#check({ permission: "tree", name: prefix }, () => this.#permissions.allowsTree(prefix));
 	}
 
 	/** Returns the last check, which is the cause if the request was denied, and lets that check pass from now on. */
 	grantLast(): Need | undefined {
 		const need = this.#last;
-		if (need === undefined || this.#granted.has(keyOf(need))) return undefined;
-		this.#granted.add(keyOf(need));
+		if (need === undefined || this.#granted.has(needKey(need))) return undefined;
+		this.#granted.add(needKey(need));
 		return need;
 	}
 
 	/** Returns the checks of the last run, except those that `grantLast` returned. */
-	asked(): readonly Asked[] {
+	asked(): readonly PermissionChecks[] {
 		return [...this.#asked.values()];
 	}
 
@@ -54,11 +54,11 @@ export class PermissionRecorder implements Authorizer {
 		this.#last = undefined;
 	}
 
-	#answer(need: Need, ask: () => boolean): boolean {
+	#check(need: Need, decide: () => boolean): boolean {
 		this.#last = need;
-		if (this.#granted.has(keyOf(need))) return true;
+		if (this.#granted.has(needKey(need))) return true;
 
-		const isAllowed = ask();
+		const isAllowed = decide();
 		if (!this.#records) return isAllowed;
 
 		const key = JSON.stringify(need.permission);
@@ -76,6 +76,6 @@ export class PermissionRecorder implements Authorizer {
 	}
 }
 
-function keyOf({ permission, name }: Need): string {
+function needKey({ permission, name }: Need): string {
 	return JSON.stringify([permission, name]);
 }

@@ -7,7 +7,7 @@ import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
 import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { elementOf } from "../../handler/shapes.ts";
+import { elementEncoder } from "../../handler/shapes.ts";
 import { aclOperation, requiredItem } from "./family.ts";
 
 /** `/v1/acl/roles` and `/v1/acl/role/...` */
@@ -44,11 +44,11 @@ export const aclRoleRoutes: readonly Route[] = [
 	},
 ];
 
-function shownRole(role: AclRole): Struct {
+function roleToJson(role: AclRole): Struct {
 	return roleJson.shape(roleMessage(role));
 }
 
-const encodeRole = elementOf(shownRole);
+const encodeRole = elementEncoder(roleToJson);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const policy = request.query.first("policy") ?? "";
@@ -59,14 +59,14 @@ async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise
 async function read(request: ApiRequest, acl: AclEndpoints, reference: AclReference): Promise<Reply> {
 	const response = await acl.role(reference, readOptions(request));
 	// Consul sends no index with this 404.
-	return response.value === undefined ? empty(404) : json(shownRole(response.value), indexHeaders(response));
+	return response.value === undefined ? empty(404) : json(roleToJson(response.value), indexHeaders(response));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const fields = decodeBodyOr("Role decoding failed", jsonBody(request), roleInput);
 	const { item: id } = request;
 	if (fields.id !== "" && fields.id !== id) throw badRequest("Role ID in URL and payload do not match");
-	return json(shownRole(await acl.setRole(requestedRole({ ...fields, id }), writeOptions(request))));
+	return json(roleToJson(await acl.setRole(requestedRole({ ...fields, id }), writeOptions(request))));
 }
 
 async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

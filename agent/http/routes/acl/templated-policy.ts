@@ -4,7 +4,7 @@ import { decodeBodyOr, isBlank, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { empty, json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Operation, Route } from "../../handler/route.ts";
-import { aclOf } from "./family.ts";
+import { requireAclEndpoints } from "./family.ts";
 
 /** JSON schema for the variables of templates that require a name. */
 const nameSchema = JSON.stringify(
@@ -44,7 +44,7 @@ function operation(handle: (request: ApiRequest) => Reply): Operation {
 		permission: { resource: "acl", access: "read", of: () => "" },
 		handle: (request, context: Context) => {
 			// Throws if ACLs are disabled.
-			aclOf(context);
+			requireAclEndpoints(context);
 			return handle(request);
 		},
 	};
@@ -55,13 +55,13 @@ function list(): Reply {
 }
 
 function read({ item }: ApiRequest): Reply {
-	const template = templateOf(item);
+	const template = findTemplate(item);
 	return template === undefined ? empty(404) : json(templateJson(template));
 }
 
 /** Returns the policy that a template generates for the given variables. */
 function preview(request: ApiRequest): Reply {
-	const template = templateOf(request.item);
+	const template = findTemplate(request.item);
 	if (template === undefined) throw badRequest(`templated policy ${JSON.stringify(request.item)} does not exist`);
 
 	const body = jsonBody(request);
@@ -87,7 +87,7 @@ function preview(request: ApiRequest): Reply {
 	});
 }
 
-function templateOf(name: string): PolicyTemplate | undefined {
+function findTemplate(name: string): PolicyTemplate | undefined {
 	return policyTemplates.find((template) => template.name === name);
 }
 

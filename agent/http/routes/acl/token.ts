@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { AclEndpoints, AclTokenFilter } from "../../../endpoints/index.ts";
 import { requestedToken } from "../../../endpoints/index.ts";
-import { hashingPolicies } from "../../../security/authorization/index.ts";
+import { withPolicyHashes } from "../../../security/authorization/index.ts";
 import { tokenInput } from "../../../structs/index.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
@@ -10,11 +10,11 @@ import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, jsonList, type Reply } from "../../handler/reply.ts";
 import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { elementOf } from "../../handler/shapes.ts";
+import { elementEncoder } from "../../handler/shapes.ts";
 import { aclNotFound, aclOperation, requiredItem } from "./family.ts";
-import { expandedTokenJson, shownToken } from "./json.ts";
+import { expandedTokenJson, tokenToJson } from "./json.ts";
 
-const cloneEnd = "/clone";
+const cloneSuffix = "/clone";
 
 /** `/v1/acl/tokens` and `/v1/acl/token/...` */
 export const aclTokenRoutes: readonly Route[] = [
@@ -48,7 +48,7 @@ export const aclTokenRoutes: readonly Route[] = [
 			GET: aclOperation(["token", "expandedToken"], read),
 			PUT: aclOperation(
 				["setToken", "cloneToken"],
-				(...asked) => (asked[0].item.endsWith(cloneEnd) ? clone(...asked) : set(...asked)),
+				(...args) => (args[0].item.endsWith(cloneSuffix) ? clone(...args) : set(...args)),
 				tokenInput,
 			),
 			DELETE: aclOperation("deleteToken", remove),
@@ -61,19 +61,19 @@ export const aclTokenRoutes: readonly Route[] = [
 	},
 ];
 
-const encodeToken = elementOf(shownToken);
+const encodeToken = elementEncoder(tokenToJson);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const response = await acl.tokens(filterOf(request.query), readOptions(request));
+	const response = await acl.tokens(parseTokenFilter(request.query), readOptions(request));
 	return jsonList(response.value, encodeToken, { headers: indexHeaders(response) });
 }
 
-function filterOf(query: Query): AclTokenFilter {
-	const given = (name: string) => query.first(name) || undefined;
-	const policy = given("policy");
-	const role = given("role");
-	const authMethod = given("authmethod");
-	const serviceName = given("servicename");
+function parseTokenFilter(query: Query): AclTokenFilter {
+	const parameter = (name: string) => query.first(name) || undefined;
+	const policy = parameter("policy");
+	const role = parameter("role");
+	const authMethod = parameter("authmethod");
+	const serviceName = parameter("servicename");
 
 	return {
 		policy,
@@ -87,21 +87,21 @@ async function read(request: ApiRequest, { config }: Context, acl: AclEndpoints)
 	const id = requiredItem(request, "token ID");
 
 	if (request.query.has("expanded")) {
-		const response = await hashingPolicies(acl).expandedToken(id, readOptions(request));
+		const response = await withPolicyHashes(acl).expandedToken(id, readOptions(request));
 		if (response.value === undefined) throw aclNotFound();
 		return json(expandedTokenJson(response.value, config.nodeName), indexHeaders(response));
 	}
 
 	const response = await acl.token(id, readOptions(request));
 	if (response.value === undefined) throw aclNotFound();
-	return json(shownToken(response.value), indexHeaders(response));
+	return json(tokenToJson(response.value), indexHeaders(response));
 }
 
 /** Returns the caller's own token. Consul ignores `?expanded` here. */
 async function readOwn(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const response = await acl.ownToken(readOptions(request));
 	if (response.value === undefined) throw aclNotFound();
-	return json(shownToken(response.value), indexHeaders(response));
+	return json(tokenToJson(response.value), indexHeaders(response));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
@@ -115,13 +115,13 @@ async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<
 	const isNew = id === "";
 	if (rules !== "") throw new DiscoError("ACL_INVALID", "Rules cannot be specified for this token");
 	const token = requestedToken({ ...fields, accessorId: isNew ? accessorId : id });
-	return json(shownToken(await acl.setToken(token, isNew, writeOptions(request))));
+	return json(tokenToJson(await acl.setToken(token, isNew, writeOptions(request))));
 }
 
 async function clone(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const fields = decodeBodyOr("Token decoding failed", jsonBody(request), tokenInput);
-	const id = request.item.slice(0, -cloneEnd.length);
-	return json(shownToken(await acl.cloneToken(id, fields.description ?? "", writeOptions(request))));
+	const id = request.item.slice(0, -cloneSuffix.length);
+	return json(tokenToJson(await acl.cloneToken(id, fields.description ?? "", writeOptions(request))));
 }
 
 async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -6,12 +6,12 @@ import type { AgentMemberRecord, LocalAgent, LocalCheck, LocalService } from "..
 import { agentServiceJson, checkJson, mapJson, newRecord } from "../../../structs/index.ts";
 import { authorize } from "../../handler/authorize.ts";
 import { badRequest } from "../../handler/failures.ts";
-import { applyFilter, filterOf, lazyFilterOf } from "../../handler/filtering.ts";
+import { applyFilter, compileFilterParam, compileFilterParamLazily } from "../../handler/filtering.ts";
 import type { HttpServerOptions } from "../../handler/options.ts";
-import { enableOf } from "../../handler/parameters.ts";
+import { parseEnableParam } from "../../handler/parameters.ts";
 import { empty, json, jsonMembers, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { readableBy } from "./readable-entries.ts";
+import { filterReadable } from "./readable-entries.ts";
 
 const ownNode = (_request: ApiRequest, { config }: Context) => config.nodeName;
 
@@ -118,10 +118,10 @@ async function members(request: ApiRequest, { local, config, pool: gossip }: Con
 
 	// Only servers are in the WAN pool.
 	if (wan && local.members()[0]?.tags["role"] !== "consul") return json(null);
-	const pool = wan ? (gossip?.wan?.members() ?? loneWanMembers(local, config.datacenter)) : local.members();
+	const pool = wan ? (gossip?.wan?.members() ?? deriveWanMembers(local, config.datacenter)) : local.members();
 
-	const matching = await applyFilter(filterOf(request, "member"), pool, memberJson);
-	const { entries, headers } = readableBy(request, matching, ({ name }) => ({ resource: "node", name }));
+	const matching = await applyFilter(compileFilterParam(request, "member"), pool, memberJson);
+	const { entries, headers } = filterReadable(request, matching, ({ name }) => ({ resource: "node", name }));
 	return json(entries.map(memberJson), headers);
 }
 
@@ -129,7 +129,7 @@ async function members(request: ApiRequest, { local, config, pool: gossip }: Con
  * Returns the servers as the WAN pool would list them, with their WAN ports. Used by a server that is not in the WAN
  * pool.
  */
-function loneWanMembers(local: LocalAgent, datacenter: string): AgentMemberRecord[] {
+function deriveWanMembers(local: LocalAgent, datacenter: string): AgentMemberRecord[] {
 	return local.members().flatMap((member) => {
 		const port = member.tags["wan_join_port"];
 		return port === undefined ? [] : [{ ...member, name: `${member.name}.${datacenter}`, port: Number(port) }];
@@ -163,34 +163,34 @@ function memberJson(member: AgentMemberRecord): Encodable {
 }
 
 async function services(request: ApiRequest, { local, config }: Context): Promise<Reply> {
-	const filter = filterOf(request, "agent-service");
+	const filter = compileFilterParam(request, "agent-service");
 	const all = [...local.services()].sort(([a], [b]) => compareUtf8(a, b));
 	const shape = ([, service]: readonly [string, LocalService]) =>
 		agentServiceJson.shape({ content: service.content, datacenter: config.datacenter });
 
-	const { entries, headers } = readableBy(request, await applyFilter(filter, all, shape), ([, { content }]) => ({
+	const { entries, headers } = filterReadable(request, await applyFilter(filter, all, shape), ([, { content }]) => ({
 		resource: "service",
 		name: content.service,
 	}));
-	return memberReply(entries, shape, headers);
+	return objectReply(entries, shape, headers);
 }
 
 async function checks(request: ApiRequest, { local, config }: Context): Promise<Reply> {
-	const filter = lazyFilterOf(request, "check");
+	const filter = compileFilterParamLazily(request, "check");
 	const all = [...local.checks()].sort(([a], [b]) => compareUtf8(a, b));
 	const shape = ([, { current }]: readonly [string, LocalCheck]) =>
 		checkJson.shape(newRecord({ ...current, node: config.nodeName }));
 
-	const { entries, headers } = readableBy(request, await applyFilter(filter, all, shape), ([, { current }]) =>
+	const { entries, headers } = filterReadable(request, await applyFilter(filter, all, shape), ([, { current }]) =>
 		current.serviceName === ""
 			? { resource: "node", name: config.nodeName }
 			: { resource: "service", name: current.serviceName },
 	);
-	return memberReply(entries, shape, headers);
+	return objectReply(entries, shape, headers);
 }
 
 /** Returns a JSON object that has one member for each entry, keyed by its ID. */
-function memberReply<Value>(
+function objectReply<Value>(
 	entries: readonly (readonly [string, Value])[],
 	shape: (entry: readonly [string, Value]) => Encodable,
 	headers: Readonly<Record<string, string>>,
@@ -201,7 +201,7 @@ function memberReply<Value>(
 }
 
 async function maintenance(request: ApiRequest, { local }: Context): Promise<Reply> {
-	const enable = enableOf(request);
+	const enable = parseEnableParam(request);
 	authorize(request, { resource: "node", access: "write" }, local.nodeName);
 	await local.nodeMaintenance(enable, request.query.first("reason") ?? "", request.ownToken);
 	return empty();

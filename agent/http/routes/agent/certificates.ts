@@ -34,7 +34,7 @@ function certificates(_request: ApiRequest, { config, clock, ownCertificates }: 
 	];
 	const distinct = rpc === https ? named.slice(0, 1) : named;
 
-	const shown = distinct.flatMap(({ pem, ...names }) => {
+	const entries = distinct.flatMap(({ pem, ...names }) => {
 		if (pem === undefined) return [];
 
 		const { subject, issuer, validTo } = new X509Certificate(pem);
@@ -56,16 +56,16 @@ function certificates(_request: ApiRequest, { config, clock, ownCertificates }: 
 	});
 
 	return json({
-		certificates: shown,
+		certificates: entries,
 		summary: {
-			total: shown.length,
+			total: entries.length,
 			by_severity: Object.fromEntries(
 				[critical, warning, info].map(({ severity }) => [
 					severity.toLowerCase(),
-					shown.filter((each) => each.severity === severity).length,
+					entries.filter((each) => each.severity === severity).length,
 				]),
 			),
-			by_type: shown.length === 0 ? {} : { agent: shown.length },
+			by_type: entries.length === 0 ? {} : { agent: entries.length },
 			total_with_failures: 0,
 			expiring_soon_with_failures: 0,
 		},

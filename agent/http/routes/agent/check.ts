@@ -5,7 +5,7 @@ import {
 	checkFields,
 	parseStatus,
 	type RegistrationRules,
-	refuseScripts,
+	assertScriptsAllowed,
 	standaloneCheck,
 } from "../../../registration/index.ts";
 import { authorize } from "../../handler/authorize.ts";
@@ -31,17 +31,17 @@ export const agentCheckRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/check/pass/",
 		about: { PUT: { summary: "Set a TTL check to passing", item: "check_id", query: ["note"] } },
-		methods: { PUT: report("passing") },
+		methods: { PUT: reportOperation("passing") },
 	},
 	{
 		path: "/v1/agent/check/warn/",
 		about: { PUT: { summary: "Set a TTL check to warning", item: "check_id", query: ["note"] } },
-		methods: { PUT: report("warning") },
+		methods: { PUT: reportOperation("warning") },
 	},
 	{
 		path: "/v1/agent/check/fail/",
 		about: { PUT: { summary: "Set a TTL check to critical", item: "check_id", query: ["note"] } },
-		methods: { PUT: report("critical") },
+		methods: { PUT: reportOperation("critical") },
 	},
 	{
 		path: "/v1/agent/check/update/",
@@ -67,7 +67,7 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 		throw new DiscoError("CHECK_SERVICE_UNKNOWN", `ServiceID ${JSON.stringify(serviceId)} does not exist`);
 	}
 
-	refuseScripts(plan, rules);
+	assertScriptsAllowed(plan, rules);
 	authorizeWrite(request, context, service?.service ?? "");
 	const replaced = context.local.checks().get(plan.content.checkId);
 	if (replaced !== undefined) authorizeWrite(request, context, replaced.registered.content.serviceName);
@@ -91,7 +91,7 @@ async function deregister(request: ApiRequest, context: Context): Promise<Reply>
 	return empty();
 }
 
-function report(status: CheckStatus): Operation {
+function reportOperation(status: CheckStatus): Operation {
 	return {
 		permission: "filtered",
 		handle: (request, context) => setStatus(request, context, status, request.query.first("note") ?? ""),

@@ -34,24 +34,24 @@ export const agentHealthRoutes: readonly Route[] = [
 	},
 ];
 
-type Aggregated = "passing" | "warning" | "critical" | "maintenance";
+type AggregatedHealth = "passing" | "warning" | "critical" | "maintenance";
 
-const statusOf: Readonly<Record<Aggregated, number>> = { passing: 200, warning: 429, critical: 503, maintenance: 503 };
+const httpStatusByHealth: Readonly<Record<AggregatedHealth, number>> = { passing: 200, warning: 429, critical: 503, maintenance: 503 };
 /** Ordered from best to worst. */
-const severity: readonly Aggregated[] = ["passing", "warning", "critical", "maintenance"];
+const severity: readonly AggregatedHealth[] = ["passing", "warning", "critical", "maintenance"];
 
 function byId(request: ApiRequest, context: Context): Reply {
 	if (request.item === "") throw new DiscoError("SERVICE_ID_MISSING", "Missing serviceID");
 	const service = context.local.services().get(request.item);
 	if (service === undefined) {
 		const reason = `ServiceId ${request.item} not found`;
-		return response(request, 404, reason, reason, { AggregatedStatus: "critical", Service: null, Checks: null });
+		return healthReply(request, 404, reason, reason, { AggregatedStatus: "critical", Service: null, Checks: null });
 	}
 
 	authorize(request, { resource: "service", access: "read" }, service.content.service);
-	const checks = checksOf(service, context);
+	const checks = relevantChecks(service, context);
 	const aggregated = aggregate(checks);
-	return response(request, statusOf[aggregated], aggregated, aggregated, entryJson(service, checks, context));
+	return healthReply(request, httpStatusByHealth[aggregated], aggregated, aggregated, entryJson(service, checks, context));
 }
 
 function byName(request: ApiRequest, context: Context): Reply {
@@ -61,38 +61,38 @@ function byName(request: ApiRequest, context: Context): Reply {
 	const services = [...context.local.services().values()].filter(({ content }) => content.service === request.item);
 	if (services.length === 0) {
 		const reason = `ServiceName ${request.item} Not Found`;
-		return response(request, 404, reason, reason, []);
+		return healthReply(request, 404, reason, reason, []);
 	}
 
-	const entries = services.map((service) => ({ service, checks: checksOf(service, context) }));
-	const worst = worstOf(entries.map(({ checks }) => aggregate(checks)));
-	const shown = entries.map(({ service, checks }) => entryJson(service, checks, context));
-	return response(request, statusOf[worst], worst, worst, shown);
+	const entries = services.map((service) => ({ service, checks: relevantChecks(service, context) }));
+	const worst = worstHealth(entries.map(({ checks }) => aggregate(checks)));
+	const body = entries.map(({ service, checks }) => entryJson(service, checks, context));
+	return healthReply(request, httpStatusByHealth[worst], worst, worst, body);
 }
 
 /** Returns the checks of a service and those of the node, because a critical node affects all of its services. */
-function checksOf(service: LocalService, { local }: Context): readonly LocalCheck[] {
+function relevantChecks(service: LocalService, { local }: Context): readonly LocalCheck[] {
 	return [...local.checks().values()].filter(
 		({ current }) => current.serviceId === "" || current.serviceId === service.content.id,
 	);
 }
 
-function aggregate(checks: readonly LocalCheck[]): Aggregated {
-	return worstOf(checks.map(({ current }) => (isMaintenanceCheck(current.checkId) ? "maintenance" : current.status)));
+function aggregate(checks: readonly LocalCheck[]): AggregatedHealth {
+	return worstHealth(checks.map(({ current }) => (isMaintenanceCheck(current.checkId) ? "maintenance" : current.status)));
 }
 
-function worstOf(all: readonly Aggregated[]): Aggregated {
-	return all.reduce<Aggregated>(
+function worstHealth(all: readonly AggregatedHealth[]): AggregatedHealth {
+	return all.reduce<AggregatedHealth>(
 		(worst, each) => (severity.indexOf(each) > severity.indexOf(worst) ? each : worst),
 		"passing",
 	);
 }
 
 /** Returns the health as text or JSON, as the client requested. In both cases, a header contains the reason. */
-function response(request: ApiRequest, status: number, reason: string, text: string, body: Encodable): Reply {
+function healthReply(request: ApiRequest, status: number, reason: string, text: string, body: Encodable): Reply {
 	const headers = { "X-Consul-Reason": reason };
-	const asked = request.query.first("format") === "text" || (request.headers.accept ?? "").includes("text/plain");
-	if (!asked) return json(body, headers, status);
+	const wantsText = request.query.first("format") === "text" || (request.headers.accept ?? "").includes("text/plain");
+	if (!wantsText) return json(body, headers, status);
 	return { status, headers, body: { kind: "bytes", bytes: new TextEncoder().encode(text), contentType: "text/plain" } };
 }
 

@@ -2,11 +2,11 @@ import type { Encodable } from "../../../../lib/json/index.ts";
 import {
 	type Aggregate,
 	contentTypes,
-	familiesOf,
-	familiesOfReport,
+	buildMetricFamilies,
+	reportToFamilies,
 	type Labels,
 	type MetricsReport,
-	metricsText,
+	formatMetrics,
 	processMetrics,
 	processReadings,
 	type TextFormat,
@@ -56,29 +56,29 @@ function acceptsText(accept: string): boolean {
 }
 
 /** Returns the metrics without those that the configuration hides. */
-function reportOf({ metrics, prefix, isShown }: MetricsOptions): MetricsReport {
+function visibleReport({ metrics, prefix, isShown }: MetricsOptions): MetricsReport {
 	const report = metrics.report();
 	if (isShown === undefined) return report;
 
-	const shown = <Metric extends { readonly name: string }>(all: readonly Metric[]) =>
+	const visible = <Metric extends { readonly name: string }>(all: readonly Metric[]) =>
 		all.filter(({ name }) => isShown(`${prefix}.${name}`));
 	return {
 		...report,
-		gauges: shown(report.gauges),
-		counters: shown(report.counters),
-		samples: shown(report.samples),
-		totals: { counters: shown(report.totals.counters), samples: shown(report.totals.samples) },
+		gauges: visible(report.gauges),
+		counters: visible(report.counters),
+		samples: visible(report.samples),
+		totals: { counters: visible(report.totals.counters), samples: visible(report.totals.samples) },
 	};
 }
 
 function asText(options: MetricsOptions, format: TextFormat): Reply {
-	const { prefix, prometheus: isOn } = options;
-	if (!isOn) return plainText(415, "Prometheus is not enabled since its retention time is not positive");
+	const { prefix, prometheus: isEnabled } = options;
+	if (!isEnabled) return plainText(415, "Prometheus is not enabled since its retention time is not positive");
 
-	const report = reportOf(options);
+	const report = visibleReport(options);
 	const unused = unusedFamilies(report, prefix).filter(({ path = "" }) => options.isShown?.(path) ?? true);
-	const families = [...familiesOfReport(report, prefix), ...unused, ...familiesOf(processMetrics, processReadings())];
-	const text = metricsText(families, format);
+	const families = [...reportToFamilies(report, prefix), ...unused, ...buildMetricFamilies(processMetrics, processReadings())];
+	const text = formatMetrics(families, format);
 
 	return {
 		status: 200,
@@ -93,11 +93,11 @@ function asText(options: MetricsOptions, format: TextFormat): Reply {
 
 function asJson(options: MetricsOptions): Reply {
 	const { prefix, gaugeHost } = options;
-	const report = reportOf(options);
+	const report = visibleReport(options);
 	const gaugePrefix = gaugeHost === "" ? prefix : `${prefix}.${gaugeHost}`;
 
 	return json({
-		Timestamp: timestamp(report.intervalStartMs),
+		Timestamp: formatTimestamp(report.intervalStartMs),
 		Gauges: report.gauges.map(({ name, labels, value }) => ({
 			Name: `${gaugePrefix}.${name}`,
 			Value: value,
@@ -110,7 +110,7 @@ function asJson(options: MetricsOptions): Reply {
 }
 
 /** Formats a time as Go prints it: `2026-11-21 15:52:30 +0000 UTC`. */
-function timestamp(ms: number): string {
+function formatTimestamp(ms: number): string {
 	return `${new Date(ms).toISOString().slice(0, 19).replace("T", " ")} +0000 UTC`;
 }
 

@@ -12,7 +12,7 @@ const linesMax = 512;
 export const agentMonitorRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/monitor",
-		about: { GET: { summary: "Follow the agent's log", query: ["loglevel", "logjson"], answerType: "text/plain" } },
+		about: { GET: { summary: "Follow the agent's log", query: ["loglevel", "logjson"], responseType: "text/plain" } },
 		methods: {
 			GET: {
 				permission: { resource: "agent", access: "read", of: (_request, { config }) => config.nodeName },
@@ -26,10 +26,10 @@ export const agentMonitorRoutes: readonly Route[] = [
 const checkEveryMs = 1_000;
 
 function monitor(request: ApiRequest, { logger, clock }: Context): Reply {
-	const level = levelOf(request);
+	const level = parseLevel(request);
 	const json = request.query.has("logjson");
 	const lines = createQueue<string>(linesMax, request.signal());
-	const end = logger.tap?.({ level, json }, (line) => lines.push(line));
+	const stopTapping = logger.tap?.({ level, json }, (line) => lines.push(line));
 
 	return stream(
 		(async function* () {
@@ -45,7 +45,7 @@ function monitor(request: ApiRequest, { logger, clock }: Context): Reply {
 					yield line;
 				}
 			} finally {
-				end?.();
+				stopTapping?.();
 			}
 		})(),
 		"text/plain; charset=utf-8",
@@ -62,7 +62,7 @@ async function isStillAllowed(request: ApiRequest): Promise<boolean> {
 	}
 }
 
-function levelOf({ query }: ApiRequest): LogLevel {
+function parseLevel({ query }: ApiRequest): LogLevel {
 	const text = query.first("loglevel") ?? "";
 	const level = parseLogLevel(text === "" ? "info" : text);
 	if (level === undefined) throw badRequest(`Unknown log level: ${text}; expected trace, debug, info, warn or error`);

@@ -35,7 +35,7 @@ async function join({ item, query }: ApiRequest, { local, pool }: Context): Prom
 
 	// If the agent is asked to join itself, there is nothing to do.
 	const [self] = local.members();
-	if (self !== undefined && isAddressOf(item, self)) return empty();
+	if (self !== undefined && isMemberAddress(item, self)) return empty();
 
 	if (pool === undefined)
 		throw new DiscoError("JOIN_FAILED", `1 error occurred: failed to join ${item}: this agent has no gossip port`);
@@ -44,7 +44,7 @@ async function join({ item, query }: ApiRequest, { local, pool }: Context): Prom
 }
 
 /** Returns whether `text` is the member's gossip address: `IP`, `IP:PORT` or `[IP]:PORT`. */
-function isAddressOf(text: string, { address, port }: { readonly address: string; readonly port: number }): boolean {
+function isMemberAddress(text: string, { address, port }: { readonly address: string; readonly port: number }): boolean {
 	const host = address.includes(":") ? `[${address}]` : address;
 	return text === address || text === `${host}:${port}`;
 }
@@ -53,9 +53,9 @@ function isAddressOf(text: string, { address, port }: { readonly address: string
  * Returns the WAN pool. Fails with `notServerMessage` (Consul's text) on a client agent, and with a different message
  * on a server that has no WAN pool.
  */
-function wanPool({ local, pool }: { local: LocalAgent; pool: MemberPool | undefined }, noServer: string): WanPool {
+function wanPool({ local, pool }: { local: LocalAgent; pool: MemberPool | undefined }, notServerMessage: string): WanPool {
 	const [self] = local.members();
-	if (self?.tags["role"] !== "consul") throw new DiscoError("WAN_POOL_MISSING", noServer);
+	if (self?.tags["role"] !== "consul") throw new DiscoError("WAN_POOL_MISSING", notServerMessage);
 	if (pool?.wan !== undefined) return pool.wan;
 	throw new DiscoError("WAN_POOL_MISSING", "this server is not in the WAN pool, because ports.serf_wan is disabled");
 }

@@ -21,8 +21,8 @@ export function createQueue<Item>(max: number, signal: EndSignal): Queue<Item> {
 		},
 
 		async *items() {
-			const end = () => wake();
-			signal.addEventListener("abort", end);
+			const onAbort = () => wake();
+			signal.addEventListener("abort", onAbort);
 
 			try {
 				while (!signal.aborted) {
@@ -36,7 +36,7 @@ export function createQueue<Item>(max: number, signal: EndSignal): Queue<Item> {
 					});
 				}
 			} finally {
-				signal.removeEventListener("abort", end);
+				signal.removeEventListener("abort", onAbort);
 			}
 		},
 	};

@@ -25,11 +25,11 @@ async function reachability({ query }: ApiRequest, { pool }: Context): Promise<R
 		throw badRequest(`Invalid value for timeout: ${JSON.stringify(text)}; expected a duration such as 5s, up to 5m`);
 
 	const isWan = query.has("wan") && query.first("wan") !== "";
-	const asked = isWan ? pool?.wan : pool;
-	if (asked === undefined)
+	const targetPool = isWan ? pool?.wan : pool;
+	if (targetPool === undefined)
 		throw new DiscoError("POOL_MISSING", isWan ? "this agent is not in the WAN pool" : "this agent has no gossip port");
 
-	const { members, unknown } = await asked.reachability(timeoutMs === undefined ? {} : { timeoutMs });
+	const { members, unknown } = await targetPool.reachability(timeoutMs === undefined ? {} : { timeoutMs });
 	const sorted = [...members].sort((a, b) => compareUtf8(a.member.name, b.member.name));
 	return json({
 		Members: sorted.map(({ member, ackMs }) => ({

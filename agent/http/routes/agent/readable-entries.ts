@@ -6,7 +6,7 @@ import type { ApiRequest } from "../../handler/route.ts";
  * an entry. If the caller has a token, the returned headers report that entries were removed. Apply `?filter=` first,
  * so that the headers do not reveal hidden entries that do not match the filter.
  */
-export function readableBy<Entry>(
+export function filterReadable<Entry>(
 	request: ApiRequest,
 	entries: readonly Entry[],
 	protectedBy: (entry: Entry) => { readonly resource: Resource; readonly name: string },

@@ -15,8 +15,8 @@ import { agentServiceJson } from "../../../structs/index.ts";
 import { authorize } from "../../handler/authorize.ts";
 import { jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
-import { enableOf } from "../../handler/parameters.ts";
-import { waitMsOf } from "../../handler/read-options.ts";
+import { parseEnableParam } from "../../handler/parameters.ts";
+import { parseWaitParam } from "../../handler/read-options.ts";
 import { empty, json, plainText, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { drainReason } from "../drain-reason.ts";
@@ -74,7 +74,7 @@ function serviceName(request: ApiRequest, { local }: Context): string | undefine
 }
 
 async function register(request: ApiRequest, context: Context): Promise<Reply> {
-	const registration = parseServiceRegistration(jsonBody(request), rulesOf(context));
+	const registration = parseServiceRegistration(jsonBody(request), registrationRules(context));
 	authorizeRegistration(request, context, registration);
 	await registerOne(request, context, registration);
 	return empty();
@@ -82,21 +82,21 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 
 /** Registers all of the services or none of them. Every service is parsed and authorized before any is registered. */
 async function registerAll(request: ApiRequest, context: Context): Promise<Reply> {
-	const registrations = await inSlices(parseServiceRegistrations(jsonBody(request), rulesOf(context)), context.clock);
+	const registrations = await inSlices(parseServiceRegistrations(jsonBody(request), registrationRules(context)), context.clock);
 	for (const each of registrations) authorizeRegistration(request, context, each);
 	await Promise.all(registrations.map((each) => registerOne(request, context, each)));
 	return empty();
 }
 
-function rulesOf({ config }: Context): RegistrationRules {
+function registrationRules({ config }: Context): RegistrationRules {
 	return { source: "api", lenient: !config.compat, scriptChecks: config.scriptChecks };
 }
 
 /** Requires write permission for the new service, and for the existing service that it would replace. */
 function authorizeRegistration(request: ApiRequest, { local }: Context, { service }: ServiceRegistration): void {
 	authorize(request, { resource: "service", access: "write" }, service.service);
-	const present = local.services().get(service.id || service.service);
-	if (present !== undefined) authorize(request, { resource: "service", access: "write" }, present.content.service);
+	const existing = local.services().get(service.id || service.service);
+	if (existing !== undefined) authorize(request, { resource: "service", access: "write" }, existing.content.service);
 }
 
 function registerOne(
@@ -137,7 +137,7 @@ async function deregister(request: ApiRequest, { local }: Context): Promise<Repl
 
 async function maintenance(request: ApiRequest, { local }: Context): Promise<Reply> {
 	if (request.item === "") throw badRequest("Missing service ID");
-	const enable = enableOf(request);
+	const enable = parseEnableParam(request);
 
 	const service = local.services().get(request.item);
 	if (service === undefined) return unknownService(request.item);
@@ -157,39 +157,39 @@ function unknownService(id: string): Reply {
 
 /** Returns a service. With `?hash`, blocks until the content hash differs from the given one, for at most `?wait`. */
 async function show(request: ApiRequest, context: Context): Promise<Reply> {
-	const seen = request.query.first("hash") ?? "";
-	const deadlineMs = context.clock.monotonicMs() + waitMsOf(request);
+	const knownHash = request.query.first("hash") ?? "";
+	const deadlineMs = context.clock.monotonicMs() + parseWaitParam(request);
 
 	for (;;) {
 		const service = context.local.services().get(request.item);
 		if (service === undefined) return plainText(404, `unknown service ID: ${request.item}`);
 
 		const hash = contentHash(service, context.config.datacenter);
-		const leftMs = deadlineMs - context.clock.monotonicMs();
-		if (seen === "" || hash !== seen || leftMs <= 0 || request.signal().aborted) {
+		const remainingMs = deadlineMs - context.clock.monotonicMs();
+		if (knownHash === "" || hash !== knownHash || remainingMs <= 0 || request.signal().aborted) {
 			return json(
 				agentServiceJson.shape({ content: service.content, datacenter: context.config.datacenter, contentHash: hash }),
 				{ "X-Consul-Contenthash": hash },
 			);
 		}
 
-		await localChange(context, leftMs, request.signal());
+		await waitForLocalChange(context, remainingMs, request.signal());
 		await request.checkAgain();
 	}
 }
 
 /** Resolves when a registration on this agent changes, the time runs out, or the request is aborted. */
-function localChange({ local, clock }: Context, leftMs: number, signal: EndSignal): Promise<void> {
+function waitForLocalChange({ local, clock }: Context, remainingMs: number, signal: EndSignal): Promise<void> {
 	return new Promise((resolve) => {
 		const done = () => {
-			endListening();
+			stopListening();
 			timer.cancel();
 			signal.removeEventListener("abort", done);
 			resolve();
 		};
 
-		const endListening = local.onChange(done);
-		const timer = clock.after(leftMs, done);
+		const stopListening = local.onChange(done);
+		const timer = clock.after(remainingMs, done);
 		signal.addEventListener("abort", done, { once: true });
 	});
 }

@@ -10,7 +10,7 @@ import { json, type Reply } from "../../handler/reply.ts";
 import { filteredHeader } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { parseInTurn } from "../../wire/large-body.ts";
-import { keysOnServers } from "../families.ts";
+import { requireKvMethod } from "../families.ts";
 
 const names = listOf(text);
 
@@ -27,7 +27,7 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 					query: ["to", "recurse", "move", "overwrite", "key", ...common],
 				},
 			},
-			methods: { PUT: change(copyOf) },
+			methods: { PUT: changeOperation(parseCopy) },
 		},
 		{
 			path: "/v1/disco/kv-import/",
@@ -39,44 +39,44 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 					bodyType: "application/json",
 				},
 			},
-			methods: { PUT: change((request, context) => importOf(request, context, valueBytesMax)) },
+			methods: { PUT: changeOperation((request, context) => parseImport(request, context, valueBytesMax)) },
 		},
 		{
 			path: "/v1/disco/kv-delete",
 			about: { PUT: { summary: "Delete keys, and prefixes with everything under them", query: common } },
-			methods: { PUT: { ...change(deleteOf), body: names } },
+			methods: { PUT: { ...changeOperation(parseDelete), body: names } },
 		},
 		{
 			path: "/v1/disco/kv-undo",
 			about: {
 				PUT: { summary: "Undo the changes to all keys that were written at an index", query: ["index", ...common] },
 			},
-			methods: { PUT: change(undoOf) },
+			methods: { PUT: changeOperation(parseUndo) },
 		},
 	];
 }
 
-function change(changeOf: (request: ApiRequest, context: Context) => KvChange | Promise<KvChange>) {
+function changeOperation(parseChange: (request: ApiRequest, context: Context) => KvChange | Promise<KvChange>) {
 	return {
 		permission: "guarded",
 		asks: ["kv.change"],
 		async handle(request: ApiRequest, context: Context): Promise<Reply> {
 			const options = { ...keyWriteOptions(request, context), isDry: request.query.has("dry") };
-			const changed = await keysOnServers(context.endpoints, "change")(await changeOf(request, context), options);
+			const changed = await requireKvMethod(context.endpoints, "change")(await parseChange(request, context), options);
 
-			const shape = {
+			const summary = {
 				Index: changed.index,
 				New: changed.created,
 				Changed: changed.changed,
 				Equal: changed.equal,
 				Deleted: changed.deleted,
 			} satisfies KvChanges;
-			return json(shape, filteredHeader(changed));
+			return json(summary, filteredHeader(changed));
 		},
 	} as const;
 }
 
-function copyOf(request: ApiRequest, context: Context): KvChange {
+function parseCopy(request: ApiRequest, context: Context): KvChange {
 	const { query } = request;
 	const from = keyName(request, context);
 	const to = query.first("to");
@@ -88,7 +88,7 @@ function copyOf(request: ApiRequest, context: Context): KvChange {
 	return { kind: "copy", from, to, isPrefix, isMove: query.has("move"), overwrites: query.has("overwrite") };
 }
 
-async function importOf(request: ApiRequest, context: Context, valueBytesMax: number): Promise<KvChange> {
+async function parseImport(request: ApiRequest, context: Context, valueBytesMax: number): Promise<KvChange> {
 	const prefix = keyName(request, context);
 	const exported = await parseInTurn(request.body, (text) => readExport(text, "the body", bodyLimits));
 	const entries = exported.map((entry) => ({
@@ -96,20 +96,20 @@ async function importOf(request: ApiRequest, context: Context, valueBytesMax: nu
 		key: checkedKey(prefix + entry.key, context),
 	}));
 
-	const large = entries.find(({ value }) => value.length > valueBytesMax);
-	if (large !== undefined) {
-		const why = `the value of key ${large.key} is ${large.value.length} bytes, but the limit is ${valueBytesMax}`;
+	const tooLarge = entries.find(({ value }) => value.length > valueBytesMax);
+	if (tooLarge !== undefined) {
+		const why = `the value of key ${tooLarge.key} is ${tooLarge.value.length} bytes, but the limit is ${valueBytesMax}`;
 		throw new DiscoError("HTTP_TOO_LARGE", `${why}; nothing was written`);
 	}
 
 	return { kind: "import", entries, overwrites: request.query.has("overwrite") };
 }
 
-function deleteOf(request: ApiRequest): KvChange {
+function parseDelete(request: ApiRequest): KvChange {
 	return { kind: "delete", names: decodeBody(jsonBody(request), names) };
 }
 
-function undoOf({ query }: ApiRequest): KvChange {
+function parseUndo({ query }: ApiRequest): KvChange {
 	const text = query.first("index") ?? "";
 	if (!/^\d{1,15}$/.test(text))
 		throw badRequest(`Invalid value for index: ${JSON.stringify(text)}; expected the index of a change`);

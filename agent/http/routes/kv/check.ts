@@ -27,14 +27,14 @@ export function discoKvCheckRoutes(valueBytesMax: number): readonly Route[] {
 }
 
 async function check({ query, body }: ApiRequest, { clock }: Context): Promise<Reply> {
-	const { findMistake, syntaxes } = await import("./syntax/index.ts");
+	const { findSyntaxError, syntaxes } = await import("./syntax/index.ts");
 	const syntax = syntaxes.find((name) => name === query.first("as"));
 	if (syntax === undefined)
 		throw badRequest(
 			`Invalid value for as: ${JSON.stringify(query.first("as") ?? "")}; expected one of ${syntaxes.join(", ")}`,
 		);
 
-	const mistake = await inSlices(findMistake(decodeText(body, "the body"), syntax), clock);
-	const errors = mistake === undefined ? [] : [{ Line: mistake.line, Column: mistake.column, Message: mistake.reason }];
+	const problem = await inSlices(findSyntaxError(decodeText(body, "the body"), syntax), clock);
+	const errors = problem === undefined ? [] : [{ Line: problem.line, Column: problem.column, Message: problem.reason }];
 	return json({ Errors: errors } satisfies KvCheck);
 }

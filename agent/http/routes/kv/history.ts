@@ -6,7 +6,7 @@ import { readOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { keysOnServers } from "../families.ts";
+import { requireKvMethod } from "../families.ts";
 
 /** `/v1/kv-history/KEY` (disco only) returns the previous values of a key, oldest first. */
 export const kvHistoryRoutes: readonly Route[] = [
@@ -24,7 +24,7 @@ export const kvHistoryRoutes: readonly Route[] = [
 async function history(request: ApiRequest, context: Context): Promise<Reply> {
 	const key = keyName(request, context);
 	if (key === "") throw badRequest("Missing key name");
-	const response = await keysOnServers(context.endpoints, "history")(key, readOptions(request));
+	const response = await requireKvMethod(context.endpoints, "history")(key, readOptions(request));
 	return json(response.value.map(revisionJson), indexHeaders(response));
 }
 

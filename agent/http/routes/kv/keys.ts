@@ -6,7 +6,7 @@ import { readOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { keysOnServers } from "../families.ts";
+import { requireKvMethod } from "../families.ts";
 
 /** Default and maximum of `?limit=`. */
 const limitMax = 1_000;
@@ -39,16 +39,16 @@ async function page(request: ApiRequest, context: Context): Promise<Reply> {
 		search,
 		inValues: query.has("values"),
 		after: query.first("after") ?? "",
-		limit: limitOf(query.first("limit")),
+		limit: parseLimit(query.first("limit")),
 	};
-	const response = await keysOnServers(context.endpoints, "page")(question, readOptions(request));
+	const response = await requireKvMethod(context.endpoints, "page")(question, readOptions(request));
 
 	const { entries, next, total } = response.value;
-	const shape = { Entries: entries.map(entryJson), Next: next ?? null, Total: total } satisfies KvPageJson;
-	return json(shape, indexHeaders(response));
+	const body = { Entries: entries.map(entryJson), Next: next ?? null, Total: total } satisfies KvPageJson;
+	return json(body, indexHeaders(response));
 }
 
-function limitOf(text: string | undefined): number {
+function parseLimit(text: string | undefined): number {
 	if (text === undefined || text === "") return limitMax;
 	const limit = /^\d{1,9}$/.test(text) ? Number(text) : 0;
 	if (limit < 1)

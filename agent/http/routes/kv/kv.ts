@@ -9,7 +9,7 @@ import { readOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
 import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { elementOfRecord } from "../../handler/shapes.ts";
+import { recordEncoder } from "../../handler/shapes.ts";
 
 /** Default for the maximum size of a value, in bytes. */
 export const kvValueBytesMaxDefault = 512 * 1024;
@@ -48,8 +48,8 @@ export function kvRoutes(valueBytesMax: number): readonly Route[] {
 	];
 }
 
-const encodeRecord = elementOfRecord(keyJson);
-const keyOfRecord = (record: KvRecord) => record.key;
+const encodeRecord = recordEncoder(keyJson);
+const recordKey = (record: KvRecord) => record.key;
 const encodeKey = (name: string) => encodeJson(name);
 
 /** A value can contain anything, so browsers must not render it as a page. Consul sends the same two headers. */
@@ -82,7 +82,7 @@ async function getOne(request: ApiRequest, context: Context): Promise<Reply> {
 
 	// This response is not shared between clients. For a single key, looking up the encoded bytes costs as much as
 	// encoding them again, and caching them uses memory.
-	return jsonList([record], encodeRecord, { headers, keyOf: keyOfRecord });
+	return jsonList([record], encodeRecord, { headers, keyOf: recordKey });
 }
 
 async function getList(request: ApiRequest, context: Context): Promise<Reply> {
@@ -91,7 +91,7 @@ async function getList(request: ApiRequest, context: Context): Promise<Reply> {
 
 	const { value } = response;
 	if (value.length === 0) return empty(404, headers);
-	return jsonList(value, encodeRecord, { headers, keyOf: keyOfRecord, shared: { source: value, view: "kv" } });
+	return jsonList(value, encodeRecord, { headers, keyOf: recordKey, shared: { source: value, view: "kv" } });
 }
 
 async function getKeys(request: ApiRequest, context: Context): Promise<Reply> {
@@ -111,7 +111,7 @@ async function put(request: ApiRequest, context: Context): Promise<Reply> {
 	// Read parameters have no effect on a write, but Consul rejects invalid ones, so validate them. The same applies to
 	// DELETE.
 	readOptions(request);
-	refuseConflicts(request, ["acquire", "cas", "release"]);
+	rejectConflicts(request, ["acquire", "cas", "release"]);
 
 	const key = keyName(request, context);
 	if (key === "") throw badRequest("Missing key name");
@@ -129,12 +129,12 @@ function putOperation(request: ApiRequest, key: string, flags: bigint): KvWrite 
 	const content = { key, value: body, flags };
 	if (query.has("cas"))
 		return { operation: "cas", ...content, index: Number(parseUint64(query.first("cas") ?? "", "cas")) };
-	if (query.has("acquire")) return { operation: "lock", ...content, session: holder(request, "acquire") };
-	if (query.has("release")) return { operation: "unlock", ...content, session: holder(request, "release") };
+	if (query.has("acquire")) return { operation: "lock", ...content, session: requiredSession(request, "acquire") };
+	if (query.has("release")) return { operation: "unlock", ...content, session: requiredSession(request, "release") };
 	return { operation: "set", ...content };
 }
 
-function holder({ query }: ApiRequest, parameter: "acquire" | "release"): string {
+function requiredSession({ query }: ApiRequest, parameter: "acquire" | "release"): string {
 	const session = query.first(parameter) ?? "";
 	if (session === "") throw new DiscoError("SESSION_MISSING", "raft apply failed: missing session");
 	return session;
@@ -143,7 +143,7 @@ function holder({ query }: ApiRequest, parameter: "acquire" | "release"): string
 async function remove(request: ApiRequest, context: Context): Promise<Reply> {
 	const { query } = request;
 	readOptions(request);
-	refuseConflicts(request, ["cas", "recurse"]);
+	rejectConflicts(request, ["cas", "recurse"]);
 
 	const key = keyName(request, context);
 	if (key === "" && !query.has("recurse")) throw badRequest("Missing key name");
@@ -160,9 +160,9 @@ function removeOperation({ query }: ApiRequest, key: string): KvWrite {
 }
 
 /** Rejects a request that has more than one of these parameters. */
-function refuseConflicts({ query }: ApiRequest, names: readonly string[]): void {
+function rejectConflicts({ query }: ApiRequest, names: readonly string[]): void {
 	const given = names.filter((name) => query.has(name));
 	if (given.length < 2) return;
-	const shown = given.map((name) => `${name}=${query.first(name) ?? ""}`).join("&");
-	throw badRequest(`Conflicting flags: ${shown}; specify only one of ${names.join(", ")}`);
+	const listed = given.map((name) => `${name}=${query.first(name) ?? ""}`).join("&");
+	throw badRequest(`Conflicting flags: ${listed}; specify only one of ${names.join(", ")}`);
 }

@@ -9,7 +9,7 @@ import {
 	objectOf,
 	schemaOf,
 	text,
-	textOfBody,
+	bodyText,
 	unsigned64,
 	withSchema,
 } from "../../../../lib/json/index.ts";
@@ -19,7 +19,7 @@ import {
 	completeCheck,
 	completeService,
 	localityField,
-	localityOf,
+	parseLocality,
 	serviceObject,
 } from "../../../registration/index.ts";
 import { checkInput, emptyCheck } from "../../../structs/index.ts";
@@ -97,16 +97,16 @@ export const operationList = listOf(operationObject);
  */
 export function parseTxn(body: JsonBody, datacenter: string): readonly TxnOperation[] {
 	// `null` is a transaction without operations, as in Go.
-	if (/^\s*null/.test(textOfBody(body))) return [];
+	if (/^\s*null/.test(bodyText(body))) return [];
 	return decodeBodyOr("Failed to parse body", body, operationList)
-		.map((fields) => operationOf(fields, datacenter))
+		.map((fields) => toOperation(fields, datacenter))
 		.filter((operation) => operation !== undefined);
 }
 
 /**
  * Converts the decoded fields to an operation. Returns undefined for an entry without one, which Consul also ignores.
  */
-function operationOf(
+function toOperation(
 	{ KV: kv, Node: node, Service: service, Check: check }: ReturnType<typeof operationObject>,
 	datacenter: string,
 ): TxnOperation | undefined {
@@ -157,6 +157,6 @@ function nodeContent(fields: Decoded<typeof nodeShape>, datacenter: string) {
 		datacenter: fields.Datacenter || datacenter,
 		taggedAddresses: fields.TaggedAddresses ?? null,
 		meta: fields.Meta ?? null,
-		...localityOf(fields.Locality, badRequest),
+		...parseLocality(fields.Locality, badRequest),
 	};
 }

@@ -15,7 +15,7 @@ import { json, jsonMembers, plainText, type Reply } from "../../handler/reply.ts
 import { readBodyFields } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { bareCheckJson, bareServiceJson } from "../../handler/shapes.ts";
-import { family } from "../families.ts";
+import { requireFamily } from "../families.ts";
 import { operationList, parseTxn } from "./txn-operations.ts";
 
 /** Maximum number of operations in one transaction (64 before Consul 1.13). */
@@ -43,14 +43,14 @@ async function run(request: ApiRequest, context: Context): Promise<Reply> {
 		);
 	}
 
-	const outcome = await family(context.endpoints, "txn").run(operations, optionsOf(request, operations));
+	const outcome = await requireFamily(context.endpoints, "txn").run(operations, txnOptions(request, operations));
 	const headers = outcome.readOnly ? readHeaders(outcome) : {};
 	const meta = outcome.readOnly ? readBodyFields(outcome, "") : {};
 	// If the request was rejected before anything was read, there is no index.
 	const index = outcome.readOnly && !outcome.knownLeader ? { Index: 0 } : {};
 
-	if (outcome.errors.length > 0) return json({ ...refusal(outcome.errors), ...meta, ...index }, headers, 409);
-	if (!outcome.readOnly) return jsonMembers([outcome.results], writtenMembers, { headers });
+	if (outcome.errors.length > 0) return json({ ...errorsJson(outcome.errors), ...meta, ...index }, headers, 409);
+	if (!outcome.readOnly) return jsonMembers([outcome.results], encodeWriteResults, { headers });
 	return json({ Results: outcome.results.map(resultJson), Errors: null, ...meta }, headers);
 }
 
@@ -58,25 +58,25 @@ async function run(request: ApiRequest, context: Context): Promise<Reply> {
  * Encodes the members of the response to a write transaction. In compact output, keys are encoded directly instead of
  * through intermediate objects, which saves most of the time.
  */
-function writtenMembers(results: readonly TxnResult[], pretty: boolean): string {
+function encodeWriteResults(results: readonly TxnResult[], pretty: boolean): string {
 	if (pretty) return `"Results": ${encodeJson(results.map(resultJson), true, 1)},\n    "Errors": null`;
 
 	const texts = results.map((result) =>
-		result.kind === "kv" ? `{"KV":${keyJson.text(shownKey(result))}}` : encodeJson(resultJson(result)),
+		result.kind === "kv" ? `{"KV":${keyJson.text(keyForResponse(result))}}` : encodeJson(resultJson(result)),
 	);
 	return `"Results":[${texts.join()}],"Errors":null`;
 }
 
-function shownKey({ record, withValue }: TxnResult & { readonly kind: "kv" }) {
+function keyForResponse({ record, withValue }: TxnResult & { readonly kind: "kv" }) {
 	if (withValue) return record;
 
 	// Spreading a frozen record is slow.
 	const { key, flags, lockIndex, session, createIndex, modifyIndex } = record;
-	const shown = { key, value: null, flags, lockIndex, createIndex, modifyIndex };
-	return session === undefined ? shown : { ...shown, session };
+	const withoutValue = { key, value: null, flags, lockIndex, createIndex, modifyIndex };
+	return session === undefined ? withoutValue : { ...withoutValue, session };
 }
 
-function refusal(errors: readonly TxnError[]): { readonly [field: string]: Encodable } {
+function errorsJson(errors: readonly TxnError[]): { readonly [field: string]: Encodable } {
 	return { Results: null, Errors: errors.map(({ operation, what }) => ({ OpIndex: operation, What: what })) };
 }
 
@@ -94,7 +94,7 @@ function readHeaders({ knownLeader, lastContactMs }: TxnResponse): Readonly<Reco
 function resultJson(result: TxnResult): Encodable {
 	switch (result.kind) {
 		case "kv":
-			return { KV: keyJson.shape(shownKey(result)) };
+			return { KV: keyJson.shape(keyForResponse(result)) };
 		case "node":
 			return { Node: nodeJson.shape(result.record) };
 		case "service":
@@ -105,11 +105,11 @@ function resultJson(result: TxnResult): Encodable {
 }
 
 /** Returns the options for the transaction. The consistency parameters apply only to read-only transactions. */
-function optionsOf(request: ApiRequest, operations: readonly TxnOperation[]): ReadOptions {
-	return isReadOnlyTxn(operations) ? readOptions(request) : { ...unlimitedRead, ...writeOptions(request) };
+function txnOptions(request: ApiRequest, operations: readonly TxnOperation[]): ReadOptions {
+	return isReadOnlyTxn(operations) ? readOptions(request) : { ...nonBlockingRead, ...writeOptions(request) };
 }
 
-const unlimitedRead = { consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
+const nonBlockingRead = { consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 
 /** Returns a service including its service mesh fields, even if they are empty, because Go clients compare them. */
 function serviceResultJson(service: ServiceRecord): Encodable {

@@ -8,7 +8,7 @@ import { parseUint64 } from "../../handler/numbers.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { family } from "../families.ts";
+import { requireFamily } from "../families.ts";
 
 /** `/v1/operator/autopilot/...` reports the health of the servers and configures the removal of failed ones. */
 export const operatorAutopilotRoutes: readonly Route[] = [
@@ -41,18 +41,18 @@ export const operatorAutopilotRoutes: readonly Route[] = [
 ];
 
 async function configuration(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const { value } = await family(endpoints, "operator").autopilotConfiguration(readOptions(request));
+	const { value } = await requireFamily(endpoints, "operator").autopilotConfiguration(readOptions(request));
 	return json(autopilotJson.shape(value));
 }
 
 /** Replaces the configuration. Omitted fields are reset to zero instead of keeping their value. */
 async function setConfiguration(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const content = decodeBodyOr("Error parsing autopilot config", jsonBody(request), autopilotInput);
-	const index = casOf(request);
-	return json(await family(endpoints, "operator").setAutopilotConfiguration(content, index, writeOptions(request)));
+	const index = parseCas(request);
+	return json(await requireFamily(endpoints, "operator").setAutopilotConfiguration(content, index, writeOptions(request)));
 }
 
-function casOf({ query }: ApiRequest): number | undefined {
+function parseCas({ query }: ApiRequest): number | undefined {
 	if (!query.has("cas")) return undefined;
 	try {
 		return Number(parseUint64(query.first("cas") ?? "", "cas"));
@@ -63,12 +63,12 @@ function casOf({ query }: ApiRequest): number | undefined {
 
 /** Returns 429 if a server is unhealthy, so that a load balancer's health check does not have to parse JSON. */
 async function health(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const found = await family(endpoints, "operator").autopilotHealth(readOptions(request));
+	const report = await requireFamily(endpoints, "operator").autopilotHealth(readOptions(request));
 
 	const body = {
-		Healthy: found.healthy,
-		FailureTolerance: found.failureTolerance,
-		Servers: found.servers.map((server) => ({
+		Healthy: report.healthy,
+		FailureTolerance: report.failureTolerance,
+		Servers: report.servers.map((server) => ({
 			ID: server.id,
 			Name: server.node,
 			Address: server.address,
@@ -84,13 +84,13 @@ async function health(request: ApiRequest, { endpoints }: Context): Promise<Repl
 		})),
 	};
 
-	return json(body, {}, found.healthy ? 200 : 429);
+	return json(body, {}, report.healthy ? 200 : 429);
 }
 
 /** Returns the autopilot state. Gossip tags identify the read replicas, which never vote. */
 async function state(request: ApiRequest, { endpoints, local }: Context): Promise<Reply> {
-	const found = await family(endpoints, "operator").autopilotHealth(readOptions(request));
-	const leader = found.servers.find((server) => server.leader);
+	const report = await requireFamily(endpoints, "operator").autopilotHealth(readOptions(request));
+	const leader = report.servers.find((server) => server.leader);
 
 	const replicaIds = new Set(
 		local
@@ -98,17 +98,17 @@ async function state(request: ApiRequest, { endpoints, local }: Context): Promis
 			.filter(({ tags }) => tags["read_replica"] !== undefined)
 			.map(({ tags }) => tags["id"]),
 	);
-	const replicas = found.servers.filter(({ id }) => replicaIds.has(id)).map(({ id }) => id);
+	const replicas = report.servers.filter(({ id }) => replicaIds.has(id)).map(({ id }) => id);
 
 	return json({
-		Healthy: found.healthy,
-		FailureTolerance: found.failureTolerance,
-		OptimisticFailureTolerance: found.failureTolerance,
-		Servers: new Map(found.servers.map((server) => [server.id, serverStateJson(server, replicaIds.has(server.id))])),
+		Healthy: report.healthy,
+		FailureTolerance: report.failureTolerance,
+		OptimisticFailureTolerance: report.failureTolerance,
+		Servers: new Map(report.servers.map((server) => [server.id, serverStateJson(server, replicaIds.has(server.id))])),
 		Leader: leader?.id ?? "",
-		Voters: found.servers.filter(({ voter }) => voter).map(({ id }) => id),
+		Voters: report.servers.filter(({ voter }) => voter).map(({ id }) => id),
 		...(replicas.length === 0 ? {} : { ReadReplicas: replicas }),
-		...(request.query.has("lost") ? { LostServers: (found.lostServers ?? []).map(lostServerJson) } : {}),
+		...(request.query.has("lost") ? { LostServers: (report.lostServers ?? []).map(lostServerJson) } : {}),
 	});
 }
 

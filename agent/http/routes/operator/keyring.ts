@@ -59,7 +59,7 @@ function operation(method: keyof typeof operations): Operation {
 			const reports = await keyring(
 				{
 					operation: operations[method],
-					...(access === "write" ? { key: keyOf(body.Key ?? "") } : {}),
+					...(access === "write" ? { key: decodeKey(body.Key ?? "") } : {}),
 					relayFactor,
 					localOnly: isLocalOnly(request),
 					isForwarded: false,
@@ -74,7 +74,7 @@ function operation(method: keyof typeof operations): Operation {
 }
 
 /** Decodes a base64 key. The error omits the key, because it is secret. */
-function keyOf(text: string): Uint8Array {
+function decodeKey(text: string): Uint8Array {
 	const key = Buffer.from(text, "base64");
 	if (key.toString("base64") !== text) throw new DiscoError("KEYRING_KEY_INVALID", "the key is not valid base64");
 	return key;
@@ -96,12 +96,12 @@ function poolJson({ isWan, datacenter, keys, primaryKeys, memberCount, messages 
 function keyringFailure(reports: readonly KeyringPoolReport[]): DiscoError {
 	const lines = reports.flatMap(({ isWan, datacenter, error, messages }) => {
 		if (error === "") return [];
-		const which = isWan ? "WAN" : `${datacenter} (LAN)`;
-		return [`${which} error: ${error}`, ...Object.entries(messages).map(([name, text]) => `${name}: ${text}`)];
+		const poolName = isWan ? "WAN" : `${datacenter} (LAN)`;
+		return [`${poolName} error: ${error}`, ...Object.entries(messages).map(([name, text]) => `${name}: ${text}`)];
 	});
 
-	const count = `${lines.length} error${lines.length === 1 ? "" : "s"} occurred:`;
-	return new DiscoError("KEYRING_FAILED", [count, ...lines].join("\n\t* "));
+	const heading = `${lines.length} error${lines.length === 1 ? "" : "s"} occurred:`;
+	return new DiscoError("KEYRING_FAILED", [heading, ...lines].join("\n\t* "));
 }
 
 /** Returns whether to query only this agent. `checkParameters` has already rejected invalid values. */
@@ -132,16 +132,16 @@ function checkParameters({ query }: ApiRequest): number {
 }
 
 /** Returns the error for an agent without encryption. As in Consul, it is reported once for each pool. */
-function notEncrypted({ config }: Context, what: string): DiscoError {
+function notEncrypted({ config }: Context, reason: string): DiscoError {
 	const { nodeName, datacenter } = config;
 	return new DiscoError(
 		"KEYRING_OFF",
 		[
 			"4 errors occurred:",
 			"WAN error: 1/1 nodes reported failure",
-			`${nodeName}.${datacenter}: ${what} (encryption not enabled)`,
+			`${nodeName}.${datacenter}: ${reason} (encryption not enabled)`,
 			`${datacenter} (LAN) error: 1/1 nodes reported failure`,
-			`${nodeName}: ${what} (encryption not enabled)`,
+			`${nodeName}: ${reason} (encryption not enabled)`,
 		].join("\n\t* "),
 	);
 }

@@ -2,7 +2,7 @@ import { badRequest } from "../../handler/failures.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { empty, json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { family } from "../families.ts";
+import { requireFamily } from "../families.ts";
 
 /** `/v1/operator/raft/...` lists and manages the servers that replicate the Raft log. */
 export const operatorRaftRoutes: readonly Route[] = [
@@ -30,7 +30,7 @@ export const operatorRaftRoutes: readonly Route[] = [
 ];
 
 async function configuration(request: ApiRequest, { endpoints, config }: Context): Promise<Reply> {
-	const { servers, index } = await family(endpoints, "operator").raftConfiguration(readOptions(request));
+	const { servers, index } = await requireFamily(endpoints, "operator").raftConfiguration(readOptions(request));
 
 	return json({
 		Servers: servers.map(({ id, node, address, leader, voter, lastIndex = 0 }) => ({
@@ -54,13 +54,13 @@ async function removePeer(request: ApiRequest, { endpoints }: Context): Promise<
 	}
 	if (id !== "" && address !== "") throw badRequest("Must specify only one of ?id or ?address");
 
-	await family(endpoints, "operator").removePeer(id === "" ? { address } : { id }, writeOptions(request));
+	await requireFamily(endpoints, "operator").removePeer(id === "" ? { address } : { id }, writeOptions(request));
 	return empty();
 }
 
 /** Transfers leadership to another server, as in newer Consul versions. */
 async function transferLeader(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const id = request.query.first("id") ?? "";
-	await family(endpoints, "operator").transferLeadership(id === "" ? undefined : id, writeOptions(request));
+	await requireFamily(endpoints, "operator").transferLeadership(id === "" ? undefined : id, writeOptions(request));
 	return json({ Success: true });
 }

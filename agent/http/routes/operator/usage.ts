@@ -4,7 +4,7 @@ import { readOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { family } from "../families.ts";
+import { requireFamily } from "../families.ts";
 
 /** `/v1/operator/usage` counts services, instances and nodes. */
 export const operatorUsageRoutes: readonly Route[] = [
@@ -20,15 +20,15 @@ export const operatorUsageRoutes: readonly Route[] = [
  * and omitted.
  */
 async function usage(request: ApiRequest, { endpoints, config, logger }: Context): Promise<Reply> {
-	const operator = family(endpoints, "operator");
+	const operator = requireFamily(endpoints, "operator");
 	const read = readOptions(request);
-	const here = read.datacenter || config.datacenter;
+	const requestedDatacenter = read.datacenter || config.datacenter;
 	const own = await operator.usage(read);
 
 	const others = request.query.has("global") ? await endpoints.catalog.datacenters() : [];
-	const found = await Promise.all(
+	const otherUsages = await Promise.all(
 		others
-			.filter((datacenter) => datacenter !== here)
+			.filter((datacenter) => datacenter !== requestedDatacenter)
 			.map(async (datacenter) => {
 				try {
 					const { value } = await operator.usage({ ...read, datacenter, minIndex: 0 });
@@ -40,7 +40,7 @@ async function usage(request: ApiRequest, { endpoints, config, logger }: Context
 			}),
 	);
 
-	return json({ Usage: new Map([[here, usageJson(own.value)], ...found.flat()]) }, indexHeaders(own));
+	return json({ Usage: new Map([[requestedDatacenter, usageJson(own.value)], ...otherUsages.flat()]) }, indexHeaders(own));
 }
 
 function usageJson(value: CatalogUsage) {

@@ -40,7 +40,7 @@ export function uiDirRoutes(ui: UiOptions, options: HttpServerOptions): readonly
 		if (contentPath === "/" && item.startsWith("v1/")) return plainText(404, "Not a recognized HTTP API endpoint\n");
 
 		try {
-			const file = await fileIn(dir, item);
+			const file = await resolveFile(dir, item);
 			if (file !== undefined && item !== "index.html") {
 				return stream(createReadStream(file), contentTypes[extname(file)] ?? "application/octet-stream", headers);
 			}
@@ -61,7 +61,7 @@ export function uiDirRoutes(ui: UiOptions, options: HttpServerOptions): readonly
  * Returns the path of a file in the directory, or undefined if there is no such file. Symbolic links that lead out of
  * the directory are ignored.
  */
-async function fileIn(dir: string, item: string): Promise<string | undefined> {
+async function resolveFile(dir: string, item: string): Promise<string | undefined> {
 	if (item === "" || item.includes("\0")) return undefined;
 	try {
 		const [root, file] = await Promise.all([realpath(dir), realpath(join(dir, item))]);

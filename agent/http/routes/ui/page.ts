@@ -22,7 +22,7 @@ export function renderPage(html: string, data: PageData): string {
 	let at = 0;
 
 	/** Parses pieces up to the next `{{end}}`, or to the end of the page. */
-	function piecesUntilEnd(): readonly Piece[] {
+	function parseUntilEnd(): readonly Piece[] {
 		const pieces: Piece[] = [];
 		while (at < parts.length) {
 			const part = parts[at] ?? "";
@@ -32,37 +32,37 @@ export function renderPage(html: string, data: PageData): string {
 
 			if (isText) pieces.push({ kind: "text", text: part });
 			else if (part === "end") return pieces;
-			else pieces.push(pieceOf(part, original));
+			else pieces.push(parseExpression(part, original));
 		}
 		return pieces;
 	}
 
-	function pieceOf(code: string, original: string): Piece {
+	function parseExpression(code: string, original: string): Piece {
 		if (code === "jsonEncode .") return { kind: "json" };
 		const [, block, name = ""] = /^(?:(if|range)\s+)?\.(\w*)$/.exec(code) ?? [];
-		if (block === "if" || block === "range") return { kind: block, name, body: piecesUntilEnd() };
+		if (block === "if" || block === "range") return { kind: block, name, body: parseUntilEnd() };
 		return /^\.\w*$/.test(code) ? { kind: "value", name } : { kind: "text", text: original };
 	}
 
-	return textOf(piecesUntilEnd(), data, data);
+	return renderPieces(parseUntilEnd(), data, data);
 }
 
 /** Renders a list of pieces. `current` is the value of `{{.}}`. */
-function textOf(pieces: readonly Piece[], data: PageData, current: Encodable): string {
-	return pieces.map((piece) => pieceText(piece, data, current)).join("");
+function renderPieces(pieces: readonly Piece[], data: PageData, current: Encodable): string {
+	return pieces.map((piece) => renderPiece(piece, data, current)).join("");
 }
 
-function pieceText(piece: Piece, data: PageData, current: Encodable): string {
+function renderPiece(piece: Piece, data: PageData, current: Encodable): string {
 	if (piece.kind === "text") return piece.text;
 	if (piece.kind === "json") return encodeJson(current, true);
 
 	const value = piece.name === "" ? current : data[piece.name];
-	if (piece.kind === "value") return shown(value);
-	if (piece.kind === "if") return isTrue(value) ? textOf(piece.body, data, current) : "";
-	return Array.isArray(value) ? value.map((item: Encodable) => textOf(piece.body, data, item)).join("") : "";
+	if (piece.kind === "value") return formatValue(value);
+	if (piece.kind === "if") return isTrue(value) ? renderPieces(piece.body, data, current) : "";
+	return Array.isArray(value) ? value.map((item: Encodable) => renderPieces(piece.body, data, item)).join("") : "";
 }
 
-function shown(value: Encodable | undefined): string {
+function formatValue(value: Encodable | undefined): string {
 	return typeof value === "string" || typeof value === "number" || typeof value === "boolean" ? String(value) : "";
 }
 

@@ -4,11 +4,11 @@ import { errorMessage } from "../../../../lib/errors.ts";
 import type { Encodable } from "../../../../lib/json/index.ts";
 import { version } from "../../../../lib/version.ts";
 import type { HttpServerOptions, UiOptions } from "../../handler/options.ts";
-import { visitorOf } from "../../handler/outside.ts";
+import { visitorAddress } from "../../handler/outside.ts";
 import { json, plainText, type Reply } from "../../handler/reply.ts";
 import { createRestrictions } from "../../handler/restrictions.ts";
 import type { ApiRequest, Route } from "../../handler/route.ts";
-import { accepts } from "../../wire/send.ts";
+import { acceptsEncoding } from "../../wire/send.ts";
 
 const contentTypes: Readonly<Record<string, string>> = {
 	".css": "text/css; charset=utf-8",
@@ -61,7 +61,7 @@ export function uiRoutes(
 
 	const readOnlyReason = (address: string, visitor: string | undefined): string => {
 		if (isReadOnly) return "The agent's configuration makes this UI read-only (ui_config.read_only).";
-		if (restrictions.ofWrite(address, visitor) === undefined) return "";
+		if (restrictions.checkWrite(address, visitor) === undefined) return "";
 		return `The agent does not accept changes from ${visitor ?? address} (http_config.allow_write_http_from).`;
 	};
 
@@ -79,17 +79,17 @@ export function uiRoutes(
 			return plainText(500, `Failed to read the files of the web UI: ${errorMessage(error)}. Run npm run build.\n`);
 		}
 
-		if (item.startsWith("assets/")) return asset(item.slice("assets/".length), files, headers["accept-encoding"]);
+		if (item.startsWith("assets/")) return assetReply(item.slice("assets/".length), files, headers["accept-encoding"]);
 
-		const written = JSON.stringify({
-			...settingsOf(contentPath, options),
+		const settings = JSON.stringify({
+			...pageSettings(contentPath, options),
 			dashboards,
-			readOnly: readOnlyReason(request.connectionAddress(), visitorOf(headers)),
+			readOnly: readOnlyReason(request.connectionAddress(), visitorAddress(headers)),
 		});
 		const html = files.page
-			.replace("{{base}}", baseOf(url))
+			.replace("{{base}}", relativeBase(url))
 			.replaceAll("{{assets}}", `${contentPath.slice(1)}assets/`)
-			.replace("{{settings}}", () => escapeAttribute(written));
+			.replace("{{settings}}", () => escapeAttribute(settings));
 
 		const bytes = new TextEncoder().encode(html);
 		return {
@@ -112,7 +112,7 @@ export function devRoutes(devStatus: () => unknown): readonly Route[] {
  * Returns the settings that agent/ui/settings.ts reads. If ACLs are enabled, the page reveals neither the node name nor
  * the version.
  */
-function settingsOf(contentPath: string, { config, permissions, devStatus }: HttpServerOptions): object {
+function pageSettings(contentPath: string, { config, permissions, devStatus }: HttpServerOptions): object {
 	const acls = permissions !== undefined;
 	const agent = acls ? { node: "", version: "" } : { node: config.nodeName, version };
 	const domain = config.dnsDomains?.[0] ?? "consul";
@@ -123,7 +123,7 @@ function settingsOf(contentPath: string, { config, permissions, devStatus }: Htt
  * Returns the URL of the agent's root, relative to a page. The browser resolves it against the page's own URL, so the
  * UI also works behind a reverse proxy that adds a prefix.
  */
-function baseOf(url: string): string {
+function relativeBase(url: string): string {
 	const [path = ""] = url.split("?", 1);
 	return "../".repeat(path.split("/").length - 2) || "./";
 }
@@ -135,13 +135,13 @@ async function readFiles(dir: string): Promise<UiFiles> {
 	return { page, assets: new Map(await Promise.all(assets)) };
 }
 
-function asset(name: string, { assets }: UiFiles, acceptEncoding: string | undefined): Reply {
+function assetReply(name: string, { assets }: UiFiles, acceptEncoding: string | undefined): Reply {
 	const contentType = contentTypes[extname(name)];
 	const bytes = assets.get(name);
 	if (contentType === undefined || bytes === undefined) return plainText(404, "The web UI has no such file.\n");
 
-	for (const [coding, ending] of codings) {
-		const compressed = accepts(coding, acceptEncoding) ? assets.get(`${name}.${ending}`) : undefined;
+	for (const [coding, extension] of codings) {
+		const compressed = acceptsEncoding(coding, acceptEncoding) ? assets.get(`${name}.${extension}`) : undefined;
 		if (compressed === undefined) continue;
 		const headers = { ...assetHeaders, "Content-Encoding": coding };
 		return { status: 200, headers, body: { kind: "bytes", contentType, bytes: compressed, isCompressed: true } };

@@ -57,7 +57,7 @@ type Message =
 			readonly response: Response;
 	  };
 
-const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
+const decodeText = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
 /**
  * A simulated cluster in which tests advance the messages, disks and clocks by hand. It keeps a transcript of what
@@ -69,10 +69,10 @@ export class Cluster {
 	readonly #random = fakeRandom(1);
 	readonly #rules: Rules;
 	readonly #limits: RaftOptions["limits"];
-	readonly #cut = new Set<string>();
-	#travelling: Message[] = [];
+	readonly #cutLinks = new Set<string>();
+	#inFlight: Message[] = [];
 	/** Requests that a server has received but not yet replied to. If the server crashes, their callers are notified. */
-	#unanswered: { readonly at: string; readonly message: Message }[] = [];
+	#awaitingReply: { readonly at: string; readonly message: Message }[] = [];
 	/** Leaves heartbeats and their replies out of the transcript. */
 	quietHeartbeats = true;
 
@@ -82,11 +82,11 @@ export class Cluster {
 	}
 
 	/** Starts servers with this configuration as entry 1 of term 1. The servers in `emptyIds` start without a log. */
-	bootstrap(configuration: Configuration, more: readonly string[] = []): void {
+	bootstrap(configuration: Configuration, emptyIds: readonly string[] = []): void {
 		const entry: Entry = { index: 1, term: 1, type: "configuration", data: new Uint8Array(), configuration };
 		for (const { id } of configuration.servers)
 			this.boot(id, { hardState: { term: 1, votedFor: undefined }, entries: [entry], snapshot: undefined });
-		for (const id of more)
+		for (const id of emptyIds)
 			this.boot(id, { hardState: { term: 0, votedFor: undefined }, entries: [], snapshot: undefined });
 	}
 
@@ -144,10 +144,10 @@ export class Cluster {
 
 	crash(id: string): void {
 		this.node(id).running = false;
-		this.#travelling = this.#travelling.filter((message) => message.from !== id);
+		this.#inFlight = this.#inFlight.filter((message) => message.from !== id);
 
-		const broken = this.#unanswered.filter(({ at }) => at === id);
-		this.#unanswered = this.#unanswered.filter(({ at }) => at !== id);
+		const broken = this.#awaitingReply.filter(({ at }) => at === id);
+		this.#awaitingReply = this.#awaitingReply.filter(({ at }) => at !== id);
 		for (const { message } of broken) this.#fail(message);
 	}
 
@@ -181,17 +181,17 @@ export class Cluster {
 	/** Carries out everything that follows from an event: outputs, writes to the disk, and applied entries. */
 	settle(node: Node): void {
 		for (;;) {
-			this.#act(node, node.raft.takeOutputs());
+			this.#handleOutputs(node, node.raft.takeOutputs());
 			if (node.batch === undefined) node.batch = node.raft.takeBatch();
 			if (node.batch === undefined || node.diskHeld) break;
 
 			const { batch } = node;
 			node.batch = undefined;
-			keep(node.stored, batch);
+			storeBatch(node.stored, batch);
 			const before = node.raft.role;
 			node.raft.batchStored(batch);
 			if (before !== "leader" && node.raft.role === "leader") this.say(`${node.id} leads term ${node.raft.term}`);
-			this.#act(node, batch.outputs);
+			this.#handleOutputs(node, batch.outputs);
 		}
 
 		this.#apply(node);
@@ -201,8 +201,8 @@ export class Cluster {
 	deliver(countMax = 100_000, only: (message: Message) => boolean = () => true): number {
 		let count = 0;
 		while (count < countMax) {
-			const at = this.#travelling.findIndex(only);
-			const [message] = at < 0 ? [] : this.#travelling.splice(at, 1);
+			const at = this.#inFlight.findIndex(only);
+			const [message] = at < 0 ? [] : this.#inFlight.splice(at, 1);
 			if (message === undefined) return count;
 			count++;
 			this.#deliver(message);
@@ -211,14 +211,14 @@ export class Cluster {
 	}
 
 	/** Drops messages. With `notifySenders`, their senders learn that no reply will come. */
-	drop(tell = true, only: (message: Message) => boolean = () => true): void {
-		const lost = this.#travelling.filter(only);
-		this.#travelling = this.#travelling.filter((message) => !only(message));
-		for (const message of lost) if (tell) this.#fail(message);
+	drop(notifySenders = true, only: (message: Message) => boolean = () => true): void {
+		const lost = this.#inFlight.filter(only);
+		this.#inFlight = this.#inFlight.filter((message) => !only(message));
+		for (const message of lost) if (notifySenders) this.#fail(message);
 	}
 
 	cut(a: string, b: string): void {
-		this.#cut.add(`${a} ${b}`).add(`${b} ${a}`);
+		this.#cutLinks.add(`${a} ${b}`).add(`${b} ${a}`);
 	}
 
 	isolate(id: string): void {
@@ -226,7 +226,7 @@ export class Cluster {
 	}
 
 	heal(): void {
-		this.#cut.clear();
+		this.#cutLinks.clear();
 	}
 
 	/** Lets the leader send heartbeats, and delivers them. */
@@ -257,11 +257,11 @@ export class Cluster {
 		this.transcript.push(line);
 	}
 
-	#act(node: Node, outputs: readonly Output[]): void {
+	#handleOutputs(node: Node, outputs: readonly Output[]): void {
 		for (const output of outputs) {
-			if (output.kind === "call") this.#travelling.push({ kind: "request", from: node.id, call: output.call });
+			if (output.kind === "call") this.#inFlight.push({ kind: "request", from: node.id, call: output.call });
 			else if (output.kind === "answer")
-				this.#answer(node, output.token as Extract<Message, { kind: "request" }>, output.response);
+				this.#reply(node, output.token as Extract<Message, { kind: "request" }>, output.response);
 			else if (output.kind === "install") {
 				const { snapshot } = output.request;
 				node.stored = { hardState: node.stored.hardState, entries: [], snapshot };
@@ -275,15 +275,15 @@ export class Cluster {
 		}
 	}
 
-	#answer(node: Node, request: Extract<Message, { kind: "request" }>, given: Response): void {
+	#reply(node: Node, request: Extract<Message, { kind: "request" }>, given: Response): void {
 		const response = { ...given, from: node.ownId };
-		this.#unanswered = this.#unanswered.filter(({ message }) => message !== request);
-		this.#travelling.push({ kind: "response", from: node.id, to: request.from, call: request.call, response });
+		this.#awaitingReply = this.#awaitingReply.filter(({ message }) => message !== request);
+		this.#inFlight.push({ kind: "response", from: node.id, to: request.from, call: request.call, response });
 	}
 
 	#deliver(message: Message): void {
 		const to = this.node(message.kind === "request" ? message.call.to.id : message.to);
-		if (this.#cut.has(`${message.from} ${to.id}`) || !to.running) {
+		if (this.#cutLinks.has(`${message.from} ${to.id}`) || !to.running) {
 			this.#fail(message);
 			return;
 		}
@@ -291,12 +291,12 @@ export class Cluster {
 		const { request } = message.call;
 		if (!(this.quietHeartbeats && request.kind === "append" && isHeartbeat(request)))
 			this.say(
-				`${message.from}->${to.id} ${message.kind === "request" ? told(request) : answered(request, message.response)}`,
+				`${message.from}->${to.id} ${message.kind === "request" ? formatRequest(request) : formatReply(request, message.response)}`,
 			);
 
 		const before = to.raft.role;
 		if (message.kind === "request") {
-			this.#unanswered.push({ at: to.id, message });
+			this.#awaitingReply.push({ at: to.id, message });
 			to.raft.receive(request, message);
 		} else to.raft.answered(message.call.id, message.response);
 
@@ -317,8 +317,8 @@ export class Cluster {
 			const entry = node.raft.entryAt(++node.appliedIndex);
 			if (entry === undefined) throw new Error(`${node.id} has no entry ${node.appliedIndex}`);
 			if (entry.type !== "command") continue;
-			node.applied.push(text(entry.data));
-			this.say(`${node.id} applies ${entry.index} ${text(entry.data)}`);
+			node.applied.push(decodeText(entry.data));
+			this.say(`${node.id} applies ${entry.index} ${decodeText(entry.data)}`);
 		}
 	}
 }
@@ -331,22 +331,22 @@ export function voterConfiguration(...ids: readonly string[]): Configuration {
 	return { servers: ids.map((id) => ({ id, address: address(id), voter: true })) };
 }
 
-function keep(stored: StoredState, { hardState, entries, hardStateAfter }: Batch): void {
+function storeBatch(stored: StoredState, { hardState, entries, hardStateAfter }: Batch): void {
 	if (hardState !== undefined) stored.hardState = hardStateAfter ?? hardState;
 	const [first] = entries;
 	if (first === undefined) return;
 	stored.entries = [...stored.entries.filter(({ index }) => index < first.index), ...entries];
 }
 
-function told(request: Request): string {
+function formatRequest(request: Request): string {
 	switch (request.kind) {
 		case "append": {
 			const { term, previous, entries, commitIndex } = request;
 			if (isHeartbeat(request)) return `heartbeat t${term}`;
-			const shown = entries.map(
-				(entry) => `${entry.index}/${entry.term}${entry.type === "command" ? `:${text(entry.data)}` : ""}`,
+			const formatted = entries.map(
+				(entry) => `${entry.index}/${entry.term}${entry.type === "command" ? `:${decodeText(entry.data)}` : ""}`,
 			);
-			return `append t${term} after ${previous.index}/${previous.term} [${shown.join(" ")}] commit ${commitIndex}`;
+			return `append t${term} after ${previous.index}/${previous.term} [${formatted.join(" ")}] commit ${commitIndex}`;
 		}
 		case "vote":
 			return `vote? t${request.term} last ${request.last.index}/${request.last.term}${request.leadershipTransfer ? " (transfer)" : ""}`;
@@ -359,7 +359,7 @@ function told(request: Request): string {
 	}
 }
 
-function answered(request: Request, { term, success, lastIndex }: Response): string {
+function formatReply(request: Request, { term, success, lastIndex }: Response): string {
 	const word = success ? "yes" : "no";
 	return request.kind === "append" && !isHeartbeat(request) ? `${word} t${term} last ${lastIndex}` : `${word} t${term}`;
 }

@@ -10,25 +10,25 @@ import {
 	wholeResources,
 } from "../../../security/policy/index.ts";
 
-interface Question {
+interface PermissionQuery {
 	readonly Resource: string;
 	/** The name of the resource, such as a key or a service. */
 	readonly Segment: string;
 	readonly Access: string;
 }
 
-const accesses: readonly string[] = ["read", "list", "write"] satisfies readonly Access[];
+const accessLevels: readonly string[] = ["read", "list", "write"] satisfies readonly Access[];
 const resources: readonly string[] = [...namedResources, ...wholeResources];
 
 /**
  * Checks, for each query, whether the token has the permission. Fails for unknown resources and access levels, as
  * Consul does.
  */
-export async function authorizations(
+export async function checkPermissions(
 	{ policies, defaultPolicy }: AclExpandedToken,
 	datacenter: string,
-	questions: readonly Question[],
-): Promise<readonly (Question & { readonly Allow: boolean })[]> {
+	queries: readonly PermissionQuery[],
+): Promise<readonly (PermissionQuery & { readonly Allow: boolean })[]> {
 	const cache = new PermissionsCache({
 		datacenter,
 		defaultPolicy: defaultPolicy === "allow" ? "allow" : "deny",
@@ -39,11 +39,11 @@ export async function authorizations(
 	const granted = { policies, serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
 	const permissions = await inSlices(cache.permissionsInSteps(granted), nodeClock);
 
-	return questions.map(({ Resource: resource, Segment, Access: access }) => {
+	return queries.map(({ Resource: resource, Segment, Access: access }) => {
 		if (!resources.includes(resource)) {
 			throw new DiscoError("ACL_INVALID", `Invalid ACL resource requested: ${JSON.stringify(resource)}`);
 		}
-		if (!accesses.includes(access)) {
+		if (!accessLevels.includes(access)) {
 			throw new DiscoError("ACL_INVALID", `Invalid access level for ${resource} resource: ${access}`);
 		}
 

@@ -12,14 +12,14 @@ import {
 	newRecord,
 	roleMsgpack,
 	type TokenMessage,
-	timeMsOf,
+	decodeTimeMs,
 	tokenMsgpack,
 	withoutHash,
 	zeroTimeMs,
 } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { ask, askRaw, type Caller, command } from "../caller.ts";
-import { roleOf, tokenOf, usesOf, wireReferences, wireUses } from "./acl-convert.ts";
+import { sendRead, sendRawRead, type Caller, sendWrite } from "../caller.ts";
+import { decodeRole, decodeToken, decodeTokenUses, wireReferences, encodeTokenUses } from "./acl-convert.ts";
 
 /** Returns ACL endpoints that forward each call to a server. */
 export function aclClient(caller: Caller): AclEndpoints {
@@ -31,12 +31,12 @@ export function aclClient(caller: Caller): AclEndpoints {
 				Datacenter: datacenter || caller.datacenter,
 				Token: token,
 			};
-			return tokenOf(
+			return decodeToken(
 				await caller.call(methods.aclBootstrap, argument, { isRead: false, waitMs: 0, isForLeader: true }),
 			);
 		},
 		async replication(options) {
-			const status = await askRaw(caller, methods.aclReplication, {}, options);
+			const status = await sendRawRead(caller, methods.aclReplication, {}, options);
 			return {
 				enabled: status.Enabled,
 				running: status.Running,
@@ -45,15 +45,15 @@ export function aclClient(caller: Caller): AclEndpoints {
 				replicatedIndex: status.ReplicatedIndex,
 				replicatedRoleIndex: status.ReplicatedRoleIndex,
 				replicatedTokenIndex: status.ReplicatedTokenIndex,
-				lastSuccessMs: timeMsOf(status.LastSuccess),
-				lastErrorMs: timeMsOf(status.LastError),
+				lastSuccessMs: decodeTimeMs(status.LastSuccess),
+				lastErrorMs: decodeTimeMs(status.LastError),
 				lastError: status.LastErrorMessage,
 			};
 		},
 		async reportUses(uses, options) {
-			await command(caller, methods.reportAclUses, { Uses: wireUses(uses) }, options);
+			await sendWrite(caller, methods.reportAclUses, { Uses: encodeTokenUses(uses) }, options);
 		},
-		uses: (options) => ask(caller, methods.aclUses, { fields: {}, options, take: ({ Uses }) => usesOf(Uses) }),
+		uses: (options) => sendRead(caller, methods.aclUses, { fields: {}, options, take: ({ Uses }) => decodeTokenUses(Uses) }),
 		...policyClient(caller),
 		...roleClient(caller),
 		...tokenClient(caller),
@@ -64,13 +64,13 @@ export function aclClient(caller: Caller): AclEndpoints {
 function policyClient(caller: Caller): Pick<AclEndpoints, "policy" | "policies" | "setPolicy" | "deletePolicy"> {
 	return {
 		policy: (reference, options) =>
-			ask(caller, methods.policyRead, {
+			sendRead(caller, methods.policyRead, {
 				fields: "id" in reference ? { PolicyID: reference.id } : { PolicyName: reference.name },
 				options,
 				take: ({ Policy }) => (Policy === null ? undefined : withoutHash(Policy)),
 			}),
 		policies: (options) =>
-			ask(caller, methods.policyList, {
+			sendRead(caller, methods.policyList, {
 				fields: {},
 				options,
 				take: ({ Policies }) => (Policies ?? []).map(withoutHash),
@@ -78,10 +78,10 @@ function policyClient(caller: Caller): Pick<AclEndpoints, "policy" | "policies" 
 		async setPolicy(policy, options) {
 			const record = newRecord(policy);
 			await inSlices(hashPolicies([record]), nodeClock);
-			return withoutHash(await command(caller, methods.policySet, { Policy: policyMessage(record) }, options));
+			return withoutHash(await sendWrite(caller, methods.policySet, { Policy: policyMessage(record) }, options));
 		},
 		async deletePolicy(id, options) {
-			await command(caller, methods.policyDelete, { PolicyID: id }, options);
+			await sendWrite(caller, methods.policyDelete, { PolicyID: id }, options);
 		},
 	};
 }
@@ -89,23 +89,23 @@ function policyClient(caller: Caller): Pick<AclEndpoints, "policy" | "policies" 
 function roleClient(caller: Caller): Pick<AclEndpoints, "role" | "roles" | "setRole" | "deleteRole"> {
 	return {
 		role: (reference, options) =>
-			ask(caller, methods.roleRead, {
+			sendRead(caller, methods.roleRead, {
 				fields: "id" in reference ? { RoleID: reference.id } : { RoleName: reference.name },
 				options,
-				take: ({ Role }) => (Role === null ? undefined : roleOf(Role)),
+				take: ({ Role }) => (Role === null ? undefined : decodeRole(Role)),
 			}),
 		roles: ({ policy = "" }, options) =>
-			ask(caller, methods.roleList, {
+			sendRead(caller, methods.roleList, {
 				fields: { Policy: policy },
 				options,
-				take: ({ Roles }) => (Roles ?? []).map(roleOf),
+				take: ({ Roles }) => (Roles ?? []).map(decodeRole),
 			}),
 		async setRole(role, options) {
 			const Role = { ...roleMsgpack.zero, ...role, policies: wireReferences(role.policies) };
-			return roleOf(await command(caller, methods.roleSet, { Role }, options));
+			return decodeRole(await sendWrite(caller, methods.roleSet, { Role }, options));
 		},
 		async deleteRole(id, options) {
-			await command(caller, methods.roleDelete, { RoleID: id }, options);
+			await sendWrite(caller, methods.roleDelete, { RoleID: id }, options);
 		},
 	};
 }
@@ -118,19 +118,19 @@ function tokenClient(caller: Caller): Pick<AclEndpoints, TokenMethods> {
 
 	return {
 		token: (accessorId, options) =>
-			ask(caller, methods.tokenRead, {
+			sendRead(caller, methods.tokenRead, {
 				fields: byAccessor(accessorId),
 				options,
-				take: ({ Token }) => (Token === null ? undefined : tokenOf(Token)),
+				take: ({ Token }) => (Token === null ? undefined : decodeToken(Token)),
 			}),
 		ownToken: (options) =>
-			ask(caller, methods.tokenRead, {
+			sendRead(caller, methods.tokenRead, {
 				fields: bySecret(options.token),
 				options,
-				take: ({ Token }) => (Token === null ? undefined : tokenOf(Token)),
+				take: ({ Token }) => (Token === null ? undefined : decodeToken(Token)),
 			}),
 		expandedToken: (accessorId, options) =>
-			ask(caller, methods.tokenRead, {
+			sendRead(caller, methods.tokenRead, {
 				fields: {
 					...(accessorId === undefined ? bySecret(options.token || anonymousToken.secretId) : byAccessor(accessorId)),
 					Expanded: true,
@@ -140,15 +140,15 @@ function tokenClient(caller: Caller): Pick<AclEndpoints, TokenMethods> {
 					reply.Token === null
 						? undefined
 						: {
-								token: tokenOf(reply.Token),
+								token: decodeToken(reply.Token),
 								policies: (reply.ExpandedPolicies ?? []).map(withoutHash),
-								roles: (reply.ExpandedRoles ?? []).map(roleOf),
+								roles: (reply.ExpandedRoles ?? []).map(decodeRole),
 								defaultPolicy: reply.AgentACLDefaultPolicy,
 								downPolicy: reply.AgentACLDownPolicy,
 							},
 			}),
 		tokens: (filter, options) =>
-			ask(caller, methods.tokenList, {
+			sendRead(caller, methods.tokenList, {
 				fields: {
 					Policy: filter.policy ?? "",
 					Role: filter.role ?? "",
@@ -158,23 +158,23 @@ function tokenClient(caller: Caller): Pick<AclEndpoints, TokenMethods> {
 					IncludeGlobal: filter.includeGlobal ?? true,
 				},
 				options,
-				takeInSteps: ({ Tokens }) => flatMapInSteps(Tokens ?? [], (token) => [tokenOf(token)]),
+				takeInSteps: ({ Tokens }) => flatMapInSteps(Tokens ?? [], (token) => [decodeToken(token)]),
 			}),
 		async setToken(token, isNew, options) {
-			const fields = { ACLToken: wireInput(token), Create: isNew };
-			return tokenOf(await command(caller, methods.tokenSet, fields, options));
+			const fields = { ACLToken: toTokenMessage(token), Create: isNew };
+			return decodeToken(await sendWrite(caller, methods.tokenSet, fields, options));
 		},
 		async cloneToken(accessorId, description, options) {
 			const ACLToken = { ...tokenMsgpack.zero, accessorId, description };
-			return tokenOf(await command(caller, methods.tokenClone, { ACLToken }, options));
+			return decodeToken(await sendWrite(caller, methods.tokenClone, { ACLToken }, options));
 		},
 		async deleteToken(accessorId, options) {
-			await command(caller, methods.tokenDelete, { TokenID: accessorId }, options);
+			await sendWrite(caller, methods.tokenDelete, { TokenID: accessorId }, options);
 		},
 	};
 }
 
-function wireInput(token: AclTokenInput): TokenMessage {
+function toTokenMessage(token: AclTokenInput): TokenMessage {
 	return {
 		...tokenMsgpack.zero,
 		...token,
@@ -199,46 +199,46 @@ type LoginMethods =
 function loginClient(caller: Caller): Pick<AclEndpoints, LoginMethods> {
 	return {
 		authMethod: (name, options) =>
-			ask(caller, methods.authMethodRead, {
+			sendRead(caller, methods.authMethodRead, {
 				fields: { AuthMethodName: name },
 				options,
 				take: ({ AuthMethod }) => AuthMethod ?? undefined,
 			}),
 		authMethods: (options) =>
-			ask(caller, methods.authMethodList, {
+			sendRead(caller, methods.authMethodList, {
 				fields: {},
 				options,
 				take: ({ AuthMethods }) => AuthMethods ?? [],
 			}),
 		setAuthMethod: (method, options) =>
-			command(caller, methods.authMethodSet, { AuthMethod: newRecord(method) }, options),
+			sendWrite(caller, methods.authMethodSet, { AuthMethod: newRecord(method) }, options),
 		async deleteAuthMethod(name, options) {
-			await command(caller, methods.authMethodDelete, { AuthMethodName: name }, options);
+			await sendWrite(caller, methods.authMethodDelete, { AuthMethodName: name }, options);
 		},
 		bindingRule: (id, options) =>
-			ask(caller, methods.bindingRuleRead, {
+			sendRead(caller, methods.bindingRuleRead, {
 				fields: { BindingRuleID: id },
 				options,
 				take: ({ BindingRule }) => BindingRule ?? undefined,
 			}),
 		bindingRules: ({ authMethod = "" }, options) =>
-			ask(caller, methods.bindingRuleList, {
+			sendRead(caller, methods.bindingRuleList, {
 				fields: { AuthMethod: authMethod },
 				options,
 				take: ({ BindingRules }) => BindingRules ?? [],
 			}),
 		setBindingRule: (rule, options) =>
-			command(caller, methods.bindingRuleSet, { BindingRule: newRecord(rule) }, options),
+			sendWrite(caller, methods.bindingRuleSet, { BindingRule: newRecord(rule) }, options),
 		async deleteBindingRule(id, options) {
-			await command(caller, methods.bindingRuleDelete, { BindingRuleID: id }, options);
+			await sendWrite(caller, methods.bindingRuleDelete, { BindingRuleID: id }, options);
 		},
 		async login({ authMethod, bearerToken, meta }, options) {
 			const Auth = { AuthMethod: authMethod, BearerToken: bearerToken, Meta: meta };
 			// Consul's servers reject a login request that carries a token.
-			return tokenOf(await command(caller, methods.login, { Auth }, { ...options, token: "" }));
+			return decodeToken(await sendWrite(caller, methods.login, { Auth }, { ...options, token: "" }));
 		},
 		async logout(options) {
-			await command(caller, methods.logout, {}, options);
+			await sendWrite(caller, methods.logout, {}, options);
 		},
 	};
 }

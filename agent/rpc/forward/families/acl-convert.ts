@@ -25,24 +25,24 @@ export function tokenForAgents(token: AclToken): TokenMessage {
 	return tokenMessage(token, templateLinks(token));
 }
 
-export function roleOf(message: RoleMessage): AclRole {
-	return { ...withoutHash(message), policies: linksOf(message.policies) };
+export function decodeRole(message: RoleMessage): AclRole {
+	return { ...withoutHash(message), policies: withoutGeneratedLinks(message.policies) };
 }
 
-export function tokenOf(message: TokenMessage): AclToken {
+export function decodeToken(message: TokenMessage): AclToken {
 	const { hash: _, expiresAfterMs: __, createdMs = 0, expiresMs, createIndex, modifyIndex, ...token } = message;
-	const content = { ...token, policies: linksOf(token.policies), roles: linksOf(token.roles), createdMs };
+	const content = { ...token, policies: withoutGeneratedLinks(token.policies), roles: withoutGeneratedLinks(token.roles), createdMs };
 	return { ...content, ...(expiresMs === undefined ? {} : { expiresMs }), createIndex, modifyIndex };
 }
 
 /** Converts a role from a Consul snapshot to the form that the state stores. */
 export function storedRole(role: RoleMessage): AclRoleRecord {
-	return { ...roleOf(role), policies: idsOf(role.policies) };
+	return { ...decodeRole(role), policies: linkIds(role.policies) };
 }
 
 /** Like `storedRole`, for a token. */
 export function storedToken(token: TokenMessage): AclTokenRecord {
-	return { ...tokenOf(token), policies: idsOf(token.policies), roles: idsOf(token.roles) };
+	return { ...decodeToken(token), policies: linkIds(token.policies), roles: linkIds(token.roles) };
 }
 
 /** Encodes references for a request. References by name have an empty ID. */
@@ -55,16 +55,16 @@ function templateLinks({ templatedPolicies }: Pick<AclGrants, "templatedPolicies
 }
 
 /** Drops the links to generated policies, whose IDs are longer than a UUID. */
-function linksOf(links: LinksMessage): readonly AclLink[] {
+function withoutGeneratedLinks(links: LinksMessage): readonly AclLink[] {
 	return (links ?? []).filter(({ id }) => id.length <= 36);
 }
 
-function idsOf(links: LinksMessage): readonly string[] {
+function linkIds(links: LinksMessage): readonly string[] {
 	return (links ?? []).map(({ id }) => id);
 }
 
-export function wireUses(seen: readonly TokenUses[]): WireTokenUses {
-	return seen.map(({ accessorId, address, uses }) => ({
+export function encodeTokenUses(tokens: readonly TokenUses[]): WireTokenUses {
+	return tokens.map(({ accessorId, address, uses }) => ({
 		AccessorID: accessorId,
 		Address: address,
 		Uses: uses.map(({ permission, names, hasMore, ages }) => ({
@@ -76,8 +76,8 @@ export function wireUses(seen: readonly TokenUses[]): WireTokenUses {
 	}));
 }
 
-export function usesOf(seen: WireTokenUses): readonly TokenUses[] {
-	return (seen ?? []).map(({ AccessorID, Address, Uses }) => ({
+export function decodeTokenUses(tokens: WireTokenUses): readonly TokenUses[] {
+	return (tokens ?? []).map(({ AccessorID, Address, Uses }) => ({
 		accessorId: AccessorID,
 		address: Address,
 		uses: (Uses ?? []).map(({ Permission, Names, HasMore, Ages }) => ({

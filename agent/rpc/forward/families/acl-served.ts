@@ -12,15 +12,15 @@ import {
 	roleMessage,
 	tokenMessage,
 } from "../../../endpoints/index.ts";
-import { hashingPolicies } from "../../../security/authorization/index.ts";
-import { contentOf, timeBytes, withoutHash } from "../../../structs/index.ts";
+import { withPolicyHashes } from "../../../security/authorization/index.ts";
+import { recordContent, timeBytes, withoutHash } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { metaOf, readOptionsOf, servedRead, writeOptionsOf } from "../caller.ts";
-import { authorizations } from "./acl-authorize.ts";
-import { roleForAgents, tokenForAgents, usesOf, wireUses } from "./acl-convert.ts";
+import { toQueryMeta, toReadOptions, servedRead, toWriteOptions } from "../caller.ts";
+import { checkPermissions } from "./acl-authorize.ts";
+import { roleForAgents, tokenForAgents, decodeTokenUses, encodeTokenUses } from "./acl-convert.ts";
 
-const hidden = "<hidden>";
+const redactedSecret = "<hidden>";
 
 /**
  * Returns the ACL methods. Agents use them to look up a token's permissions, and clients use them to change tokens,
@@ -29,13 +29,13 @@ const hidden = "<hidden>";
 export function aclServed(endpoints: Endpoints, { datacenter }: { readonly datacenter: string }): ServedMethod[] {
 	if (endpoints.acl === undefined) return [];
 
-	const acl = { ...endpoints.acl, ...hashingPolicies(endpoints.acl) };
+	const acl = { ...endpoints.acl, ...withPolicyHashes(endpoints.acl) };
 	return [
 		served(methods.aclBootstrap, async (argument) =>
-			tokenMessage(await acl.bootstrap(argument.BootstrapSecret, writeOptionsOf(argument))),
+			tokenMessage(await acl.bootstrap(argument.BootstrapSecret, toWriteOptions(argument))),
 		),
 		served(methods.aclReplication, async (argument, call) => {
-			const status = await acl.replication(readOptionsOf(argument, call));
+			const status = await acl.replication(toReadOptions(argument, call));
 			return {
 				Enabled: status.enabled,
 				Running: status.running,
@@ -50,21 +50,21 @@ export function aclServed(endpoints: Endpoints, { datacenter }: { readonly datac
 			};
 		}),
 		served(methods.authorize, async (argument, call) => {
-			const { value } = await acl.expandedToken(undefined, readOptionsOf(argument, call));
+			const { value } = await acl.expandedToken(undefined, toReadOptions(argument, call));
 			if (value === undefined) throw notFound();
-			return authorizations(value, datacenter, argument.Requests ?? []);
+			return checkPermissions(value, datacenter, argument.Requests ?? []);
 		}),
 		served(methods.reportAclUses, async (argument) => {
-			await acl.reportUses(usesOf(argument.Uses), writeOptionsOf(argument));
+			await acl.reportUses(decodeTokenUses(argument.Uses), toWriteOptions(argument));
 			return {};
 		}),
 		servedRead(
 			methods.aclUses,
 			(_, options) => acl.uses(options),
-			(uses) => ({ Uses: wireUses(uses) }),
+			(uses) => ({ Uses: encodeTokenUses(uses) }),
 		),
 		...tokensServed(acl, datacenter),
-		...resolvesServed(acl),
+		...resolveMethodsServed(acl),
 		...policiesServed(acl),
 		...rolesServed(acl),
 		...authMethodsServed(acl),
@@ -77,18 +77,18 @@ function notFound(): DiscoError {
 }
 
 function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
-	const none = { ExpandedPolicies: null, ExpandedRoles: null, AgentACLDefaultPolicy: "", AgentACLDownPolicy: "" };
+	const notExpanded = { ExpandedPolicies: null, ExpandedRoles: null, AgentACLDefaultPolicy: "", AgentACLDownPolicy: "" };
 
 	return [
 		served(methods.tokenRead, async (argument, call) => {
 			const { TokenID, TokenIDType, Expanded } = argument;
 			const isSecret = TokenIDType !== "accessor";
 
-			const options = readOptionsOf(argument, call);
-			const asked = isSecret ? { ...options, token: TokenID } : options;
+			const options = toReadOptions(argument, call);
+			const tokenOptions = isSecret ? { ...options, token: TokenID } : options;
 			const reply: Result<AclToken | AclExpandedToken | undefined> = Expanded
-				? await acl.expandedToken(isSecret ? undefined : TokenID, asked)
-				: await (isSecret ? acl.ownToken(asked) : acl.token(TokenID, asked));
+				? await acl.expandedToken(isSecret ? undefined : TokenID, tokenOptions)
+				: await (isSecret ? acl.ownToken(tokenOptions) : acl.token(TokenID, tokenOptions));
 
 			const { value } = reply;
 			const expanded = value !== undefined && "token" in value ? value : undefined;
@@ -96,12 +96,12 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 			const toMessage = isSecret ? tokenForAgents : tokenMessage;
 
 			return {
-				...metaOf(reply),
+				...toQueryMeta(reply),
 				Token: token === undefined ? null : toMessage(token),
-				Redacted: token?.secretId === hidden,
+				Redacted: token?.secretId === redactedSecret,
 				SourceDatacenter: datacenter,
 				...(expanded === undefined
-					? none
+					? notExpanded
 					: {
 							ExpandedPolicies: expanded.policies.map(policyMessage),
 							ExpandedRoles: expanded.roles.map((role) => roleMessage(role)),
@@ -127,39 +127,39 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 		servedRead(
 			methods.tokenBatchRead,
 			async ({ AccessorIDs }, options) =>
-				withIds(await acl.tokens({}, options), AccessorIDs, (token) => token.accessorId),
+				filterByIds(await acl.tokens({}, options), AccessorIDs, (token) => token.accessorId),
 			(tokens) => ({
 				Tokens: tokens.map((token) => tokenMessage(token)),
-				Redacted: tokens.some(({ secretId }) => secretId === hidden),
+				Redacted: tokens.some(({ secretId }) => secretId === redactedSecret),
 				Removed: false,
 			}),
 		),
 		served(methods.tokenSet, async (argument) =>
-			tokenMessage(await acl.setToken(requestedToken(argument.ACLToken), argument.Create, writeOptionsOf(argument))),
+			tokenMessage(await acl.setToken(requestedToken(argument.ACLToken), argument.Create, toWriteOptions(argument))),
 		),
 		served(methods.tokenClone, async (argument) => {
 			const { accessorId, description } = argument.ACLToken;
-			return tokenMessage(await acl.cloneToken(accessorId, description, writeOptionsOf(argument)));
+			return tokenMessage(await acl.cloneToken(accessorId, description, toWriteOptions(argument)));
 		}),
 		served(methods.tokenDelete, async (argument) => {
-			await acl.deleteToken(argument.TokenID, writeOptionsOf(argument));
+			await acl.deleteToken(argument.TokenID, toWriteOptions(argument));
 			return argument.TokenID;
 		}),
 		served(methods.login, async (argument) => {
 			const { Auth } = argument;
 			if (Auth === null) throw new DiscoError("ACL_INVALID", "Invalid Login request: Missing auth parameters");
 			const credential = { authMethod: Auth.AuthMethod, bearerToken: Auth.BearerToken, meta: Auth.Meta ?? {} };
-			return tokenMessage(await acl.login(credential, writeOptionsOf(argument)));
+			return tokenMessage(await acl.login(credential, toWriteOptions(argument)));
 		}),
 		served(methods.logout, async (argument) => {
-			await acl.logout(writeOptionsOf(argument));
+			await acl.logout(toWriteOptions(argument));
 			return true;
 		}),
 	];
 }
 
 /** Returns the methods that an agent uses to read the policies and roles of the token in an incoming request. */
-function resolvesServed(acl: AclEndpoints): ServedMethod[] {
+function resolveMethodsServed(acl: AclEndpoints): ServedMethod[] {
 	async function readExpandedToken(options: ReadOptions): Promise<Result<AclExpandedToken>> {
 		const reply = await acl.expandedToken(undefined, options);
 		if (reply.value === undefined) throw notFound();
@@ -171,7 +171,7 @@ function resolvesServed(acl: AclEndpoints): ServedMethod[] {
 			methods.policyResolve,
 			async ({ PolicyIDs }, options) => {
 				const reply = await readExpandedToken(options);
-				return ownOnly({ ...reply, value: reply.value.policies }, PolicyIDs);
+				return requireLinked({ ...reply, value: reply.value.policies }, PolicyIDs);
 			},
 			(policies) => ({ Policies: policies.map(policyMessage) }),
 		),
@@ -179,7 +179,7 @@ function resolvesServed(acl: AclEndpoints): ServedMethod[] {
 			methods.roleResolve,
 			async ({ RoleIDs }, options) => {
 				const reply = await readExpandedToken(options);
-				return ownOnly({ ...reply, value: reply.value.roles }, RoleIDs);
+				return requireLinked({ ...reply, value: reply.value.roles }, RoleIDs);
 			},
 			(roles) => ({ Roles: roles.map(roleForAgents) }),
 		),
@@ -190,16 +190,16 @@ function resolvesServed(acl: AclEndpoints): ServedMethod[] {
  * Picks the requested policies or roles from those of a token. Fails if one of them is no longer linked to the token,
  * which makes the agent read the token again.
  */
-function ownOnly<Item extends { readonly id: string }>(
+function requireLinked<Item extends { readonly id: string }>(
 	reply: Result<readonly Item[]>,
 	ids: readonly string[] | null,
 ): Result<readonly Item[]> {
-	const found = withIds(reply, ids, ({ id }) => id);
+	const found = filterByIds(reply, ids, ({ id }) => id);
 	if (found.value.length === new Set(ids ?? []).size) return found;
 	throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 }
 
-function withIds<Item>(
+function filterByIds<Item>(
 	reply: Result<readonly Item[]>,
 	ids: readonly string[] | null,
 	idOf: (item: Item) => string,
@@ -223,15 +223,15 @@ function policiesServed(acl: AclEndpoints): ServedMethod[] {
 		),
 		servedRead(
 			methods.policyBatchRead,
-			async ({ PolicyIDs }, options) => withIds(await acl.policies(options), PolicyIDs, ({ id }) => id),
+			async ({ PolicyIDs }, options) => filterByIds(await acl.policies(options), PolicyIDs, ({ id }) => id),
 			(policies) => ({ Policies: policies.map(policyMessage) }),
 		),
 		served(methods.policySet, async (argument) => {
-			const policy = contentOf(withoutHash(argument.Policy));
-			return policyMessage(await acl.setPolicy(policy, writeOptionsOf(argument)));
+			const policy = recordContent(withoutHash(argument.Policy));
+			return policyMessage(await acl.setPolicy(policy, toWriteOptions(argument)));
 		}),
 		served(methods.policyDelete, async (argument) => {
-			await acl.deletePolicy(argument.PolicyID, writeOptionsOf(argument));
+			await acl.deletePolicy(argument.PolicyID, toWriteOptions(argument));
 			return "";
 		}),
 	];
@@ -251,14 +251,14 @@ function rolesServed(acl: AclEndpoints): ServedMethod[] {
 		),
 		servedRead(
 			methods.roleBatchRead,
-			async ({ RoleIDs }, options) => withIds(await acl.roles({}, options), RoleIDs, ({ id }) => id),
+			async ({ RoleIDs }, options) => filterByIds(await acl.roles({}, options), RoleIDs, ({ id }) => id),
 			(roles) => ({ Roles: roles.map((role) => roleMessage(role)) }),
 		),
 		served(methods.roleSet, async (argument) => {
-			return roleMessage(await acl.setRole(requestedRole(argument.Role), writeOptionsOf(argument)));
+			return roleMessage(await acl.setRole(requestedRole(argument.Role), toWriteOptions(argument)));
 		}),
 		served(methods.roleDelete, async (argument) => {
-			await acl.deleteRole(argument.RoleID, writeOptionsOf(argument));
+			await acl.deleteRole(argument.RoleID, toWriteOptions(argument));
 			return "";
 		}),
 	];
@@ -277,10 +277,10 @@ function authMethodsServed(acl: AclEndpoints): ServedMethod[] {
 			(found) => ({ AuthMethods: found }),
 		),
 		served(methods.authMethodSet, (argument) =>
-			acl.setAuthMethod(contentOf(argument.AuthMethod), writeOptionsOf(argument)),
+			acl.setAuthMethod(recordContent(argument.AuthMethod), toWriteOptions(argument)),
 		),
 		served(methods.authMethodDelete, async (argument) => {
-			await acl.deleteAuthMethod(argument.AuthMethodName, writeOptionsOf(argument));
+			await acl.deleteAuthMethod(argument.AuthMethodName, toWriteOptions(argument));
 			return true;
 		}),
 	];
@@ -299,10 +299,10 @@ function bindingRulesServed(acl: AclEndpoints): ServedMethod[] {
 			(rules) => ({ BindingRules: rules }),
 		),
 		served(methods.bindingRuleSet, (argument) =>
-			acl.setBindingRule(contentOf(argument.BindingRule), writeOptionsOf(argument)),
+			acl.setBindingRule(recordContent(argument.BindingRule), toWriteOptions(argument)),
 		),
 		served(methods.bindingRuleDelete, async (argument) => {
-			await acl.deleteBindingRule(argument.BindingRuleID, writeOptionsOf(argument));
+			await acl.deleteBindingRule(argument.BindingRuleID, toWriteOptions(argument));
 			return true;
 		}),
 	];

@@ -5,8 +5,8 @@ import type { AclEndpoints } from "../../../endpoints/index.ts";
  * it too. The caller can then use a new token here immediately. `untilStored` resolves when this server has stored all
  * changes up to an index.
  */
-export function answerWhenStored(leader: AclEndpoints, untilStored: (index: number) => Promise<void>): AclEndpoints {
-	async function stored<Result extends { readonly modifyIndex: number }>(write: Promise<Result>): Promise<Result> {
+export function waitForLocalAclWrites(leader: AclEndpoints, untilStored: (index: number) => Promise<void>): AclEndpoints {
+	async function waitUntilStored<Result extends { readonly modifyIndex: number }>(write: Promise<Result>): Promise<Result> {
 		const result = await write;
 		await untilStored(result.modifyIndex);
 		return result;
@@ -14,11 +14,11 @@ export function answerWhenStored(leader: AclEndpoints, untilStored: (index: numb
 
 	return {
 		...leader,
-		bootstrap: (...asked) => stored(leader.bootstrap(...asked)),
-		setPolicy: (...asked) => stored(leader.setPolicy(...asked)),
-		setRole: (...asked) => stored(leader.setRole(...asked)),
-		setToken: (...asked) => stored(leader.setToken(...asked)),
-		cloneToken: (...asked) => stored(leader.cloneToken(...asked)),
-		login: (...asked) => stored(leader.login(...asked)),
+		bootstrap: (...args) => waitUntilStored(leader.bootstrap(...args)),
+		setPolicy: (...args) => waitUntilStored(leader.setPolicy(...args)),
+		setRole: (...args) => waitUntilStored(leader.setRole(...args)),
+		setToken: (...args) => waitUntilStored(leader.setToken(...args)),
+		cloneToken: (...args) => waitUntilStored(leader.cloneToken(...args)),
+		login: (...args) => waitUntilStored(leader.login(...args)),
 	};
 }

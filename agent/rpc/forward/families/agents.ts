@@ -1,31 +1,31 @@
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { type AgentAction, type AgentsEndpoints, commandFor, type Endpoints } from "../../../endpoints/index.ts";
+import { type AgentAction, type AgentsEndpoints, formatActionCommand, type Endpoints } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { type Caller, command, writeOptionsOf } from "../caller.ts";
+import { type Caller, sendWrite, toWriteOptions } from "../caller.ts";
 
 /** Returns endpoints that relay actions, such as enabling maintenance mode, to other agents through the servers. */
 export function agentsClient(caller: Caller): AgentsEndpoints {
 	return {
 		async act(node, action, options) {
 			try {
-				await command(caller, methods.agentAct, { Node: node, ...actionFields(action) }, options);
+				await sendWrite(caller, methods.agentAct, { Node: node, ...wireAction(action) }, options);
 			} catch (error) {
 				if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
-				const text = `the servers run Consul or an older disco and cannot reach other agents; run this on node "${node}": ${commandFor("disco", action)}`;
+				const text = `the servers run Consul or an older disco and cannot reach other agents; run this on node "${node}": ${formatActionCommand("disco", action)}`;
 				throw new DiscoError("AGENT_FOREIGN", text, { cause: error });
 			}
 		},
 		async take(node, options) {
-			const { Actions } = await command(caller, methods.agentTake, { Node: node }, options);
+			const { Actions } = await sendWrite(caller, methods.agentTake, { Node: node }, options);
 			return (Actions ?? []).map(({ ID, ServiceName, ...fields }) => ({
-				...actionOf(fields),
+				...actionFromWire(fields),
 				id: ID,
 				serviceName: ServiceName,
 			}));
 		},
 		async report(node, { id, code, message }, options) {
-			await command(caller, methods.agentReport, { Node: node, ID: id, Code: code, Message: message }, options);
+			await sendWrite(caller, methods.agentReport, { Node: node, ID: id, Code: code, Message: message }, options);
 		},
 	};
 }
@@ -34,18 +34,18 @@ export function agentsServed({ agents }: Endpoints): ServedMethod[] {
 	if (agents === undefined) return [];
 	return [
 		served(methods.agentAct, async (argument) => {
-			await agents.act(argument.Node, actionOf(argument), writeOptionsOf(argument));
+			await agents.act(argument.Node, actionFromWire(argument), toWriteOptions(argument));
 			return {};
 		}),
 		served(methods.agentTake, async (argument) => {
-			const actions = await agents.take(argument.Node, writeOptionsOf(argument));
+			const actions = await agents.take(argument.Node, toWriteOptions(argument));
 			return {
-				Actions: actions.map((each) => ({ ID: each.id, ServiceName: each.serviceName, ...actionFields(each) })),
+				Actions: actions.map((each) => ({ ID: each.id, ServiceName: each.serviceName, ...wireAction(each) })),
 			};
 		}),
 		served(methods.agentReport, async (argument) => {
 			const { Node, ID: id, Code: code, Message: message } = argument;
-			await agents.report(Node, { id, code, message }, writeOptionsOf(argument));
+			await agents.report(Node, { id, code, message }, toWriteOptions(argument));
 			return {};
 		}),
 	];
@@ -58,11 +58,11 @@ interface ActionFields {
 	readonly Reason: string;
 }
 
-function actionFields({ kind, serviceId, enable, reason }: AgentAction): ActionFields {
+function wireAction({ kind, serviceId, enable, reason }: AgentAction): ActionFields {
 	return { Kind: kind, ServiceID: serviceId, Enable: enable, Reason: reason };
 }
 
-function actionOf({ Kind, ServiceID, Enable, Reason }: ActionFields): AgentAction {
+function actionFromWire({ Kind, ServiceID, Enable, Reason }: ActionFields): AgentAction {
 	if (Kind !== "maintenance" && Kind !== "deregister")
 		throw new DiscoError(
 			"ACTION_UNKNOWN",

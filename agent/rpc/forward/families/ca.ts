@@ -3,9 +3,9 @@ import { type CaEndpoints, type CaRoots, type Endpoints, rootDetails } from "../
 import { timeBytes } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { ask, type Caller, command, metaOf, servedRead, writeOptionsOf } from "../caller.ts";
+import { sendRead, type Caller, sendWrite, toQueryMeta, servedRead, toWriteOptions } from "../caller.ts";
 import { autoEncryptOff } from "./refused-methods.ts";
-import { signFor } from "./signing-requests.ts";
+import { signConsulCsr } from "./signing-requests.ts";
 
 /**
  * The TLS settings that a server sends to Consul's client agents together with their first certificate
@@ -20,7 +20,7 @@ export interface AutoEncryptSettings {
 export function caClient(caller: Caller): CaEndpoints {
 	return {
 		roots: (options) =>
-			ask(caller, methods.roots, {
+			sendRead(caller, methods.roots, {
 				fields: {},
 				options,
 				take: ({ TrustDomain: trustDomain, Roots, ActiveRootID }) => {
@@ -41,12 +41,12 @@ export function caClient(caller: Caller): CaEndpoints {
 			}),
 		async signService({ service, publicKey }, options) {
 			const fields = { Service: service, PublicKey: publicKey };
-			const { Certificate, URI, Index } = await command(caller, methods.signService, fields, options);
+			const { Certificate, URI, Index } = await sendWrite(caller, methods.signService, fields, options);
 			return { certificate: Certificate, uri: URI, index: Index };
 		},
 		async signAgent({ node, publicKey, dnsNames, ipAddresses }, options) {
 			const fields = { Node: node, PublicKey: publicKey, DNSNames: [...dnsNames], IPAddresses: [...ipAddresses] };
-			const { Certificate, URI, Index } = await command(caller, methods.signAgent, fields, options);
+			const { Certificate, URI, Index } = await sendWrite(caller, methods.signAgent, fields, options);
 			return { certificate: Certificate, uri: URI, index: Index };
 		},
 	};
@@ -65,16 +65,16 @@ export function caServed(
 		servedRead(methods.roots, (_argument, options) => ca.roots(options), wireRoots),
 		served(methods.signService, async (argument) => {
 			const request = { service: argument.Service, publicKey: argument.PublicKey };
-			const { certificate, uri, index } = await ca.signService(request, writeOptionsOf(argument));
+			const { certificate, uri, index } = await ca.signService(request, toWriteOptions(argument));
 			return { Certificate: certificate, URI: uri, Index: index };
 		}),
 		served(methods.signAgent, async (argument) => {
 			const { Node: node, PublicKey: publicKey, DNSNames, IPAddresses } = argument;
 			const request = { node, publicKey, dnsNames: DNSNames ?? [], ipAddresses: IPAddresses ?? [] };
-			const { certificate, uri, index } = await ca.signAgent(request, writeOptionsOf(argument));
+			const { certificate, uri, index } = await ca.signAgent(request, toWriteOptions(argument));
 			return { Certificate: certificate, URI: uri, Index: index };
 		}),
-		served(methods.sign, (argument) => signFor(ca, { csr: argument.CSR, datacenter }, writeOptionsOf(argument))),
+		served(methods.sign, (argument) => signConsulCsr(ca, { csr: argument.CSR, datacenter }, toWriteOptions(argument))),
 		...(autoEncrypt === undefined ? [] : [autoEncryptServed(ca, datacenter, autoEncrypt)]),
 	];
 }
@@ -86,28 +86,28 @@ function autoEncryptServed(
 	settings: () => AutoEncryptSettings | undefined,
 ): ServedMethod {
 	return served(methods.autoEncryptSign, async (argument) => {
-		const present = settings();
-		if (present === undefined) throw new DiscoError("NOT_SUPPORTED", autoEncryptOff);
+		const current = settings();
+		if (current === undefined) throw new DiscoError("NOT_SUPPORTED", autoEncryptOff);
 
-		const options = writeOptionsOf(argument);
-		const certificate = await signFor(ca, { csr: argument.CSR, datacenter }, options);
+		const options = toWriteOptions(argument);
+		const certificate = await signConsulCsr(ca, { csr: argument.CSR, datacenter }, options);
 		const roots = await ca.roots({ ...options, consistency: "default", minIndex: 0, maxWaitMs: 0 });
 
 		return {
 			IssuedCert: certificate,
-			ConnectCARoots: { ...metaOf(roots), ...wireRoots(roots.value) },
-			ManualCARoots: [...present.authorities],
+			ConnectCARoots: { ...toQueryMeta(roots), ...wireRoots(roots.value) },
+			ManualCARoots: [...current.authorities],
 			GossipKey: "",
-			VerifyServerHostname: present.verifyServerHostname,
+			VerifyServerHostname: current.verifyServerHostname,
 		};
 	});
 }
 
-function wireRoots(given: CaRoots | undefined) {
-	if (given === undefined) return { ActiveRootID: "", TrustDomain: "", Roots: null };
+function wireRoots(caRoots: CaRoots | undefined) {
+	if (caRoots === undefined) return { ActiveRootID: "", TrustDomain: "", Roots: null };
 
-	const { trustDomain, roots } = given;
-	const shown = roots.map((root, place) => {
+	const { trustDomain, roots } = caRoots;
+	const messages = roots.map((root, position) => {
 		const { id, serialNumber, notBeforeMs, notAfterMs } = rootDetails(root.certificate);
 		return {
 			ID: id,
@@ -121,7 +121,7 @@ function wireRoots(given: CaRoots | undefined) {
 			IntermediateCerts: null,
 			SigningCert: "",
 			SigningKey: "",
-			Active: place === 0,
+			Active: position === 0,
 			RotatedOutAt: timeBytes(undefined),
 			PrivateKeyType: "ec",
 			PrivateKeyBits: 256,
@@ -130,7 +130,7 @@ function wireRoots(given: CaRoots | undefined) {
 		};
 	});
 
-	return { ActiveRootID: shown[0]?.ID ?? "", TrustDomain: trustDomain, Roots: shown };
+	return { ActiveRootID: messages[0]?.ID ?? "", TrustDomain: trustDomain, Roots: messages };
 }
 
 const rootName = "disco CA";

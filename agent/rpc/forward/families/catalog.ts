@@ -5,38 +5,38 @@ import { nodeClock } from "../../../../lib/node/index.ts";
 import {
 	type CatalogEndpoints,
 	type Endpoints,
-	filtered,
+	filterResult,
 	type ReadOptions,
 	type ResultFilters,
 } from "../../../endpoints/index.ts";
 import type { InstanceRecord, TaggedService } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
+import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 import { listedInstance } from "./convert.ts";
 import { nearestFirst } from "./near.ts";
-import { deregistrationOf, registrationOf, wireDeregistration, wireRegistration } from "./registration.ts";
-import { metaFilter, serviceFields, tagsOf } from "./service-question.ts";
+import { deregistrationFromWire, registrationFromWire, wireDeregistration, wireRegistration } from "./registration.ts";
+import { metaFilter, serviceFields, requestedTags } from "./service-question.ts";
 
 export function catalogClient(caller: Caller): CatalogEndpoints {
 	return {
 		register: async (registration, options) => {
-			await command(caller, methods.register, wireRegistration(registration), options);
+			await sendWrite(caller, methods.register, wireRegistration(registration), options);
 		},
 		deregister: async (deregistration, options) => {
-			await command(caller, methods.deregister, wireDeregistration(deregistration), options);
+			await sendWrite(caller, methods.deregister, wireDeregistration(deregistration), options);
 		},
 		datacenters: async () =>
 			(await caller.call(methods.datacenters, methods.datacenters.argument.zero, { isRead: true, waitMs: 0 })) ?? [],
 		nodes: (options) =>
-			ask(caller, methods.nodes, {
+			sendRead(caller, methods.nodes, {
 				cacheKey: "",
 				fields: metaFilter(options),
 				options,
 				take: ({ Nodes }) => Nodes ?? [],
 			}),
 		services: (options) =>
-			ask(caller, methods.services, {
+			sendRead(caller, methods.services, {
 				cacheKey: "",
 				fields: metaFilter(options),
 				options,
@@ -47,14 +47,14 @@ export function catalogClient(caller: Caller): CatalogEndpoints {
 						.sort(([a], [b]) => compareUtf8(a, b)),
 			}),
 		service: (name, options) =>
-			ask(caller, methods.serviceNodes, {
+			sendRead(caller, methods.serviceNodes, {
 				cacheKey: "",
 				fields: serviceFields(name, options),
 				options,
 				take: ({ ServiceNodes }) => ServiceNodes ?? [],
 			}),
 		node: (name, options) =>
-			ask(caller, methods.nodeServiceList, {
+			sendRead(caller, methods.nodeServiceList, {
 				cacheKey: "",
 				fields: { Node: name },
 				options,
@@ -83,19 +83,19 @@ export function catalogServed(
 
 	return [
 		served(methods.register, async (argument) => {
-			await catalog.register(registrationOf(argument, datacenter), writeOptionsOf(argument));
+			await catalog.register(registrationFromWire(argument, datacenter), toWriteOptions(argument));
 			return {};
 		}),
 		served(methods.deregister, async (argument) => {
-			await catalog.deregister(deregistrationOf(argument), writeOptionsOf(argument));
+			await catalog.deregister(deregistrationFromWire(argument), toWriteOptions(argument));
 			return {};
 		}),
 		served(methods.datacenters, () => catalog.datacenters()),
 		servedRead(
 			methods.nodes,
 			async (argument, options) => {
-				const asked = catalog.nodes({ ...options, ...metaOfFilter(argument.NodeMetaFilters) });
-				const reply = await filtered(asked, argument, filters?.node);
+				const pending = catalog.nodes({ ...options, ...nodeMetaOption(argument.NodeMetaFilters) });
+				const reply = await filterResult(pending, argument, filters?.node);
 				return nearestFirst(endpoints, argument, reply, (each) => each.node);
 			},
 			(nodes) => ({ Nodes: nodes }),
@@ -104,10 +104,10 @@ export function catalogServed(
 			methods.services,
 			async ({ NodeMetaFilters, Filter: expression }, options) => {
 				const keep = expression === "" ? undefined : filters?.listedService(expression);
-				const listOptions = { ...options, ...metaOfFilter(NodeMetaFilters) };
+				const listOptions = { ...options, ...nodeMetaOption(NodeMetaFilters) };
 				const reply = await catalog.services(listOptions);
 				if (keep === undefined) return reply;
-				return { ...reply, value: await servicesWith(catalog, reply.value, keep, listOptions) };
+				return { ...reply, value: await filterServices(catalog, reply.value, keep, listOptions) };
 			},
 			(services) => ({ Services: services }),
 		),
@@ -115,11 +115,11 @@ export function catalogServed(
 			methods.serviceNodes,
 			async (argument, options) => {
 				const { ServiceName, ServiceAddress, NodeMetaFilters } = argument;
-				const asked =
+				const pending =
 					ServiceAddress === "" || health.byAddress === undefined
-						? catalog.service(ServiceName, { ...options, ...metaOfFilter(NodeMetaFilters), ...tagsOf(argument) })
+						? catalog.service(ServiceName, { ...options, ...nodeMetaOption(NodeMetaFilters), ...requestedTags(argument) })
 						: health.byAddress(ServiceAddress, options);
-				const reply = await filtered(asked, argument, filters?.catalogService);
+				const reply = await filterResult(pending, argument, filters?.catalogService);
 				return nearestFirst(endpoints, argument, reply, (each) => each.node.node);
 			},
 			(instances) => ({ ServiceNodes: instances.map(listedInstance) }),
@@ -144,25 +144,25 @@ export function catalogServed(
 /**
  * Returns the services that have at least one instance that passes the filter, each with the tags of those instances.
  */
-async function servicesWith(
+async function filterServices(
 	catalog: CatalogEndpoints,
 	services: readonly TaggedService[],
 	keep: (instance: InstanceRecord) => boolean,
 	options: ReadOptions,
 ): Promise<readonly TaggedService[]> {
-	const shown: TaggedService[] = [];
+	const matching: TaggedService[] = [];
 	for (const [name] of services) {
 		const { value } = await catalog.service(name, { ...options, minIndex: 0 });
 		const kept = await inSlices(
 			filterInSteps(value, (instance) => instance.service.service === name && keep(instance)),
 			nodeClock,
 		);
-		if (kept.length > 0) shown.push([name, [...new Set(kept.flatMap(({ service }) => service.tags ?? []))]]);
+		if (kept.length > 0) matching.push([name, [...new Set(kept.flatMap(({ service }) => service.tags ?? []))]]);
 	}
 
-	return shown;
+	return matching;
 }
 
-export function metaOfFilter(filters: Readonly<Record<string, string>> | null) {
+export function nodeMetaOption(filters: Readonly<Record<string, string>> | null) {
 	return filters === null ? {} : { nodeMeta: filters };
 }

@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
 import { listOf, number, text } from "../../../../lib/json/index.ts";
-import { checkedJson, recordOf } from "./checked-json.ts";
+import { parseCheckedJson, objectWith } from "./checked-json.ts";
 
-const check = listOf(recordOf({ Name: text }, { Count: number }));
+const check = listOf(objectWith({ Name: text }, { Count: number }));
 
 it("keeps null, unknown fields and their order", () => {
 	const json = '[{"New":1,"Name":"a","Count":null}]';
-	expect(JSON.stringify(checkedJson(json, check))).toBe(json);
+	expect(JSON.stringify(parseCheckedJson(json, check))).toBe(json);
 });
 
 it.each([
@@ -15,5 +15,5 @@ it.each([
 	["[{}]", "JSON_FIELD_INVALID"],
 	['[{"Name":1}]', "JSON_FIELD_INVALID"],
 ])("refuses %s", (json, code) => {
-	expect(() => checkedJson(json, check)).toThrow(expect.objectContaining({ code }));
+	expect(() => parseCheckedJson(json, check)).toThrow(expect.objectContaining({ code }));
 });

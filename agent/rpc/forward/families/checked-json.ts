@@ -7,7 +7,7 @@ type Fields = Readonly<Record<string, Decoder<unknown>>>;
  * Returns a decoder for an object that another agent sent. It ignores unknown fields, because newer agents may add
  * some.
  */
-export function recordOf(required: Fields, optional: Fields = {}): Decoder<unknown> {
+export function objectWith(required: Fields, optional: Fields = {}): Decoder<unknown> {
 	const decode = objectOf({ ...required, ...optional }, { ignoreUnknown: true });
 	const names = Object.keys(required);
 
@@ -23,12 +23,12 @@ export function recordOf(required: Fields, optional: Fields = {}): Decoder<unkno
  * Parses JSON after validating it with `check`. The result keeps nulls, unknown fields and the order of fields, because
  * clients receive it exactly as the server sent it. Fails with `JSON_INVALID` or `JSON_FIELD_INVALID`.
  */
-export function checkedJson<Value>(json: string, check: Decoder<unknown>): Value {
+export function parseCheckedJson<Value>(json: string, check: Decoder<unknown>): Value {
 	check(parseFirstJson(json), "");
 	return JSON.parse(json) as Value;
 }
 
 /** Declares several fields that have the same decoder. */
-export function fieldsOf(decode: Decoder<unknown>, ...names: readonly string[]): Fields {
+export function typedFields(decode: Decoder<unknown>, ...names: readonly string[]): Fields {
 	return Object.fromEntries(names.map((name) => [name, decode]));
 }

@@ -11,60 +11,60 @@ import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { boolean, listOf, number, parseFirstJson, text } from "../../../../lib/json/index.ts";
 import {
 	routeTrafficBody,
-	subjectOf,
-	trafficQuestionOf,
+	parseSubject,
+	parseTrafficQuestion,
 	turnBody,
 	turnBytesMax,
-	turnOf,
+	toBalancerTurn,
 } from "../../../datacenter/index.ts";
 import type { ConsumerEndpoints, Endpoints } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
-import { checkedJson, fieldsOf, recordOf } from "./checked-json.ts";
+import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
+import { parseCheckedJson, typedFields, objectWith } from "./checked-json.ts";
 
 /** Maximum number of traces in a reply. */
 const tracesMax = 1_000;
 
-const fileFields = fieldsOf(text, "Name", "Destination", "State", "ChangedAt");
-const consumer = recordOf({
-	...fieldsOf(text, "Kind", "Client", "ClientID", "Host", "Address", "Node", "Service", "Request", "Since", "LastSeen"),
-	Files: listOf(recordOf(fileFields)),
+const fileFields = typedFields(text, "Name", "Destination", "State", "ChangedAt");
+const consumer = objectWith({
+	...typedFields(text, "Kind", "Client", "ClientID", "Host", "Address", "Node", "Service", "Request", "Since", "LastSeen"),
+	Files: listOf(objectWith(fileFields)),
 });
 
-const toolFile = recordOf({
+const toolFile = objectWith({
 	...fileFields,
-	...fieldsOf(text, "Cause", "Error", "Diff"),
+	...typedFields(text, "Cause", "Error", "Diff"),
 	WaitsFor: listOf(text),
-	Uses: listOf(recordOf({ Kind: text, Name: text })),
+	Uses: listOf(objectWith({ Kind: text, Name: text })),
 });
 
-const tool = recordOf(
+const tool = objectWith(
 	{
-		...fieldsOf(text, "Name", "ID", "Host", "Version", "StartedAt", "Summary", "Node", "Address"),
+		...typedFields(text, "Name", "ID", "Host", "Version", "StartedAt", "Summary", "Node", "Address"),
 		Ready: boolean,
 		Files: listOf(toolFile),
 	},
 	{
-		Changes: listOf(recordOf({ Service: text })),
+		Changes: listOf(objectWith({ Service: text })),
 		Problems: listOf(
-			recordOf(
+			objectWith(
 				{ Code: text, Text: text },
-				{ Advice: text, Container: text, Instances: listOf(recordOf({ Service: text, ID: text })) },
+				{ Advice: text, Container: text, Instances: listOf(objectWith({ Service: text, ID: text })) },
 			),
 		),
 	},
 );
 
-const step = recordOf({
-	...fieldsOf(text, "Name", "Program", "Host", "Node", "Target"),
+const step = objectWith({
+	...typedFields(text, "Name", "Program", "Host", "Node", "Target"),
 	StartMs: number,
 	DurationMs: number,
 });
 
-const trace = recordOf(
+const trace = objectWith(
 	{
-		...fieldsOf(text, "ID", "Time", "Kind", "Service", "Instance", "Node", "Check"),
+		...typedFields(text, "ID", "Time", "Kind", "Service", "Instance", "Node", "Check"),
 		Index: number,
 		TotalMs: number,
 		Steps: listOf(step),
@@ -72,76 +72,76 @@ const trace = recordOf(
 	{ Before: text, After: text },
 );
 
-const loggedRequest = recordOf({
-	...fieldsOf(text, "Time", "Node", "Client", "Method", "Host", "Path", "Route", "Service", "Instance", "Cause"),
-	...fieldsOf(number, "Status", "DurationMs"),
+const loggedRequest = objectWith({
+	...typedFields(text, "Time", "Node", "Client", "Method", "Host", "Path", "Route", "Service", "Instance", "Cause"),
+	...typedFields(number, "Status", "DurationMs"),
 });
 
-const requestLog = recordOf({
+const requestLog = objectWith({
 	Requests: listOf(loggedRequest),
 	Cursor: text,
 	HasGap: boolean,
-	Balancers: listOf(recordOf({ Node: text, Logs: boolean, Bans: boolean, TrustedProxies: listOf(text) })),
+	Balancers: listOf(objectWith({ Node: text, Logs: boolean, Bans: boolean, TrustedProxies: listOf(text) })),
 	Silent: listOf(text),
 });
 
-const trafficQuestion = recordOf({ Routes: listOf(text), Services: listOf(text), View: text }, { Probe: text });
-const trafficReport = recordOf({
-	Balancers: listOf(recordOf({ Node: text, Routes: listOf(routeTrafficBody) })),
+const trafficQuery = objectWith({ Routes: listOf(text), Services: listOf(text), View: text }, { Probe: text });
+const trafficReport = objectWith({
+	Balancers: listOf(objectWith({ Node: text, Routes: listOf(routeTrafficBody) })),
 	Silent: listOf(text),
 });
 
-const question = recordOf(
-	{ Address: text, Route: text, Follow: boolean, ...fieldsOf(number, "ID", "After", "Limit") },
-	{ Traffic: trafficQuestion },
+const question = objectWith(
+	{ Address: text, Route: text, Follow: boolean, ...typedFields(number, "ID", "After", "Limit") },
+	{ Traffic: trafficQuery },
 );
 
 export function consumersClient(caller: Caller): ConsumerEndpoints {
 	return {
 		async report(node, encoded, options) {
-			await command(caller, methods.reportConsumers, { Node: node, Report: encoded }, options);
+			await sendWrite(caller, methods.reportConsumers, { Node: node, Report: encoded }, options);
 		},
 		list: ({ Kind, Name }, options) =>
-			ask(caller, methods.consumers, {
+			sendRead(caller, methods.consumers, {
 				fields: { Kind, Name },
 				options,
-				take: ({ Consumers }) => checkedJson<readonly Consumer[]>(Consumers, listOf(consumer)),
-			}).catch(explainUnknown),
+				take: ({ Consumers }) => parseCheckedJson<readonly Consumer[]>(Consumers, listOf(consumer)),
+			}).catch(explainUnknownMethod),
 		requests: (fields, options) =>
-			ask(caller, methods.requestLog, {
+			sendRead(caller, methods.requestLog, {
 				fields,
 				options,
-				take: ({ Log }) => checkedJson<RequestLog>(Log, requestLog),
-			}).catch(explainUnknown),
-		traffic: (asked, options) =>
-			ask(caller, methods.traffic, {
-				fields: { Question: JSON.stringify(asked) },
+				take: ({ Log }) => parseCheckedJson<RequestLog>(Log, requestLog),
+			}).catch(explainUnknownMethod),
+		traffic: (query, options) =>
+			sendRead(caller, methods.traffic, {
+				fields: { Question: JSON.stringify(query) },
 				options,
-				take: ({ Traffic }) => checkedJson<TrafficReport>(Traffic, trafficReport),
-			}).catch(explainUnknown),
+				take: ({ Traffic }) => parseCheckedJson<TrafficReport>(Traffic, trafficReport),
+			}).catch(explainUnknownMethod),
 		balancerTurn: (node, turn, options) =>
-			ask(caller, methods.balancerTurn, {
+			sendRead(caller, methods.balancerTurn, {
 				fields: { Node: node, Turn: JSON.stringify(turn) },
 				options,
-				take: ({ Question }) => (Question === "" ? null : checkedJson<BalancerQuestion>(Question, question)),
-			}).catch(explainUnknown),
+				take: ({ Question }) => (Question === "" ? null : parseCheckedJson<BalancerQuestion>(Question, question)),
+			}).catch(explainUnknownMethod),
 		tools: (options) =>
-			ask(caller, methods.tools, {
+			sendRead(caller, methods.tools, {
 				fields: {},
 				options,
-				take: ({ Tools }) => checkedJson<readonly Tool[]>(Tools, listOf(tool)),
-			}).catch(explainUnknown),
+				take: ({ Tools }) => parseCheckedJson<readonly Tool[]>(Tools, listOf(tool)),
+			}).catch(explainUnknownMethod),
 		traces: ({ service = "", sinceMs = 0, limit }, options) =>
-			ask(caller, methods.traces, {
+			sendRead(caller, methods.traces, {
 				fields: { Service: service, SinceMs: sinceMs, Limit: limit },
 				options,
-				take: ({ Traces }) => checkedJson<readonly Trace[]>(Traces, listOf(trace)),
-			}).catch(explainUnknown),
+				take: ({ Traces }) => parseCheckedJson<readonly Trace[]>(Traces, listOf(trace)),
+			}).catch(explainUnknownMethod),
 	};
 }
 
 /** Turns the error for an unknown RPC method into a readable one, and rethrows any other error. */
-function explainUnknown(error: unknown): never {
+function explainUnknownMethod(error: unknown): never {
 	if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
 	const text = "the servers run Consul or an older disco, so they do not record which programs use them";
 	throw new DiscoError("CONSUMERS_UNKNOWN", text, { cause: error });
@@ -151,12 +151,12 @@ export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 	if (consumers === undefined) return [];
 	return [
 		served(methods.reportConsumers, async (argument) => {
-			await consumers.report(argument.Node, argument.Report, writeOptionsOf(argument));
+			await consumers.report(argument.Node, argument.Report, toWriteOptions(argument));
 			return {};
 		}),
 		servedRead(
 			methods.consumers,
-			({ Kind, Name }, options) => consumers.list(subjectOf(Kind, Name), options),
+			({ Kind, Name }, options) => consumers.list(parseSubject(Kind, Name), options),
 			(value) => ({ Consumers: JSON.stringify(value) }),
 		),
 		servedRead(
@@ -168,8 +168,8 @@ export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 		servedRead(
 			methods.traffic,
 			async ({ Question }, options) => {
-				const { Routes, Services, View, Probe } = checkedJson<TrafficQuestion>(Question, trafficQuestion);
-				return consumers.traffic(trafficQuestionOf(Routes, Services, View, Probe), options);
+				const { Routes, Services, View, Probe } = parseCheckedJson<TrafficQuestion>(Question, trafficQuery);
+				return consumers.traffic(parseTrafficQuestion(Routes, Services, View, Probe), options);
 			},
 			(value) => ({ Traffic: JSON.stringify(value) }),
 		),
@@ -178,7 +178,7 @@ export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 			async ({ Node, Turn }, options) => {
 				if (Turn.length > turnBytesMax)
 					throw new DiscoError("JSON_INVALID", `a balancer's reply is limited to ${turnBytesMax} bytes`);
-				return consumers.balancerTurn(Node, turnOf(turnBody(parseFirstJson(Turn), "")), options);
+				return consumers.balancerTurn(Node, toBalancerTurn(turnBody(parseFirstJson(Turn), "")), options);
 			},
 			(value) => ({ Question: value === null ? "" : JSON.stringify(value) }),
 		),

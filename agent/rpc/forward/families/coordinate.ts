@@ -2,28 +2,28 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { sortNear } from "../../../datacenter/index.ts";
 import type { CoordinateEndpoints, Endpoints } from "../../../endpoints/index.ts";
 import type { CoordinateRecord } from "../../../state/index.ts";
-import { type CoordinateMessage, coordinateRecordsOf } from "../../../structs/index.ts";
+import { type CoordinateMessage, toCoordinateRecords } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
+import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
 export function coordinateClient(caller: Caller): CoordinateEndpoints {
 	const nodes: CoordinateEndpoints["nodes"] = (options) =>
-		ask(caller, methods.coordinates, { fields: {}, options, take: taken, cacheKey: "" });
+		sendRead(caller, methods.coordinates, { fields: {}, options, take: coordinatesFromWire, cacheKey: "" });
 
 	return {
 		async update({ node, segment, coordinate }, options) {
-			await command(caller, methods.coordinateUpdate, { Node: node, Segment: segment, Coord: coordinate }, options);
+			await sendWrite(caller, methods.coordinateUpdate, { Node: node, Segment: segment, Coord: coordinate }, options);
 		},
 		nodes,
-		node: (name, options) => ask(caller, methods.nodeCoordinates, { fields: { Node: name }, options, take: taken }),
+		node: (name, options) => sendRead(caller, methods.nodeCoordinates, { fields: { Node: name }, options, take: coordinatesFromWire }),
 		async datacenters() {
-			const question = { ...methods.coordinateDatacenters.argument.zero, Datacenter: caller.datacenter };
-			const all = await caller.call(methods.coordinateDatacenters, question, { isRead: true, waitMs: 0 });
+			const argument = { ...methods.coordinateDatacenters.argument.zero, Datacenter: caller.datacenter };
+			const all = await caller.call(methods.coordinateDatacenters, argument, { isRead: true, waitMs: 0 });
 			return (all ?? []).map(({ Datacenter: datacenter, AreaID: area, Coordinates }) => ({
 				datacenter,
 				area,
-				servers: coordinateRecordsOf(Coordinates),
+				servers: toCoordinateRecords(Coordinates),
 			}));
 		},
 		async sortNear(near, list, nodeOf, token) {
@@ -44,10 +44,10 @@ export function coordinateServed({ coordinate }: Endpoints): ServedMethod[] {
 	if (coordinate === undefined) return [];
 	return [
 		served(methods.coordinateUpdate, async (argument) => {
-			const { Node: node, Segment: segment, Coord: given } = argument;
-			if (given === null)
+			const { Node: node, Segment: segment, Coord: newCoordinate } = argument;
+			if (newCoordinate === null)
 				throw new DiscoError("COORDINATE_INVALID", "invalid coordinate: the request contains no coordinate");
-			await coordinate.update({ node, segment, coordinate: given }, writeOptionsOf(argument));
+			await coordinate.update({ node, segment, coordinate: newCoordinate }, toWriteOptions(argument));
 			return {};
 		}),
 		served(methods.coordinateDatacenters, async () =>
@@ -57,15 +57,15 @@ export function coordinateServed({ coordinate }: Endpoints): ServedMethod[] {
 				Coordinates: servers,
 			})),
 		),
-		servedRead(methods.coordinates, (_, options) => coordinate.nodes(options), sent),
-		servedRead(methods.nodeCoordinates, ({ Node }, options) => coordinate.node(Node, options), sent),
+		servedRead(methods.coordinates, (_, options) => coordinate.nodes(options), wireCoordinates),
+		servedRead(methods.nodeCoordinates, ({ Node }, options) => coordinate.node(Node, options), wireCoordinates),
 	];
 }
 
-function taken({ Coordinates }: { readonly Coordinates: readonly CoordinateMessage[] | null }) {
-	return coordinateRecordsOf(Coordinates);
+function coordinatesFromWire({ Coordinates }: { readonly Coordinates: readonly CoordinateMessage[] | null }) {
+	return toCoordinateRecords(Coordinates);
 }
 
-function sent(Coordinates: readonly CoordinateRecord[]) {
+function wireCoordinates(Coordinates: readonly CoordinateRecord[]) {
 	return { Coordinates };
 }

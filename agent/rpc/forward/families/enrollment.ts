@@ -5,14 +5,14 @@ import type { Endpoints, EnrollmentEndpoints, FollowReport, WriteOptions } from 
 import { decodeBoundJoinRequest, decodeJoinToken } from "../../../security/identity/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
+import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
-type Name = Exclude<keyof EnrollmentEndpoints, "follow">;
+type MethodName = Exclude<keyof EnrollmentEndpoints, "follow">;
 
 /** Decodes the JSON argument of a method and calls the method. */
-type Reply = (enrollment: EnrollmentEndpoints, argument: string, options: WriteOptions) => Promise<unknown>;
+type Handler = (enrollment: EnrollmentEndpoints, argument: string, options: WriteOptions) => Promise<unknown>;
 
-const keyQuestion = objectOf({ node: text, reference: text });
+const gossipKeyRequest = objectOf({ node: text, reference: text });
 const tokenInput = objectOf({ kind: text, ttlMs: integer, uses: integer, node: text, noBalancer: boolean });
 
 const followReport = objectOf({
@@ -24,16 +24,16 @@ const followReport = objectOf({
 	stage: text,
 	plainPeers: listOf(text),
 });
-const noReport = { nodeId: "", node: "", trusts: [], signerId: "", publicKey: "" };
+const emptyReport = { nodeId: "", node: "", trusts: [], signerId: "", publicKey: "" };
 
 const consulAgent = objectOf({ node: text, publicKey: text });
 const stageChange = objectOf({ direction: text, isForced: boolean });
 
-const replies: Readonly<Record<Name, Reply>> = {
+const handlers: Readonly<Record<MethodName, Handler>> = {
 	createToken: (enrollment, argument, options) => {
 		const { kind, ttlMs = 0, uses = 0, node = "", noBalancer } = decodeBody(argument, tokenInput);
-		const known = kind === "server" || kind === "datacenter" ? kind : "client";
-		return enrollment.createToken({ kind: known, ttlMs, uses, node, ...(noBalancer && { noBalancer }) }, options);
+		const tokenKind = kind === "server" || kind === "datacenter" ? kind : "client";
+		return enrollment.createToken({ kind: tokenKind, ttlMs, uses, node, ...(noBalancer && { noBalancer }) }, options);
 	},
 	tokens: (enrollment, _, options) => enrollment.tokens(options),
 	deleteToken: (enrollment, argument, options) => enrollment.deleteToken(decodeBody(argument, text), options),
@@ -55,15 +55,15 @@ const replies: Readonly<Record<Name, Reply>> = {
 	replaceRoutesKey: (enrollment, argument, options) => enrollment.replaceRoutesKey(decodeBody(argument, text), options),
 	createGossipKey: (enrollment, _, options) => enrollment.createGossipKey(options),
 	gossipKey: (enrollment, argument, options) => {
-		const { node = "", reference = "" } = decodeBody(argument, keyQuestion);
+		const { node = "", reference = "" } = decodeBody(argument, gossipKeyRequest);
 		return enrollment.gossipKey(node, reference, options);
 	},
 };
 
 export function enrollmentClient(caller: Caller): EnrollmentEndpoints {
-	async function call(method: Name, options: WriteOptions, argument: unknown = null) {
+	async function call(method: MethodName, options: WriteOptions, argument: unknown = null) {
 		const fields = { Method: method, Argument: JSON.stringify(argument) };
-		const { Result } = await command(caller, methods.enrollment, fields, options);
+		const { Result } = await sendWrite(caller, methods.enrollment, fields, options);
 		return JSON.parse(Result);
 	}
 
@@ -83,7 +83,7 @@ export function enrollmentClient(caller: Caller): EnrollmentEndpoints {
 		agents: (options) => call("agents", options),
 		admit: (applicant, options) => call("admit", options, applicant),
 		follow: (report, options) =>
-			ask(caller, methods.followEnrollment, {
+			sendRead(caller, methods.followEnrollment, {
 				fields: { Report: JSON.stringify(report) },
 				options,
 				take: ({ Answer }) => JSON.parse(Answer),
@@ -105,23 +105,23 @@ export function enrollmentServed({ enrollment }: Endpoints): ServedMethod[] {
 	return [
 		served(methods.enrollment, async (argument) => {
 			const { Method: name, Argument: json } = argument;
-			const handler = Object.hasOwn(replies, name) ? replies[name as Name] : undefined;
+			const handler = Object.hasOwn(handlers, name) ? handlers[name as MethodName] : undefined;
 			if (handler === undefined)
 				throw new DiscoError("METHOD_UNKNOWN", `this server does not support the method ${name}; update the server`);
 
-			const result = await handler(enrollment, json, writeOptionsOf(argument));
+			const result = await handler(enrollment, json, toWriteOptions(argument));
 			return { Result: JSON.stringify(result ?? null) };
 		}),
 		servedRead(
 			methods.followEnrollment,
-			({ Report }, options) => enrollment.follow(reportOf(Report), options),
+			({ Report }, options) => enrollment.follow(parseFollowReport(Report), options),
 			(reply) => ({ Answer: JSON.stringify(reply) }),
 		),
 	];
 }
 
-function reportOf(json: string): FollowReport {
+function parseFollowReport(json: string): FollowReport {
 	const { stage: name, ...report } = decodeBody(json, followReport);
 	const stage = clusterStages.find((each) => each === name);
-	return { ...noReport, ...report, ...(stage === undefined ? {} : { stage }) };
+	return { ...emptyReport, ...report, ...(stage === undefined ? {} : { stage }) };
 }

@@ -1,6 +1,6 @@
 import { methods } from "../../wire/methods.ts";
 import type { Caller } from "../caller.ts";
-import { command } from "../caller.ts";
+import { sendWrite } from "../caller.ts";
 
 /** A user event, as it is sent to the server that broadcasts it. */
 export interface EncodedEvent {
@@ -13,10 +13,10 @@ export interface EncodedEvent {
 }
 
 /** Asks a server in the given datacenter to broadcast a user event there. */
-export async function spreadEvent(
+export async function broadcastEventViaServer(
 	caller: Caller,
 	datacenter: string,
 	{ name, payload, token }: EncodedEvent,
 ): Promise<void> {
-	await command(caller, methods.eventFire, { Name: name, Payload: payload }, { datacenter, token });
+	await sendWrite(caller, methods.eventFire, { Name: name, Payload: payload }, { datacenter, token });
 }

@@ -5,7 +5,7 @@ import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { Caller } from "../caller.ts";
 
 /** Asks a server to explain a request. The server checks the token. */
-export async function askToExplain(
+export async function requestAclExplanation(
 	caller: Caller,
 	{ node, token, body }: ExplainQuestion,
 	signal: EndSignal,

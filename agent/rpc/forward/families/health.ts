@@ -1,27 +1,27 @@
 import { flatMapInSteps } from "../../../../lib/async/steps.ts";
-import { type Endpoints, filtered, type HealthEndpoints, type ResultFilters } from "../../../endpoints/index.ts";
+import { type Endpoints, filterResult, type HealthEndpoints, type ResultFilters } from "../../../endpoints/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
-import { ask, type Caller, servedRead } from "../caller.ts";
-import { metaOfFilter } from "./catalog.ts";
+import { sendRead, type Caller, servedRead } from "../caller.ts";
+import { nodeMetaOption } from "./catalog.ts";
 import { instanceRecord, wireInstance } from "./convert.ts";
 import { nearestFirst } from "./near.ts";
-import { metaFilter, serviceFields, tagsOf } from "./service-question.ts";
+import { metaFilter, serviceFields, requestedTags } from "./service-question.ts";
 
 export function healthClient(caller: Caller): HealthEndpoints {
 	return {
 		node: (name, options) =>
-			ask(caller, methods.nodeChecks, { fields: { Node: name }, options, take: checksOf, cacheKey: "" }),
+			sendRead(caller, methods.nodeChecks, { fields: { Node: name }, options, take: checksFromWire, cacheKey: "" }),
 		checks: (service, options) =>
-			ask(caller, methods.serviceChecks, {
+			sendRead(caller, methods.serviceChecks, {
 				fields: serviceFields(service, options),
 				options,
-				take: checksOf,
+				take: checksFromWire,
 				cacheKey: "",
 			}),
 		service: (name, options) =>
-			ask(caller, methods.healthServiceNodes, {
+			sendRead(caller, methods.healthServiceNodes, {
 				cacheKey: options.passing === true ? "passing" : "",
 				fields: Object.assign(serviceFields(name, options), { CallerFilters: options.filter !== undefined }),
 				options,
@@ -32,14 +32,14 @@ export function healthClient(caller: Caller): HealthEndpoints {
 				},
 			}),
 		state: (status, options) =>
-			ask(caller, methods.checksInState, {
+			sendRead(caller, methods.checksInState, {
 				cacheKey: "",
 				fields: { State: status, ...metaFilter(options) },
 				options,
-				take: checksOf,
+				take: checksFromWire,
 			}),
 		byAddress: (address, options) =>
-			ask(caller, methods.serviceNodes, {
+			sendRead(caller, methods.serviceNodes, {
 				fields: { ServiceAddress: address },
 				options,
 				take: ({ ServiceNodes }) => ServiceNodes ?? [],
@@ -51,7 +51,7 @@ function isPassing({ checks }: InstanceRecord): boolean {
 	return checks.every(({ status }) => status === "passing");
 }
 
-function checksOf({ HealthChecks }: { readonly HealthChecks: readonly CheckRecord[] | null }): readonly CheckRecord[] {
+function checksFromWire({ HealthChecks }: { readonly HealthChecks: readonly CheckRecord[] | null }): readonly CheckRecord[] {
 	return HealthChecks ?? [];
 }
 
@@ -66,15 +66,15 @@ export function healthServed(endpoints: Endpoints, { filters }: { readonly filte
 	return [
 		servedRead(
 			methods.nodeChecks,
-			(argument, options) => filtered(health.node(argument.Node, options), argument, filters?.check),
+			(argument, options) => filterResult(health.node(argument.Node, options), argument, filters?.check),
 			wireChecks,
 		),
 		servedRead(
 			methods.serviceChecks,
 			async (argument, options) => {
 				const { ServiceName, NodeMetaFilters } = argument;
-				const asked = health.checks(ServiceName, { ...options, ...metaOfFilter(NodeMetaFilters) });
-				const reply = await filtered(asked, argument, filters?.check);
+				const pending = health.checks(ServiceName, { ...options, ...nodeMetaOption(NodeMetaFilters) });
+				const reply = await filterResult(pending, argument, filters?.check);
 				return nearestFirst(endpoints, argument, reply, ({ node }) => node);
 			},
 			wireChecks,
@@ -83,8 +83,8 @@ export function healthServed(endpoints: Endpoints, { filters }: { readonly filte
 			methods.checksInState,
 			async (argument, options) => {
 				const { State, NodeMetaFilters } = argument;
-				const asked = health.state(State, { ...options, ...metaOfFilter(NodeMetaFilters) });
-				const reply = await filtered(asked, argument, filters?.check);
+				const pending = health.state(State, { ...options, ...nodeMetaOption(NodeMetaFilters) });
+				const reply = await filterResult(pending, argument, filters?.check);
 				return nearestFirst(endpoints, argument, reply, ({ node }) => node);
 			},
 			wireChecks,
@@ -93,13 +93,13 @@ export function healthServed(endpoints: Endpoints, { filters }: { readonly filte
 			methods.healthServiceNodes,
 			async (argument, options) => {
 				const { ServiceName, NodeMetaFilters } = argument;
-				const asked = health.service(
+				const pending = health.service(
 					ServiceName,
-					Object.assign(options, metaOfFilter(NodeMetaFilters), tagsOf(argument)),
+					Object.assign(options, nodeMetaOption(NodeMetaFilters), requestedTags(argument)),
 				);
 
-				const isWhole = argument.CallerFilters && (await asked).value.length <= unfilteredMax;
-				const reply = await (isWhole ? asked : filtered(asked, argument, filters?.instance));
+				const skipsFilter = argument.CallerFilters && (await pending).value.length <= unfilteredMax;
+				const reply = await (skipsFilter ? pending : filterResult(pending, argument, filters?.instance));
 				return nearestFirst(endpoints, argument, reply, ({ node }) => node.node);
 			},
 			(instances) => ({ Nodes: instances.map(wireInstance) }),

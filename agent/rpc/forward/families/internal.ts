@@ -5,7 +5,7 @@ import { compareUtf8 } from "../../../../lib/json/index.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import {
 	type Endpoints,
-	filtered,
+	filterResult,
 	type HealthCount,
 	type InternalEndpoints,
 	type ResultFilters,
@@ -14,33 +14,33 @@ import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
 import type { WireHealthCount, WireNodeInfo } from "../../wire/catalog-structs.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { ask, type Caller, metaOf, servedRead } from "../caller.ts";
+import { sendRead, type Caller, toQueryMeta, servedRead } from "../caller.ts";
 import { instanceRecord, wireInstance } from "./convert.ts";
 import type { EncodedEvent } from "./event.ts";
 import { summariesClient, summariesServed } from "./summaries.ts";
 
 /** The start of the error that a server returns for a method that it does not have. */
-const unknownMethod = "rpc: can't find";
+const unknownMethodPrefix = "rpc: can't find";
 
 export function internalClient(caller: Caller): InternalEndpoints {
-	const infoOf = (datacenter: string) => (info: WireNodeInfo) => nodeInfoOf(info, datacenter || caller.datacenter);
+	const nodeInfoDecoder = (datacenter: string) => (info: WireNodeInfo) => nodeInfoFromWire(info, datacenter || caller.datacenter);
 
 	const dumps: Pick<InternalEndpoints, "serviceDump" | "nodeDump"> = {
 		serviceDump: (options) =>
-			ask(caller, methods.serviceDump, {
+			sendRead(caller, methods.serviceDump, {
 				cacheKey: "",
 				fields: {},
 				options,
 				*takeInSteps({ Nodes }) {
-					return byService(yield* flatMapInSteps(Nodes ?? [], instanceRecord));
+					return groupByService(yield* flatMapInSteps(Nodes ?? [], instanceRecord));
 				},
 			}),
 		nodeDump: (options) =>
-			ask(caller, methods.nodeDump, {
+			sendRead(caller, methods.nodeDump, {
 				cacheKey: "",
 				fields: {},
 				options,
-				takeInSteps: ({ Dump }) => flatMapInSteps(Dump ?? [], (info) => [infoOf(options.datacenter)(info)]),
+				takeInSteps: ({ Dump }) => flatMapInSteps(Dump ?? [], (info) => [nodeInfoDecoder(options.datacenter)(info)]),
 			}),
 	};
 
@@ -48,28 +48,28 @@ export function internalClient(caller: Caller): InternalEndpoints {
 		...dumps,
 		...summariesClient(caller, dumps),
 		serviceChanges: (since, options) =>
-			ask(caller, methods.serviceChanges, {
+			sendRead(caller, methods.serviceChanges, {
 				fields: { Since: since },
 				options,
 				take: ({ IsWhole, Services }) => ({ IsWhole, Services: Services ?? [] }),
 			}).catch((error: unknown) => {
-				if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).includes(unknownMethod)) throw error;
+				if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).includes(unknownMethodPrefix)) throw error;
 				return { value: undefined, index: 1, knownLeader: true, lastContactMs: 0 };
 			}),
 		nodeInfo: (name, options) =>
-			ask(caller, methods.nodeInfo, {
+			sendRead(caller, methods.nodeInfo, {
 				fields: { Node: name },
 				options,
-				take: ({ Dump }) => (Dump ?? []).map(infoOf(options.datacenter))[0],
+				take: ({ Dump }) => (Dump ?? []).map(nodeInfoDecoder(options.datacenter))[0],
 			}),
 		catalogOverview: (options) =>
-			ask(caller, methods.catalogOverview, {
+			sendRead(caller, methods.catalogOverview, {
 				fields: {},
 				options,
 				take: ({ Nodes, Services, Checks }) => ({
-					nodes: (Nodes ?? []).map(countOfWire),
-					services: (Services ?? []).map(countOfWire),
-					checks: (Checks ?? []).map(countOfWire),
+					nodes: (Nodes ?? []).map(countFromWire),
+					services: (Services ?? []).map(countFromWire),
+					checks: (Checks ?? []).map(countFromWire),
 				}),
 			}),
 	};
@@ -90,13 +90,13 @@ export function internalServed(
 			if (fireEvent === undefined)
 				throw new DiscoError("EVENT_INVALID", "this server cannot send events because gossip is disabled");
 			await fireEvent(Datacenter, { name: Name, payload: (Payload ?? new Uint8Array()).slice(), token: Token });
-			return metaOf({ index: 1, knownLeader: true, lastContactMs: 0 });
+			return toQueryMeta({ index: 1, knownLeader: true, lastContactMs: 0 });
 		}),
 	];
 }
 
 function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filters?: ResultFilters }): ServedMethod[] {
-	const dump = { ImportedDump: null };
+	const noImports = { ImportedDump: null };
 	return [
 		...summariesServed(internal),
 		servedRead(
@@ -104,19 +104,19 @@ function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filter
 			({ Since }, options) => internal.serviceChanges(Since, options),
 			(changes) => {
 				// This server forwarded the request to an older leader, which does not have the method.
-				if (changes === undefined) throw new DiscoError("RPC_FAILED", `${unknownMethod} method Disco.ServiceChanges`);
+				if (changes === undefined) throw new DiscoError("RPC_FAILED", `${unknownMethodPrefix} method Disco.ServiceChanges`);
 				return changes;
 			},
 		),
 		servedRead(
 			methods.nodeInfo,
 			({ Node }, options) => internal.nodeInfo(Node, options),
-			(found) => ({ ...dump, Dump: found === undefined ? null : [wireInfo(found)] }),
+			(found) => ({ ...noImports, Dump: found === undefined ? null : [wireNodeInfo(found)] }),
 		),
 		servedRead(
 			methods.nodeDump,
-			(argument, options) => filtered(internal.nodeDump(options), argument, filters?.nodeInfo),
-			(nodes) => ({ ...dump, Dump: nodes.map(wireInfo) }),
+			(argument, options) => filterResult(internal.nodeDump(options), argument, filters?.nodeInfo),
+			(nodes) => ({ ...noImports, Dump: nodes.map(wireNodeInfo) }),
 		),
 		servedRead(
 			methods.serviceDump,
@@ -141,18 +141,18 @@ function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filter
 }
 
 /** Returns one list for each service, ordered by name. */
-function byService(instances: readonly InstanceRecord[]): readonly (readonly InstanceRecord[])[] {
+function groupByService(instances: readonly InstanceRecord[]): readonly (readonly InstanceRecord[])[] {
 	const services = new Map<string, InstanceRecord[]>();
 	for (const instance of instances) {
-		const known = services.get(instance.service.service);
-		if (known === undefined) services.set(instance.service.service, [instance]);
-		else known.push(instance);
+		const group = services.get(instance.service.service);
+		if (group === undefined) services.set(instance.service.service, [instance]);
+		else group.push(instance);
 	}
 
 	return [...services].sort(([a], [b]) => compareUtf8(a, b)).map(([, list]) => list);
 }
 
-function nodeInfoOf(info: WireNodeInfo, datacenter: string): NodeInfoRecord {
+function nodeInfoFromWire(info: WireNodeInfo, datacenter: string): NodeInfoRecord {
 	const { ID: id, Node: node, Address: address, TaggedAddresses: taggedAddresses, Meta: meta, Locality } = info;
 	return {
 		node: {
@@ -175,11 +175,11 @@ function wireCount({ name, total, passing, warning, critical }: HealthCount): Wi
 	return { Name: name, Total: total, Passing: passing, Warning: warning, Critical: critical };
 }
 
-function countOfWire({ Name, Total, Passing, Warning, Critical }: WireHealthCount): HealthCount {
+function countFromWire({ Name, Total, Passing, Warning, Critical }: WireHealthCount): HealthCount {
 	return { name: Name, total: Total, passing: Passing, warning: Warning, critical: Critical };
 }
 
-function wireInfo({ node, services, checks }: NodeInfoRecord): WireNodeInfo {
+function wireNodeInfo({ node, services, checks }: NodeInfoRecord): WireNodeInfo {
 	return {
 		ID: node.id,
 		Node: node.node,

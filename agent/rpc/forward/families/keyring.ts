@@ -11,7 +11,7 @@ import type {
 import { datacenterEntry } from "../../../security/identity/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { type Caller, metaOf, writeOptionsOf } from "../caller.ts";
+import { type Caller, toQueryMeta, toWriteOptions } from "../caller.ts";
 
 /** The part of a gossip pool that manages its keys. */
 export interface KeyringPool {
@@ -28,14 +28,14 @@ export interface KeyringPool {
 	readonly wan?: KeyringPool;
 }
 
-type AskKeyrings = NonNullable<OperatorEndpoints["keyring"]>;
+type KeyringEndpoint = NonNullable<OperatorEndpoints["keyring"]>;
 
 /**
  * Returns a function that lists or changes the keys of every pool that a server can reach: the WAN pool, the LAN pool
  * of its own datacenter and, through their servers, the LAN pools of the other datacenters. An unreachable pool is
  * reported as failed.
  */
-export function askKeyrings(parts: {
+export function createKeyringEndpoint(deps: {
 	readonly datacenter: string;
 	/** Name of this server's node. */
 	readonly nodeName: string;
@@ -50,95 +50,95 @@ export function askKeyrings(parts: {
 	readonly removedNodes?: () => ReadonlySet<string>;
 	/** Returns the operator endpoints of a datacenter. Fails with `DATACENTER_UNKNOWN`. */
 	readonly operatorOf: (datacenter: string) => OperatorEndpoints;
-}): AskKeyrings {
-	const { datacenter: own, nodeName } = parts;
+}): KeyringEndpoint {
+	const { datacenter: ownDatacenter, nodeName } = deps;
 
-	const removedNodes = () => parts.removedNodes?.() ?? new Set<string>();
+	const removedNodes = () => deps.removedNodes?.() ?? new Set<string>();
 
 	/**
 	 * Returns whether a member of the WAN pool, or its whole datacenter, was removed. Member names have the form
 	 * `node.datacenter`.
 	 */
-	function isRemovedThere(member: string, removed: ReadonlySet<string>): boolean {
-		const at = member.lastIndexOf(".");
-		const datacenter = member.slice(at + 1);
-		return removed.has(datacenterEntry(datacenter)) || (datacenter === own && removed.has(member.slice(0, at)));
+	function isRemovedFromWan(member: string, removed: ReadonlySet<string>): boolean {
+		const dotIndex = member.lastIndexOf(".");
+		const datacenter = member.slice(dotIndex + 1);
+		return removed.has(datacenterEntry(datacenter)) || (datacenter === ownDatacenter && removed.has(member.slice(0, dotIndex)));
 	}
 
-	async function here(pool: KeyringPool, isWan: boolean, question: KeyringQuestion): Promise<KeyringPoolReport> {
+	async function queryPool(pool: KeyringPool, isWan: boolean, question: KeyringQuestion): Promise<KeyringPoolReport> {
 		const { operation, key, relayFactor } = question;
-		const report = { ...nothing, isWan, datacenter: own };
+		const report = { ...emptyReport, isWan, datacenter: ownDatacenter };
 
 		if (pool.isEncrypted) {
 			const removed = removedNodes();
-			const ignores = (member: string) => removed.has(member) || (isWan && isRemovedThere(member, removed));
+			const ignores = (member: string) => removed.has(member) || (isWan && isRemovedFromWan(member, removed));
 			const options = { relayFactor, ignores, ...(key === undefined ? {} : { key }) };
-			return { ...report, ...told(await pool.keyring(operation, options)) };
+			return { ...report, ...summarizeReport(await pool.keyring(operation, options)) };
 		}
 
 		// These messages are the same as Consul's.
-		const what = operation === "list-keys" ? "Keyring is empty" : "No keyring to modify";
-		const messages = { [isWan ? `${nodeName}.${own}` : nodeName]: `${what} (encryption not enabled)` };
+		const problem = operation === "list-keys" ? "Keyring is empty" : "No keyring to modify";
+		const messages = { [isWan ? `${nodeName}.${ownDatacenter}` : nodeName]: `${problem} (encryption not enabled)` };
 		return { ...report, memberCount: 1, messages, error: "1/1 nodes reported failure" };
 	}
 
-	async function elsewhere(datacenter: string, question: KeyringQuestion, options: WriteOptions) {
+	async function queryDatacenter(datacenter: string, question: KeyringQuestion, options: WriteOptions) {
 		try {
-			const asked = parts.operatorOf(datacenter).keyring;
-			return (await asked?.({ ...question, isForwarded: true }, { ...options, datacenter })) ?? [];
+			const remoteKeyring = deps.operatorOf(datacenter).keyring;
+			return (await remoteKeyring?.({ ...question, isForwarded: true }, { ...options, datacenter })) ?? [];
 		} catch (error) {
-			return [{ ...nothing, datacenter, error: errorMessage(error) }];
+			return [{ ...emptyReport, datacenter, error: errorMessage(error) }];
 		}
 	}
 
 	return async (question, options) => {
 		const { localOnly, isForwarded } = question;
-		const lan = parts.pool();
+		const lan = deps.pool();
 		if (lan === undefined) return [];
 
 		const { wan } = lan;
-		if (localOnly || isForwarded || wan === undefined) return [await here(lan, false, question)];
+		if (localOnly || isForwarded || wan === undefined) return [await queryPool(lan, false, question)];
 
 		const removed = removedNodes();
-		const others = parts.datacenters().filter((each) => each !== own && !removed.has(datacenterEntry(each)));
+		const others = deps.datacenters().filter((each) => each !== ownDatacenter && !removed.has(datacenterEntry(each)));
 		const [wanReport, lanReport, ...remoteReports] = await Promise.all([
-			here(wan, true, question),
-			here(lan, false, question),
-			...others.map((each) => elsewhere(each, question, options)),
+			queryPool(wan, true, question),
+			queryPool(lan, false, question),
+			...others.map((each) => queryDatacenter(each, question, options)),
 		] as const);
 		return [wanReport, lanReport, ...remoteReports.flat()];
 	};
 }
 
-const nothing = { isWan: false, memberCount: 0, messages: {}, keys: {}, primaryKeys: {}, error: "" } as const;
+const emptyReport = { isWan: false, memberCount: 0, messages: {}, keys: {}, primaryKeys: {}, error: "" } as const;
 
-function told(report: KeyringReport): Omit<KeyringPoolReport, "isWan" | "datacenter"> {
+function summarizeReport(report: KeyringReport): Omit<KeyringPoolReport, "isWan" | "datacenter"> {
 	const { memberCount, errorCount, responseCount, messages, keys, primaryKeys } = report;
-	const failed = errorCount > 0 ? `${errorCount}/${memberCount} nodes reported failure` : "";
-	const silent = responseCount < memberCount ? `${responseCount}/${memberCount} nodes reported success` : "";
+	const failureText = errorCount > 0 ? `${errorCount}/${memberCount} nodes reported failure` : "";
+	const incompleteText = responseCount < memberCount ? `${responseCount}/${memberCount} nodes reported success` : "";
 
 	return {
 		memberCount,
 		messages: Object.fromEntries(messages),
 		keys: Object.fromEntries(keys),
 		primaryKeys: Object.fromEntries(primaryKeys),
-		error: failed || silent,
+		error: failureText || incompleteText,
 	};
 }
 
 /** Consul's names for the operations. */
-const names = {
+const operationNames = {
 	"list-keys": "list",
 	"install-key": "install",
 	"use-key": "use",
 	"remove-key": "remove",
 } as const satisfies Record<KeyringOperation, string>;
 
-export function keyringClient(caller: Caller): AskKeyrings {
+export function keyringClient(caller: Caller): KeyringEndpoint {
 	return async ({ operation, key, relayFactor, localOnly, isForwarded }, { datacenter, token }) => {
 		const argument = {
 			...methods.keyring.argument.zero,
-			Operation: names[operation],
+			Operation: operationNames[operation],
 			Key: key === undefined ? "" : Buffer.from(key).toString("base64"),
 			Datacenter: datacenter || caller.datacenter,
 			Forwarded: isForwarded,
@@ -174,14 +174,14 @@ export function keyringServed(
 	return [
 		served(methods.keyring, async (argument) => {
 			const { Operation, Key, RelayFactor: relayFactor, LocalOnly: localOnly, Forwarded: isForwarded } = argument;
-			const [operation] = Object.entries(names).find(([, name]) => name === Operation) ?? [];
+			const [operation] = Object.entries(operationNames).find(([, name]) => name === Operation) ?? [];
 			if (operation === undefined) throw new Error(`Invalid keyring operation: ${JSON.stringify(Operation)}`);
 
-			const meta = metaOf({ index: 1, knownLeader: true, lastContactMs: 0 });
+			const meta = toQueryMeta({ index: 1, knownLeader: true, lastContactMs: 0 });
 			const key = Buffer.from(Key, "base64");
 			// An invalid key is reported with Consul's error text, which does not reveal the key.
-			const isKey = key.toString("base64") === Key;
-			const reports = isKey
+			const isValidBase64 = key.toString("base64") === Key;
+			const reports = isValidBase64
 				? await keyring(
 						{
 							operation: operation as KeyringOperation,
@@ -190,9 +190,9 @@ export function keyringServed(
 							localOnly,
 							isForwarded,
 						},
-						writeOptionsOf(argument),
+						toWriteOptions(argument),
 					)
-				: [{ ...nothing, datacenter, memberCount: 1, error: "illegal base64 data at input byte 0" }];
+				: [{ ...emptyReport, datacenter, memberCount: 1, error: "illegal base64 data at input byte 0" }];
 
 			return { ...meta, Responses: reports.map(wireReport) };
 		}),

@@ -3,24 +3,24 @@ import type { Author, KvChange, KvEndpoints, KvPage, KvPageEntry, WriteOptions }
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { WireKvChange, WireKvPageEntry } from "../../wire/structs.ts";
-import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
+import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
 /** Returns the KV methods that only disco has. */
 export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page" | "change">> {
 	return {
 		page: ({ prefix, search, inValues, after, limit }, options) =>
-			ask(caller, methods.kvPage, {
+			sendRead(caller, methods.kvPage, {
 				fields: { Prefix: prefix, Search: search, InValues: inValues, After: after, Limit: limit },
 				options,
 				take: ({ Entries, Next, Total }): KvPage => ({
-					entries: (Entries ?? []).map(entryOf),
+					entries: (Entries ?? []).map(entryFromWire),
 					...(Next === "" ? {} : { next: Next }),
 					total: Total,
 				}),
-			}).catch(explainUnknown),
+			}).catch(explainUnknownMethod),
 		async change(change, options) {
 			const fields = { ...wireChange(change), IsDry: options.isDry, ...originFields(options) };
-			const reply = await command(caller, methods.kvChange, fields, options).catch(explainUnknown);
+			const reply = await sendWrite(caller, methods.kvChange, fields, options).catch(explainUnknownMethod);
 			return {
 				index: reply.Index,
 				created: reply.Created ?? [],
@@ -37,7 +37,7 @@ export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page"
  * Turns the error for an unknown RPC method into one that HTTP clients see as a 404, as they would from a Consul agent.
  * They can then fall back to requests that all servers support.
  */
-function explainUnknown(error: unknown): never {
+function explainUnknownMethod(error: unknown): never {
 	if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
 	const text =
 		"the servers run Consul or an older disco, so they cannot search keys or change several keys in one request";
@@ -55,8 +55,8 @@ export function discoKvServed({ page, change }: KvEndpoints): ServedMethod[] {
 			({ entries, next = "", total }) => ({ Entries: entries.map(wireEntry), Next: next, Total: total }),
 		),
 		served(methods.kvChange, async (argument) => {
-			const options = { ...writeOptionsOf(argument), ...originOptions(argument), isDry: argument.IsDry };
-			const changed = await change(changeOf(argument), options);
+			const options = { ...toWriteOptions(argument), ...originOptions(argument), isDry: argument.IsDry };
+			const changed = await change(changeFromWire(argument), options);
 			return {
 				Index: changed.index,
 				Created: changed.created,
@@ -83,7 +83,7 @@ export function originOptions({ Author: name, Note: note }: { readonly Author: s
 	return { ...(name === "" ? {} : { author: { name, isVerified: false } }), ...(note === "" ? {} : { note }) };
 }
 
-function entryOf(entry: WireKvPageEntry): KvPageEntry {
+function entryFromWire(entry: WireKvPageEntry): KvPageEntry {
 	const { Name: name, IsFolder, Count: count, Size: sizeBytes, Flags: flags, Session: session } = entry;
 	if (IsFolder) return { name, count };
 
@@ -97,14 +97,14 @@ function entryOf(entry: WireKvPageEntry): KvPageEntry {
 	};
 }
 
-const noEntry = { Count: 0, Size: 0, Flags: 0n, Session: "", ModifyIndex: 0, HasLine: false, Line: "" };
+const emptyEntry = { Count: 0, Size: 0, Flags: 0n, Session: "", ModifyIndex: 0, HasLine: false, Line: "" };
 
 function wireEntry(entry: KvPageEntry): WireKvPageEntry {
-	if ("count" in entry) return { ...noEntry, Name: entry.name, IsFolder: true, Count: entry.count };
+	if ("count" in entry) return { ...emptyEntry, Name: entry.name, IsFolder: true, Count: entry.count };
 
 	const { name, sizeBytes, flags, session = "", modifyIndex, line } = entry;
 	return {
-		...noEntry,
+		...emptyEntry,
 		Name: name,
 		IsFolder: false,
 		Size: sizeBytes,
@@ -133,7 +133,7 @@ function wireChange(change: KvChange): Partial<WireKvChange> {
 	}
 }
 
-function changeOf(wire: WireKvChange): KvChange {
+function changeFromWire(wire: WireKvChange): KvChange {
 	const { Kind: kind, From: from, To: to, IsPrefix: isPrefix, IsMove: isMove, Overwrites: overwrites } = wire;
 
 	switch (kind) {

@@ -2,48 +2,48 @@ import { flatMapInSteps } from "../../../../lib/async/steps.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { Endpoints, KvEndpoints } from "../../../endpoints/index.ts";
 import type { KvWrite } from "../../../state/index.ts";
-import { type KvEntry, keyMsgpack, keyRecordOf } from "../../../structs/index.ts";
+import { type KvEntry, keyMsgpack, toKvRecord } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { served } from "../../wire/rpc.ts";
-import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
+import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 import { discoKvClient, discoKvServed, originFields, originOptions } from "./kv-disco.ts";
 
 const noBytes = new Uint8Array();
 /** The operations whose reply says whether their condition was met. For all other operations, Consul replies false. */
-const conditional: ReadonlySet<string> = new Set(["cas", "delete-cas", "lock", "unlock"]);
+const conditionalOperations: ReadonlySet<string> = new Set(["cas", "delete-cas", "lock", "unlock"]);
 
 /** Returns KV endpoints that send each call to a server. */
 export function kvClient(caller: Caller): KvEndpoints {
 	return {
 		async write(write, options) {
 			const { operation: Op } = write;
-			const reply = await command(
+			const reply = await sendWrite(
 				caller,
 				methods.kvApply,
-				{ Op, DirEnt: entryOfWrite(write), ...originFields(options) },
+				{ Op, DirEnt: wireWrite(write), ...originFields(options) },
 				options,
 			);
-			return conditional.has(Op) ? reply : true;
+			return conditionalOperations.has(Op) ? reply : true;
 		},
 		get: (key, options) =>
-			ask(caller, methods.kvGet, {
+			sendRead(caller, methods.kvGet, {
 				fields: { Key: key },
 				options,
 				take: ({ Entries }) => {
 					const [entry] = Entries ?? [];
-					return entry === undefined ? undefined : keyRecordOf(entry);
+					return entry === undefined ? undefined : toKvRecord(entry);
 				},
 			}),
 		list: (prefix, options) =>
-			ask(caller, methods.kvList, {
+			sendRead(caller, methods.kvList, {
 				cacheKey: "",
 				fields: { Key: prefix },
 				options,
-				takeInSteps: ({ Entries }) => flatMapInSteps(Entries ?? [], (entry) => [keyRecordOf(entry)]),
+				takeInSteps: ({ Entries }) => flatMapInSteps(Entries ?? [], (entry) => [toKvRecord(entry)]),
 			}),
 		keys: (prefix, separator, options) =>
-			ask(caller, methods.kvListKeys, {
+			sendRead(caller, methods.kvListKeys, {
 				cacheKey: "",
 				fields: { Prefix: prefix, Seperator: separator },
 				options,
@@ -51,7 +51,7 @@ export function kvClient(caller: Caller): KvEndpoints {
 			}),
 		...discoKvClient(caller),
 		history: (key, options) =>
-			ask(caller, methods.kvHistory, {
+			sendRead(caller, methods.kvHistory, {
 				fields: { Key: key },
 				options,
 				take: ({ Revisions }) =>
@@ -67,7 +67,7 @@ export function kvClient(caller: Caller): KvEndpoints {
 			}),
 		async keepHistory(rules, options) {
 			const Rules = rules.map(({ prefix, revisionsMax }) => ({ Prefix: prefix, RevisionsMax: revisionsMax }));
-			await command(caller, methods.keepKvHistory, { Rules }, options);
+			await sendWrite(caller, methods.keepKvHistory, { Rules }, options);
 		},
 	};
 }
@@ -77,8 +77,8 @@ export function kvServed({ kv }: Endpoints): ServedMethod[] {
 	return [
 		served(methods.kvApply, async (argument) => {
 			const { Op, DirEnt } = argument;
-			const written = await kv.write(writeOf(Op, DirEnt), { ...writeOptionsOf(argument), ...originOptions(argument) });
-			return conditional.has(Op) && written;
+			const written = await kv.write(writeFromWire(Op, DirEnt), { ...toWriteOptions(argument), ...originOptions(argument) });
+			return conditionalOperations.has(Op) && written;
 		}),
 		servedRead(
 			methods.kvGet,
@@ -123,13 +123,13 @@ function historyServed({ history, keepHistory }: KvEndpoints): ServedMethod[] {
 				prefix: Prefix,
 				revisionsMax: RevisionsMax,
 			}));
-			await keepHistory(rules, writeOptionsOf(argument));
+			await keepHistory(rules, toWriteOptions(argument));
 			return {};
 		}),
 	];
 }
 
-function entryOfWrite(write: KvWrite): KvEntry {
+function wireWrite(write: KvWrite): KvEntry {
 	return {
 		...keyMsgpack.zero,
 		key: write.operation === "delete-tree" ? write.prefix : write.key,
@@ -139,7 +139,7 @@ function entryOfWrite(write: KvWrite): KvEntry {
 	};
 }
 
-function writeOf(operation: string, entry: KvEntry): KvWrite {
+function writeFromWire(operation: string, entry: KvEntry): KvWrite {
 	const { key, flags, session = "", modifyIndex: index } = entry;
 	// The value is a view into the connection's buffer, so copy it before the state store keeps it.
 	const value = () => (entry.value ?? noBytes).slice();

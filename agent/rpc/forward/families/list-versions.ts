@@ -28,7 +28,7 @@ export function createListVersions<Item extends object>(keyOf: (item: Item) => s
 	/** Caches the most recently computed changes for each list, because callers usually have the same base version. */
 	const lastChanges = new WeakMap<readonly Item[], { readonly base: string; readonly changes: Changes<Item> }>();
 
-	function versionOf(list: readonly Item[]): string {
+	function rememberVersion(list: readonly Item[]): string {
 		// A random ID also keeps a caller from comparing against another token's list, which may contain names that its own
 		// token must not see.
 		const version = versions.get(list) ?? randomUUID();
@@ -38,18 +38,18 @@ export function createListVersions<Item extends object>(keyOf: (item: Item) => s
 	}
 
 	return (list: readonly Item[], base: string): ListDelta<Item> => {
-		const known = lists.peek(base);
-		const version = versionOf(list);
-		if (known === undefined) return { version, base: "", items: list, removed: [] };
+		const baseList = lists.peek(base);
+		const version = rememberVersion(list);
+		if (baseList === undefined) return { version, base: "", items: list, removed: [] };
 
 		const last = lastChanges.get(list);
-		const changes = last?.base === base ? last.changes : changesOf(known, list, keyOf);
+		const changes = last?.base === base ? last.changes : diffLists(baseList, list, keyOf);
 		lastChanges.set(list, { base, changes });
 		return { version, base, ...changes };
 	};
 }
 
-function changesOf<Item>(
+function diffLists<Item>(
 	before: readonly Item[],
 	after: readonly Item[],
 	keyOf: (item: Item) => string,
@@ -69,19 +69,19 @@ function changesOf<Item>(
 }
 
 /** Applies changes to a list and returns the new version. Unchanged elements remain the same objects. */
-export function withChanges<Item>(
-	known: readonly Item[],
+export function applyListChanges<Item>(
+	baseList: readonly Item[],
 	{ items, removed }: Changes<Item>,
 	{ keyOf, compare }: { readonly keyOf: (item: Item) => string; readonly compare: (a: string, b: string) => number },
 ): readonly Item[] {
-	if (items.length === 0 && removed.length === 0) return known;
+	if (items.length === 0 && removed.length === 0) return baseList;
 
 	const changed = new Map(items.map((item) => [keyOf(item), item]));
-	const gone = new Set(removed);
+	const removedKeys = new Set(removed);
 	const list: Item[] = [];
-	for (const item of known) {
+	for (const item of baseList) {
 		const key = keyOf(item);
-		if (gone.has(key)) continue;
+		if (removedKeys.has(key)) continue;
 		list.push(changed.get(key) ?? item);
 		changed.delete(key);
 	}

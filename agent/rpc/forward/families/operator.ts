@@ -7,7 +7,7 @@ import { newRecord, timeBytes } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { autopilotHealth, autopilotState, usage } from "../../wire/structs.ts";
-import { ask, askRaw, type Caller, command, readOptionsOf, servedRead, writeOptionsOf } from "../caller.ts";
+import { sendRead, sendRawRead, type Caller, sendWrite, toReadOptions, servedRead, toWriteOptions } from "../caller.ts";
 import { keyringClient } from "./keyring.ts";
 
 type WireHealth = Infer<typeof autopilotHealth>;
@@ -23,7 +23,7 @@ export function operatorClient(caller: Caller): OperatorEndpoints {
 	return {
 		keyring: keyringClient(caller),
 		async raftConfiguration(options) {
-			const { Servers, Index: index } = await askRaw(caller, methods.raftConfiguration, {}, options);
+			const { Servers, Index: index } = await sendRawRead(caller, methods.raftConfiguration, {}, options);
 			const servers = (Servers ?? []).map(({ ID, Node, Address, Leader, Voter, LastIndex }) => ({
 				id: ID,
 				node: Node,
@@ -35,14 +35,14 @@ export function operatorClient(caller: Caller): OperatorEndpoints {
 			return { servers, index };
 		},
 		async removePeer(peer, options) {
-			if ("id" in peer) await command(caller, methods.removePeerById, { ID: peer.id }, options);
-			else await command(caller, methods.removePeerByAddress, { Address: peer.address }, options);
+			if ("id" in peer) await sendWrite(caller, methods.removePeerById, { ID: peer.id }, options);
+			else await sendWrite(caller, methods.removePeerByAddress, { Address: peer.address }, options);
 		},
 		async transferLeadership(id, options) {
-			await command(caller, methods.transferLeadership, { ID: id ?? "" }, options);
+			await sendWrite(caller, methods.transferLeadership, { ID: id ?? "" }, options);
 		},
 		async autopilotConfiguration(options) {
-			const config = await askRaw(caller, methods.autopilotGet, {}, options);
+			const config = await sendRawRead(caller, methods.autopilotGet, {}, options);
 			// The reply has no other metadata.
 			return {
 				value: config,
@@ -54,16 +54,16 @@ export function operatorClient(caller: Caller): OperatorEndpoints {
 		async setAutopilotConfiguration(content, index, options) {
 			const Config = newRecord({ ...autopilotDefaults, ...content }, index);
 			const CAS = index !== undefined;
-			const held = await command(caller, methods.autopilotSet, { Config, CAS }, options);
+			const wasApplied = await sendWrite(caller, methods.autopilotSet, { Config, CAS }, options);
 			// As with `KVS.Apply`, Consul replies false if the request had no condition.
-			return !CAS || held;
+			return !CAS || wasApplied;
 		},
-		autopilotHealth: async (options) => healthOf(await askRaw(caller, methods.serverHealth, {}, options)),
+		autopilotHealth: async (options) => healthFromWire(await sendRawRead(caller, methods.serverHealth, {}, options)),
 		usage: (options) =>
-			ask(caller, methods.usage, {
+			sendRead(caller, methods.usage, {
 				fields: {},
 				options,
-				take: ({ Usage }) => usageOf(Object.values(Usage ?? {})[0]),
+				take: ({ Usage }) => usageFromWire(Object.values(Usage ?? {})[0]),
 			}),
 	};
 }
@@ -76,7 +76,7 @@ export function operatorServed(
 	if (operator === undefined) return [];
 	return [
 		served(methods.raftConfiguration, async (argument, call) => {
-			const { servers, index } = await operator.raftConfiguration(readOptionsOf(argument, call));
+			const { servers, index } = await operator.raftConfiguration(toReadOptions(argument, call));
 			const Servers = servers.map(({ id, node, address, leader, voter, lastIndex = 0 }) => ({
 				ID: id,
 				Node: node,
@@ -89,29 +89,29 @@ export function operatorServed(
 			return { Servers, Index: index };
 		}),
 		served(methods.removePeerById, async (argument) => {
-			await operator.removePeer({ id: argument.ID }, writeOptionsOf(argument));
+			await operator.removePeer({ id: argument.ID }, toWriteOptions(argument));
 			return {};
 		}),
 		served(methods.removePeerByAddress, async (argument) => {
-			await operator.removePeer({ address: argument.Address }, writeOptionsOf(argument));
+			await operator.removePeer({ address: argument.Address }, toWriteOptions(argument));
 			return {};
 		}),
 		served(methods.transferLeadership, async (argument) => {
-			await operator.transferLeadership(argument.ID === "" ? undefined : argument.ID, writeOptionsOf(argument));
+			await operator.transferLeadership(argument.ID === "" ? undefined : argument.ID, toWriteOptions(argument));
 			return {};
 		}),
 		served(
 			methods.autopilotGet,
-			async (argument, call) => (await operator.autopilotConfiguration(readOptionsOf(argument, call))).value,
+			async (argument, call) => (await operator.autopilotConfiguration(toReadOptions(argument, call))).value,
 		),
 		served(methods.autopilotSet, async (argument) => {
 			const { createIndex: _, modifyIndex, ...content } = argument.Config;
 			const index = argument.CAS ? modifyIndex : undefined;
-			const held = await operator.setAutopilotConfiguration(content, index, writeOptionsOf(argument));
-			return argument.CAS && held;
+			const wasApplied = await operator.setAutopilotConfiguration(content, index, toWriteOptions(argument));
+			return argument.CAS && wasApplied;
 		}),
 		served(methods.autopilotState, async (argument, call) =>
-			wireState(await operator.autopilotHealth(readOptionsOf(argument, call))),
+			wireState(await operator.autopilotHealth(toReadOptions(argument, call))),
 		),
 		servedRead(
 			methods.usage,
@@ -119,7 +119,7 @@ export function operatorServed(
 			(value) => ({ Usage: { [datacenter]: wireUsage(value) } }),
 		),
 		served(methods.serverHealth, async (argument, call) =>
-			wireHealth(await operator.autopilotHealth(readOptionsOf(argument, call))),
+			wireHealth(await operator.autopilotHealth(toReadOptions(argument, call))),
 		),
 	];
 }
@@ -200,7 +200,7 @@ function wireUsage(value: CatalogUsage): WireUsage {
 	};
 }
 
-function usageOf(value: WireUsage | undefined): CatalogUsage {
+function usageFromWire(value: WireUsage | undefined): CatalogUsage {
 	return {
 		services: value?.Services ?? 0,
 		instances: value?.ServiceInstances ?? 0,
@@ -210,7 +210,7 @@ function usageOf(value: WireUsage | undefined): CatalogUsage {
 	};
 }
 
-function healthOf({ Healthy, FailureTolerance, Servers, LostServers }: WireHealth): AutopilotHealth {
+function healthFromWire({ Healthy, FailureTolerance, Servers, LostServers }: WireHealth): AutopilotHealth {
 	const lostServers = (LostServers ?? []).map((lost) => ({
 		id: lost.ID,
 		name: lost.Name,
@@ -236,11 +236,11 @@ function healthOf({ Healthy, FailureTolerance, Servers, LostServers }: WireHealt
 			lastIndex: server.LastIndex,
 			healthy: server.Healthy,
 			voter: server.Voter,
-			stableSinceMs: server.StableSince === null ? 0 : millisecondsOf(decodeTime(server.StableSince)),
+			stableSinceMs: server.StableSince === null ? 0 : toMilliseconds(decodeTime(server.StableSince)),
 		})),
 	};
 }
 
-function millisecondsOf(nanoseconds: bigint | undefined): number {
+function toMilliseconds(nanoseconds: bigint | undefined): number {
 	return Number((nanoseconds ?? 0n) / 1_000_000n);
 }

@@ -2,11 +2,11 @@ import { flatMapInSteps } from "../../../../lib/async/steps.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { Infer } from "../../../../lib/msgpack/index.ts";
 import type { Endpoints, QueryEndpoints, QuerySource } from "../../../endpoints/index.ts";
-import { contentOf, newRecord, queryMsgpack } from "../../../structs/index.ts";
+import { recordContent, newRecord, queryMsgpack } from "../../../structs/index.ts";
 import { querySource } from "../../wire/common.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { ask, type Caller, command, metaOf, readOptionsOf, servedRead, writeOptionsOf } from "../caller.ts";
+import { sendRead, type Caller, sendWrite, toQueryMeta, toReadOptions, servedRead, toWriteOptions } from "../caller.ts";
 import { instanceRecord, wireInstance } from "./convert.ts";
 
 type WireSource = Infer<typeof querySource>;
@@ -17,31 +17,31 @@ const notFound = "Query not found";
 export function queryClient(caller: Caller): QueryEndpoints {
 	return {
 		create: (query, options) =>
-			command(caller, methods.queryApply, { Op: "create", Query: newRecord({ ...query, id: "" }) }, options),
+			sendWrite(caller, methods.queryApply, { Op: "create", Query: newRecord({ ...query, id: "" }) }, options),
 		async update(query, options) {
-			await command(caller, methods.queryApply, { Op: "update", Query: newRecord(query) }, options);
+			await sendWrite(caller, methods.queryApply, { Op: "update", Query: newRecord(query) }, options);
 		},
 		async delete(id, options) {
 			const Query = { ...queryMsgpack.zero, id };
-			await command(caller, methods.queryApply, { Op: "delete", Query }, options);
+			await sendWrite(caller, methods.queryApply, { Op: "delete", Query }, options);
 		},
 		get: (id, options) =>
-			foundOr(
-				ask(caller, methods.queryGet, {
+			catchNotFound(
+				sendRead(caller, methods.queryGet, {
 					fields: { QueryID: id },
 					options,
 					take: ({ Queries }) => Queries?.[0],
 				}),
 			),
 		list: (options) =>
-			ask(caller, methods.queryList, {
+			sendRead(caller, methods.queryList, {
 				fields: {},
 				options,
 				take: ({ Queries }) => Queries ?? [],
 			}),
 		execute: (idOrName, source, options) =>
-			foundOr(
-				ask(caller, methods.queryExecute, {
+			catchNotFound(
+				sendRead(caller, methods.queryExecute, {
 					fields: { QueryIDOrName: idOrName, Limit: source.limit ?? 0, ...wireSource(source, caller.datacenter) },
 					options,
 					*takeInSteps({ Service, Nodes, DNS, Datacenter, Failovers }) {
@@ -56,14 +56,14 @@ export function queryClient(caller: Caller): QueryEndpoints {
 				}),
 			),
 		instances: (service, limit, options) =>
-			ask(caller, methods.queryExecuteRemote, {
+			sendRead(caller, methods.queryExecuteRemote, {
 				fields: { Query: { ...queryMsgpack.zero, service }, Limit: limit },
 				options,
 				takeInSteps: ({ Nodes }) => flatMapInSteps(Nodes ?? [], instanceRecord),
 			}),
 		explain: (idOrName, options) =>
-			foundOr(
-				ask(caller, methods.queryExplain, {
+			catchNotFound(
+				sendRead(caller, methods.queryExplain, {
 					fields: { QueryIDOrName: idOrName },
 					options,
 					take: ({ Query }) => Query,
@@ -74,15 +74,15 @@ export function queryClient(caller: Caller): QueryEndpoints {
 
 export function queryServed(
 	{ query }: Endpoints,
-	{ datacenter: own }: { readonly datacenter: string },
+	{ datacenter: ownDatacenter }: { readonly datacenter: string },
 ): ServedMethod[] {
 	if (query === undefined) return [];
 
 	return [
 		served(methods.queryApply, async (argument) => {
 			const { Op, Query } = argument;
-			const options = writeOptionsOf(argument);
-			const content = contentOf(Query ?? queryMsgpack.zero);
+			const options = toWriteOptions(argument);
+			const content = recordContent(Query ?? queryMsgpack.zero);
 
 			if (Op === "create") {
 				if (content.id !== "")
@@ -98,7 +98,7 @@ export function queryServed(
 		servedRead(
 			methods.queryGet,
 			({ QueryID }, options) => query.get(QueryID, options),
-			(found) => ({ Queries: [required(found)] }),
+			(found) => ({ Queries: [requireFound(found)] }),
 		),
 		servedRead(
 			methods.queryList,
@@ -107,12 +107,12 @@ export function queryServed(
 		),
 		served(methods.queryExecute, async (argument, call) => {
 			const { QueryIDOrName, Limit } = argument;
-			const source = { ...sourceOf(argument, own), limit: Limit };
-			const reply = await query.execute(QueryIDOrName, source, readOptionsOf(argument, call));
-			const { service, instances, dnsTtl, datacenter, failovers } = required(reply.value);
+			const source = { ...sourceFromWire(argument, ownDatacenter), limit: Limit };
+			const reply = await query.execute(QueryIDOrName, source, toReadOptions(argument, call));
+			const { service, instances, dnsTtl, datacenter, failovers } = requireFound(reply.value);
 
 			return {
-				...metaOf(reply),
+				...toQueryMeta(reply),
 				Service: service,
 				Nodes: instances.map(wireInstance),
 				DNS: { TTL: dnsTtl },
@@ -123,14 +123,14 @@ export function queryServed(
 		}),
 		served(methods.queryExecuteRemote, async (argument, call) => {
 			const { service, dnsTtl } = argument.Query;
-			const reply = await query.instances(service, argument.Limit, readOptionsOf(argument, call));
+			const reply = await query.instances(service, argument.Limit, toReadOptions(argument, call));
 
 			return {
-				...metaOf(reply),
+				...toQueryMeta(reply),
 				Service: service.service,
 				Nodes: reply.value.map(wireInstance),
 				DNS: { TTL: dnsTtl },
-				Datacenter: own,
+				Datacenter: ownDatacenter,
 				PeerName: "",
 				Failovers: 0,
 			};
@@ -138,28 +138,28 @@ export function queryServed(
 		servedRead(
 			methods.queryExplain,
 			({ QueryIDOrName }, options) => query.explain(QueryIDOrName, options),
-			(found) => ({ Query: required(found) }),
+			(found) => ({ Query: requireFound(found) }),
 		),
 	];
 }
 
 /** Throws if the query does not exist, because the RPC protocol reports that as an error. */
-function required<Value>(value: Value | undefined): Value {
+function requireFound<Value>(value: Value | undefined): Value {
 	if (value === undefined) throw new DiscoError("QUERY_NOT_FOUND", notFound);
 	return value;
 }
 
-async function foundOr<Value>(asked: Promise<Value>): Promise<Value | typeof absent> {
+async function catchNotFound<Value>(pending: Promise<Value>): Promise<Value | typeof notFoundResult> {
 	try {
-		return await asked;
+		return await pending;
 	} catch (error) {
 		if (!(error instanceof DiscoError) || error.code !== "QUERY_NOT_FOUND") throw error;
-		return absent;
+		return notFoundResult;
 	}
 }
 
 /** The result that a server's own endpoints return if a query does not exist. */
-const absent = { value: undefined, index: 1, knownLeader: true, lastContactMs: 0 } as const;
+const notFoundResult = { value: undefined, index: 1, knownLeader: true, lastContactMs: 0 } as const;
 
 /**
  * Includes the datacenter with each node, because Consul's servers sort by distance only from nodes in their own
@@ -173,14 +173,14 @@ function wireSource({ agentNode, near = "", sourceIp = "" }: QuerySource, Datace
 }
 
 /** Omits nodes in other datacenters, because distances from them are unknown. */
-function sourceOf(
+function sourceFromWire(
 	{ Source, Agent }: { readonly Source: WireSource; readonly Agent: WireSource },
-	own: string,
+	ownDatacenter: string,
 ): QuerySource {
-	const nodeOf = ({ Datacenter, Node }: WireSource) => (Datacenter === "" || Datacenter === own ? Node : "");
+	const localNodeName = ({ Datacenter, Node }: WireSource) => (Datacenter === "" || Datacenter === ownDatacenter ? Node : "");
 	return {
-		agentNode: nodeOf(Agent),
-		...(nodeOf(Source) === "" ? {} : { near: Source.Node }),
+		agentNode: localNodeName(Agent),
+		...(localNodeName(Source) === "" ? {} : { near: Source.Node }),
 		...(Source.Ip === "" ? {} : { sourceIp: Source.Ip }),
 	};
 }

@@ -1,7 +1,7 @@
 import type { Infer } from "../../../../lib/msgpack/index.ts";
 import { completeDeregistration, completeRegistration } from "../../../registration/index.ts";
 import type { Deregistration, Registration } from "../../../state/index.ts";
-import { contentOf, newRecord } from "../../../structs/index.ts";
+import { recordContent, newRecord } from "../../../structs/index.ts";
 import type { deregisterRequest, registerRequest } from "../../wire/catalog-structs.ts";
 
 type RegisterRequest = Infer<typeof registerRequest>;
@@ -26,8 +26,8 @@ export function wireRegistration(registration: Registration): Partial<RegisterRe
  * Extracts the registration from a request. `datacenter` is this server's datacenter. Fails with the errors of
  * `completeRegistration`.
  */
-export function registrationOf(request: RegisterRequest, datacenter: string): Registration {
-	const { Service: service, Locality: locality, Checks: several, Check: single } = request;
+export function registrationFromWire(request: RegisterRequest, datacenter: string): Registration {
+	const { Service: service, Locality: locality, Checks: checkList, Check: singleCheck } = request;
 	return completeRegistration({
 		node: request.Node,
 		id: request.ID,
@@ -37,8 +37,8 @@ export function registrationOf(request: RegisterRequest, datacenter: string): Re
 		meta: request.NodeMeta,
 		...(locality === undefined ? {} : { locality }),
 		skipNodeUpdate: request.SkipNodeUpdate,
-		...(service === null ? {} : { service: contentOf(service) }),
-		checks: [...(several ?? []), ...(single === null ? [] : [single])].map(contentOf),
+		...(service === null ? {} : { service: recordContent(service) }),
+		checks: [...(checkList ?? []), ...(singleCheck === null ? [] : [singleCheck])].map(recordContent),
 	});
 }
 
@@ -46,6 +46,6 @@ export function wireDeregistration({ node, serviceId, checkId }: Deregistration)
 	return { Node: node, ServiceID: serviceId ?? "", CheckID: checkId ?? "" };
 }
 
-export function deregistrationOf({ Node, ServiceID, CheckID }: DeregisterRequest): Deregistration {
+export function deregistrationFromWire({ Node, ServiceID, CheckID }: DeregisterRequest): Deregistration {
 	return completeDeregistration({ node: Node, serviceId: ServiceID, checkId: CheckID });
 }

@@ -2,11 +2,11 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import type { Infer } from "../../../../lib/msgpack/index.ts";
 import type { Endpoints, SessionEndpoints, SessionLocks, SessionRequest } from "../../../endpoints/index.ts";
 import type { SessionRecord } from "../../../state/index.ts";
-import { contentOf, type SessionMessage, sessionMsgpack, sessionRecordOf } from "../../../structs/index.ts";
+import { recordContent, type SessionMessage, sessionMsgpack, toSessionRecord } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { indexedLocks } from "../../wire/structs.ts";
-import { ask, type Caller, command, metaOf, servedRead, writeOptionsOf } from "../caller.ts";
+import { sendRead, type Caller, sendWrite, toQueryMeta, servedRead, toWriteOptions } from "../caller.ts";
 
 /** The default checks of a session whose request lists none. The agent fills them in, because the server does not. */
 const nodeChecksDefault = ["serfHealth"];
@@ -14,10 +14,10 @@ const nodeChecksDefault = ["serfHealth"];
 export function sessionClient(caller: Caller): SessionEndpoints {
 	return {
 		create: (request, options) =>
-			command(caller, methods.sessionApply, { Op: "create", Session: requestMessage(request) }, options),
+			sendWrite(caller, methods.sessionApply, { Op: "create", Session: wireRequest(request) }, options),
 		async destroy(id, options) {
 			const Session = { ...sessionMsgpack.zero, id };
-			await command(caller, methods.sessionApply, { Op: "destroy", Session }, options);
+			await sendWrite(caller, methods.sessionApply, { Op: "destroy", Session }, options);
 		},
 		async renew(id, { datacenter, token }) {
 			const argument = {
@@ -32,12 +32,12 @@ export function sessionClient(caller: Caller): SessionEndpoints {
 				waitMs: 0,
 				isForLeader: true,
 			});
-			return firstOf({ Sessions });
+			return firstSession({ Sessions });
 		},
-		get: (id, options) => ask(caller, methods.sessionGet, { fields: idFields(id), options, take: firstOf }),
-		list: (options) => ask(caller, methods.sessionList, { fields: {}, options, take: allOf }),
-		node: (name, options) => ask(caller, methods.sessionsOfNode, { fields: { Node: name }, options, take: allOf }),
-		locks: (options) => ask(caller, methods.sessionLocks, { fields: {}, options, take: locksOf }),
+		get: (id, options) => sendRead(caller, methods.sessionGet, { fields: idFields(id), options, take: firstSession }),
+		list: (options) => sendRead(caller, methods.sessionList, { fields: {}, options, take: allSessions }),
+		node: (name, options) => sendRead(caller, methods.sessionsOfNode, { fields: { Node: name }, options, take: allSessions }),
+		locks: (options) => sendRead(caller, methods.sessionLocks, { fields: {}, options, take: locksFromWire }),
 		nodeChecksOf: (session) => session.nodeChecks,
 	};
 }
@@ -48,22 +48,22 @@ export function sessionServed({ session }: Endpoints): ServedMethod[] {
 	return [
 		served(methods.sessionApply, async (argument) => {
 			const { Op, Session } = argument;
-			const options = writeOptionsOf(argument);
+			const options = toWriteOptions(argument);
 
-			if (Op === "create") return session.create(requestOf(Session), options);
+			if (Op === "create") return session.create(requestFromWire(Session), options);
 			if (Op !== "destroy") throw new DiscoError("SESSION_INVALID", `Invalid session operation '${Op}'`);
 			if (Session.id === "") throw new DiscoError("SESSION_INVALID", "Must provide ID");
 			await session.destroy(Session.id, options);
 			return "";
 		}),
 		served(methods.sessionRenew, async (argument) => {
-			const renewed = await session.renew(idOf(argument), writeOptionsOf(argument));
-			const meta = metaOf({ index: Math.max(1, renewed?.modifyIndex ?? 1), knownLeader: true, lastContactMs: 0 });
+			const renewed = await session.renew(readSessionId(argument), toWriteOptions(argument));
+			const meta = toQueryMeta({ index: Math.max(1, renewed?.modifyIndex ?? 1), knownLeader: true, lastContactMs: 0 });
 			return { ...meta, Sessions: renewed === undefined ? null : [renewed] };
 		}),
 		servedRead(
 			methods.sessionGet,
-			(argument, options) => session.get(idOf(argument), options),
+			(argument, options) => session.get(readSessionId(argument), options),
 			(found) => ({ Sessions: found === undefined ? null : [found] }),
 		),
 		servedRead(methods.sessionList, (_, options) => session.list(options), wireSessions),
@@ -74,13 +74,13 @@ export function sessionServed({ session }: Endpoints): ServedMethod[] {
 
 type Sessions = { readonly Sessions: readonly SessionMessage[] | null };
 
-function firstOf({ Sessions }: Sessions): SessionRecord | undefined {
+function firstSession({ Sessions }: Sessions): SessionRecord | undefined {
 	const [first] = Sessions ?? [];
-	return first === undefined ? undefined : sessionRecordOf(first);
+	return first === undefined ? undefined : toSessionRecord(first);
 }
 
-function allOf({ Sessions }: Sessions): readonly SessionRecord[] {
-	return (Sessions ?? []).map(sessionRecordOf);
+function allSessions({ Sessions }: Sessions): readonly SessionRecord[] {
+	return (Sessions ?? []).map(toSessionRecord);
 }
 
 type WireLocks = Pick<Infer<typeof indexedLocks>, "Sessions">;
@@ -101,7 +101,7 @@ function wireLocks(sessions: readonly SessionLocks[]): WireLocks {
 	};
 }
 
-function locksOf({ Sessions }: WireLocks): readonly SessionLocks[] {
+function locksFromWire({ Sessions }: WireLocks): readonly SessionLocks[] {
 	return (Sessions ?? []).map((session) => ({
 		id: session.ID,
 		name: session.Name,
@@ -124,16 +124,16 @@ function idFields(id: string) {
 	return { SessionID: id, Session: id };
 }
 
-function idOf({ SessionID, Session }: { readonly SessionID: string; readonly Session: string }): string {
+function readSessionId({ SessionID, Session }: { readonly SessionID: string; readonly Session: string }): string {
 	return SessionID || Session;
 }
 
-function requestMessage(request: SessionRequest): SessionMessage {
+function wireRequest(request: SessionRequest): SessionMessage {
 	return { ...sessionMsgpack.zero, ...request, nodeChecks: request.nodeChecks ?? nodeChecksDefault };
 }
 
-function requestOf(message: SessionMessage): SessionRequest {
+function requestFromWire(message: SessionMessage): SessionRequest {
 	if (message.node === "") throw new DiscoError("SESSION_INVALID", "Must provide Node");
-	const { id: _, nodeChecks, ...request } = contentOf(message);
+	const { id: _, nodeChecks, ...request } = recordContent(message);
 	return { ...request, nodeChecks: nodeChecks ?? [] };
 }

@@ -19,28 +19,28 @@ const servicePath = /^(?:\/ap\/[^/]+)?\/ns\/[^/]+\/dc\/(?<datacenter>[^/]+)\/svc
  * always gets this cluster's trust domain, because new agents do not know it yet. Fails with `SIGNING_REQUEST_INVALID`,
  * or with any error of the CA's methods.
  */
-export async function signFor(
+export async function signConsulCsr(
 	ca: CaEndpoints,
-	{ csr, datacenter: own }: { readonly csr: string; readonly datacenter: string },
+	{ csr, datacenter: ownDatacenter }: { readonly csr: string; readonly datacenter: string },
 	options: WriteOptions,
 ) {
 	const { uris, publicKey, dnsNames, ipAddresses } = readSigningRequest(csr);
-	const [uri = "", second] = uris;
-	if (second !== undefined) throw invalid("it has several URIs");
+	const [uri = "", secondUri] = uris;
+	if (secondUri !== undefined) throw invalidRequest("it has several URIs");
 
-	const { kind, datacenter, name } = subjectOf(uri);
-	if (datacenter !== own) throw invalid(`it is for datacenter "${datacenter}", but this is datacenter "${own}"`);
+	const { kind, datacenter, name } = parseSubject(uri);
+	if (datacenter !== ownDatacenter) throw invalidRequest(`it is for datacenter "${datacenter}", but this is datacenter "${ownDatacenter}"`);
 
 	const isAgent = kind === "agent";
 	const signed = isAgent
 		? await ca.signAgent({ node: name, publicKey, dnsNames, ipAddresses }, options)
 		: await ca.signService({ service: name, publicKey }, options);
-	return issued(signed, { isAgent, name });
+	return wireCertificate(signed, { isAgent, name });
 }
 
-function subjectOf(uri: string): Subject {
+function parseSubject(uri: string): Subject {
 	const parsed = URL.canParse(uri) ? new URL(uri) : undefined;
-	if (parsed?.protocol !== "spiffe:") throw invalid(`its URI "${uri}" is not a SPIFFE ID`);
+	if (parsed?.protocol !== "spiffe:") throw invalidRequest(`its URI "${uri}" is not a SPIFFE ID`);
 
 	for (const [kind, pattern] of [
 		["agent", agentPath],
@@ -48,21 +48,21 @@ function subjectOf(uri: string): Subject {
 	] as const) {
 		const { datacenter, name } = pattern.exec(parsed.pathname)?.groups ?? {};
 		if (datacenter !== undefined && name !== undefined)
-			return { kind, datacenter: decoded(datacenter), name: decoded(name) };
+			return { kind, datacenter: decodePathSegment(datacenter), name: decodePathSegment(name) };
 	}
 
-	throw invalid(`its URI "${uri}" does not identify an agent or a service`);
+	throw invalidRequest(`its URI "${uri}" does not identify an agent or a service`);
 }
 
-function decoded(part: string): string {
+function decodePathSegment(part: string): string {
 	try {
 		return decodeURIComponent(part);
 	} catch {
-		throw invalid(`its URI has an invalid escape sequence in "${part}"`);
+		throw invalidRequest(`its URI has an invalid escape sequence in "${part}"`);
 	}
 }
 
-function issued(
+function wireCertificate(
 	{ certificate, uri }: SignedCertificate,
 	{ isAgent, name }: { readonly isAgent: boolean; readonly name: string },
 ) {
@@ -85,6 +85,6 @@ function issued(
 	};
 }
 
-function invalid(why: string): DiscoError {
-	return new DiscoError("SIGNING_REQUEST_INVALID", `the certificate signing request cannot be used: ${why}`);
+function invalidRequest(reason: string): DiscoError {
+	return new DiscoError("SIGNING_REQUEST_INVALID", `the certificate signing request cannot be used: ${reason}`);
 }

@@ -4,16 +4,16 @@ import { encode } from "../../../../lib/msgpack/index.ts";
 import {
 	type GuardedEndpoints,
 	type ReadOptions,
-	referenceText,
+	consulErrorText,
 	type SnapshotEndpoints,
 	type WriteOptions,
 } from "../../../endpoints/index.ts";
 import { Incoming } from "../../../util/stream/index.ts";
 import { firstBytes } from "../../wire/first-byte.ts";
 import { messageParser } from "../../wire/message-parser.ts";
-import { errorOf } from "../../wire/rpc-stream.ts";
+import { decodeRpcError } from "../../wire/rpc-stream.ts";
 import { snapshotOperations, snapshotReply, snapshotRequest } from "../../wire/structs.ts";
-import { metaOf } from "../caller.ts";
+import { toQueryMeta } from "../caller.ts";
 import { parseAddress } from "../servers.ts";
 
 const connectTimeoutMs = 10_000;
@@ -27,13 +27,13 @@ const saveTimeoutMs = 60_000;
  * Returns endpoints that open a new connection for each call. `address` returns the server to call, and throws if no
  * server is known.
  */
-export function snapshotClient(parts: {
+export function snapshotClient(deps: {
 	readonly network: Network;
 	readonly clock: Clock;
 	readonly datacenter: string;
 	readonly address: () => string;
 }): SnapshotEndpoints {
-	const { network, clock } = parts;
+	const { network, clock } = deps;
 
 	/** Sends the request and, for a restore, the archive. Returns the connection and the index in the reply. */
 	async function exchange(
@@ -41,14 +41,14 @@ export function snapshotClient(parts: {
 		archive: AsyncIterable<Uint8Array> | undefined,
 		timeoutMs: number,
 	) {
-		const to = parseAddress(parts.address());
+		const to = parseAddress(deps.address());
 		const connection = await network.connect(to, { timeoutMs: connectTimeoutMs, halfOpen: true });
 		const timer = clock.after(timeoutMs, () => void connection.close());
 
 		try {
 			await connection.write(Uint8Array.of(firstBytes.snapshot));
 			await connection.write(encode(snapshotRequest, { ...snapshotRequest.zero, ...request }));
-			for await (const piece of archive ?? []) await connection.write(piece);
+			for await (const chunk of archive ?? []) await connection.write(chunk);
 			if (archive !== undefined) await connection.endWrite?.();
 
 			const incoming = new Incoming(connection.incoming);
@@ -57,7 +57,7 @@ export function snapshotClient(parts: {
 				throw new DiscoError("CONNECTION_LOST", "the server closed the connection without replying", {
 					retryable: true,
 				});
-			if (reply.Error !== "") throw errorOf(reply.Error, reply);
+			if (reply.Error !== "") throw decodeRpcError(reply.Error, reply);
 
 			return { connection, incoming, index: Math.max(1, reply.Index) };
 		} catch (error) {
@@ -71,7 +71,7 @@ export function snapshotClient(parts: {
 	return {
 		async save({ datacenter, token, consistency }) {
 			const request = {
-				Datacenter: datacenter || parts.datacenter,
+				Datacenter: datacenter || deps.datacenter,
 				Token: token,
 				AllowStale: consistency === "stale",
 				Op: snapshotOperations.save,
@@ -81,7 +81,7 @@ export function snapshotClient(parts: {
 			return { archive: readAll(connection, incoming), index };
 		},
 		async restore(archive, { datacenter, token }) {
-			const request = { Datacenter: datacenter || parts.datacenter, Token: token, Op: snapshotOperations.restore };
+			const request = { Datacenter: datacenter || deps.datacenter, Token: token, Op: snapshotOperations.restore };
 			const { connection } = await exchange(request, archive, restoreTimeoutMs);
 			await connection.close();
 		},
@@ -106,39 +106,39 @@ export function serveSnapshots({ snapshot }: GuardedEndpoints): (connection: Con
 		if (request === undefined || snapshot === undefined) return;
 
 		const { Datacenter: datacenter, Token: token, AllowStale, Op } = request;
-		const write: WriteOptions = { datacenter, token };
+		const writeOptions: WriteOptions = { datacenter, token };
 
 		if (Op === snapshotOperations.restore) {
-			await snapshot.restore(incoming.rest(), write);
-			await connection.write(encode(snapshotReply, { ...snapshotReply.zero, ...meta(1) }));
+			await snapshot.restore(incoming.rest(), writeOptions);
+			await connection.write(encode(snapshotReply, { ...snapshotReply.zero, ...replyMeta(1) }));
 			return;
 		}
 
 		if (Op !== snapshotOperations.save)
 			throw new DiscoError("SNAPSHOT_INVALID", `unrecognized snapshot op type: ${Op}`);
 
-		const read: ReadOptions = {
-			...write,
+		const readOptions: ReadOptions = {
+			...writeOptions,
 			consistency: AllowStale ? "stale" : "default",
 			minIndex: 0,
 			maxWaitMs: 0,
 		};
-		const { archive, index } = await snapshot.save(read);
+		const { archive, index } = await snapshot.save(readOptions);
 
-		await connection.write(encode(snapshotReply, { ...snapshotReply.zero, ...meta(index) }));
-		for await (const piece of archive) await connection.write(piece);
+		await connection.write(encode(snapshotReply, { ...snapshotReply.zero, ...replyMeta(index) }));
+		for await (const chunk of archive) await connection.write(chunk);
 	}
 
 	return async (connection) => {
 		try {
 			await handleRequest(connection, new Incoming(connection.incoming));
 		} catch (error) {
-			const known = error instanceof DiscoError;
+			const isDiscoError = error instanceof DiscoError;
 			const reply = {
 				...snapshotReply.zero,
-				Error: referenceText(error),
-				Code: known ? error.code : "",
-				Message: known ? error.message : "",
+				Error: consulErrorText(error),
+				Code: isDiscoError ? error.code : "",
+				Message: isDiscoError ? error.message : "",
 			};
 			await connection.write(encode(snapshotReply, reply)).catch(() => undefined);
 		}
@@ -147,6 +147,6 @@ export function serveSnapshots({ snapshot }: GuardedEndpoints): (connection: Con
 	};
 }
 
-function meta(index: number) {
-	return metaOf({ index, knownLeader: true, lastContactMs: 0 });
+function replyMeta(index: number) {
+	return toQueryMeta({ index, knownLeader: true, lastContactMs: 0 });
 }

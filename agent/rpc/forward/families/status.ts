@@ -6,16 +6,16 @@ import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { Caller } from "../caller.ts";
 
-const question = { isRead: true, waitMs: 0 };
+const readCall = { isRead: true, waitMs: 0 };
 
 export function statusClient(caller: Caller): StatusEndpoints {
-	const argumentOf = (datacenter = caller.datacenter) => ({
+	const buildArgument = (datacenter = caller.datacenter) => ({
 		...methods.leader.argument.zero,
 		Datacenter: datacenter || caller.datacenter,
 	});
 	return {
-		leader: (datacenter) => caller.call(methods.leader, argumentOf(datacenter), question),
-		peers: async (datacenter) => (await caller.call(methods.peers, argumentOf(datacenter), question)) ?? [],
+		leader: (datacenter) => caller.call(methods.leader, buildArgument(datacenter), readCall),
+		peers: async (datacenter) => (await caller.call(methods.peers, buildArgument(datacenter), readCall)) ?? [],
 	};
 }
 

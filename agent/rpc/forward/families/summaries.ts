@@ -15,24 +15,24 @@ import {
 } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
-import { ask, type Caller, servedRead } from "../caller.ts";
-import { checkedJson, fieldsOf, recordOf } from "./checked-json.ts";
-import { createListVersions, type ListDelta, withChanges } from "./list-versions.ts";
+import { sendRead, type Caller, servedRead } from "../caller.ts";
+import { parseCheckedJson, typedFields, objectWith } from "./checked-json.ts";
+import { createListVersions, type ListDelta, applyListChanges } from "./list-versions.ts";
 
 /** The number of lists that a caller caches. It needs one for each combination of datacenter and token. */
-const questionsMax = 32;
+const cachedListsMax = 32;
 
 type SummariesMethod = typeof methods.serviceSummaries;
 type Dumps = Pick<InternalEndpoints, "serviceDump" | "nodeDump">;
 
-const nameOfService = ({ Name }: ServiceDigest) => Name;
-const nameOfNode = ({ Node }: BriefNodeSummary) => Node;
+const serviceName = ({ Name }: ServiceDigest) => Name;
+const nodeName = ({ Node }: BriefNodeSummary) => Node;
 
-const serviceSummary = recordOf(
+const serviceSummary = objectWith(
 	{
-		...fieldsOf(text, "Name", "Datacenter", "Status", "Reason"),
-		...fieldsOf(number, "InstanceCount", "NodeCount", "ChecksPassing", "ChecksWarning", "ChecksCritical"),
-		...fieldsOf(
+		...typedFields(text, "Name", "Datacenter", "Status", "Reason"),
+		...typedFields(number, "InstanceCount", "NodeCount", "ChecksPassing", "ChecksWarning", "ChecksCritical"),
+		...typedFields(
 			number,
 			"InstancesPassing",
 			"InstancesWarning",
@@ -45,8 +45,8 @@ const serviceSummary = recordOf(
 	{ Kind: text, ChangedAt: text, Tags: listOf(text), ExternalSources: listOf(text) },
 );
 
-const nodeSummary = recordOf(
-	{ ...fieldsOf(text, "ID", "Node", "Address", "Status", "Reason"), ServiceCount: number, ServicesCritical: number },
+const nodeSummary = objectWith(
+	{ ...typedFields(text, "ID", "Node", "Address", "Status", "Reason"), ServiceCount: number, ServicesCritical: number },
 	{ ChangedAt: text, Meta: mapOf(text) },
 );
 
@@ -56,16 +56,16 @@ export function summariesClient(
 	dumps: Dumps,
 ): Pick<InternalEndpoints, "serviceSummaries" | "nodeSummaries"> {
 	return {
-		serviceSummaries: summariesOf<ServiceDigest>(caller, methods.serviceSummaries, {
-			keyOf: nameOfService,
+		serviceSummaries: createSummariesReader<ServiceDigest>(caller, methods.serviceSummaries, {
+			keyOf: serviceName,
 			check: serviceSummary,
 			fallback: async (options) => {
 				const reply = await dumps.serviceDump(options);
 				return { ...reply, value: await serviceDigests.all(reply.value) };
 			},
 		}),
-		nodeSummaries: summariesOf<BriefNodeSummary>(caller, methods.nodeSummaries, {
-			keyOf: nameOfNode,
+		nodeSummaries: createSummariesReader<BriefNodeSummary>(caller, methods.nodeSummaries, {
+			keyOf: nodeName,
 			check: nodeSummary,
 			// Servers sort nodes case-insensitively.
 			compare: (a, b) => compareUtf8(a.toLowerCase(), b.toLowerCase()),
@@ -82,10 +82,10 @@ interface CachedList<Item> {
 	readonly list: readonly Item[];
 }
 
-function summariesOf<Item extends object>(
+function createSummariesReader<Item extends object>(
 	caller: Caller,
 	method: SummariesMethod,
-	parts: {
+	settings: {
 		readonly keyOf: (item: Item) => string;
 		readonly check: Decoder<unknown>;
 		/** Orders the keys as the server does. The default is byte order. */
@@ -94,32 +94,32 @@ function summariesOf<Item extends object>(
 		readonly fallback: (options: ReadOptions) => Promise<Result<readonly Item[]>>;
 	},
 ): (options: ReadOptions) => Promise<Result<readonly Item[]>> {
-	const { keyOf, check, compare = compareUtf8, fallback } = parts;
-	const replies = new BoundedMap<string, CachedList<Item>>({ entriesMax: questionsMax });
+	const { keyOf, check, compare = compareUtf8, fallback } = settings;
+	const cache = new BoundedMap<string, CachedList<Item>>({ entriesMax: cachedListsMax });
 
-	function updatedList(question: string, base: CachedList<Item> | undefined, delta: ListDelta<Item>): readonly Item[] {
-		const latest = replies.peek(question);
+	function applyDelta(cacheKey: string, base: CachedList<Item> | undefined, delta: ListDelta<Item>): readonly Item[] {
+		const latest = cache.peek(cacheKey);
 		// Concurrent callers get the same list object, so that everything derived from it can be shared.
 		const isCached = latest?.version === delta.version;
 		const before = delta.base === "" ? [] : (base?.list ?? []);
-		const list = isCached ? latest.list : withChanges(before, delta, { keyOf, compare });
+		const list = isCached ? latest.list : applyListChanges(before, delta, { keyOf, compare });
 
-		replies.set(question, { version: delta.version, list });
+		cache.set(cacheKey, { version: delta.version, list });
 		return list;
 	}
 
 	return async (options) => {
-		const question = JSON.stringify([options.datacenter, options.token]);
-		const cached = replies.peek(question);
+		const cacheKey = JSON.stringify([options.datacenter, options.token]);
+		const cached = cache.peek(cacheKey);
 
 		try {
 			const fields = { Known: cached?.version ?? "" };
-			const reply = await ask(caller, method, { fields, options, take: (reply) => reply });
+			const reply = await sendRead(caller, method, { fields, options, take: (reply) => reply });
 			const { Version: version, Base: base, Items, Removed } = reply.value;
 
-			const parse = (json: string) => [Object.freeze(checkedJson<Item>(json, check))];
+			const parse = (json: string) => [Object.freeze(parseCheckedJson<Item>(json, check))];
 			const items = await inSlices(flatMapInSteps(Items ?? [], parse), nodeClock);
-			return { ...reply, value: updatedList(question, cached, { version, base, items, removed: Removed ?? [] }) };
+			return { ...reply, value: applyDelta(cacheKey, cached, { version, base, items, removed: Removed ?? [] }) };
 		} catch (error) {
 			if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
 			return fallback(options);
@@ -129,23 +129,23 @@ function summariesOf<Item extends object>(
 
 export function summariesServed(internal: InternalEndpoints): ServedMethod[] {
 	return [
-		summariesServedBy(methods.serviceSummaries, internal.serviceSummaries, nameOfService),
-		summariesServedBy(methods.nodeSummaries, internal.nodeSummaries, nameOfNode),
+		serveSummaries(methods.serviceSummaries, internal.serviceSummaries, serviceName),
+		serveSummaries(methods.nodeSummaries, internal.nodeSummaries, nodeName),
 	];
 }
 
-function summariesServedBy<Item extends object>(
+function serveSummaries<Item extends object>(
 	method: SummariesMethod,
 	read: (options: ReadOptions) => Promise<Result<readonly Item[]>>,
 	keyOf: (item: Item) => string,
 ): ServedMethod {
-	const deltaTo = createListVersions(keyOf);
+	const computeDelta = createListVersions(keyOf);
 
 	return servedRead(
 		method,
 		async ({ Known: known }, options) => {
 			const reply = await read(options);
-			return { ...reply, value: deltaTo(reply.value, known) };
+			return { ...reply, value: computeDelta(reply.value, known) };
 		},
 		({ version, base, items, removed }) => ({
 			Version: version,

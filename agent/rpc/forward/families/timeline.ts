@@ -1,10 +1,10 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { bodyValue, decodeBody, listOf, number, objectOf, plainData, text } from "../../../../lib/json/index.ts";
 import type { Endpoints, TimelineEndpoints } from "../../../endpoints/index.ts";
-import type { TimelineQuestion, TimelineRecord } from "../../../state/index.ts";
+import type { TimelineQuery, TimelineRecord } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
-import { ask, type Caller, servedRead } from "../caller.ts";
+import { sendRead, type Caller, servedRead } from "../caller.ts";
 
 // Newer agents may send additional fields.
 const lenient = { ignoreUnknown: true };
@@ -54,10 +54,10 @@ const page = objectOf({ sinceMs: number, changes: listOf(change), next: text }, 
 export function timelineClient(caller: Caller): TimelineEndpoints {
 	return {
 		changes: (question, options) =>
-			ask(caller, methods.timeline, {
+			sendRead(caller, methods.timeline, {
 				fields: { Question: JSON.stringify(question) },
 				options,
-				take: ({ Answer }) => answerOf(Answer),
+				take: ({ Answer }) => parseReply(Answer),
 			}),
 	};
 }
@@ -67,31 +67,31 @@ export function timelineServed({ timeline }: Endpoints): ServedMethod[] {
 	return [
 		servedRead(
 			methods.timeline,
-			({ Question }, options) => timeline.changes(questionOf(Question), options),
+			({ Question }, options) => timeline.changes(parseQuestion(Question), options),
 			(reply) => ({ Answer: JSON.stringify(reply) }),
 		),
 	];
 }
 
 /** Fails with `JSON_INVALID` or `JSON_FIELD_INVALID`. */
-function questionOf(json: string): TimelineQuestion {
+function parseQuestion(json: string): TimelineQuery {
 	const { limit, before, ...filters } = decodeBody(json, question);
-	if (limit === undefined) throw missing("limit");
+	if (limit === undefined) throw missingField("limit");
 	if (before === undefined) return { ...filters, limit };
 
 	const { index, order } = before;
-	if (index === undefined || order === undefined) throw missing("before.index or before.order");
+	if (index === undefined || order === undefined) throw missingField("before.index or before.order");
 	return { ...filters, limit, before: { index, order } };
 }
 
 /** Fails with the same errors as `parseQuestion`. */
-function answerOf(json: string): TimelineRecord {
+function parseReply(json: string): TimelineRecord {
 	const value = bodyValue(json);
-	if (page(value, "").changes === undefined) throw missing("changes");
+	if (page(value, "").changes === undefined) throw missingField("changes");
 	// The decoder drops null members, but a change needs them: null means that the value is unknown.
 	return plainData(value) as unknown as TimelineRecord;
 }
 
-function missing(field: string): DiscoError {
+function missingField(field: string): DiscoError {
 	return new DiscoError("JSON_FIELD_INVALID", `failed to decode a timeline message: field ${field} is missing`);
 }

@@ -2,11 +2,11 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { isReadOnlyTxn } from "../../../datacenter/index.ts";
 import type { Endpoints, TxnEndpoints, TxnResponse } from "../../../endpoints/index.ts";
 import type { TxnOperation, TxnOutcome, TxnResult } from "../../../state/index.ts";
-import { contentOf, type KvEntry, keyMsgpack, keyRecordOf, newRecord, sessionMsgpack } from "../../../structs/index.ts";
+import { recordContent, type KvEntry, keyMsgpack, toKvRecord, newRecord, sessionMsgpack } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { WireTxnOperation, WireTxnResult } from "../../wire/structs.ts";
-import { askRaw, type Caller, command, metaOf, readOptionsOf, writeOptionsOf } from "../caller.ts";
+import { sendRawRead, type Caller, sendWrite, toQueryMeta, toReadOptions, toWriteOptions } from "../caller.ts";
 
 const nanosecondsPerMs = 1e6;
 const noBytes = new Uint8Array();
@@ -16,14 +16,14 @@ export function txnClient(caller: Caller): TxnEndpoints {
 		async run(operations, options): Promise<TxnResponse> {
 			const Ops = operations.map(wireOperation);
 			if (!isReadOnlyTxn(operations)) {
-				const reply = await command(caller, methods.txnApply, { Ops }, options);
-				return { readOnly: false, ...outcomeOf(reply), knownLeader: true, lastContactMs: 0 };
+				const reply = await sendWrite(caller, methods.txnApply, { Ops }, options);
+				return { readOnly: false, ...outcomeFromWire(reply), knownLeader: true, lastContactMs: 0 };
 			}
 
-			const reply = await askRaw(caller, methods.txnRead, { Ops }, { ...options, minIndex: 0 });
+			const reply = await sendRawRead(caller, methods.txnRead, { Ops }, { ...options, minIndex: 0 });
 			return {
 				readOnly: true,
-				...outcomeOf(reply),
+				...outcomeFromWire(reply),
 				knownLeader: reply.KnownLeader,
 				lastContactMs: reply.LastContact / nanosecondsPerMs,
 				...(reply.ResultsFilteredByACLs ? { filteredByAcls: true } : {}),
@@ -37,16 +37,16 @@ export function txnServed({ txn }: Endpoints): ServedMethod[] {
 
 	return [
 		served(methods.txnApply, async (argument) => {
-			const options = { ...writeOptionsOf(argument), consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
-			return wireOutcome(await txn.run((argument.Ops ?? []).map(operationOf), options));
+			const options = { ...toWriteOptions(argument), consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
+			return wireOutcome(await txn.run((argument.Ops ?? []).map(operationFromWire), options));
 		}),
 		served(methods.txnRead, async (argument, call) => {
-			const operations = (argument.Ops ?? []).map(operationOf);
+			const operations = (argument.Ops ?? []).map(operationFromWire);
 			if (!isReadOnlyTxn(operations))
 				throw new DiscoError("TXN_INVALID", "Txn.Read accepts only read operations; use Txn.Apply");
 
-			const reply = await txn.run(operations, { ...readOptionsOf(argument, call), minIndex: 0 });
-			return { ...metaOf({ ...reply, index: 1 }), ...wireOutcome(reply) };
+			const reply = await txn.run(operations, { ...toReadOptions(argument, call), minIndex: 0 });
+			return { ...toQueryMeta({ ...reply, index: 1 }), ...wireOutcome(reply) };
 		}),
 	];
 }
@@ -90,7 +90,7 @@ function wireOperation(operation: TxnOperation): WireTxnOperation {
 	}
 }
 
-function operationOf(operation: WireTxnOperation): TxnOperation {
+function operationFromWire(operation: WireTxnOperation): TxnOperation {
 	const { KV, Node, Service, Check, Session } = operation;
 
 	if (KV !== null) {
@@ -99,7 +99,7 @@ function operationOf(operation: WireTxnOperation): TxnOperation {
 		return { kind: "kv", verb: KV.Verb, key, value: (value ?? noBytes).slice(), flags, index, session };
 	}
 
-	if (Node !== null) return { kind: "node", verb: Node.Verb, node: contentOf(Node.Node), index: Node.Node.modifyIndex };
+	if (Node !== null) return { kind: "node", verb: Node.Verb, node: recordContent(Node.Node), index: Node.Node.modifyIndex };
 
 	if (Service !== null) {
 		const { Verb: verb, Node: node } = Service;
@@ -107,13 +107,13 @@ function operationOf(operation: WireTxnOperation): TxnOperation {
 			kind: "service",
 			verb,
 			node,
-			service: contentOf(Service.Service),
+			service: recordContent(Service.Service),
 			index: Service.Service.modifyIndex,
 		};
 	}
 
 	if (Check !== null) {
-		const { node, ...check } = contentOf(Check.Check);
+		const { node, ...check } = recordContent(Check.Check);
 		return { kind: "check", verb: Check.Verb, node, check, index: Check.Check.modifyIndex };
 	}
 
@@ -134,9 +134,9 @@ function wireOutcome({ results, errors }: TxnOutcome): WireOutcome {
 	};
 }
 
-function outcomeOf({ Results, Errors }: WireOutcome): TxnOutcome {
+function outcomeFromWire({ Results, Errors }: WireOutcome): TxnOutcome {
 	return {
-		results: (Results ?? []).flatMap(resultOf),
+		results: (Results ?? []).flatMap(resultFromWire),
 		errors: (Errors ?? []).map(({ OpIndex, What }) => ({ operation: OpIndex, what: What })),
 	};
 }
@@ -161,8 +161,8 @@ function wireResult(result: TxnResult): WireTxnResult {
 }
 
 /** Leaves the node name of a service empty, because the struct does not include it and the API does not show it. */
-function resultOf({ KV, Node, Service, Check }: WireTxnResult): TxnResult[] {
-	if (KV !== null) return [{ kind: "kv", record: keyRecordOf(KV), withValue: KV.value !== null }];
+function resultFromWire({ KV, Node, Service, Check }: WireTxnResult): TxnResult[] {
+	if (KV !== null) return [{ kind: "kv", record: toKvRecord(KV), withValue: KV.value !== null }];
 	if (Node !== null) return [{ kind: "node", record: Node }];
 	if (Service !== null) return [{ kind: "service", record: { ...Service, node: "" } }];
 	if (Check !== null) return [{ kind: "check", record: Check }];

@@ -46,8 +46,8 @@ export function serve(
 }
 
 /** Returns the endpoints of a client agent. */
-export function clientOf(
-	parts: {
+export function createClientEndpoints(
+	deps: {
 		readonly network: Network;
 		readonly clock: Clock;
 		readonly random?: Random;
@@ -55,7 +55,7 @@ export function clientOf(
 	},
 	options: Partial<ForwardingOptions> = {},
 ) {
-	const { network, clock, servers, random = fakeRandom(2) } = parts;
+	const { network, clock, servers, random = fakeRandom(2) } = deps;
 	const endpoints = createForwardingEndpoints({
 		network,
 		clock,
@@ -82,7 +82,7 @@ export async function startPair(options: Parameters<typeof startServer>[0] = {})
 	await serve(server.endpoints, { network: network.host(serverHost), clock, host: serverHost, port: 8300 });
 
 	const clientNetwork = network.host("10.0.0.2");
-	const client = clientOf({ network: clientNetwork, clock, servers: [serverAddress] });
+	const client = createClientEndpoints({ network: clientNetwork, clock, servers: [serverAddress] });
 
 	return {
 		...server,
@@ -99,13 +99,13 @@ export async function during<Value>(
 	promise: Promise<Value>,
 	{ limitMs = 1_000, stepMs = 1 }: { readonly limitMs?: number; readonly stepMs?: number } = {},
 ): Promise<Value> {
-	let isOver = false;
-	const over = () => {
-		isOver = true;
+	let isSettled = false;
+	const onSettled = () => {
+		isSettled = true;
 	};
-	promise.then(over, over);
+	promise.then(onSettled, onSettled);
 
-	for (let passedMs = 0; passedMs < limitMs && !isOver; passedMs += stepMs) await clock.advanceAsync(stepMs);
-	if (!isOver) throw new Error(`the promise did not settle within ${limitMs} ms`);
+	for (let elapsedMs = 0; elapsedMs < limitMs && !isSettled; elapsedMs += stepMs) await clock.advanceAsync(stepMs);
+	if (!isSettled) throw new Error(`the promise did not settle within ${limitMs} ms`);
 	return promise;
 }

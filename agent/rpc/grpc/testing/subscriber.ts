@@ -41,24 +41,24 @@ export class Subscriber {
 		} else if (event.EndOfSnapshot === true) {
 			this.kinds.push("end-of-snapshot");
 			if (this.#snapshot === undefined) throw new Error("received the end of a snapshot that never started");
-			this.#show(this.#snapshot, event.Index);
+			this.#publish(this.#snapshot, event.Index);
 			this.#snapshot = undefined;
 		} else {
 			this.kinds.push(this.#snapshot === undefined ? "change" : "part");
-			const into = this.#snapshot ?? new Map(this.view);
-			for (const { ServiceHealth } of event.EventBatch?.Events ?? []) update(into, ServiceHealth);
-			if (this.#snapshot === undefined) this.#show(into, event.Index);
+			const target = this.#snapshot ?? new Map(this.view);
+			for (const { ServiceHealth } of event.EventBatch?.Events ?? []) applyUpdate(target, ServiceHealth);
+			if (this.#snapshot === undefined) this.#publish(target, event.Index);
 		}
 	}
 
-	#show(view: View, index: number): void {
+	#publish(view: View, index: number): void {
 		this.index = index;
 		this.view = view;
 		this.told.push({ index, view });
 	}
 }
 
-function update(view: Map<string, unknown>, { Op = catalogOps.register, CheckServiceNode }: Update): void {
+function applyUpdate(view: Map<string, unknown>, { Op = catalogOps.register, CheckServiceNode }: Update): void {
 	const key = `${CheckServiceNode["Node"]?.["Node"]}/${CheckServiceNode["Service"]?.["ID"]}`;
 	if (Op === catalogOps.register) view.set(key, CheckServiceNode);
 	else if (!view.delete(key)) throw new Error(`${key} was deregistered, but is not in the view`);
@@ -70,7 +70,7 @@ export class PulledSubscriber extends Subscriber {
 	readonly #request: Partial<SubscribeRequest>;
 	#end = new CallEnd();
 	#events: AsyncGenerator<Uint8Array> | undefined;
-	#taking: Promise<void> | undefined;
+	#pending: Promise<void> | undefined;
 	/** The error with which the subscription ended. */
 	failure: unknown;
 
@@ -81,15 +81,15 @@ export class PulledSubscriber extends Subscriber {
 	}
 
 	get isTaking(): boolean {
-		return this.#taking !== undefined;
+		return this.#pending !== undefined;
 	}
 
 	/** Requests the next event, unless a request is already pending. */
 	pull(): void {
 		this.#events ??= this.#open();
-		this.#taking ??= this.#events.next().then(
+		this.#pending ??= this.#events.next().then(
 			({ value }) => {
-				this.#taking = undefined;
+				this.#pending = undefined;
 				if (value !== undefined) this.take(value);
 			},
 			(error: unknown) => {
@@ -101,15 +101,15 @@ export class PulledSubscriber extends Subscriber {
 	/** Breaks the connection. The next `pull` subscribes again and continues from the current view. */
 	async disconnect(): Promise<void> {
 		this.#end.abort();
-		await this.#taking;
+		await this.#pending;
 		await this.#events?.return(undefined);
 		this.#events = undefined;
 		this.#end = new CallEnd();
 	}
 
 	#open(): AsyncGenerator<Uint8Array> {
-		const zero = { topic: topics.serviceHealth, key: "web", token: "", datacenter: "", peerName: "" };
+		const defaults = { topic: topics.serviceHealth, key: "web", token: "", datacenter: "", peerName: "" };
 		this.begin(this.index > 0);
-		return this.#subscriptions.open({ ...zero, index: this.index, ...this.#request }, this.#end);
+		return this.#subscriptions.open({ ...defaults, index: this.index, ...this.#request }, this.#end);
 	}
 }

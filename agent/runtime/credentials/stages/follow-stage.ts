@@ -26,22 +26,22 @@ export function followStage(
 	},
 ): StageFollower {
 	const { dataDir, onChanged, connections, logger } = parts;
-	let present = first;
+	let current = first;
 
 	return {
 		report: () => ({
-			...(present === undefined ? {} : { stage: present }),
+			...(current === undefined ? {} : { stage: current }),
 			// The next stage rejects these agents, so the leader must know about them.
-			...(kind === "server" && present === "used" ? { plainPeers: connections.plainPeers() } : {}),
+			...(kind === "server" && current === "used" ? { plainPeers: connections.plainPeers() } : {}),
 		}),
 		async enter(stage) {
-			if (stage === undefined || stage === present) return;
+			if (stage === undefined || stage === current) return;
 
 			await changeIdentity(dataDir, (identity) => ({ ...identity, stage }));
 			await onChanged();
 			await connections.replaced();
 
-			present = stage;
+			current = stage;
 			logger.info("this agent has moved to the cluster's new stage", { stage });
 		},
 	};

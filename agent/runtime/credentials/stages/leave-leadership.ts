@@ -4,14 +4,14 @@ import type { Logger } from "../../../../lib/log/index.ts";
 import type { Leadership } from "../../../endpoints/index.ts";
 import type { StateStore } from "../../../state/index.ts";
 
-const pauseMs = 5_000;
+const retryMs = 5_000;
 
 /**
  * Transfers leadership to a server that has the CA key if this server is the leader and does not have it, because such
  * a leader cannot admit other agents. This happens only in the first stage of securing a previously open cluster.
  * Returns a function that stops the checks.
  */
-export function leaveLeadership(parts: {
+export function handLeadershipToSigner(parts: {
 	readonly store: StateStore;
 	readonly leadership: Leadership;
 	readonly hasKey: () => boolean;
@@ -24,7 +24,7 @@ export function leaveLeadership(parts: {
 	const { store, leadership, hasKey, isAlive, transfer, clock, logger } = parts;
 	let timer: Timer | undefined;
 
-	function look(): void {
+	function transferIfNeeded(): void {
 		timer?.cancel();
 		const { enrollment } = store;
 		if (!leadership.leads() || hasKey() || enrollment.get().value?.stage === undefined) return;
@@ -41,9 +41,9 @@ export function leaveLeadership(parts: {
 				logger.warn("failed to transfer leadership to a server that can admit agents", { error: errorMessage(error) }),
 			);
 
-		timer = clock.after(pauseMs, look);
+		timer = clock.after(retryMs, transferIfNeeded);
 	}
 
-	leadership.observe(look);
+	leadership.observe(transferIfNeeded);
 	return () => timer?.cancel();
 }

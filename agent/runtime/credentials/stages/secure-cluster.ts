@@ -45,7 +45,7 @@ export async function secureCluster(
 	const { store, leadership } = server.engine;
 	if (store.enrollment.get().value !== undefined)
 		throw refused("the cluster already has a CA; disco cluster secure -next begins the next stage");
-	if (!leadership.leads()) throw refused(`this server is not the leader; run the command on ${leaderOf(server)}`);
+	if (!leadership.leads()) throw refused(`this server is not the leader; run the command on ${describeLeader(server)}`);
 	requireDataFormat(server.cluster.serverPool, 4, "a cluster that becomes secure");
 
 	const others = server.datacenters.names().filter((name) => name !== datacenter);
@@ -78,9 +78,9 @@ export async function secureCluster(
 		await active.reload();
 	}
 
-	const untilMs = clock.monotonicMs() + foundedMsMax;
+	const deadlineMs = clock.monotonicMs() + foundedMsMax;
 	while (store.enrollment.get().value === undefined) {
-		if (clock.monotonicMs() > untilMs)
+		if (clock.monotonicMs() > deadlineMs)
 			throw new DiscoError(
 				"CLUSTER_INCOMPLETE",
 				"the CA has not been initialized yet; run disco cluster secure to check its progress",
@@ -91,7 +91,7 @@ export async function secureCluster(
 	await server.addManagementToken(managementToken);
 }
 
-function leaderOf({ cluster }: RunningServer): string {
+function describeLeader({ cluster }: RunningServer): string {
 	const address = cluster.leaderAddress();
 	return (
 		cluster.servers().find((each) => each.address === address)?.name ?? "the leader (disco operator raft list-peers)"

@@ -5,9 +5,9 @@ import type { AclTokenContent } from "../../../state/index.ts";
 import { globalManagement } from "../../policy/index.ts";
 import { aclInvalid } from "./errors.ts";
 import type { AclFamily } from "./family.ts";
-import { isReserved, isUuid, reservedText } from "./ids.ts";
-import { shownToken } from "./links.ts";
-import { written } from "./policies.ts";
+import { isReserved, isUuid, reservedIdMessage } from "./ids.ts";
+import { resolveTokenLinks } from "./links.ts";
+import { requireWritten } from "./policies.ts";
 
 /** Returns a token that has every permission. */
 export function managementToken(ids: {
@@ -36,7 +36,7 @@ export function bootstrapEndpoint(family: AclFamily): Pick<AclEndpoints, "bootst
 	 * Returns the index of the last bootstrap, or 0 if there has been none. Fails unless an operator has allowed another
 	 * bootstrap by writing that index to the reset file.
 	 */
-	async function resetIndex(): Promise<number> {
+	async function readResetIndex(): Promise<number> {
 		const { bootstrapIndex } = tables();
 		if (bootstrapIndex === 0) return 0;
 
@@ -51,7 +51,7 @@ export function bootstrapEndpoint(family: AclFamily): Pick<AclEndpoints, "bootst
 
 	return {
 		async bootstrap(secretId, options) {
-			const index = await resetIndex();
+			const index = await readResetIndex();
 			if (secretId !== "") requireSecret(secretId);
 
 			// The file is removed before the write, so that it cannot allow another bootstrap after a snapshot was restored.
@@ -66,12 +66,12 @@ export function bootstrapEndpoint(family: AclFamily): Pick<AclEndpoints, "bootst
 
 			await change(options, { kind: "bootstrap", token, resetIndex: index });
 			logger.info("the first management token was created", { accessor: token.accessorId });
-			return shownToken(tables(), written(tables().tokens.get(token.accessorId).value, "token"));
+			return resolveTokenLinks(tables(), requireWritten(tables().tokens.get(token.accessorId).value, "token"));
 		},
 	};
 }
 
 function requireSecret(secretId: string): void {
-	if (isReserved(secretId)) throw aclInvalid(`invalid token: ${reservedText()}`);
+	if (isReserved(secretId)) throw aclInvalid(`invalid token: ${reservedIdMessage()}`);
 	if (!isUuid(secretId)) throw aclInvalid("invalid token: not a valid UUID");
 }

@@ -9,7 +9,7 @@ const accessorId = "d15c0000-0000-4000-8000-000000000053";
 const template = "builtin/dns";
 
 /** Creates the token in the primary datacenter, from which the others replicate it. */
-export async function createDnsElsewhere(acl: AclEndpoints): Promise<void> {
+export async function createRemoteDnsToken(acl: AclEndpoints): Promise<void> {
 	const read = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 	if ((await acl.token(accessorId, read)).value !== undefined) return;
 
@@ -33,17 +33,17 @@ export async function createDnsElsewhere(acl: AclEndpoints): Promise<void> {
  * Returns a function that picks the secret to send to another datacenter. It replaces an agent's local DNS token with
  * the global one, which has the same permissions.
  */
-export function tokenElsewhere(tables: () => AclTables): (secret: string) => string {
+export function remoteTokenMapper(tables: () => AclTables): (secret: string) => string {
 	return (secret) => {
 		if (secret === "") return secret;
 
 		const { tokens } = tables();
 		const token = tokens.withSecret(secret).value;
-		return token?.local === true && isForDns(token) ? (tokens.get(accessorId).value?.secretId ?? secret) : secret;
+		return token?.local === true && isDnsOnlyToken(token) ? (tokens.get(accessorId).value?.secretId ?? secret) : secret;
 	};
 }
 
-function isForDns({ policies, roles, serviceIdentities, nodeIdentities, templatedPolicies }: AclTokenRecord): boolean {
+function isDnsOnlyToken({ policies, roles, serviceIdentities, nodeIdentities, templatedPolicies }: AclTokenRecord): boolean {
 	const others = [policies, roles, serviceIdentities, nodeIdentities];
 	const [only, ...more] = templatedPolicies;
 	return only?.template === template && more.length === 0 && others.every(({ length }) => length === 0);

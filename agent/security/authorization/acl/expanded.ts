@@ -2,7 +2,7 @@ import type { AclExpandedToken } from "../../../endpoints/index.ts";
 import type { AclGrants, AclPolicyRecord, AclTables, AclTokenRecord } from "../../../state/index.ts";
 import { nodeIdentityRules, policyTemplates, serviceIdentityRules } from "../../policy/index.ts";
 import type { AclSettings } from "./family.ts";
-import { shownRole, shownToken } from "./links.ts";
+import { resolveRoleLinks, resolveTokenLinks } from "./links.ts";
 
 /**
  * Returns a token with all the policies that determine its permissions, including those generated from identities and
@@ -15,11 +15,11 @@ export function expandedToken(
 ): AclExpandedToken {
 	const { policies, ...identities } = tables.resolve(token);
 	return {
-		token: shownToken(tables, token),
+		token: resolveTokenLinks(tables, token),
 		policies: [...policies, ...generatedPolicies(identities)],
 		roles: token.roles.flatMap((id) => {
 			const role = tables.roles.get(id).value;
-			return role === undefined ? [] : [shownRole(tables, role)];
+			return role === undefined ? [] : [resolveRoleLinks(tables, role)];
 		}),
 		defaultPolicy,
 		downPolicy,

@@ -5,7 +5,7 @@ import { aclInvalid } from "./errors.ts";
 type Identities = Omit<AclGrants, "policies">;
 
 /** Validates the identities and templates of a token or role, and merges duplicates. */
-export function checkedIdentities(given: Identities, owner: "token" | "role", isLocal: boolean): Identities {
+export function validateIdentities(given: Identities, owner: "token" | "role", isLocal: boolean): Identities {
 	for (const { service, datacenters } of given.serviceIdentities) {
 		if (service === "") throw aclInvalid(`Service identity is missing the service name field on this ${owner}`);
 		if (isLocal && datacenters.length > 0) {
@@ -24,7 +24,7 @@ export function checkedIdentities(given: Identities, owner: "token" | "role", is
 	for (const { template, name } of given.templatedPolicies) requireTemplate(template, name, owner);
 
 	return {
-		serviceIdentities: mergedServices(given.serviceIdentities),
+		serviceIdentities: mergeServiceIdentities(given.serviceIdentities),
 		nodeIdentities: unique(given.nodeIdentities),
 		templatedPolicies: unique(given.templatedPolicies),
 	};
@@ -35,15 +35,15 @@ const invalidName = "has an invalid name. Only lowercase alphanumeric characters
 function requireTemplate(template: string, name: string, owner: "token" | "role"): void {
 	if (template === "") throw aclInvalid(`templated policy is missing the template name field on this ${owner}`);
 
-	const shown = JSON.stringify(template);
+	const quoted = JSON.stringify(template);
 	const found = policyTemplates.find((each) => each.name === template);
-	if (found === undefined) throw aclInvalid(`no such ACL templated policy with Name ${shown}`);
+	if (found === undefined) throw aclInvalid(`no such ACL templated policy with Name ${quoted}`);
 
 	if (found.needsName && !isIdentityName(name)) {
-		throw aclInvalid(`validation error for templated policy ${shown}: the variable Name ${invalidName}`);
+		throw aclInvalid(`validation error for templated policy ${quoted}: the variable Name ${invalidName}`);
 	}
 	if (!found.needsName && name !== "") {
-		throw aclInvalid(`validation error for templated policy ${shown}: it has no variables`);
+		throw aclInvalid(`validation error for templated policy ${quoted}: it has no variables`);
 	}
 }
 
@@ -51,7 +51,7 @@ function requireTemplate(template: string, name: string, owner: "token" | "role"
  * Merges identities of the same service. An identity without datacenters is valid everywhere, and stays so after the
  * merge.
  */
-function mergedServices(given: AclGrants["serviceIdentities"]): AclGrants["serviceIdentities"] {
+function mergeServiceIdentities(given: AclGrants["serviceIdentities"]): AclGrants["serviceIdentities"] {
 	const merged = new Map<string, ReadonlySet<string>>();
 	for (const { service, datacenters } of given) {
 		const known = merged.get(service);

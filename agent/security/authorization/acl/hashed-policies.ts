@@ -16,7 +16,7 @@ async function withHashes<Value>(value: Promise<Value>, policiesOf: (value: Valu
 }
 
 /** Wraps the endpoints whose results contain policies, for callers that display the policies' hashes. */
-export function hashingPolicies(
+export function withPolicyHashes(
 	acl: AclEndpoints,
 ): Pick<AclEndpoints, "policy" | "policies" | "setPolicy" | "expandedToken"> {
 	return {

@@ -15,32 +15,32 @@ export function isReserved(id: string): boolean {
 	return id.startsWith(reservedPrefix);
 }
 
-export function reservedText(): string {
+export function reservedIdMessage(): string {
 	return `UUIDs with the prefix "${reservedPrefix}" are reserved`;
 }
 
 /** Fails with Consul's message if the ID is not a valid key for this kind of record. */
-export function requireKey(id: string, kind: AclKind): void {
-	const fault = faultOf(id, kind === "policy" || kind === "role");
-	if (fault !== undefined) throw aclInvalid(`failed acl ${kind} lookup: index error: ${fault}`);
+export function requireValidAclId(id: string, kind: AclKind): void {
+	const problem = findIdProblem(id, kind === "policy" || kind === "role");
+	if (problem !== undefined) throw aclInvalid(`failed acl ${kind} lookup: index error: ${problem}`);
 }
 
 /**
  * Returns why the ID is not a valid key, or undefined if it is valid. Consul words these errors differently for its
  * older and newer tables.
  */
-function faultOf(id: string, isNewer: boolean): string | undefined {
+function findIdProblem(id: string, isNewerTable: boolean): string | undefined {
 	const bytes = new TextEncoder().encode(id);
 	if (bytes.length !== 36) return "UUID must be 36 characters";
 
 	const hyphens = id.split("-").length - 1;
-	if (hyphens > 4) return `${isNewer ? "Input" : "UUID"} should have maximum 4 "-"; got ${hyphens}`;
-	if (hyphens % 2 === 1) return `${isNewer ? "Input" : "UUID"} (without hyphens) must be even length`;
+	if (hyphens > 4) return `${isNewerTable ? "Input" : "UUID"} should have maximum 4 "-"; got ${hyphens}`;
+	if (hyphens % 2 === 1) return `${isNewerTable ? "Input" : "UUID"} (without hyphens) must be even length`;
 
-	const wrong = bytes.find((byte) => !/[\da-f-]/i.test(String.fromCharCode(byte)));
-	if (wrong === undefined) return undefined;
+	const invalidByte = bytes.find((byte) => !/[\da-f-]/i.test(String.fromCharCode(byte)));
+	if (invalidByte === undefined) return undefined;
 
-	const code = wrong.toString(16).toUpperCase().padStart(4, "0");
-	const shown = `U+${code} '${String.fromCharCode(wrong)}'`;
-	return `${isNewer ? "Invalid" : "invalid"} UUID: encoding/hex: invalid byte: ${shown}`;
+	const code = invalidByte.toString(16).toUpperCase().padStart(4, "0");
+	const character = `U+${code} '${String.fromCharCode(invalidByte)}'`;
+	return `${isNewerTable ? "Invalid" : "invalid"} UUID: encoding/hex: invalid byte: ${character}`;
 }

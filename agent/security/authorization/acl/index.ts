@@ -34,7 +34,7 @@ const noReplication: AclReplicationStatus = {
 /** Returns the ACL endpoints of a server. They do not check permissions; the guard in front of them does. */
 export function aclEndpoints(
 	server: Server,
-	parts: {
+	deps: {
 		readonly settings: AclSettings;
 		readonly datacenter: string;
 		readonly clock: Clock;
@@ -45,9 +45,9 @@ export function aclEndpoints(
 		readonly pool: ServerPool | undefined;
 	},
 ): AclEndpoints {
-	const { pool, leadership, clock } = parts;
+	const { pool, leadership, clock } = deps;
 	const family: AclFamily = {
-		...parts,
+		...deps,
 		server,
 		tables: () => server.store.acl,
 		async change(options, ...changes) {
@@ -60,13 +60,13 @@ export function aclEndpoints(
 	};
 
 	const writer = tokenWriter(family);
-	const validatorOf = createValidators(clock);
+	const getValidator = createValidators(clock);
 
 	runLeaderDuties(family, leadership);
-	const { primary } = parts.settings;
+	const { primary } = deps.settings;
 	const replication = primary === undefined ? undefined : startReplication(family, primary, leadership);
 
-	const own: AclEndpoints = {
+	const localEndpoints: AclEndpoints = {
 		...bootstrapEndpoint(family),
 		replication: async (options) => {
 			await server.admit(options);
@@ -76,9 +76,9 @@ export function aclEndpoints(
 		...roleEndpoints(family),
 		...tokenEndpoints(family, writer),
 		...authMethodEndpoints(family),
-		...bindingRuleEndpoints(family, validatorOf),
-		...loginEndpoints(family, validatorOf, writer),
+		...bindingRuleEndpoints(family, getValidator),
+		...loginEndpoints(family, getValidator, writer),
 		...useEndpoints(family),
 	};
-	return primary === undefined ? own : withPrimary(own, primary, family);
+	return primary === undefined ? localEndpoints : withPrimary(localEndpoints, primary, family);
 }

@@ -20,12 +20,12 @@ const local = { datacenter: "", token: "" };
 /** While this server is the leader, creates the built-in policies and tokens and deletes expired tokens. */
 export function runLeaderDuties(family: AclFamily, leadership: Leadership | undefined): void {
 	const { tables, change, clock, isClockCompared, logger } = family;
-	const leads = () => leadership?.leads() ?? true;
+	const isLeader = () => leadership?.leads() ?? true;
 	/** Counts leadership changes, so that a loop from an earlier term stops. */
 	let term = 0;
 	let failures = 0;
 
-	async function pass(isFirst: boolean): Promise<void> {
+	async function runOnce(isFirst: boolean): Promise<void> {
 		// Other datacenters replicate the built-ins from the primary one.
 		if (isFirst && family.settings.primary === undefined) {
 			const missing = missingBuiltins(family);
@@ -41,11 +41,11 @@ export function runLeaderDuties(family: AclFamily, leadership: Leadership | unde
 	}
 
 	async function run(ownTerm: number, isFirst: boolean): Promise<void> {
-		if (ownTerm !== term || !leads()) return;
+		if (ownTerm !== term || !isLeader()) return;
 
 		let failed = false;
 		try {
-			await pass(isFirst);
+			await runOnce(isFirst);
 			failures = 0;
 		} catch (error) {
 			failed = true;

@@ -1,7 +1,7 @@
 import type { AclLink, AclReference, AclRole, AclToken } from "../../../endpoints/index.ts";
 import type { AclPolicyRecord, AclRoleRecord, AclTables, AclTokenRecord } from "../../../state/index.ts";
 import { aclInvalid } from "./errors.ts";
-import { requireKey } from "./ids.ts";
+import { requireValidAclId } from "./ids.ts";
 
 /** Returns the distinct IDs of the policies or roles that a token refers to. */
 export function linkedIds(tables: AclTables, kind: "policy" | "role", links: readonly AclReference[]): string[] {
@@ -15,7 +15,7 @@ export function linkedIds(tables: AclTables, kind: "policy" | "role", links: rea
 
 		const { id } = link;
 		try {
-			requireKey(id, kind);
+			requireValidAclId(id, kind);
 		} catch (error) {
 			throw aclInvalid(`Error looking up ${kind} for ID: ${JSON.stringify(id)}: ${(error as Error).message}`);
 		}
@@ -34,7 +34,7 @@ export function linkedPolicyIds(tables: AclTables, links: readonly AclReference[
 		if ("name" in link) return linkedIds(tables, "policy", [link])[0] as string;
 
 		try {
-			requireKey(link.id, "policy");
+			requireValidAclId(link.id, "policy");
 		} catch (error) {
 			throw aclInvalid(`Failed to apply role upsert request: ${(error as Error).message}`);
 		}
@@ -48,12 +48,12 @@ export function linkedPolicyIds(tables: AclTables, links: readonly AclReference[
 }
 
 /** Returns a role with the names of its policies filled in. Deleted policies are left out. */
-export function shownRole(tables: AclTables, role: AclRoleRecord): AclRole {
+export function resolveRoleLinks(tables: AclTables, role: AclRoleRecord): AclRole {
 	return { ...role, policies: linksTo(tables.policies, role.policies) };
 }
 
 /** Returns a token with the names of its policies and roles filled in. Deleted ones are left out. */
-export function shownToken(tables: AclTables, token: AclTokenRecord): AclToken {
+export function resolveTokenLinks(tables: AclTables, token: AclTokenRecord): AclToken {
 	return {
 		...token,
 		policies: linksTo(tables.policies, token.policies),

@@ -8,7 +8,7 @@ import type { AclPolicyRecord } from "../../../state/index.ts";
 import { globalManagement, globalReadOnly, isPolicyName, readPolicy } from "../../policy/index.ts";
 import { aclInvalid } from "./errors.ts";
 import type { AclFamily } from "./family.ts";
-import { isUuid, requireKey } from "./ids.ts";
+import { isUuid, requireValidAclId } from "./ids.ts";
 
 const builtin = [globalManagement, globalReadOnly];
 
@@ -20,7 +20,7 @@ export function policyEndpoints({
 	random,
 }: AclFamily): Pick<AclEndpoints, "policy" | "policies" | "setPolicy" | "deletePolicy"> {
 	/** Validates the name and ID, and returns the policy that the input replaces, or undefined for a new policy. */
-	function replaced({ id, name }: AclPolicyInput): AclPolicyRecord | undefined {
+	function findPrevious({ id, name }: AclPolicyInput): AclPolicyRecord | undefined {
 		if (name === "") throw aclInvalid("Invalid Policy: no Name is set");
 		if (!isPolicyName(name)) {
 			throw aclInvalid("Invalid Policy: invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
@@ -43,7 +43,7 @@ export function policyEndpoints({
 
 	return {
 		async policy(reference, options) {
-			if ("id" in reference) requireKey(reference.id, "policy");
+			if ("id" in reference) requireValidAclId(reference.id, "policy");
 			return server.read(options, (watchSet) =>
 				"id" in reference
 					? tables().policies.get(reference.id, watchSet)
@@ -56,18 +56,18 @@ export function policyEndpoints({
 		async setPolicy(policy, options) {
 			// Parse the rules first, because parsing yields, and another write could take the name between the name check and
 			// the change.
-			const mistake = await inSlices(mistakeIn(policy.rules), nodeClock);
-			const previous = replaced(policy);
-			requireSameBuiltin(policy, previous);
-			if (mistake !== undefined) throw aclInvalid(`Failed to parse ACL rules: ${mistake}`);
+			const rulesError = await inSlices(findRulesError(policy.rules), nodeClock);
+			const previous = findPrevious(policy);
+			requireBuiltinUnchanged(policy, previous);
+			if (rulesError !== undefined) throw aclInvalid(`Failed to parse ACL rules: ${rulesError}`);
 
 			const id = previous?.id ?? uuid(random);
 			await change(options, { kind: "policy-set", policy: { ...policy, id } });
-			return written(tables().policies.get(id).value, "policy");
+			return requireWritten(tables().policies.get(id).value, "policy");
 		},
 
 		async deletePolicy(id, options) {
-			requireKey(id, "policy");
+			requireValidAclId(id, "policy");
 			const found = tables().policies.get(id).value;
 			if (found === undefined) return;
 
@@ -79,12 +79,12 @@ export function policyEndpoints({
 }
 
 /** Returns the record that was just written. Fails if another client has deleted it in the meantime. */
-export function written<Value>(record: Value | undefined, kind: string): Value {
+export function requireWritten<Value>(record: Value | undefined, kind: string): Value {
 	if (record === undefined) throw aclInvalid(`Failed to retrieve ${kind} after insertion`);
 	return record;
 }
 
-function requireSameBuiltin(policy: AclPolicyInput, previous: AclPolicyRecord | undefined): void {
+function requireBuiltinUnchanged(policy: AclPolicyInput, previous: AclPolicyRecord | undefined): void {
 	const name = builtin.find((each) => each.id === previous?.id)?.name;
 	if (name === undefined) return;
 
@@ -97,7 +97,7 @@ function requireSameBuiltin(policy: AclPolicyInput, previous: AclPolicyRecord | 
 }
 
 /** Returns why the rules are invalid, or undefined. */
-function* mistakeIn(rules: string): Steps<string | undefined> {
+function* findRulesError(rules: string): Steps<string | undefined> {
 	try {
 		yield* readPolicy(rules, "rules");
 		return undefined;

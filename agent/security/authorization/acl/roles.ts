@@ -4,10 +4,10 @@ import type { AclRoleRecord } from "../../../state/index.ts";
 import { isRoleName } from "../../policy/index.ts";
 import { aclInvalid } from "./errors.ts";
 import type { AclFamily } from "./family.ts";
-import { checkedIdentities } from "./grants.ts";
-import { isUuid, requireKey } from "./ids.ts";
-import { linkedPolicyIds, shownRole } from "./links.ts";
-import { written } from "./policies.ts";
+import { validateIdentities } from "./grants.ts";
+import { isUuid, requireValidAclId } from "./ids.ts";
+import { linkedPolicyIds, resolveRoleLinks } from "./links.ts";
+import { requireWritten } from "./policies.ts";
 
 /** Returns the endpoints for roles. */
 export function roleEndpoints({
@@ -17,7 +17,7 @@ export function roleEndpoints({
 	random,
 }: AclFamily): Pick<AclEndpoints, "role" | "roles" | "setRole" | "deleteRole"> {
 	/** Validates the name and ID, and returns the role that the input replaces, or undefined for a new role. */
-	function replaced({ id, name }: AclRoleInput): AclRoleRecord | undefined {
+	function findPrevious({ id, name }: AclRoleInput): AclRoleRecord | undefined {
 		if (name === "") throw aclInvalid("Invalid Role: no Name is set");
 		if (!isRoleName(name)) {
 			throw aclInvalid("Invalid Role: invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
@@ -40,34 +40,34 @@ export function roleEndpoints({
 
 	return {
 		async role(reference, options) {
-			if ("id" in reference) requireKey(reference.id, "role");
+			if ("id" in reference) requireValidAclId(reference.id, "role");
 			return server.read(options, (watchSet) => {
 				const { roles } = tables();
 				const { index, value } =
 					"id" in reference ? roles.get(reference.id, watchSet) : roles.named(reference.name, watchSet);
-				return { index, value: value === undefined ? undefined : shownRole(tables(), value) };
+				return { index, value: value === undefined ? undefined : resolveRoleLinks(tables(), value) };
 			});
 		},
 
 		async roles({ policy }, options) {
-			if (policy !== undefined) requireKey(policy, "role");
+			if (policy !== undefined) requireValidAclId(policy, "role");
 			return server.read(options, (watchSet) => {
 				const { index, value } = tables().roles.list(watchSet);
-				const shown = value.filter(({ policies }) => policy === undefined || policies.includes(policy.toLowerCase()));
-				return { index, value: shown.map((role) => shownRole(tables(), role)) };
+				const matching = value.filter(({ policies }) => policy === undefined || policies.includes(policy.toLowerCase()));
+				return { index, value: matching.map((role) => resolveRoleLinks(tables(), role)) };
 			});
 		},
 
 		async setRole(role, options) {
-			const id = replaced(role)?.id ?? uuid(random);
+			const id = findPrevious(role)?.id ?? uuid(random);
 			const policies = linkedPolicyIds(tables(), role.policies);
-			const content = { ...role, ...checkedIdentities(role, "role", false), id, policies };
+			const content = { ...role, ...validateIdentities(role, "role", false), id, policies };
 			await change(options, { kind: "role-set", role: content });
-			return shownRole(tables(), written(tables().roles.get(id).value, "role"));
+			return resolveRoleLinks(tables(), requireWritten(tables().roles.get(id).value, "role"));
 		},
 
 		async deleteRole(id, options) {
-			requireKey(id, "role");
+			requireValidAclId(id, "role");
 			if (tables().roles.get(id).value !== undefined) await change(options, { kind: "role-delete", id });
 		},
 	};

@@ -7,10 +7,10 @@ import { anonymousToken } from "../../policy/index.ts";
 import { aclInvalid, aclNotFound } from "./errors.ts";
 import { expandedToken } from "./expanded.ts";
 import type { AclFamily } from "./family.ts";
-import { checkedIdentities } from "./grants.ts";
-import { isReserved, isUuid, requireKey, reservedText } from "./ids.ts";
-import { linkedIds, shownToken } from "./links.ts";
-import { written } from "./policies.ts";
+import { validateIdentities } from "./grants.ts";
+import { isReserved, isUuid, requireValidAclId, reservedIdMessage } from "./ids.ts";
+import { linkedIds, resolveTokenLinks } from "./links.ts";
+import { requireWritten } from "./policies.ts";
 
 export const expiryMsMin = 60_000;
 export const expiryMsMax = 24 * 3600_000;
@@ -34,25 +34,25 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 	/** Validates and returns the ID or secret that the client chose, or generates one if it is empty. */
 	function newId(given: string, field: "AccessorID" | "SecretID"): string {
 		if (given === "") return uuid(random);
-		if (isReserved(given)) throw aclInvalid(`Invalid Token: ${field} - ${reservedText()}`);
+		if (isReserved(given)) throw aclInvalid(`Invalid Token: ${field} - ${reservedIdMessage()}`);
 		if (!isUuid(given)) throw aclInvalid(`Invalid Token: ${field} - not a valid UUID`);
 		if (isTaken(given)) throw aclInvalid(`Invalid Token: ${field} is already in use`);
 		return given;
 	}
 
 	/** Resolves the policy and role references to IDs, and validates the token's other grants. */
-	function grantsOf(input: AclTokenInput) {
+	function resolveGrants(input: AclTokenInput) {
 		const roles = linkedIds(tables(), "role", input.roles);
 		const policies = linkedIds(tables(), "policy", input.policies);
-		return { roles, policies, ...checkedIdentities(input, "token", input.local) };
+		return { roles, policies, ...validateIdentities(input, "token", input.local) };
 	}
 
 	async function write(content: AclTokenContent, expectedIndex: number, options: WriteOptions): Promise<boolean> {
 		return change(options, { kind: "token-set", token: content, expectedIndex });
 	}
 
-	function result(accessorId: string): AclToken {
-		return shownToken(tables(), written(tables().tokens.get(accessorId).value, "token"));
+	function readBack(accessorId: string): AclToken {
+		return resolveTokenLinks(tables(), requireWritten(tables().tokens.get(accessorId).value, "token"));
 	}
 
 	async function update(input: AclTokenInput, options: WriteOptions): Promise<AclToken> {
@@ -66,12 +66,12 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 		if (previous === undefined || isExpired(previous, clock.nowMs())) {
 			throw aclInvalid(`Cannot find token ${JSON.stringify(accessorId)}`);
 		}
-		requireSameNature(input, previous);
+		requireImmutableFieldsUnchanged(input, previous);
 
-		const content = { ...contentOf(previous), name, description, local, ...grantsOf(input) };
+		const content = { ...withoutIndexes(previous), name, description, local, ...resolveGrants(input) };
 		// If another client has changed or deleted the token since it was read above, start over.
 		if (!(await write(content, previous.modifyIndex, options))) return update(input, options);
-		return result(accessorId);
+		return readBack(accessorId);
 	}
 
 	return {
@@ -80,7 +80,7 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 			const secretId = newId(input.secretId, "SecretID");
 			const { name, description, local } = input;
 			const createdMs = clock.nowMs();
-			const expiresMs = expiryOf(input, createdMs);
+			const expiresMs = computeExpiry(input, createdMs);
 			if ((input.authMethod ?? "") !== "") throw aclInvalid("AuthMethod field is disallowed outside of login");
 
 			const content: AclTokenContent = {
@@ -92,11 +92,11 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 				authMethod,
 				createdMs,
 				...(expiresMs === undefined ? {} : { expiresMs }),
-				...grantsOf(input),
+				...resolveGrants(input),
 			};
 
 			if (!(await write(content, 0, options))) throw aclInvalid("Invalid Token: AccessorID is already in use");
-			return result(accessorId);
+			return readBack(accessorId);
 		},
 		update,
 	};
@@ -109,27 +109,27 @@ export function tokenEndpoints(
 ): Pick<AclEndpoints, "token" | "ownToken" | "expandedToken" | "tokens" | "setToken" | "cloneToken" | "deleteToken"> {
 	const { server, tables, change, clock } = family;
 
-	function shown(token: AclTokenRecord | undefined): AclToken | undefined {
-		return token === undefined || isExpired(token, clock.nowMs()) ? undefined : shownToken(tables(), token);
+	function visibleToken(token: AclTokenRecord | undefined): AclToken | undefined {
+		return token === undefined || isExpired(token, clock.nowMs()) ? undefined : resolveTokenLinks(tables(), token);
 	}
 
 	return {
 		async token(accessorId, options) {
-			requireKey(accessorId, "token");
+			requireValidAclId(accessorId, "token");
 			return server.read(options, (watchSet) => {
 				const { index, value } = tables().tokens.get(accessorId, watchSet);
-				return { index, value: shown(value) };
+				return { index, value: visibleToken(value) };
 			});
 		},
 
 		ownToken: (options) =>
 			server.read(options, (watchSet) => {
 				const { index, value } = tables().tokens.withSecret(options.token, watchSet);
-				return { index, value: shown(value) };
+				return { index, value: visibleToken(value) };
 			}),
 
 		async expandedToken(accessorId, options) {
-			if (accessorId !== undefined) requireKey(accessorId, "token");
+			if (accessorId !== undefined) requireValidAclId(accessorId, "token");
 			return server.read(options, (watchSet) => {
 				const { tokens } = tables();
 				const { index, value } =
@@ -147,7 +147,7 @@ export function tokenEndpoints(
 				const { index, value } = tables().tokens.list(watchSet);
 				const nowMs = clock.nowMs();
 				const found = value.filter((token) => !isExpired(token, nowMs) && matches(token));
-				return { index, value: found.map((token) => shownToken(tables(), token)) };
+				return { index, value: found.map((token) => resolveTokenLinks(tables(), token)) };
 			});
 		},
 
@@ -155,8 +155,8 @@ export function tokenEndpoints(
 			isNew || token.accessorId === "" ? writer.create(token, "", options) : writer.update(token, options),
 
 		async cloneToken(accessorId, description, options) {
-			requireKey(accessorId, "token");
-			const token = shown(tables().tokens.get(accessorId).value);
+			requireValidAclId(accessorId, "token");
+			const token = visibleToken(tables().tokens.get(accessorId).value);
 			if (token === undefined) throw aclNotFound();
 			if (token.authMethod !== "") throw aclInvalid("Cannot clone a token created from an auth method");
 
@@ -185,12 +185,12 @@ function isExpired({ expiresMs }: Pick<AclTokenRecord, "expiresMs">, nowMs: numb
 	return expiresMs !== undefined && expiresMs <= nowMs;
 }
 
-function contentOf({ createIndex: _, modifyIndex: __, ...content }: AclTokenRecord): AclTokenContent {
+function withoutIndexes({ createIndex: _, modifyIndex: __, ...content }: AclTokenRecord): AclTokenContent {
 	return content;
 }
 
 /** Fails if the input changes a field that is fixed for the token's lifetime. */
-function requireSameNature(input: AclTokenInput, previous: AclTokenRecord): void {
+function requireImmutableFieldsUnchanged(input: AclTokenInput, previous: AclTokenRecord): void {
 	const { accessorId, secretId, local, authMethod = "", expiresAfterMs, expiresMs } = input;
 	if (secretId !== "" && secretId !== previous.secretId)
 		throw aclInvalid("Changing a token's SecretID is not permitted");
@@ -204,7 +204,7 @@ function requireSameNature(input: AclTokenInput, previous: AclTokenRecord): void
 }
 
 /** Returns the time at which a new token expires, or undefined if it never does. */
-function expiryOf({ expiresAfterMs = 0, expiresMs }: AclTokenInput, createdMs: number): number | undefined {
+function computeExpiry({ expiresAfterMs = 0, expiresMs }: AclTokenInput, createdMs: number): number | undefined {
 	if (expiresAfterMs < 0) throw aclInvalid(`Token Expiration TTL '${formatDuration(expiresAfterMs)}' should be > 0`);
 	if (expiresAfterMs > 0 && expiresMs !== undefined) {
 		throw aclInvalid("Token Expiration TTL and Expiration Time cannot both be set");
@@ -213,11 +213,11 @@ function expiryOf({ expiresAfterMs = 0, expiresMs }: AclTokenInput, createdMs: n
 
 	const lifeMs = expiresMs === undefined ? expiresAfterMs : expiresMs - createdMs;
 	if (lifeMs < 0) throw aclInvalid("ExpirationTime cannot be before CreateTime");
-	const was = `in the future (was ${formatDuration(lifeMs)})`;
+	const suffix = `in the future (was ${formatDuration(lifeMs)})`;
 	if (lifeMs > expiryMsMax)
-		throw aclInvalid(`ExpirationTime cannot be more than ${formatDuration(expiryMsMax)} ${was}`);
+		throw aclInvalid(`ExpirationTime cannot be more than ${formatDuration(expiryMsMax)} ${suffix}`);
 	if (lifeMs < expiryMsMin)
-		throw aclInvalid(`ExpirationTime cannot be less than ${formatDuration(expiryMsMin)} ${was}`);
+		throw aclInvalid(`ExpirationTime cannot be less than ${formatDuration(expiryMsMin)} ${suffix}`);
 
 	return createdMs + lifeMs;
 }
@@ -227,7 +227,7 @@ function tokenFilter(filter: AclTokenFilter): (token: AclTokenRecord) => boolean
 	if ([policy, role, authMethod, serviceName].filter((each) => each !== undefined).length > 1) {
 		throw aclInvalid("can only filter by one of policy, role, or methodName at a time");
 	}
-	for (const id of [policy, role]) if (id !== undefined) requireKey(id, "token");
+	for (const id of [policy, role]) if (id !== undefined) requireValidAclId(id, "token");
 
 	return (token) =>
 		(token.local ? includeLocal : includeGlobal) &&

@@ -3,8 +3,8 @@ import type { AclExpandedToken, AclToken } from "../../../endpoints/index.ts";
 import { aclRead, aclWrite, type Requester } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 
-const reads = { needs: (by: Requester) => by.require(aclRead) };
-const writes = { needs: (by: Requester) => by.require(aclWrite) };
+const reads = { needs: (requester: Requester) => requester.require(aclRead) };
+const writes = { needs: (requester: Requester) => requester.require(aclWrite) };
 
 export const aclRules: FamilyRules<"acl"> = {
 	bootstrap: { open: "it creates the first token, and works only once" },
@@ -19,22 +19,22 @@ export const aclRules: FamilyRules<"acl"> = {
 	deleteRole: writes,
 	token: {
 		...reads,
-		shows: (by, result) =>
-			result.value === undefined ? result : { ...result, value: withoutSecret(by, result.value) },
+		shows: (requester, result) =>
+			result.value === undefined ? result : { ...result, value: withoutSecret(requester, result.value) },
 	},
 	ownToken: { open: "the caller already has the token" },
 	expandedToken: {
-		needs: (by, accessorId) => {
-			if (accessorId !== undefined) by.require(aclRead);
+		needs: (requester, accessorId) => {
+			if (accessorId !== undefined) requester.require(aclRead);
 		},
-		shows: (by, result, accessorId) =>
+		shows: (requester, result, accessorId) =>
 			result.value === undefined || accessorId === undefined
 				? result
-				: { ...result, value: expandedWithoutSecret(by, result.value) },
+				: { ...result, value: expandedWithoutSecret(requester, result.value) },
 	},
 	tokens: {
 		...reads,
-		shows: (by, result) => ({ ...result, value: result.value.map((each) => withoutSecret(by, each)) }),
+		shows: (requester, result) => ({ ...result, value: result.value.map((each) => withoutSecret(requester, each)) }),
 	},
 	setToken: writes,
 	cloneToken: writes,
@@ -54,10 +54,10 @@ export const aclRules: FamilyRules<"acl"> = {
 };
 
 /** Hides the secret unless the requester could create tokens anyway. */
-function withoutSecret(by: Requester, token: AclToken): AclToken {
-	return by.may(aclWrite, "") ? token : { ...token, secretId: hiddenToken };
+function withoutSecret(requester: Requester, token: AclToken): AclToken {
+	return requester.may(aclWrite, "") ? token : { ...token, secretId: hiddenToken };
 }
 
-function expandedWithoutSecret(by: Requester, expanded: AclExpandedToken): AclExpandedToken {
-	return { ...expanded, token: withoutSecret(by, expanded.token) };
+function expandedWithoutSecret(requester: Requester, expanded: AclExpandedToken): AclExpandedToken {
+	return { ...expanded, token: withoutSecret(requester, expanded.token) };
 }

@@ -1,17 +1,17 @@
-import { serviceNamed } from "./catalog-rules.ts";
+import { findServiceName } from "./catalog-rules.ts";
 import { nodeWrite, type Requester, serviceWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 
 /** An agent fetches its actions with its own token, which has write permission on its node. */
-const ownNode = { needs: (by: Requester, node: string) => by.require(nodeWrite, node) };
+const ownNode = { needs: (requester: Requester, node: string) => requester.require(nodeWrite, node) };
 
 export const agentsRules: FamilyRules<"agents"> = {
 	act: {
-		needs: (by, node, { serviceId }) => {
-			if (serviceId === "") return by.require(nodeWrite, node);
+		needs: (requester, node, { serviceId }) => {
+			if (serviceId === "") return requester.require(nodeWrite, node);
 			// The method itself reports an unknown service.
-			const service = serviceNamed(by, node, serviceId);
-			if (service !== undefined) by.require(serviceWrite, service);
+			const service = findServiceName(requester, node, serviceId);
+			if (service !== undefined) requester.require(serviceWrite, service);
 		},
 	},
 	take: ownNode,

@@ -6,10 +6,10 @@ import type { Requester, RuleDependencies } from "./requester.ts";
 /** A rule with its method's types erased. The `Rules` type has already checked that each rule matches its method. */
 export interface AnyRule {
 	readonly open?: string;
-	readonly needs?: (by: Requester, ...asked: unknown[]) => void;
-	readonly shows?: (by: Requester, result: unknown, ...asked: unknown[]) => unknown;
-	readonly runs?: (by: Requester, method: AnyMethod, ...asked: unknown[]) => unknown;
-	readonly finds?: (deps: RuleDependencies, method: AnyMethod, ...asked: unknown[]) => unknown;
+	readonly needs?: (requester: Requester, ...args: unknown[]) => void;
+	readonly shows?: (requester: Requester, result: unknown, ...args: unknown[]) => unknown;
+	readonly runs?: (requester: Requester, method: AnyMethod, ...args: unknown[]) => unknown;
+	readonly finds?: (deps: RuleDependencies, method: AnyMethod, ...args: unknown[]) => unknown;
 }
 
 /**
@@ -22,14 +22,14 @@ export interface Permissions extends PermissionsSource {
 }
 
 /** Returns the token from a call's options, which are always its last argument. */
-export function tokenOf(asked: readonly unknown[]): string {
-	return (asked.at(-1) as { readonly token: string }).token;
+export function requestToken(args: readonly unknown[]): string {
+	return (args.at(-1) as { readonly token: string }).token;
 }
 
 /** Calls a method and enforces its rule. */
-export function apply(method: AnyMethod, { needs, shows, runs }: AnyRule, by: Requester, asked: unknown[]): unknown {
-	if (runs !== undefined) return runs(by, method, ...asked);
-	needs?.(by, ...asked);
-	const result = method(...asked);
-	return shows === undefined ? result : andThen(result, (value) => shows(by, value, ...asked));
+export function applyRule(method: AnyMethod, { needs, shows, runs }: AnyRule, requester: Requester, args: unknown[]): unknown {
+	if (runs !== undefined) return runs(requester, method, ...args);
+	needs?.(requester, ...args);
+	const result = method(...args);
+	return shows === undefined ? result : andThen(result, (value) => shows(requester, value, ...args));
 }

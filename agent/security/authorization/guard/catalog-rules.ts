@@ -14,46 +14,46 @@ import type {
 import { sameContent } from "../../../state/index.ts";
 import { nodeRead, nodeWrite, type Requester, serviceRead, serviceWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { mayReadInstance, mayReadNode, shownList, withView } from "./shown.ts";
-import { listView, type View, viewOf } from "./views.ts";
+import { mayReadInstance, mayReadNode, filterReadable, withView } from "./shown.ts";
+import { listView, type View, cachedView } from "./views.ts";
 
 export const catalogRules: FamilyRules<"catalog"> = {
-	register: { needs: (by, registration) => requireRegistration(by, registration) },
+	register: { needs: (requester, registration) => requireRegistration(requester, registration) },
 	deregister: {
-		needs: (by, { node, serviceId, checkId }) => {
-			if (by.may(nodeWrite, node)) return;
-			if (serviceId !== undefined) by.require(serviceWrite, presentService(by, node, serviceId));
-			else if (checkId !== undefined) requireCheckRemoval(by, node, checkId);
-			else by.require(nodeWrite, node);
+		needs: (requester, { node, serviceId, checkId }) => {
+			if (requester.may(nodeWrite, node)) return;
+			if (serviceId !== undefined) requester.require(serviceWrite, requireServiceName(requester, node, serviceId));
+			else if (checkId !== undefined) requireCheckRemoval(requester, node, checkId);
+			else requester.require(nodeWrite, node);
 		},
 	},
 	datacenters: { open: "clients must be able to list the datacenters before they have a token for one" },
 	nodes: {
-		shows: (by, result, { filter: expression }) =>
-			shownList(by, result, mayReadNode(by), { expression, compile: by.deps.filters.node }),
+		shows: (requester, result, { filter: expression }) =>
+			filterReadable(requester, result, mayReadNode(requester), { expression, compile: requester.deps.filters.node }),
 	},
 	services: {
-		shows: (by, result, options) =>
-			andThen(listView(result.value, by.permissions, mayReadService(by)), (view) =>
-				withView(by, result, view, () => hidesInstances(by, result.value, options)),
+		shows: (requester, result, options) =>
+			andThen(listView(result.value, requester.permissions, mayReadService(requester)), (view) =>
+				withView(requester, result, view, () => hidesInstances(requester, result.value, options)),
 			),
 	},
 	service: {
-		shows: (by, result, _name, { filter: expression }) =>
-			shownList(by, result, mayReadInstance(by), { expression, compile: by.deps.filters.catalogService }),
+		shows: (requester, result, _name, { filter: expression }) =>
+			filterReadable(requester, result, mayReadInstance(requester), { expression, compile: requester.deps.filters.catalogService }),
 	},
 	node: {
-		shows: (by, result, _name, { filter = "" }) => {
+		shows: (requester, result, _name, { filter = "" }) => {
 			const { value } = result;
 			if (value === undefined) return result;
 
-			const view = viewOf<NodeWithServices>(value, by.permissions, () => readableNode(by, value));
-			return andThen(view, (shown) =>
-				withView<NodeWithServices | undefined>(by, result, shown.value === hiddenNode ? noNode : shown, () => {
-					if (filter === "" || shown.value === hiddenNode) return true;
-					const passes = by.deps.filters.service(filter);
+			const view = cachedView<NodeWithServices>(value, requester.permissions, () => readableNode(requester, value));
+			return andThen(view, (resolved) =>
+				withView<NodeWithServices | undefined>(requester, result, resolved.value === hiddenNode ? noNode : resolved, () => {
+					if (filter === "" || resolved.value === hiddenNode) return true;
+					const matchesFilter = requester.deps.filters.service(filter);
 					return inSlices(
-						someInSteps(value.services, (each) => !by.may(serviceRead, each.service) && passes(each)),
+						someInSteps(value.services, (each) => !requester.may(serviceRead, each.service) && matchesFilter(each)),
 						nodeClock,
 					);
 				}),
@@ -71,94 +71,94 @@ interface NodeWithServices {
 const hiddenNode = { services: [] } as unknown as NodeWithServices;
 const noNode = { value: undefined, isPartial: true } as const;
 
-function readableNode(by: Requester, whole: NodeWithServices): View<NodeWithServices> {
-	if (!by.may(nodeRead, whole.node.node)) return { value: hiddenNode, isPartial: true };
-	const services = whole.services.filter(({ service }) => by.may(serviceRead, service));
+function readableNode(requester: Requester, whole: NodeWithServices): View<NodeWithServices> {
+	if (!requester.may(nodeRead, whole.node.node)) return { value: hiddenNode, isPartial: true };
+	const services = whole.services.filter(({ service }) => requester.may(serviceRead, service));
 	if (services.length === whole.services.length) return { value: whole, isPartial: false };
 	return { value: Object.freeze({ node: whole.node, services: Object.freeze(services) }), isPartial: true };
 }
 
-function mayReadService(by: Requester): (service: TaggedService) => boolean {
-	return ([name]) => by.may(serviceRead, name);
+function mayReadService(requester: Requester): (service: TaggedService) => boolean {
+	return ([name]) => requester.may(serviceRead, name);
 }
 
 /** Returns whether a service that the requester may not read has an instance that matches the filter. */
-function hidesInstances(by: Requester, services: readonly TaggedService[], { filter = "" }: ReadOptions) {
+function hidesInstances(requester: Requester, services: readonly TaggedService[], { filter = "" }: ReadOptions) {
 	if (filter === "") return true;
 
-	const passes = by.deps.filters.listedService(filter);
+	const matchesFilter = requester.deps.filters.listedService(filter);
 	function* hiddenInstances(): Generator<InstanceRecord> {
 		for (const [name] of services)
-			if (!by.may(serviceRead, name)) yield* withoutPause(by.deps.state.serviceInstances(name)).value;
+			if (!requester.may(serviceRead, name)) yield* withoutPause(requester.deps.state.serviceInstances(name)).value;
 	}
 
-	return inSlices(someInSteps(hiddenInstances(), passes), nodeClock);
+	return inSlices(someInSteps(hiddenInstances(), matchesFilter), nodeClock);
 }
 
 /**
  * Requires the same permissions as Consul and in the same order, because the first missing one is reported. Agents
  * resend their node's fields with each service, so those fields need a permission only if they change something.
  */
-function requireRegistration(by: Requester, registration: Registration): void {
+function requireRegistration(requester: Requester, registration: Registration): void {
 	const { node, service, checks } = registration;
-	if (service !== undefined) by.require(serviceWrite, service.service);
+	if (service !== undefined) requester.require(serviceWrite, service.service);
 
-	const present = by.deps.state.catalogRecords.node(node);
-	if (present === undefined || changesNode(registration, present)) by.require(nodeWrite, node);
+	const existing = requester.deps.state.catalogRecords.node(node);
+	if (existing === undefined || changesNode(registration, existing)) requester.require(nodeWrite, node);
 
 	if (service !== undefined) {
-		const replaced = serviceNamed(by, node, service.id);
+		const replaced = findServiceName(requester, node, service.id);
 		// Consul's error does not say which permission is missing here.
-		if (replaced !== undefined && !by.may(serviceWrite, replaced)) {
+		if (replaced !== undefined && !requester.may(serviceWrite, replaced)) {
 			throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 		}
 	}
 
-	for (const check of checks) requireCheck(by, node, check, service?.id);
+	for (const check of checks) requireCheck(requester, node, check, service?.id);
 }
 
-function requireCheck(by: Requester, node: string, { serviceId, checkId }: CheckContent, ownService?: string): void {
-	if (serviceId === "") by.require(nodeWrite, node);
+function requireCheck(requester: Requester, node: string, { serviceId, checkId }: CheckContent, ownService?: string): void {
+	if (serviceId === "") requester.require(nodeWrite, node);
 	else if (serviceId !== ownService) {
-		const service = serviceNamed(by, node, serviceId);
-		if (service === undefined) throw unknown(`service ID '${serviceId}' for check ID '${checkId}'`);
-		by.require(serviceWrite, service);
+		const service = findServiceName(requester, node, serviceId);
+		if (service === undefined) throw unknownIdError(`service ID '${serviceId}' for check ID '${checkId}'`);
+		requester.require(serviceWrite, service);
 	}
 }
 
-function changesNode(registration: Registration, present: NodeRecord): boolean {
+function changesNode(registration: Registration, existing: NodeRecord): boolean {
 	if (registration.skipNodeUpdate) return false;
 	const { id, address, datacenter, taggedAddresses, meta } = registration;
 	return (
-		id !== present.id ||
-		address !== present.address ||
-		datacenter !== present.datacenter ||
-		!sameContent(taggedAddresses ?? {}, present.taggedAddresses ?? {}) ||
-		!sameContent(meta ?? {}, present.meta ?? {})
+		id !== existing.id ||
+		address !== existing.address ||
+		datacenter !== existing.datacenter ||
+		!sameContent(taggedAddresses ?? {}, existing.taggedAddresses ?? {}) ||
+		!sameContent(meta ?? {}, existing.meta ?? {})
 	);
 }
 
-function requireCheckRemoval(by: Requester, node: string, checkId: string): void {
-	const check = by.deps.state.nodeChecks(node).value.find((each) => each.checkId === checkId);
-	if (check === undefined) throw unknown(`check ID '${checkId}'`);
-	if (check.serviceId === "") by.require(nodeWrite, node);
-	else by.require(serviceWrite, check.serviceName);
+function requireCheckRemoval(requester: Requester, node: string, checkId: string): void {
+	const check = requester.deps.state.nodeChecks(node).value.find((each) => each.checkId === checkId);
+	if (check === undefined) throw unknownIdError(`check ID '${checkId}'`);
+	if (check.serviceId === "") requester.require(nodeWrite, node);
+	else requester.require(serviceWrite, check.serviceName);
 }
 
-function presentService(by: Requester, node: string, serviceId: string): string {
-	const service = serviceNamed(by, node, serviceId);
-	if (service === undefined) throw unknown(`service ID '${serviceId}'`);
+function requireServiceName(requester: Requester, node: string, serviceId: string): string {
+	const service = findServiceName(requester, node, serviceId);
+	if (service === undefined) throw unknownIdError(`service ID '${serviceId}'`);
 	return service;
 }
 
 /** Returns the name of the service with this ID. */
-export function serviceNamed(by: Requester, node: string, serviceId: string): string | undefined {
-	const service = by.deps.state.catalogRecords.service(node, serviceId);
+export function findServiceName(requester: Requester, node: string, serviceId: string): string | undefined {
+	const service = requester.deps.state.catalogRecords.service(node, serviceId);
 	// The catalog matches IDs case-insensitively, but Consul's permission checks do not.
 	return service?.id === serviceId ? service.service : undefined;
 }
 
 /** Consul reports an unknown ID instead of a missing permission. */
-function unknown(what: string): DiscoError {
+function unknownIdError(what: string): DiscoError {
 	return new DiscoError("CATALOG_ID_UNKNOWN", `Unknown ${what}`);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { turnOf } from "../../../datacenter/index.ts";
+import { toBalancerTurn } from "../../../datacenter/index.ts";
 import { read, registration, serviceContent, startServer, write } from "../../../datacenter/testing/test-server.ts";
 import { compilePermissions, parsePolicy } from "../../policy/index.ts";
 import { consumerRules } from "./consumer-rules.ts";
@@ -72,7 +72,7 @@ test("the request log reveals no other services, nodes and proxies", async () =>
 		TrustedProxies: ["10.0.0.1"],
 		Requests: ["shop", "secret", ""].map((Service) => ({ Service, Instance: "web@n2" })),
 	};
-	await consumers.balancerTurn("n1", turnOf({ Balancer: "b", Question: (await turn).value?.ID ?? 0, Log }), {
+	await consumers.balancerTurn("n1", toBalancerTurn({ Balancer: "b", Question: (await turn).value?.ID ?? 0, Log }), {
 		...read,
 		signal: AbortSignal.abort(),
 	});
@@ -93,7 +93,7 @@ test("the traffic reveals no other services and nodes", async () => {
 		{ Service: "shop", Instances: [{ Node: "n2" }] },
 		{ Service: "shop", History: { Instances: [{ Name: "web@n2" }] } },
 	];
-	const Routes = turnOf({ Balancer: "b", Log: { Traffic } }).Log?.Traffic ?? [];
+	const Routes = toBalancerTurn({ Balancer: "b", Log: { Traffic } }).Log?.Traffic ?? [];
 	const result = {
 		value: { Balancers: [{ Node: "n1", Routes }], Silent: ["n2"] },
 		index: 1,

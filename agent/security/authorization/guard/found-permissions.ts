@@ -1,4 +1,4 @@
-import type { MaybeLater } from "../../../../lib/async/in-slices.ts";
+import type { MaybePromise } from "../../../../lib/async/in-slices.ts";
 import type { PermissionsSource, TokenPermissions } from "../../policy/index.ts";
 
 /** Resolves the permissions of tokens on a server, from its own state or from the primary datacenter. */
@@ -9,7 +9,7 @@ export interface ServerPermissions extends PermissionsSource {
 	 */
 	readonly countsOnly?: boolean;
 	/** Returns a promise only if the lookup has to wait, for example for the primary datacenter. */
-	permissionsOf(secret: string): MaybeLater<FoundPermissions>;
+	permissionsOf(secret: string): MaybePromise<FoundPermissions>;
 	/** Returns whether a result of `permissionsOf` is still up to date. This is cheaper than another lookup. */
 	isCurrent(found: FoundPermissions): boolean;
 	/**

@@ -4,25 +4,25 @@ import type { CoordinateRecord } from "../../../state/index.ts";
 import type { TokenPermissions } from "../../policy/index.ts";
 import { eventRead, eventWrite, nodeRead, nodeWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { shownList } from "./shown.ts";
+import { filterReadable } from "./shown.ts";
 import { listView } from "./views.ts";
 
 export const coordinateRules: FamilyRules<"coordinate"> = {
-	update: { needs: (by, { node }) => by.require(nodeWrite, node) },
-	nodes: { shows: (by, result) => shownList(by, result, (record: CoordinateRecord) => by.may(nodeRead, record.node)) },
-	node: { needs: (by, name) => by.require(nodeRead, name) },
+	update: { needs: (requester, { node }) => requester.require(nodeWrite, node) },
+	nodes: { shows: (requester, result) => filterReadable(requester, result, (record: CoordinateRecord) => requester.may(nodeRead, record.node)) },
+	node: { needs: (requester, name) => requester.require(nodeRead, name) },
 	datacenters: { open: "clients must be able to find the nearest datacenter before they have a token for it" },
 	sortNear: { open: "it only changes the order of a list that the caller already has" },
 };
 
 export const eventRules: FamilyRules<"event"> = {
-	fire: { needs: (by, { name }) => requireEvent(by, name) },
+	fire: { needs: (requester, { name }) => requireEvent(requester, name) },
 	list: {
-		shows: (by, result) =>
+		shows: (requester, result) =>
 			andThen(
-				listView(result.value, by.permissions, ({ name }) => by.may(eventRead, name)),
+				listView(result.value, requester.permissions, ({ name }) => requester.may(eventRead, name)),
 				({ value, isPartial }) =>
-					isPartial ? { ...result, value, ...(by.hasToken ? { filteredByAcls: true as const } : {}) } : result,
+					isPartial ? { ...result, value, ...(requester.hasToken ? { filteredByAcls: true as const } : {}) } : result,
 			),
 	},
 	receive: { open: "events arrive by gossip, which is protected by a shared key" },

@@ -1,4 +1,4 @@
-import { andThen, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { andThen, type MaybePromise } from "../../../../lib/async/in-slices.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { isReadOnlyTxn } from "../../../datacenter/index.ts";
 import {
@@ -9,14 +9,14 @@ import {
 	type GuardedEvents,
 	guard,
 	type KvEndpoints,
-	kindOf,
+	findMethodKind,
 	type ReadOptions,
 	type WriteOptions,
 	wrapMethods,
 } from "../../../endpoints/index.ts";
 import type { TxnOperation } from "../../../state/index.ts";
 import type { Authorizer, PermissionsSource } from "../../policy/index.ts";
-import { type AnyRule, apply, type Permissions, tokenOf } from "./any-rule.ts";
+import { type AnyRule, applyRule, type Permissions, requestToken } from "./any-rule.ts";
 import { guardRead } from "./guard-read.ts";
 import { Requester, type RuleDependencies } from "./requester.ts";
 import { rules } from "./rules.ts";
@@ -36,18 +36,18 @@ export interface GuardDependencies extends Omit<RuleDependencies, "permissionsOf
 export function guardEndpoints<Own extends Endpoints>(own: Own, deps: GuardDependencies): Own & GuardedEndpoints {
 	const { permissions, datacenter } = deps;
 	const permissionsOf = (secret: string) => permissions.permissionsOf(secret);
-	const ruleParts: RuleDependencies = { ...deps, permissionsOf, requesterPermissions: permissionsOf };
+	const ruleDeps: RuleDependencies = { ...deps, permissionsOf, requesterPermissions: permissionsOf };
 
 	return {
-		...guardWith(own, { permissions, datacenter, deps: ruleParts }),
+		...guardWith(own, { permissions, datacenter, deps: ruleDeps }),
 		[guard]: {
-			dryRun: (given: Authorizer) => {
+			dryRun: (authorizer: Authorizer) => {
 				const requesterPermissions = (secret: string) =>
-					andThen(permissionsOf(secret), (found) => ({ ...found, permissions: given }));
+					andThen(permissionsOf(secret), (found) => ({ ...found, permissions: authorizer }));
 				const context = {
 					permissions: { permissionsOf: requesterPermissions },
 					datacenter,
-					deps: { ...ruleParts, requesterPermissions },
+					deps: { ...ruleDeps, requesterPermissions },
 				};
 				return guardWith(withoutWrites(own), context);
 			},
@@ -71,13 +71,13 @@ export function guardEvents(
 
 type Family = keyof Endpoints;
 
-interface Guard {
+interface GuardContext {
 	readonly permissions: Permissions;
 	readonly datacenter: string;
 	readonly deps: RuleDependencies;
 }
 
-function guardWith<Own extends Endpoints>(own: Own, context: Guard): Own {
+function guardWith<Own extends Endpoints>(own: Own, context: GuardContext): Own {
 	const guarded = (Object.keys(rules) as Family[]).flatMap((family) => {
 		const methods = own[family];
 		return methods === undefined ? [] : [[family, guardFamily(family, methods, context)]];
@@ -92,7 +92,7 @@ function guardWith<Own extends Endpoints>(own: Own, context: Guard): Own {
 }
 
 /** Events for another datacenter are authorized there, because this datacenter may not know their tokens. */
-function guardOwnEvents(events: EventEndpoints, context: Guard): EventEndpoints {
+function guardOwnEvents(events: EventEndpoints, context: GuardContext): EventEndpoints {
 	const guarded = guardFamily("event", events, context);
 	return {
 		...guarded,
@@ -103,7 +103,7 @@ function guardOwnEvents(events: EventEndpoints, context: Guard): EventEndpoints 
 	};
 }
 
-function guardFamily<Methods extends object>(family: Family, methods: Methods, context: Guard): Methods {
+function guardFamily<Methods extends object>(family: Family, methods: Methods, context: GuardContext): Methods {
 	// The result contains only the methods that have a rule, even if the object has others.
 	const named = methods as Readonly<Record<string, AnyMethod | undefined>>;
 	const guarded = Object.entries(rules[family] as unknown as Readonly<Record<string, AnyRule>>).flatMap(
@@ -115,28 +115,28 @@ function guardFamily<Methods extends object>(family: Family, methods: Methods, c
 	return Object.fromEntries(guarded) as Methods;
 }
 
-interface Guarded {
+interface GuardedMethod {
 	readonly family: Family;
 	readonly name: string;
 	readonly method: AnyMethod;
 	readonly rule: AnyRule;
 }
 
-function guardMethod({ family, name, method, rule }: Guarded, { permissions, deps }: Guard): AnyMethod {
+function guardMethod({ family, name, method, rule }: GuardedMethod, { permissions, deps }: GuardContext): AnyMethod {
 	const { open, finds } = rule;
 	if (open !== undefined) return method;
-	if (finds !== undefined) return (...asked) => finds(deps, method, ...asked);
+	if (finds !== undefined) return (...args) => finds(deps, method, ...args);
 
-	const requesterOf = (token: string): MaybeLater<Requester> =>
+	const resolveRequester = (token: string): MaybePromise<Requester> =>
 		andThen(permissions.permissionsOf(token), (found) => new Requester(found, token !== "", deps));
-	if (name === "serviceNow") return immediately(method, rule, requesterOf);
+	if (name === "serviceNow") return guardSyncRead(method, rule, resolveRequester);
 
 	if (!isRead(family, name)) {
-		return async (...asked) => {
-			const by = await requesterOf(tokenOf(asked));
+		return async (...args) => {
+			const requester = await resolveRequester(requestToken(args));
 			// User events have no author, and on client agents their guard cannot look up token names.
-			const hasAuthor = kindOf(family, name) !== undefined;
-			return apply(method, rule, by, hasAuthor ? signed(asked, by) : asked);
+			const hasAuthor = findMethodKind(family, name) !== undefined;
+			return applyRule(method, rule, requester, hasAuthor ? withAuthor(args, requester) : args);
 		};
 	}
 
@@ -150,32 +150,32 @@ function guardMethod({ family, name, method, rule }: Guarded, { permissions, dep
  * server's state.
  */
 function withoutWrites<Own extends Endpoints>(own: Own): Own {
-	const refuse = async () => {
+	const rejectWrite = async () => {
 		throw new DiscoError("DRY_RUN", "this is a dry run: nothing was written");
 	};
 
-	const reading = wrapMethods(own, (method, kind) => {
-		const reads = (asked: readonly unknown[]) =>
-			kind === "read" || (kind === "transaction" && isReadOnlyTxn(asked[0] as readonly TxnOperation[]));
-		return (...asked) =>
-			reads(asked)
-				? method(...asked.slice(0, -1), { ...(asked.at(-1) as ReadOptions), consistency: "stale", minIndex: 0 })
-				: refuse();
+	const readOnly = wrapMethods(own, (method, kind) => {
+		const isReadCall = (args: readonly unknown[]) =>
+			kind === "read" || (kind === "transaction" && isReadOnlyTxn(args[0] as readonly TxnOperation[]));
+		return (...args) =>
+			isReadCall(args)
+				? method(...args.slice(0, -1), { ...(args.at(-1) as ReadOptions), consistency: "stale", minIndex: 0 })
+				: rejectWrite();
 	});
 
 	// `event.fire` and `operator.keyring` are not routed, so `wrapMethods` has not wrapped them.
-	const { event, operator, consumers } = reading;
+	const { event, operator, consumers } = readOnly;
 	const change = own.kv.change?.bind(own.kv);
 	const dry = { isDry: true, consistency: "stale" } as const;
-	const planned: KvEndpoints["change"] = (asked, options) => change?.(asked, { ...options, ...dry }) ?? refuse();
+	const planChange: KvEndpoints["change"] = (args, options) => change?.(args, { ...options, ...dry }) ?? rejectWrite();
 
 	return {
-		...reading,
+		...readOnly,
 		// The keys that a change touches are known only once it has been planned.
-		...(change === undefined ? {} : { kv: { ...reading.kv, change: planned } }),
+		...(change === undefined ? {} : { kv: { ...readOnly.kv, change: planChange } }),
 		...(consumers === undefined ? {} : { consumers: withoutBalancerEffects(consumers) }),
-		...(event === undefined ? {} : { event: { ...event, fire: refuse } }),
-		...(operator === undefined ? {} : { operator: { ...operator, keyring: refuse } }),
+		...(event === undefined ? {} : { event: { ...event, fire: rejectWrite } }),
+		...(operator === undefined ? {} : { operator: { ...operator, keyring: rejectWrite } }),
 	};
 }
 
@@ -189,30 +189,30 @@ function withoutBalancerEffects(own: NonNullable<Endpoints["consumers"]>): typeo
 }
 
 /** Returns a write's arguments with the name of the requester's token added to the options as the author. */
-function signed(asked: readonly unknown[], by: Requester): unknown[] {
-	const options = asked.at(-1) as WriteOptions;
-	if (!by.hasToken) return [...asked];
-	return [...asked.slice(0, -1), { ...options, author: { name: by.name, isVerified: true } }];
+function withAuthor(args: readonly unknown[], requester: Requester): unknown[] {
+	const options = args.at(-1) as WriteOptions;
+	if (!requester.hasToken) return [...args];
+	return [...args.slice(0, -1), { ...options, author: { name: requester.name, isVerified: true } }];
 }
 
 /** Returns whether the method is a read, which can safely be retried after its token's permissions change. */
 function isRead(family: Family, name: string): boolean {
-	return family === "event" ? name === "list" : kindOf(family, name) === "read";
+	return family === "event" ? name === "list" : findMethodKind(family, name) === "read";
 }
 
 /**
  * Guards a method that returns undefined if it has no immediate result. The caller then falls back to another method,
  * which reports errors.
  */
-function immediately(
+function guardSyncRead(
 	method: AnyMethod,
 	rule: AnyRule,
-	requesterOf: (token: string) => MaybeLater<Requester>,
+	resolveRequester: (token: string) => MaybePromise<Requester>,
 ): AnyMethod {
-	return (...asked) => {
+	return (...args) => {
 		try {
-			const by = requesterOf(tokenOf(asked));
-			return by instanceof Promise ? undefined : apply(method, rule, by, asked);
+			const requester = resolveRequester(requestToken(args));
+			return requester instanceof Promise ? undefined : applyRule(method, rule, requester, args);
 		} catch (error) {
 			if (error instanceof DiscoError) return undefined;
 			throw error;

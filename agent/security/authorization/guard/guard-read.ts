@@ -1,7 +1,7 @@
 import { errorCode } from "../../../../lib/errors.ts";
 import { type AnyMethod, CallEnd, type ReadOptions } from "../../../endpoints/index.ts";
 import type { TokenPermissions } from "../../policy/index.ts";
-import { type AnyRule, apply, type Permissions, tokenOf } from "./any-rule.ts";
+import { type AnyRule, applyRule, type Permissions, requestToken } from "./any-rule.ts";
 import { Requester, type RuleDependencies } from "./requester.ts";
 
 interface ReadDependencies {
@@ -20,30 +20,30 @@ interface ReadDependencies {
 export function guardRead(read: ReadDependencies): AnyMethod {
 	const { method, rule, permissions, deps } = read;
 	const { needs, shows, runs } = rule;
-	const carefully: AnyMethod = (...asked) => readCarefully(read, asked);
+	const slowPath: AnyMethod = (...args) => readWithRecheck(read, args);
 	const isCurrent = permissions.isCurrent?.bind(permissions);
-	if (runs !== undefined || isCurrent === undefined) return carefully;
+	if (runs !== undefined || isCurrent === undefined) return slowPath;
 
 	// Fast path: most reads do not block, and their permissions do not change while they run. `readWithRecheck` would
 	// double the guard's overhead for them.
-	return (...asked) => {
-		const { token, minIndex } = asked[asked.length - 1] as ReadOptions;
-		if (minIndex > 0) return carefully(...asked);
+	return (...args) => {
+		const { token, minIndex } = args[args.length - 1] as ReadOptions;
+		if (minIndex > 0) return slowPath(...args);
 
 		try {
 			const found = permissions.permissionsOf(token);
-			if (found instanceof Promise) return found.then(() => carefully(...asked));
+			if (found instanceof Promise) return found.then(() => slowPath(...args));
 
-			const by = new Requester(found, token !== "", deps);
-			needs?.(by, ...asked);
-			return (method(...asked) as Promise<unknown>).then((result) => {
-				if (!isCurrent(found)) return carefully(...asked);
+			const requester = new Requester(found, token !== "", deps);
+			needs?.(requester, ...args);
+			return (method(...args) as Promise<unknown>).then((result) => {
+				if (!isCurrent(found)) return slowPath(...args);
 
-				const shown = shows === undefined ? result : shows(by, result, ...asked);
+				const filtered = shows === undefined ? result : shows(requester, result, ...args);
 				// A long list is filtered in time slices, and the permissions can change between slices.
-				return shown instanceof Promise
-					? shown.then((value: unknown) => (isCurrent(found) ? value : carefully(...asked)))
-					: shown;
+				return filtered instanceof Promise
+					? filtered.then((value: unknown) => (isCurrent(found) ? value : slowPath(...args)))
+					: filtered;
 			});
 		} catch (error) {
 			return Promise.reject(error as Error);
@@ -52,35 +52,35 @@ export function guardRead(read: ReadDependencies): AnyMethod {
 }
 
 /** Repeats a read until it completes without a change to the token's permissions. */
-async function readCarefully({ method, rule, permissions, deps, withoutWait }: ReadDependencies, asked: unknown[]) {
-	const token = tokenOf(asked);
+async function readWithRecheck({ method, rule, permissions, deps, withoutWait }: ReadDependencies, args: unknown[]) {
+	const token = requestToken(args);
 	let found = await permissions.permissionsOf(token);
 
-	for (let last = asked; ; last = [...asked.slice(0, -1), { ...(asked.at(-1) as object), ...withoutWait }]) {
-		const by = new Requester(found, token !== "", deps);
-		const result = await askUntilChanged((now) => apply(method, rule, by, now), {
+	for (let attemptArgs = args; ; attemptArgs = [...args.slice(0, -1), { ...(args.at(-1) as object), ...withoutWait }]) {
+		const requester = new Requester(found, token !== "", deps);
+		const result = await callUntilChanged((callArgs) => applyRule(method, rule, requester, callArgs), {
 			permissions,
 			token,
 			found,
-			args: last,
+			args: attemptArgs,
 		});
 		if (result !== permissionsChanged) {
 			// Without `isCurrent`, assume that permissions change only during the first call, which is the one that may
 			// block.
-			const isRetry = last !== asked;
+			const isRetry = attemptArgs !== args;
 			const isUpToDate = permissions.isCurrent === undefined ? isRetry : permissions.isCurrent(found);
 			if (isUpToDate) return result;
 		}
 
-		const present = await permissions.permissionsOf(token);
-		if (result !== permissionsChanged && present.permissions === found.permissions) return result;
-		found = present;
+		const current = await permissions.permissionsOf(token);
+		if (result !== permissionsChanged && current.permissions === found.permissions) return result;
+		found = current;
 	}
 }
 
 const permissionsChanged = Symbol("permissions changed");
 
-interface Asking {
+interface PendingRead {
 	readonly permissions: Permissions;
 	readonly token: string;
 	readonly found: TokenPermissions;
@@ -91,26 +91,26 @@ interface Asking {
  * Calls `call`. If it blocks and the token's permissions change in the meantime, aborts the wait and returns
  * `permissionsChanged`.
  */
-function askUntilChanged(ask: (args: unknown[]) => unknown, { permissions, token, found, args }: Asking): unknown {
+function callUntilChanged(call: (args: unknown[]) => unknown, { permissions, token, found, args }: PendingRead): unknown {
 	const { minIndex = 0 } = args.at(-1) as Partial<ReadOptions>;
 	const whenChanged = permissions.whenChanged?.bind(permissions);
 	return minIndex === 0 || whenChanged === undefined
-		? ask(args)
-		: waitUntilChanged(ask, args, (onChange) => whenChanged(token, found, onChange));
+		? call(args)
+		: waitUntilChanged(call, args, (onChange) => whenChanged(token, found, onChange));
 }
 
 async function waitUntilChanged(
-	ask: (asked: unknown[]) => unknown,
-	asked: unknown[],
+	call: (args: unknown[]) => unknown,
+	args: unknown[],
 	whenChanged: (onChange: () => void) => () => void,
 ): Promise<unknown> {
-	const options = asked.at(-1) as ReadOptions;
+	const options = args.at(-1) as ReadOptions;
 	const { signal } = options;
 	const end = new CallEnd();
 	const abort = () => end.abort();
 
 	let hasChanged = false;
-	const forget = whenChanged(() => {
+	const unsubscribe = whenChanged(() => {
 		hasChanged = true;
 		abort();
 	});
@@ -118,12 +118,12 @@ async function waitUntilChanged(
 	if (signal?.aborted === true) abort();
 
 	try {
-		return await ask([...asked.slice(0, -1), { ...options, signal: end }]);
+		return await call([...args.slice(0, -1), { ...options, signal: end }]);
 	} catch (error) {
 		if (hasChanged && errorCode(error) === "WAIT_ABORTED" && signal?.aborted !== true) return permissionsChanged;
 		throw error;
 	} finally {
-		forget();
+		unsubscribe();
 		signal?.removeEventListener("abort", abort);
 	}
 }

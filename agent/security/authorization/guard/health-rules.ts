@@ -2,29 +2,29 @@ import type { ReadOptions, Result } from "../../../endpoints/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
 import type { Requester } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { mayReadCheck, mayReadInstance, shownList } from "./shown.ts";
+import { mayReadCheck, mayReadInstance, filterReadable } from "./shown.ts";
 
 export const healthRules: FamilyRules<"health"> = {
-	node: { shows: checks },
-	checks: { shows: checks },
-	state: { shows: checks },
-	service: { shows: instances },
-	serviceNow: { shows: (by, result, name, options) => result && nowOnly(instances(by, result, name, options)) },
+	node: { shows: filterChecks },
+	checks: { shows: filterChecks },
+	state: { shows: filterChecks },
+	service: { shows: filterInstances },
+	serviceNow: { shows: (requester, result, name, options) => result && unlessPending(filterInstances(requester, result, name, options)) },
 	byAddress: {
-		shows: (by, result, _address, { filter: expression }) =>
-			shownList(by, result, mayReadInstance(by), { expression, compile: by.deps.filters.catalogService }),
+		shows: (requester, result, _address, { filter: expression }) =>
+			filterReadable(requester, result, mayReadInstance(requester), { expression, compile: requester.deps.filters.catalogService }),
 	},
 };
 
-function checks(by: Requester, result: Result<readonly CheckRecord[]>, _name: string, options: ReadOptions) {
-	return shownList(by, result, mayReadCheck(by), { expression: options.filter, compile: by.deps.filters.check });
+function filterChecks(requester: Requester, result: Result<readonly CheckRecord[]>, _name: string, options: ReadOptions) {
+	return filterReadable(requester, result, mayReadCheck(requester), { expression: options.filter, compile: requester.deps.filters.check });
 }
 
-function instances(by: Requester, result: Result<readonly InstanceRecord[]>, _name: string, options: ReadOptions) {
-	return shownList(by, result, mayReadInstance(by), { expression: options.filter, compile: by.deps.filters.instance });
+function filterInstances(requester: Requester, result: Result<readonly InstanceRecord[]>, _name: string, options: ReadOptions) {
+	return filterReadable(requester, result, mayReadInstance(requester), { expression: options.filter, compile: requester.deps.filters.instance });
 }
 
 /** Returns undefined if the result is not ready yet, so that the caller falls back to the asynchronous method. */
-function nowOnly<Value>(value: Value | Promise<Value>): Value | undefined {
+function unlessPending<Value>(value: Value | Promise<Value>): Value | undefined {
 	return value instanceof Promise ? undefined : value;
 }

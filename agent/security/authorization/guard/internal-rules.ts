@@ -1,5 +1,5 @@
 import type { BriefNodeSummary } from "../../../../lib/api/index.ts";
-import { andThen, inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { andThen, inSlices, type MaybePromise } from "../../../../lib/async/in-slices.ts";
 import { forEachInSteps, someInSteps } from "../../../../lib/async/steps.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import { nodeDigests, type ServiceDigest, serviceDigests } from "../../../endpoints/index.ts";
@@ -7,20 +7,20 @@ import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
 import { nodeRead, operatorRead, type Requester, serviceRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 import { mayReadCheck, mayReadInstance, withView } from "./shown.ts";
-import { listView, type View, viewOf } from "./views.ts";
+import { listView, type View, cachedView } from "./views.ts";
 
 export const internalRules: FamilyRules<"internal"> = {
 	serviceDump: {
-		shows: (by, result, { filter = "" }) =>
+		shows: (requester, result, { filter = "" }) =>
 			andThen(
-				viewOf(result.value, by.permissions, () => readableServices(by, result.value)),
+				cachedView(result.value, requester.permissions, () => readableServices(requester, result.value)),
 				(view) =>
-					withView(by, result, view, () => {
+					withView(requester, result, view, () => {
 						if (filter === "") return true;
-						const passes = by.deps.filters.instance(filter);
-						const mayRead = mayReadInstance(by);
+						const matchesFilter = requester.deps.filters.instance(filter);
+						const mayRead = mayReadInstance(requester);
 						return inSlices(
-							someInSteps(instancesOf(result.value), (each) => !mayRead(each) && passes(each)),
+							someInSteps(allInstances(result.value), (each) => !mayRead(each) && matchesFilter(each)),
 							nodeClock,
 						);
 					}),
@@ -28,42 +28,42 @@ export const internalRules: FamilyRules<"internal"> = {
 	},
 
 	serviceChanges: {
-		shows: (by, result) => {
+		shows: (requester, result) => {
 			const changes = result.value;
 			if (changes === undefined) return result;
 			return andThen(
-				listView(changes.Services, by.permissions, ({ Service }) => by.may(serviceRead, Service)),
-				({ value, isPartial }) => withView(by, result, { value: { ...changes, Services: value }, isPartial }),
+				listView(changes.Services, requester.permissions, ({ Service }) => requester.may(serviceRead, Service)),
+				({ value, isPartial }) => withView(requester, result, { value: { ...changes, Services: value }, isPartial }),
 			);
 		},
 	},
 
 	serviceSummaries: {
-		shows: (by, result) =>
+		shows: (requester, result) =>
 			andThen(
-				viewOf(result.value, by.permissions, () => readableSummaries(by, result.value)),
-				(view) => withView(by, result, view),
+				cachedView(result.value, requester.permissions, () => readableSummaries(requester, result.value)),
+				(view) => withView(requester, result, view),
 			),
 	},
 
 	nodeSummaries: {
-		shows: (by, result) =>
+		shows: (requester, result) =>
 			andThen(
-				viewOf(result.value, by.permissions, () => readableNodeSummaries(by, result.value)),
-				(view) => withView(by, result, view),
+				cachedView(result.value, requester.permissions, () => readableNodeSummaries(requester, result.value)),
+				(view) => withView(requester, result, view),
 			),
 	},
 
 	nodeDump: {
-		shows: (by, result, { filter = "" }) =>
+		shows: (requester, result, { filter = "" }) =>
 			andThen(
-				viewOf(result.value, by.permissions, () => readableNodes(by, result.value)),
+				cachedView(result.value, requester.permissions, () => readableNodes(requester, result.value)),
 				(view) =>
-					withView(by, result, view, () => {
+					withView(requester, result, view, () => {
 						if (filter === "") return true;
-						const passes = by.deps.filters.nodeInfo(filter);
+						const matchesFilter = requester.deps.filters.nodeInfo(filter);
 						return inSlices(
-							someInSteps(result.value, (info) => readableInfo(by, info).isPartial && passes(info)),
+							someInSteps(result.value, (info) => readableInfo(requester, info).isPartial && matchesFilter(info)),
 							nodeClock,
 						);
 					}),
@@ -71,28 +71,28 @@ export const internalRules: FamilyRules<"internal"> = {
 	},
 
 	nodeInfo: {
-		shows: (by, result) => {
+		shows: (requester, result) => {
 			if (result.value === undefined) return result;
-			const { value, isPartial } = readableInfo(by, result.value);
-			return withView<NodeInfoRecord | undefined>(by, result, {
-				value: value === hidden ? undefined : value,
+			const { value, isPartial } = readableInfo(requester, result.value);
+			return withView<NodeInfoRecord | undefined>(requester, result, {
+				value: value === hiddenNode ? undefined : value,
 				isPartial,
 			});
 		},
 	},
 
-	catalogOverview: { needs: (by) => by.require(operatorRead) },
+	catalogOverview: { needs: (requester) => requester.require(operatorRead) },
 };
 
 /** Recomputes the summaries from only those instances that the requester may read. */
 function readableSummaries(
-	by: Requester,
+	requester: Requester,
 	summaries: readonly ServiceDigest[],
-): MaybeLater<View<readonly ServiceDigest[]>> {
-	const changedMs = changedMsIn(summaries, ({ Name }) => Name);
+): MaybePromise<View<readonly ServiceDigest[]>> {
+	const changedMs = changeTimeLookup(summaries, ({ Name }) => Name);
 	const services = summaries.flatMap((summary) => [serviceDigests.sourceOf(summary) ?? []]);
 
-	return andThen(readableServices(by, services), ({ value, isPartial }) =>
+	return andThen(readableServices(requester, services), ({ value, isPartial }) =>
 		isPartial
 			? andThen(
 					serviceDigests.all(value, ([first]) => changedMs(first?.service.service ?? "")),
@@ -103,7 +103,7 @@ function readableSummaries(
 }
 
 /** Returns a function that looks up the time of the last change by name, in the unfiltered summaries. */
-function changedMsIn<Summary extends { readonly ChangedAt?: string }>(
+function changeTimeLookup<Summary extends { readonly ChangedAt?: string }>(
 	summaries: readonly Summary[],
 	nameOf: (summary: Summary) => string,
 ): (name: string) => number | undefined {
@@ -115,13 +115,13 @@ function changedMsIn<Summary extends { readonly ChangedAt?: string }>(
 }
 
 function readableNodeSummaries(
-	by: Requester,
+	requester: Requester,
 	summaries: readonly BriefNodeSummary[],
-): MaybeLater<View<readonly BriefNodeSummary[]>> {
-	const changedMs = changedMsIn(summaries, ({ Node }) => Node);
+): MaybePromise<View<readonly BriefNodeSummary[]>> {
+	const changedMs = changeTimeLookup(summaries, ({ Node }) => Node);
 	const nodes = summaries.flatMap((summary) => nodeDigests.sourceOf(summary) ?? []);
 
-	return andThen(readableNodes(by, nodes), ({ value, isPartial }) =>
+	return andThen(readableNodes(requester, nodes), ({ value, isPartial }) =>
 		isPartial
 			? andThen(
 					nodeDigests.all(value, ({ node }) => changedMs(node.node)),
@@ -133,26 +133,26 @@ function readableNodeSummaries(
 
 type Services = readonly (readonly InstanceRecord[])[];
 
-function* instancesOf(services: Services): Generator<InstanceRecord> {
+function* allInstances(services: Services): Generator<InstanceRecord> {
 	for (const instances of services) yield* instances;
 }
 
 /** Removes the instances that the requester may not read, and the services that are then empty. */
-function readableServices(by: Requester, services: Services): MaybeLater<View<Services>> {
-	const mayRead = mayReadInstance(by);
+function readableServices(requester: Requester, services: Services): MaybePromise<View<Services>> {
+	const mayRead = mayReadInstance(requester);
 	const readable: (readonly InstanceRecord[])[] = [];
 	// Views of long lists are built in time slices, so they may be promises.
-	const later: Promise<void>[] = [];
+	const pending: Promise<void>[] = [];
 	let isPartial = false;
 
 	const visited = inSlices(
 		forEachInSteps(services, (service) => {
 			const at = readable.push([]) - 1;
-			const made = andThen(listView(service, by.permissions, mayRead), (view) => {
+			const stored = andThen(listView(service, requester.permissions, mayRead), (view) => {
 				readable[at] = view.value;
 				isPartial ||= view.isPartial;
 			});
-			if (made instanceof Promise) later.push(made);
+			if (stored instanceof Promise) pending.push(stored);
 		}),
 		nodeClock,
 	);
@@ -161,18 +161,18 @@ function readableServices(by: Requester, services: Services): MaybeLater<View<Se
 		isPartial
 			? { value: Object.freeze(readable.filter(({ length }) => length > 0)), isPartial }
 			: { value: services, isPartial };
-	return andThen(visited, () => (later.length === 0 ? result() : Promise.all(later).then(result)));
+	return andThen(visited, () => (pending.length === 0 ? result() : Promise.all(pending).then(result)));
 }
 
-function readableNodes(by: Requester, nodes: readonly NodeInfoRecord[]): MaybeLater<View<readonly NodeInfoRecord[]>> {
+function readableNodes(requester: Requester, nodes: readonly NodeInfoRecord[]): MaybePromise<View<readonly NodeInfoRecord[]>> {
 	const readable: NodeInfoRecord[] = [];
 	let isPartial = false;
 
 	const visited = inSlices(
 		forEachInSteps(nodes, (info) => {
-			const view = readableInfo(by, info);
+			const view = readableInfo(requester, info);
 			isPartial ||= view.isPartial;
-			if (view.value !== hidden) readable.push(view.value);
+			if (view.value !== hiddenNode) readable.push(view.value);
 		}),
 		nodeClock,
 	);
@@ -183,7 +183,7 @@ function readableNodes(by: Requester, nodes: readonly NodeInfoRecord[]): MaybeLa
 }
 
 /** Placeholder for a node that the requester may not read. It is an object because only objects can be cached. */
-const hidden = { services: [], checks: [] } as unknown as NodeInfoRecord;
+const hiddenNode = { services: [], checks: [] } as unknown as NodeInfoRecord;
 
 const infoViews = new WeakMap<NodeInfoRecord, WeakMap<Requester["permissions"], View<NodeInfoRecord>>>();
 
@@ -191,22 +191,22 @@ const infoViews = new WeakMap<NodeInfoRecord, WeakMap<Requester["permissions"], 
  * Returns a node with only its readable services and checks, or `hiddenNode`. The result is cached until the node
  * changes.
  */
-function readableInfo(by: Requester, info: NodeInfoRecord): View<NodeInfoRecord> {
+function readableInfo(requester: Requester, info: NodeInfoRecord): View<NodeInfoRecord> {
 	const byPermissions = infoViews.get(info) ?? new WeakMap<Requester["permissions"], View<NodeInfoRecord>>();
 	infoViews.set(info, byPermissions);
 
-	let view = byPermissions.get(by.permissions);
+	let view = byPermissions.get(requester.permissions);
 	if (view === undefined) {
-		view = makeInfoView(by, info);
-		byPermissions.set(by.permissions, view);
+		view = makeInfoView(requester, info);
+		byPermissions.set(requester.permissions, view);
 	}
 	return view;
 }
 
-function makeInfoView(by: Requester, info: NodeInfoRecord): View<NodeInfoRecord> {
-	if (!by.may(nodeRead, info.node.node)) return { value: hidden, isPartial: true };
-	const services = info.services.filter(({ service }) => by.may(serviceRead, service));
-	const checks = info.checks.filter(mayReadCheck(by));
+function makeInfoView(requester: Requester, info: NodeInfoRecord): View<NodeInfoRecord> {
+	if (!requester.may(nodeRead, info.node.node)) return { value: hiddenNode, isPartial: true };
+	const services = info.services.filter(({ service }) => requester.may(serviceRead, service));
+	const checks = info.checks.filter(mayReadCheck(requester));
 	if (services.length === info.services.length && checks.length === info.checks.length) {
 		return { value: info, isPartial: false };
 	}

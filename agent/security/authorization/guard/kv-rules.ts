@@ -1,90 +1,90 @@
-import { andThen, inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { andThen, inSlices, type MaybePromise } from "../../../../lib/async/in-slices.ts";
 import { forEachInSteps } from "../../../../lib/async/steps.ts";
 import { BoundedMap } from "../../../../lib/collections/bounded-map.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import type { KvRecord, KvWrite } from "../../../state/index.ts";
 import { keyList, keyRead, keyWrite, operatorWrite, type Requester } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { shownList, withView } from "./shown.ts";
+import { filterReadable, withView } from "./shown.ts";
 import { listView } from "./views.ts";
 
 export const kvRules: FamilyRules<"kv"> = {
-	write: { needs: (by, write) => requireWrite(by, write) },
-	get: { needs: (by, key) => by.require(keyRead, key) },
+	write: { needs: (requester, write) => requireWrite(requester, write) },
+	get: { needs: (requester, key) => requester.require(keyRead, key) },
 	list: {
 		needs: requireList,
-		shows: (by, result) => shownList(by, result, (record: KvRecord) => by.may(keyRead, record.key)),
+		shows: (requester, result) => filterReadable(requester, result, (record: KvRecord) => requester.may(keyRead, record.key)),
 	},
 	keys: {
 		// Permissions apply to full key names, so the names are truncated only after filtering.
-		runs: async (by, keys, prefix, separator, options) => {
-			requireList(by, prefix);
+		runs: async (requester, keys, prefix, separator, options) => {
+			requireList(requester, prefix);
 			const whole = await keys(prefix, "", options);
-			const view = await listView(whole.value, by.permissions, (key) => by.may(keyRead, key));
-			const value = await cutNames(view.value, prefix, separator);
-			return view.isPartial ? withView(by, whole, { value, isPartial: true }) : { ...whole, value };
+			const view = await listView(whole.value, requester.permissions, (key) => requester.may(keyRead, key));
+			const value = await truncateNames(view.value, prefix, separator);
+			return view.isPartial ? withView(requester, whole, { value, isPartial: true }) : { ...whole, value };
 		},
 	},
 	page: {
-		runs: async (by, page, question, options) => {
-			requireList(by, question.prefix);
+		runs: async (requester, page, query, options) => {
+			requireList(requester, query.prefix);
 			let isPartial = false;
 
 			const readable = (records: readonly KvRecord[]) =>
 				andThen(
-					listView(records, by.permissions, ({ key }) => by.may(keyRead, key)),
+					listView(records, requester.permissions, ({ key }) => requester.may(keyRead, key)),
 					(view) => {
 						isPartial = view.isPartial;
 						return view.value;
 					},
 				);
 
-			const result = await page(question, { ...options, readable });
-			return withView(by, result, { value: result.value, isPartial });
+			const result = await page(query, { ...options, readable });
+			return withView(requester, result, { value: result.value, isPartial });
 		},
 	},
 	change: {
-		runs: (by, change, given, options) =>
+		runs: (requester, change, given, options) =>
 			change(given, {
 				...options,
 				permissions: {
-					mayRead: (key) => by.may(keyRead, key),
-					requireWrite: (key) => by.require(keyWrite, key),
-					requireTree: (prefix) => by.requireTree(prefix),
+					mayRead: (key) => requester.may(keyRead, key),
+					requireWrite: (key) => requester.require(keyWrite, key),
+					requireTree: (prefix) => requester.requireTree(prefix),
 				},
 			}),
 	},
-	history: { needs: (by, key) => by.require(keyRead, key) },
-	keepHistory: { needs: (by) => by.require(operatorWrite) },
+	history: { needs: (requester, key) => requester.require(keyRead, key) },
+	keepHistory: { needs: (requester) => requester.require(operatorWrite) },
 };
 
-function requireWrite(by: Requester, write: KvWrite): void {
-	if (write.operation === "delete-tree") by.requireTree(write.prefix);
-	else by.require(keyWrite, write.key);
+function requireWrite(requester: Requester, write: KvWrite): void {
+	if (write.operation === "delete-tree") requester.requireTree(write.prefix);
+	else requester.require(keyWrite, write.key);
 }
 
-function requireList(by: Requester, prefix: string): void {
-	if (by.deps.keyListPolicy) by.require(keyList, prefix);
+function requireList(requester: Requester, prefix: string): void {
+	if (requester.deps.keyListPolicy) requester.require(keyList, prefix);
 }
 
-const cut = new WeakMap<readonly string[], BoundedMap<string, MaybeLater<readonly string[]>>>();
+const truncationCache = new WeakMap<readonly string[], BoundedMap<string, MaybePromise<readonly string[]>>>();
 /** Maximum number of prefix and separator combinations that are cached for one list. */
-const questionsMax = 64;
+const truncationsMax = 64;
 
 /** Truncates each name after the first separator that follows the prefix, and removes the resulting duplicates. */
-function cutNames(names: readonly string[], prefix: string, separator: string): MaybeLater<readonly string[]> {
+function truncateNames(names: readonly string[], prefix: string, separator: string): MaybePromise<readonly string[]> {
 	if (separator === "" || names.length === 0) return names;
 
-	const cache = cut.get(names) ?? new BoundedMap({ entriesMax: questionsMax });
-	cut.set(names, cache);
+	const cache = truncationCache.get(names) ?? new BoundedMap({ entriesMax: truncationsMax });
+	truncationCache.set(names, cache);
 
 	const cacheKey = `${prefix.length} ${separator}`;
-	const made = cache.peek(cacheKey) ?? cutAll(names, prefix.length, separator);
-	if (!cache.has(cacheKey)) cache.set(cacheKey, made);
-	return made;
+	const truncated = cache.peek(cacheKey) ?? truncateAll(names, prefix.length, separator);
+	if (!cache.has(cacheKey)) cache.set(cacheKey, truncated);
+	return truncated;
 }
 
-function cutAll(names: readonly string[], from: number, separator: string): MaybeLater<readonly string[]> {
+function truncateAll(names: readonly string[], from: number, separator: string): MaybePromise<readonly string[]> {
 	const found: string[] = [];
 	const visited = inSlices(
 		forEachInSteps(names, (key) => {

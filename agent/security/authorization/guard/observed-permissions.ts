@@ -1,6 +1,6 @@
-import { andThen, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { andThen, type MaybePromise } from "../../../../lib/async/in-slices.ts";
 import { errorCode } from "../../../../lib/errors.ts";
-import { observer, type UseLog } from "../../policy/index.ts";
+import { createPermissionsObserver, type UseLog } from "../../policy/index.ts";
 import type { FoundPermissions, ServerPermissions } from "./found-permissions.ts";
 
 /**
@@ -12,7 +12,7 @@ export function observeServerPermissions(
 	uses: UseLog,
 	countsOnly = false,
 ): ServerPermissions {
-	const observe = observer(uses, countsOnly);
+	const observe = createPermissionsObserver(uses, countsOnly);
 	const originals = new WeakMap<FoundPermissions, FoundPermissions>();
 	const originalOf = (found: FoundPermissions) => originals.get(found) ?? found;
 
@@ -36,9 +36,9 @@ export function observeServerPermissions(
 
 /** Returns a token's permissions, or the anonymous token's if the token is unknown. */
 export function orAnonymous<Found>(
-	source: { readonly permissionsOf: (secret: string) => MaybeLater<Found> },
+	source: { readonly permissionsOf: (secret: string) => MaybePromise<Found> },
 	secret: string,
-): MaybeLater<Found> {
+): MaybePromise<Found> {
 	const anonymous = (error: unknown) => {
 		if (errorCode(error) !== "ACL_NOT_FOUND") throw error;
 		return source.permissionsOf("");

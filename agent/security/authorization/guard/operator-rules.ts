@@ -13,41 +13,41 @@ import {
 } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 
-const reads = { needs: (by: Requester) => by.require(operatorRead) };
-const writes = { needs: (by: Requester) => by.require(operatorWrite) };
+const reads = { needs: (requester: Requester) => requester.require(operatorRead) };
+const writes = { needs: (requester: Requester) => requester.require(operatorWrite) };
 /** A snapshot contains every secret, and restoring one replaces all tokens. */
-const everything = { needs: (by: Requester) => by.require(aclWrite) };
+const everything = { needs: (requester: Requester) => requester.require(aclWrite) };
 
 /**
  * Returns whether the token belongs to a machine in a secure cluster and may read nodes. `disco status` must work with
  * such a token.
  */
-export function isOfMachine(by: Requester): boolean {
-	const admissions = by.deps.state.enrollment.admissions();
+export function isMachineToken(requester: Requester): boolean {
+	const admissions = requester.deps.state.enrollment.admissions();
 	return (
-		admissions.some(({ accessorIds, isRemoved }) => !isRemoved && accessorIds.includes(by.accessorId)) &&
-		by.may(nodeRead, "")
+		admissions.some(({ accessorIds, isRemoved }) => !isRemoved && accessorIds.includes(requester.accessorId)) &&
+		requester.may(nodeRead, "")
 	);
 }
 
 const readsServers = {
-	needs(by: Requester) {
-		if (!isOfMachine(by)) by.require(operatorRead);
+	needs(requester: Requester) {
+		if (!isMachineToken(requester)) requester.require(operatorRead);
 	},
 };
 
 /** Removes the services that the requester may not read from the list of lost servers. */
-function withReadableServices(by: Requester, health: AutopilotHealth): AutopilotHealth {
+function withReadableServices(requester: Requester, health: AutopilotHealth): AutopilotHealth {
 	if (health.lostServers === undefined) return health;
 	const lostServers = health.lostServers.map((lost) => ({
 		...lost,
-		services: lost.services.filter((name) => by.may(serviceRead, name)),
+		services: lost.services.filter((name) => requester.may(serviceRead, name)),
 	}));
 	return { ...health, lostServers };
 }
 
 export const operatorRules: FamilyRules<"operator"> = {
-	keyring: { needs: (by, { operation }) => by.require(operation === "list-keys" ? keyringRead : keyringWrite) },
+	keyring: { needs: (requester, { operation }) => requester.require(operation === "list-keys" ? keyringRead : keyringWrite) },
 	raftConfiguration: readsServers,
 	removePeer: writes,
 	transferLeadership: writes,
@@ -66,6 +66,6 @@ export const statusRules: FamilyRules<"status"> = {
 
 export const caRules: FamilyRules<"authority"> = {
 	roots: { open: "CA certificates are public" },
-	signService: { needs: (by, { service }) => by.require(serviceWrite, service) },
-	signAgent: { needs: (by, { node }) => by.require(nodeWrite, node) },
+	signService: { needs: (requester, { service }) => requester.require(serviceWrite, service) },
+	signAgent: { needs: (requester, { node }) => requester.require(nodeWrite, node) },
 };

@@ -7,14 +7,14 @@ import { anonymousToken } from "../../policy/index.ts";
 import { aclWrite, queryRead, queryWrite, Requester, type RuleDependencies } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 import { mayReadInstance, withView } from "./shown.ts";
-import { type View, viewOf } from "./views.ts";
+import { type View, cachedView } from "./views.ts";
 
 export const queryRules: FamilyRules<"query"> = {
 	create: {
-		needs: (by, query) => {
-			requireName(by, query);
+		needs: (requester, query) => {
+			requireName(requester, query);
 			// Otherwise, anyone could fill up the state. Consul requires no permission here.
-			if (!isNamed(query) && by.accessorId === anonymousToken.accessorId && !by.may(aclWrite, "")) {
+			if (!isNamed(query) && requester.accessorId === anonymousToken.accessorId && !requester.may(aclWrite, "")) {
 				throw new DiscoError(
 					"PERMISSION_DENIED",
 					"Permission denied: creating a prepared query without a name requires a token",
@@ -23,32 +23,32 @@ export const queryRules: FamilyRules<"query"> = {
 		},
 	},
 	update: {
-		needs: (by, query) => {
-			requireName(by, query);
-			requirePresent(by, query.id);
+		needs: (requester, query) => {
+			requireName(requester, query);
+			requireStoredQuery(requester, query.id);
 		},
 	},
-	delete: { needs: requirePresent },
-	get: { shows: shownQuery },
-	explain: { shows: shownQuery },
+	delete: { needs: requireStoredQuery },
+	get: { shows: redactQuery },
+	explain: { shows: redactQuery },
 	list: {
-		shows: (by, { value, ...result }) =>
+		shows: (requester, { value, ...result }) =>
 			andThen(
-				viewOf(value, by.permissions, () => readableQueries(by, value)),
+				cachedView(value, requester.permissions, () => readableQueries(requester, value)),
 				(view) =>
-					withView(by, { ...result, value }, view, () => value.some((query) => isNamed(query) && !mayRead(by, query))),
+					withView(requester, { ...result, value }, view, () => value.some((query) => isNamed(query) && !mayRead(requester, query))),
 			),
 	},
 	execute: {
-		finds: async (parts, execute, idOrName, source, options) => {
-			const { readable, hasHidden } = readableInstances(parts, options.token);
+		finds: async (deps, execute, idOrName, source, options) => {
+			const { readable, hasHidden } = readableInstances(deps, options.token);
 			const result = await execute(idOrName, source, { ...options, readable });
 			return hasHidden() && options.token !== "" ? { ...result, filteredByAcls: true } : result;
 		},
 	},
 	instances: {
-		finds: async (parts, instances, service, limit, options) => {
-			const { readable, hasHidden } = readableInstances(parts, options.token);
+		finds: async (deps, instances, service, limit, options) => {
+			const { readable, hasHidden } = readableInstances(deps, options.token);
 			const result = await instances(service, limit, { ...options, readable });
 			return hasHidden() && options.token !== "" ? { ...result, filteredByAcls: true } : result;
 		},
@@ -64,46 +64,46 @@ function isNamed({ name, template }: Omit<PreparedQueryContent, "id">): boolean 
 }
 
 /** As in Consul, tokens with `acl:write` can see every query. */
-function mayRead(by: Requester, { name }: PreparedQueryRecord): boolean {
-	return by.may(queryRead, name) || by.may(aclWrite, "");
+function mayRead(requester: Requester, { name }: PreparedQueryRecord): boolean {
+	return requester.may(queryRead, name) || requester.may(aclWrite, "");
 }
 
-function requireName(by: Requester, query: Omit<PreparedQueryContent, "id">): void {
-	if (isNamed(query)) by.require(queryWrite, query.name);
+function requireName(requester: Requester, query: Omit<PreparedQueryContent, "id">): void {
+	if (isNamed(query)) requester.require(queryWrite, query.name);
 }
 
 /** Requires write permission for the stored query with this ID, if there is one. */
-function requirePresent(by: Requester, id: string): void {
-	const present = by.deps.state.preparedQuery(id).value;
-	if (present !== undefined) requireName(by, present);
+function requireStoredQuery(requester: Requester, id: string): void {
+	const stored = requester.deps.state.preparedQuery(id).value;
+	if (stored !== undefined) requireName(requester, stored);
 }
 
 /** Unnamed queries are listed only for requesters that may read all secrets. */
-function readableQueries(by: Requester, queries: Queries): View<Queries> {
+function readableQueries(requester: Requester, queries: Queries): View<Queries> {
 	const readable = queries
-		.filter((query) => (isNamed(query) ? mayRead(by, query) : by.may(aclWrite, "")))
-		.map((query) => withoutToken(by, query));
+		.filter((query) => (isNamed(query) ? mayRead(requester, query) : requester.may(aclWrite, "")))
+		.map((query) => withoutToken(requester, query));
 	const isPartial = readable.length < queries.length || readable.some((query, at) => query !== queries[at]);
 	return { value: isPartial ? Object.freeze(readable) : queries, isPartial };
 }
 
 type Queries = readonly PreparedQueryRecord[];
-type Shown = Result<PreparedQueryRecord | undefined>;
+type QueryResult = Result<PreparedQueryRecord | undefined>;
 
 /** An unnamed query is visible to anyone who knows its ID. */
-function shownQuery(by: Requester, result: Shown): Shown {
+function redactQuery(requester: Requester, result: QueryResult): QueryResult {
 	const { value } = result;
 	if (value === undefined) return result;
 	// `disco acl explain` reports the last permission check as the reason for a denial, so `query:read` is checked a
 	// second time.
-	if (isNamed(value) && !mayRead(by, value) && !by.may(queryRead, value.name)) {
+	if (isNamed(value) && !mayRead(requester, value) && !requester.may(queryRead, value.name)) {
 		throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 	}
-	return { ...result, value: withoutToken(by, value) };
+	return { ...result, value: withoutToken(requester, value) };
 }
 
-function withoutToken(by: Requester, query: PreparedQueryRecord): PreparedQueryRecord {
-	return query.token === "" || by.may(aclWrite, "") ? query : Object.freeze({ ...query, token: hiddenToken });
+function withoutToken(requester: Requester, query: PreparedQueryRecord): PreparedQueryRecord {
+	return query.token === "" || requester.may(aclWrite, "") ? query : Object.freeze({ ...query, token: hiddenToken });
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { MaybeLater } from "../../../../lib/async/in-slices.ts";
+import type { MaybePromise } from "../../../../lib/async/in-slices.ts";
 import type { ResultFilters } from "../../../endpoints/index.ts";
 import type { StateStore } from "../../../state/index.ts";
 import { type Permission, permissionDenied, type TokenPermissions } from "../../policy/index.ts";
@@ -12,9 +12,9 @@ export interface RuleDependencies {
 	/** Whether listing keys needs `key:list` on the prefix (`acl.enable_key_list_policy`). */
 	readonly keyListPolicy: boolean;
 	/** Returns the permissions of the requester's token. */
-	readonly requesterPermissions: (secret: string) => MaybeLater<TokenPermissions>;
+	readonly requesterPermissions: (secret: string) => MaybePromise<TokenPermissions>;
 	/** Returns the permissions of a token that is stored in the state, such as a prepared query's token. */
-	readonly permissionsOf: (secret: string) => MaybeLater<TokenPermissions>;
+	readonly permissionsOf: (secret: string) => MaybePromise<TokenPermissions>;
 }
 
 /** The sender of a request, with its permissions. */

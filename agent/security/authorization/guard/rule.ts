@@ -1,4 +1,4 @@
-import type { MaybeLater } from "../../../../lib/async/in-slices.ts";
+import type { MaybePromise } from "../../../../lib/async/in-slices.ts";
 import type { Endpoints } from "../../../endpoints/index.ts";
 import type { Requester, RuleDependencies } from "./requester.ts";
 
@@ -13,16 +13,16 @@ import type { Requester, RuleDependencies } from "./requester.ts";
  *
  * Rules check permissions only through the requester's `permissions`, so that a dry run can record the checks.
  */
-export type Rule<Method> = Method extends (...asked: infer Asked extends readonly unknown[]) => infer Result
+export type Rule<Method> = Method extends (...args: infer Args extends readonly unknown[]) => infer Result
 	?
 			| { readonly open: string }
 			| {
-					readonly needs: (by: Requester, ...asked: Asked) => void;
-					readonly shows?: (by: Requester, result: Awaited<Result>, ...asked: Asked) => MaybeLater<Awaited<Result>>;
+					readonly needs: (requester: Requester, ...args: Args) => void;
+					readonly shows?: (requester: Requester, result: Awaited<Result>, ...args: Args) => MaybePromise<Awaited<Result>>;
 			  }
-			| { readonly shows: (by: Requester, result: Awaited<Result>, ...asked: Asked) => MaybeLater<Awaited<Result>> }
-			| { readonly runs: (by: Requester, method: Method, ...asked: Asked) => Result }
-			| { readonly finds: (deps: RuleDependencies, method: Method, ...asked: Asked) => Result }
+			| { readonly shows: (requester: Requester, result: Awaited<Result>, ...args: Args) => MaybePromise<Awaited<Result>> }
+			| { readonly runs: (requester: Requester, method: Method, ...args: Args) => Result }
+			| { readonly finds: (deps: RuleDependencies, method: Method, ...args: Args) => Result }
 	: never;
 
 type Methods<Family extends keyof Endpoints> = Required<NonNullable<Endpoints[Family]>>;

@@ -6,14 +6,14 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import type { AclTables, AclTokenContent } from "../../../state/index.ts";
 import { allowAll, anonymousToken, type DefaultPolicy } from "../../policy/index.ts";
 import type { FoundPermissions } from "./found-permissions.ts";
-import { createServerPermissions, type PermissionsElsewhere } from "./server-permissions.ts";
+import { createServerPermissions, type RemotePermissions } from "./server-permissions.ts";
 import { newAclTables, token } from "./testing/acl-records.ts";
 
 const keyRead = { resource: "key", access: "read" } as const;
 
 interface Given {
 	readonly defaultPolicy?: DefaultPolicy;
-	readonly elsewhere?: (secret: string) => PermissionsElsewhere | Promise<PermissionsElsewhere>;
+	readonly elsewhere?: (secret: string) => RemotePermissions | Promise<RemotePermissions>;
 }
 
 function start({ defaultPolicy = "deny", ...given }: Given = {}, permissionsClock?: Clock) {
@@ -143,7 +143,7 @@ describe("requests without a token", () => {
 });
 
 describe("tokens of the primary datacenter", () => {
-	const all: PermissionsElsewhere = { accessorId: "far", permissions: allowAll, untilMs: 0 };
+	const all: RemotePermissions = { accessorId: "far", permissions: allowAll, untilMs: 0 };
 
 	function startWithPrimary() {
 		const asked: string[] = [];

@@ -1,4 +1,4 @@
-import { inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { inSlices, type MaybePromise } from "../../../../lib/async/in-slices.ts";
 import { BoundedMap } from "../../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../../lib/errors.ts";
@@ -14,7 +14,7 @@ const cachedMax = 4096;
 const rootSecrets: ReadonlySet<string> = new Set(["allow", "deny", "manage"]);
 
 /** The permissions of a token that is not stored in this datacenter. */
-export interface PermissionsElsewhere extends TokenPermissions {
+export interface RemotePermissions extends TokenPermissions {
 	/** Wall-clock time at which the permissions must be looked up again. */
 	readonly untilMs: number;
 }
@@ -23,7 +23,7 @@ export interface PermissionsElsewhere extends TokenPermissions {
  * Creates a server's source of permissions. A token's permissions are compiled on first use, and again after any change
  * to a policy, role or token. `hash` must be the same function that the tables use.
  */
-export function createServerPermissions(parts: {
+export function createServerPermissions(deps: {
 	/** Returns the current tables. This is a function because restoring a snapshot replaces them. */
 	readonly tables: () => AclTables;
 	readonly hash: HashSecret;
@@ -34,27 +34,27 @@ export function createServerPermissions(parts: {
 	 * Finds tokens that are not in the tables. Fails with `ACL_NOT_FOUND`. Without this function, such tokens are
 	 * unknown.
 	 */
-	readonly elsewhere?: ((secret: string) => MaybeLater<PermissionsElsewhere>) | undefined;
+	readonly elsewhere?: ((secret: string) => MaybePromise<RemotePermissions>) | undefined;
 }): ServerPermissions {
-	const { hash, clock, elsewhere } = parts;
-	const compiled = new PermissionsCache({ ...parts, countMax: cachedMax });
+	const { hash, clock, elsewhere } = deps;
+	const compiled = new PermissionsCache({ ...deps, countMax: cachedMax });
 	/** Permissions by the hash of the secret. They are valid for `tables` at `index`. */
 	const cache = new BoundedMap<string, FoundPermissions>({ entriesMax: cachedMax });
-	let tables = parts.tables();
+	let tables = deps.tables();
 	let index = tables.index;
 	let generation = 0;
 
-	function forgetOutdated(): void {
-		const present = parts.tables();
-		if (present === tables && present.index === index) return;
+	function clearCacheIfOutdated(): void {
+		const current = deps.tables();
+		if (current === tables && current.index === index) return;
 
 		cache.clear();
 		generation++;
-		tables = present;
-		index = present.index;
+		tables = current;
+		index = current.index;
 	}
 
-	function compile(token: AclTokenRecord, secret: string): MaybeLater<FoundPermissions> {
+	function compile(token: AclTokenRecord, secret: string): MaybePromise<FoundPermissions> {
 		const { accessorId, expiresMs = Number.POSITIVE_INFINITY } = token;
 		const permissions = inSlices(compiled.permissionsInSteps(tables.resolve(token)), clock);
 		// The token can change while large policies are being compiled, so look it up again. If it is unchanged, its
@@ -63,26 +63,26 @@ export function createServerPermissions(parts: {
 		return { accessorId, permissions, expiresMs, generation };
 	}
 
-	function find(secret: string, key: string): MaybeLater<FoundPermissions> {
+	function find(secret: string, key: string): MaybePromise<FoundPermissions> {
 		if (rootSecrets.has(secret)) throw new DiscoError("ACL_ROOT_DENIED", "Cannot resolve root ACL");
 
 		const token = tables.tokens.withSecret(secret).value;
 		if (token !== undefined) return compile(token, secret);
-		if (elsewhere !== undefined) return findElsewhere(elsewhere(secret), key);
+		if (elsewhere !== undefined) return adoptRemote(elsewhere(secret), key);
 		if (secret !== anonymousToken.secretId) throw tokenNotFound();
 		return anonymousPermissions();
 	}
 
-	function findElsewhere(asked: MaybeLater<PermissionsElsewhere>, key: string): MaybeLater<FoundPermissions> {
-		const toFound = ({ accessorId, permissions, untilMs: expiresMs }: PermissionsElsewhere) => {
+	function adoptRemote(lookup: MaybePromise<RemotePermissions>, key: string): MaybePromise<FoundPermissions> {
+		const toFound = ({ accessorId, permissions, untilMs: expiresMs }: RemotePermissions) => {
 			return { accessorId, permissions, expiresMs, generation };
 		};
 
-		if (!(asked instanceof Promise)) return toFound(asked);
-		return asked.then(
+		if (!(lookup instanceof Promise)) return toFound(lookup);
+		return lookup.then(
 			(result) => {
-				forgetOutdated();
-				return cached(key, toFound(result));
+				clearCacheIfOutdated();
+				return remember(key, toFound(result));
 			},
 			(error: unknown) => {
 				const isAnonymous = key === hash(anonymousToken.secretId);
@@ -96,7 +96,7 @@ export function createServerPermissions(parts: {
 	function anonymousPermissions(): FoundPermissions {
 		return {
 			accessorId: anonymousToken.accessorId,
-			permissions: compiled.permissionsOf(nothing),
+			permissions: compiled.permissionsOf(noGrants),
 			expiresMs: Number.POSITIVE_INFINITY,
 			generation,
 		};
@@ -106,36 +106,36 @@ export function createServerPermissions(parts: {
 		return expiresMs !== Number.POSITIVE_INFINITY && expiresMs <= clock.nowMs();
 	}
 
-	function cached(key: string, found: FoundPermissions): FoundPermissions {
+	function remember(key: string, found: FoundPermissions): FoundPermissions {
 		cache.set(key, found);
 		return found;
 	}
 
-	function permissionsOf(given: string): MaybeLater<FoundPermissions> {
-		forgetOutdated();
+	function permissionsOf(given: string): MaybePromise<FoundPermissions> {
+		clearCacheIfOutdated();
 
 		const secret = given === "" ? anonymousToken.secretId : given;
 		const key = hash(secret);
-		const before = cache.peek(key);
-		if (before !== undefined && !hasExpired(before)) return before;
+		const cachedPermissions = cache.peek(key);
+		if (cachedPermissions !== undefined && !hasExpired(cachedPermissions)) return cachedPermissions;
 
 		const found = find(secret, key);
 		if (found instanceof Promise) return found;
 		if (hasExpired(found)) throw tokenNotFound();
-		return cached(key, found);
+		return remember(key, found);
 	}
 
 	return {
 		permissionsOf,
 		isCurrent(found) {
-			forgetOutdated();
+			clearCacheIfOutdated();
 			return found.generation === generation && !hasExpired(found);
 		},
-		whenChanged: watchPermissions({ tables: parts.tables, permissionsOf, clock }),
+		whenChanged: watchPermissions({ tables: deps.tables, permissionsOf, clock }),
 	};
 }
 
-const nothing = { policies: [], serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
+const noGrants = { policies: [], serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
 
 /** The message must match Consul's, because Consul agents compare it to decide whether to retry. */
 function tokenNotFound(): DiscoError {

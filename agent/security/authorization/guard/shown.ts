@@ -1,4 +1,4 @@
-import { andThen, inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { andThen, inSlices, type MaybePromise } from "../../../../lib/async/in-slices.ts";
 import { someInSteps } from "../../../../lib/async/steps.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import type { Result } from "../../../endpoints/index.ts";
@@ -6,17 +6,17 @@ import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
 import { nodeRead, type Requester, serviceRead } from "./requester.ts";
 import { listView, type View } from "./views.ts";
 
-export function mayReadNode(by: Requester): (record: { readonly node: string }) => boolean {
-	return ({ node }) => by.may(nodeRead, node);
+export function mayReadNode(requester: Requester): (record: { readonly node: string }) => boolean {
+	return ({ node }) => requester.may(nodeRead, node);
 }
 
-export function mayReadInstance(by: Requester): (instance: InstanceRecord) => boolean {
-	return ({ node, service }) => by.may(nodeRead, node.node) && by.may(serviceRead, service.service);
+export function mayReadInstance(requester: Requester): (instance: InstanceRecord) => boolean {
+	return ({ node, service }) => requester.may(nodeRead, node.node) && requester.may(serviceRead, service.service);
 }
 
 /** Reading a check requires permission for its node, and for its service if it belongs to one. */
-export function mayReadCheck(by: Requester): (check: CheckRecord) => boolean {
-	return ({ node, serviceName }) => by.may(nodeRead, node) && (serviceName === "" || by.may(serviceRead, serviceName));
+export function mayReadCheck(requester: Requester): (check: CheckRecord) => boolean {
+	return ({ node, serviceName }) => requester.may(nodeRead, node) && (serviceName === "" || requester.may(serviceRead, serviceName));
 }
 
 /**
@@ -24,13 +24,13 @@ export function mayReadCheck(by: Requester): (check: CheckRecord) => boolean {
  * decides whether `filteredByAcls` is set.
  */
 export function withView<Value>(
-	by: Requester,
+	requester: Requester,
 	result: Result<Value>,
 	{ value, isPartial }: View<Value>,
-	hidesAnything: () => MaybeLater<boolean> = () => true,
-): MaybeLater<Result<Value>> {
+	hidesAnything: () => MaybePromise<boolean> = () => true,
+): MaybePromise<Result<Value>> {
 	if (!isPartial) return result;
-	if (!by.hasToken) return { ...result, value };
+	if (!requester.hasToken) return { ...result, value };
 	return andThen(hidesAnything(), (hides) =>
 		hides ? { ...result, value, filteredByAcls: true } : { ...result, value },
 	);
@@ -46,26 +46,26 @@ interface Filtering<Item> {
  * Returns the result with only the elements that `mayRead` accepts. `filteredByAcls` is set only if a hidden element
  * would have matched the request's filter.
  */
-export function shownList<Item>(
-	by: Requester,
+export function filterReadable<Item>(
+	requester: Requester,
 	result: Result<readonly Item[]>,
 	mayRead: (item: Item) => boolean,
 	filtering?: Filtering<Item>,
-): MaybeLater<Result<readonly Item[]>> {
-	return andThen(listView(result.value, by.permissions, mayRead), (view) =>
-		withView(by, result, view, () => hidesPassing(result.value, mayRead, filtering)),
+): MaybePromise<Result<readonly Item[]>> {
+	return andThen(listView(result.value, requester.permissions, mayRead), (view) =>
+		withView(requester, result, view, () => hidesMatchingItem(result.value, mayRead, filtering)),
 	);
 }
 
-function hidesPassing<Item>(
+function hidesMatchingItem<Item>(
 	list: readonly Item[],
 	mayRead: (item: Item) => boolean,
 	{ expression = "", compile }: Partial<Filtering<Item>> = {},
-): MaybeLater<boolean> {
+): MaybePromise<boolean> {
 	if (expression === "" || compile === undefined) return true;
-	const passes = compile(expression);
+	const matchesFilter = compile(expression);
 	return inSlices(
-		someInSteps(list, (item) => !mayRead(item) && passes(item)),
+		someInSteps(list, (item) => !mayRead(item) && matchesFilter(item)),
 		nodeClock,
 	);
 }

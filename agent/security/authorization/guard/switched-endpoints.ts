@@ -4,7 +4,7 @@ import {
 	type Endpoints,
 	type GuardedEndpoints,
 	guard,
-	kindOf,
+	findMethodKind,
 	methodNames,
 	type ReadOptions,
 } from "../../../endpoints/index.ts";
@@ -23,27 +23,27 @@ type Methods = Readonly<Record<string, AnyMethod | undefined>>;
  * the current delegate has none. The indirection costs one extra function call per request.
  */
 export function switchEndpoints(first: GuardedEndpoints): SwitchedEndpoints {
-	let present = first;
+	let current = first;
 	const updates: (() => void)[] = [];
-	const find = (family: keyof Endpoints, name: string) => (present[family] as Methods | undefined)?.[name];
+	const find = (family: keyof Endpoints, name: string) => (current[family] as Methods | undefined)?.[name];
 
-	function passOn(family: keyof Endpoints, name: string): AnyMethod {
+	function delegate(family: keyof Endpoints, name: string): AnyMethod {
 		let method = find(family, name) ?? aclOff;
 		updates.push(() => {
 			method = find(family, name) ?? aclOff;
 		});
 
-		if (kindOf(family, name) !== "read") return (...asked) => method(...asked);
-		return (...asked) => {
-			const options = asked[asked.length - 1] as ReadOptions;
-			const begun = method;
-			const result = begun(...asked);
+		if (findMethodKind(family, name) !== "read") return (...args) => method(...args);
+		return (...args) => {
+			const options = args[args.length - 1] as ReadOptions;
+			const initialMethod = method;
+			const result = initialMethod(...args);
 			if (!(options.minIndex > 0)) return result;
 
 			// If the endpoints were switched during the wait, read again, because the result may contain data that is no
 			// longer allowed.
 			return (result as Promise<unknown>).then((value) =>
-				method === begun ? value : method(...asked.slice(0, -1), { ...options, minIndex: 0 }),
+				method === initialMethod ? value : method(...args.slice(0, -1), { ...options, minIndex: 0 }),
 			);
 		};
 	}
@@ -52,7 +52,7 @@ export function switchEndpoints(first: GuardedEndpoints): SwitchedEndpoints {
 	const endpoints = Object.fromEntries(
 		Object.entries(families).map(([family, methods]) => [
 			family,
-			Object.fromEntries(Object.keys(methods).map((name) => [name, passOn(family as keyof Endpoints, name)])),
+			Object.fromEntries(Object.keys(methods).map((name) => [name, delegate(family as keyof Endpoints, name)])),
 		]),
 	) as unknown as Endpoints;
 
@@ -61,17 +61,17 @@ export function switchEndpoints(first: GuardedEndpoints): SwitchedEndpoints {
 			...endpoints,
 			[guard]: {
 				get dryRun() {
-					return present[guard].dryRun;
+					return current[guard].dryRun;
 				},
 				get explain() {
-					return present[guard].explain;
+					return current[guard].explain;
 				},
-				isAclOff: () => present.acl === undefined,
+				isAclOff: () => current.acl === undefined,
 			},
 		} as GuardedEndpoints,
 
 		switchTo(next) {
-			present = next;
+			current = next;
 			for (const update of updates) update();
 		},
 	};

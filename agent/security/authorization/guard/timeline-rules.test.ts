@@ -8,7 +8,7 @@ import {
 	startServer,
 	write,
 } from "../../../datacenter/testing/test-server.ts";
-import type { TimelineQuestion } from "../../../state/index.ts";
+import type { TimelineQuery } from "../../../state/index.ts";
 import { compilePermissions, parsePolicy } from "../../policy/index.ts";
 import { Requester, type RuleDependencies } from "./requester.ts";
 import { timelineRules } from "./timeline-rules.ts";
@@ -30,7 +30,7 @@ test("the timeline has only changes of objects that the token may read, and says
 	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { changes } = timelineRules;
 	if (!("runs" in changes)) throw new Error("the rule calls the method");
-	const ask = async (question: Partial<TimelineQuestion>) => {
+	const ask = async (question: Partial<TimelineQuery>) => {
 		const timeline: typeof endpoints.timeline.changes = (...asked) => endpoints.timeline.changes(...asked);
 		const { value, filteredByAcls } = await changes.runs(by, timeline, { limit: 100, ...question }, read);
 		return [value.changes.map(({ key, serviceName, node }) => key ?? serviceName ?? node).join(" "), filteredByAcls];

@@ -1,4 +1,4 @@
-import { andThen, inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { andThen, inSlices, type MaybePromise } from "../../../../lib/async/in-slices.ts";
 import { forEachInSteps } from "../../../../lib/async/steps.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import type { Authorizer } from "../../policy/index.ts";
@@ -16,18 +16,18 @@ export interface View<Value> {
  * Keyed by permissions first, because there are far fewer of them than values, and every weak map slows garbage
  * collection.
  */
-const views = new WeakMap<Authorizer, WeakMap<object, MaybeLater<View<unknown>>>>();
+const views = new WeakMap<Authorizer, WeakMap<object, MaybePromise<View<unknown>>>>();
 
 /**
  * Returns the part of a value that these permissions may read. `make` is called once for all tokens with the same
  * permissions, and its result is cached for as long as the state holds the value. Every call for the same value must
  * therefore pass an equivalent `make`.
  */
-export function viewOf<Value extends object>(
+export function cachedView<Value extends object>(
 	whole: Value,
 	permissions: Authorizer,
-	make: () => MaybeLater<View<Value>>,
-): MaybeLater<View<Value>> {
+	make: () => MaybePromise<View<Value>>,
+): MaybePromise<View<Value>> {
 	let byValue = views.get(permissions);
 	if (byValue === undefined) {
 		byValue = new WeakMap();
@@ -35,19 +35,19 @@ export function viewOf<Value extends object>(
 	}
 
 	// A view stored for a value was derived from it, so it has the same type.
-	const known = byValue.get(whole) as MaybeLater<View<Value>> | undefined;
+	const known = byValue.get(whole) as MaybePromise<View<Value>> | undefined;
 	if (known !== undefined) return known;
 
-	const made = make();
-	byValue.set(whole, made);
-	if (made instanceof Promise) {
+	const created = make();
+	byValue.set(whole, created);
+	if (created instanceof Promise) {
 		const stored = byValue;
-		made.then(
+		created.then(
 			(view) => stored.set(whole, view),
 			() => stored.delete(whole),
 		);
 	}
-	return made;
+	return created;
 }
 
 /** Returns a view of a list that contains only the elements that `mayRead` accepts. */
@@ -55,10 +55,10 @@ export function listView<Item>(
 	list: readonly Item[],
 	permissions: Authorizer,
 	mayRead: (item: Item) => boolean,
-): MaybeLater<View<readonly Item[]>> {
+): MaybePromise<View<readonly Item[]>> {
 	if (list.length === 0) return { value: list, isPartial: false };
 
-	return viewOf(list, permissions, () => {
+	return cachedView(list, permissions, () => {
 		const readable: Item[] = [];
 		const visited = inSlices(
 			forEachInSteps(list, (item) => {

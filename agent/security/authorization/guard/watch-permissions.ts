@@ -1,24 +1,24 @@
-import { andThen, inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { andThen, inSlices, type MaybePromise } from "../../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../../lib/async/steps.ts";
 import type { Clock, Timer } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { type AclTables, WatchSet } from "../../../state/index.ts";
 import type { FoundPermissions, ServerPermissions } from "./found-permissions.ts";
 
-interface Waiting {
+interface Waiter {
 	/** Ends the wait if the token's current permissions differ from those that the request started with. */
-	readonly compare: (present: FoundPermissions | undefined) => void;
+	readonly compare: (current: FoundPermissions | undefined) => void;
 }
 
 /** Implements `ServerPermissions.whenChanged`. It watches the ACL tables only while requests are waiting. */
-export function watchPermissions(parts: {
+export function watchPermissions(deps: {
 	readonly tables: () => AclTables;
 	readonly permissionsOf: ServerPermissions["permissionsOf"];
 	readonly clock: Clock;
 }): ServerPermissions["whenChanged"] {
-	const { tables, permissionsOf, clock } = parts;
+	const { tables, permissionsOf, clock } = deps;
 	/** The waiting requests, grouped by secret so that each token is looked up only once. */
-	const waiting = new Map<string, Set<Waiting>>();
+	const waiting = new Map<string, Set<Waiter>>();
 	let isWatching = false;
 
 	function watch(): void {
@@ -38,16 +38,16 @@ export function watchPermissions(parts: {
 
 	function* notify(): Steps<void> {
 		for (const [secret, requests] of [...waiting]) {
-			const present = presentPermissions(secret);
+			const current = currentPermissions(secret);
 			for (const each of [...requests]) {
-				if (requests.has(each)) void andThen(present, (found) => each.compare(found));
+				if (requests.has(each)) void andThen(current, (found) => each.compare(found));
 				yield;
 			}
 		}
 	}
 
 	/** Returns undefined if the token no longer exists. */
-	function presentPermissions(secret: string): MaybeLater<FoundPermissions | undefined> {
+	function currentPermissions(secret: string): MaybePromise<FoundPermissions | undefined> {
 		try {
 			const found = permissionsOf(secret);
 			return found instanceof Promise ? found.catch(noPermissions) : found;
@@ -59,34 +59,34 @@ export function watchPermissions(parts: {
 	return (secret, { permissions, expiresMs }, onChange) => {
 		let timer: Timer | undefined;
 		const requests = waiting.get(secret) ?? new Set();
-		const request: Waiting = {
-			compare(present) {
+		const request: Waiter = {
+			compare(current) {
 				if (!requests.has(request)) return;
-				if (present?.permissions === permissions) {
-					lookAgainAt(present.expiresMs);
+				if (current?.permissions === permissions) {
+					recheckAt(current.expiresMs);
 					return;
 				}
-				forget();
+				unsubscribe();
 				onChange();
 			},
 		};
 
-		const forget = () => {
+		const unsubscribe = () => {
 			timer?.cancel();
 			requests.delete(request);
 			if (requests.size === 0 && waiting.get(secret) === requests) waiting.delete(secret);
 		};
 
-		const lookAgainAt = (timeMs: number) => {
+		const recheckAt = (timeMs: number) => {
 			timer?.cancel();
 			if (timeMs === Number.POSITIVE_INFINITY) return;
-			timer = clock.after(timeMs - clock.nowMs(), () => void andThen(presentPermissions(secret), request.compare));
+			timer = clock.after(timeMs - clock.nowMs(), () => void andThen(currentPermissions(secret), request.compare));
 		};
 
 		waiting.set(secret, requests.add(request));
-		lookAgainAt(expiresMs);
+		recheckAt(expiresMs);
 		watch();
-		return forget;
+		return unsubscribe;
 	};
 }
 

@@ -13,13 +13,13 @@ import {
 	createSigner,
 	decodeJoinToken,
 	type Signer,
-	signerIdOf,
+	findSignerId,
 } from "../../identity/index.ts";
 import type { PrimaryConnection } from "../datacenter.ts";
 
 /** Returns the node ID of the agent with this number. */
-export const idOf = (number: number) => `00000000-0000-4000-8000-${String(number).padStart(12, "0")}`;
-export const pemOf = (key: ReturnType<typeof createAgentKey>) =>
+export const testNodeId = (number: number) => `00000000-0000-4000-8000-${String(number).padStart(12, "0")}`;
+export const privateKeyPem = (key: ReturnType<typeof createAgentKey>) =>
 	key.export({ type: "pkcs8", format: "pem" }).toString();
 
 /** Starts the leader of a cluster that has a CA. The leader's own agent is number 1. */
@@ -27,7 +27,7 @@ export async function startCluster(
 	pool: Partial<ServerPool> = {},
 	leadership?: Leadership,
 	/** Set for a secondary datacenter. */
-	other?: {
+	secondary?: {
 		readonly datacenter: string;
 		readonly fakeClock: FakeClock;
 		readonly signer: Signer & { readonly sealKey: string };
@@ -35,7 +35,7 @@ export async function startCluster(
 		readonly primary: PrimaryConnection;
 	},
 ) {
-	const access = { nodeId: idOf(1), privateKey: pemOf(createAgentKey()), sealKey: "" };
+	const access = { nodeId: testNodeId(1), privateKey: privateKeyPem(createAgentKey()), sealKey: "" };
 	const settings = {
 		signerAccess: () => access,
 		servers: () => [],
@@ -47,11 +47,11 @@ export async function startCluster(
 		withoutKey: async () => new Set<string>(),
 		elsewhere: {
 			own: () => ({ join: ["10.0.0.1:8302"], servers: ["10.0.0.1:8300"] }),
-			primary: () => other?.primary,
+			primary: () => secondary?.primary,
 		},
 	};
 
-	const { datacenter = "dc1", fakeClock } = other ?? {};
+	const { datacenter = "dc1", fakeClock } = secondary ?? {};
 	const options = {
 		enrollment: () => settings,
 		datacenter,
@@ -60,10 +60,10 @@ export async function startCluster(
 	};
 	const { endpoints, clock, store } = await startAclServer(aclTestSettings(), pool, options);
 
-	const made = other?.signer ?? createSigner("disco dc1", { nowMs: clock.nowMs(), servers: {} });
-	const { sealKey, ...signer } = made;
+	const signerWithKey = secondary?.signer ?? createSigner("disco dc1", { nowMs: clock.nowMs(), servers: {} });
+	const { sealKey, ...signer } = signerWithKey;
 	access.sealKey = sealKey;
-	const content = { authorities: other?.authorities ?? [signer.certificate], signer, domain: "consul" };
+	const content = { authorities: secondary?.authorities ?? [signer.certificate], signer, domain: "consul" };
 	store.enrollmentChange(1_000, { kind: "create", content });
 
 	const { enrollment } = endpoints;
@@ -72,7 +72,7 @@ export async function startCluster(
 }
 
 /** Returns the fields that prove that an agent holds its private key (PEM). */
-export function proofOf(key: string): Pick<BoundJoinRequest, "publicKey" | "binding" | "signature"> {
+export function createKeyProof(key: string): Pick<BoundJoinRequest, "publicKey" | "binding" | "signature"> {
 	const binding = randomBytes(32);
 	return {
 		publicKey: createPublicKey(key).export({ type: "spki", format: "pem" }).toString(),
@@ -87,37 +87,37 @@ export type Agent = Awaited<ReturnType<typeof join>>;
 export async function join(
 	enrollment: EnrollmentEndpoints,
 	clock: FakeClock,
-	{ number, kind, key = pemOf(createAgentKey()) }: { number: number; kind: "server" | "client"; key?: string },
+	{ number, kind, key = privateKeyPem(createAgentKey()) }: { number: number; kind: "server" | "client"; key?: string },
 ) {
-	const [nodeId, node] = [idOf(number), `n${number}`];
+	const [nodeId, node] = [testNodeId(number), `n${number}`];
 	const publicKey = createPublicKey(key).export({ type: "spki", format: "pem" }).toString();
-	const ask = (credentials: Pick<BoundJoinRequest, "tokenId" | "secret" | "agentToken">) =>
-		enrollment.admit({ ...credentials, nodeId, node, ...proofOf(key), clockMs: clock.nowMs() }, write);
+	const requestAdmission = (credentials: Pick<BoundJoinRequest, "tokenId" | "secret" | "agentToken">) =>
+		enrollment.admit({ ...credentials, nodeId, node, ...createKeyProof(key), clockMs: clock.nowMs() }, write);
 
 	const input = { kind: kind satisfies AgentKind, ttlMs: 60_000, uses: 1, node: "" };
 	const token = decodeJoinToken((await enrollment.createToken(input, write)).token);
 	const secret = Buffer.from(token.secret).toString("base64");
-	let { authorities, certificate, tokens, authorityKey } = await ask({ tokenId: token.id, secret, agentToken: "" });
+	let { authorities, certificate, tokens, authorityKey } = await requestAdmission({ tokenId: token.id, secret, agentToken: "" });
 
 	return {
 		node,
 		authorityKey,
 		trusts: () => authorities.map(caId),
-		signerId: () => signerIdOf({ authorities, certificate }),
+		signerId: () => findSignerId({ authorities, certificate }),
 		/** Reports to the leader, and applies what has changed. */
 		async sync() {
 			const report = { nodeId, node, trusts: authorities.map(caId), publicKey };
-			const signerId = signerIdOf({ authorities, certificate });
+			const signerId = findSignerId({ authorities, certificate });
 			const { value } = await enrollment.follow({ ...report, signerId }, read);
 			({ authorities } = value);
 			if (value.signerId === signerId) return;
-			({ authorities, certificate } = await ask({ tokenId: "", secret: "", agentToken: tokens?.agent ?? "" }));
+			({ authorities, certificate } = await requestAdmission({ tokenId: "", secret: "", agentToken: tokens?.agent ?? "" }));
 		},
 	};
 }
 
 /** Advances the clock, letting the agents report and renew every 5 seconds. */
-export async function pass(clock: FakeClock, ms: number, agents: readonly Agent[]) {
+export async function advanceWithAgents(clock: FakeClock, ms: number, agents: readonly Agent[]) {
 	for (let passedMs = 0; passedMs < ms; passedMs += 5_000) {
 		for (const each of agents) await each.sync();
 		await clock.advanceAsync(5_000);

@@ -24,7 +24,7 @@ function policyOf(rules: readonly RuleWords[]): Policy {
 }
 
 /** A cheaper `expect(actual).toBe(expected)`, which would dominate the run time with this many comparisons. */
-function same(actual: unknown, expected: unknown): void {
+function expectSame(actual: unknown, expected: unknown): void {
 	if (actual !== expected) expect(actual).toBe(expected);
 }
 
@@ -45,31 +45,31 @@ describe("compiled permissions", () => {
 						const permissions = compilePermissions(policies, defaultPolicy);
 						for (const { name, ...permission } of requests) {
 							const allowed = slowAllows(policies, defaultPolicy, permission, name);
-							same(permissions.allows(permission, name), allowed);
+							expectSame(permissions.allows(permission, name), allowed);
 							const { missing, blocking, ...explained } = explain(permissions, permission, name);
-							same(explained.allowed, allowed);
+							expectSame(explained.allowed, allowed);
 							// The deciding rule alone gives the same result, and so does the full set without the rules that it
 							// overrode.
 							const { decided } = explained;
 							if (decided !== undefined) {
 								const alone = [{ name: "", rules: [decided], warnings: [] }];
-								same(slowAllows(alone, defaultPolicy, permission, name), allowed);
+								expectSame(slowAllows(alone, defaultPolicy, permission, name), allowed);
 							}
 							const overruled = new Set(explained.overruled.map(({ rule }) => rule));
 							const others = policies.map((each) => ({
 								...each,
 								rules: each.rules.filter((rule) => !overruled.has(rule)),
 							}));
-							same(slowAllows(others, defaultPolicy, permission, name), allowed);
+							expectSame(slowAllows(others, defaultPolicy, permission, name), allowed);
 
-							same(missing.length > 0 || blocking.length > 0, !allowed);
+							expectSame(missing.length > 0 || blocking.length > 0, !allowed);
 							if (missing.length > 0) {
-								same(missing.length, 1);
-								same(slowAllows([...policies, policyOf(missing)], defaultPolicy, permission, name), true);
+								expectSame(missing.length, 1);
+								expectSame(slowAllows([...policies, policyOf(missing)], defaultPolicy, permission, name), true);
 							}
 							if (blocking.length > 0) {
 								const everything = policyOf([{ ...(blocking[0] as RuleWords), level: "write" }]);
-								same(slowAllows([...policies, everything], defaultPolicy, permission, name), false);
+								expectSame(slowAllows([...policies, everything], defaultPolicy, permission, name), false);
 							}
 						}
 					},
@@ -92,20 +92,20 @@ describe("compiled permissions", () => {
 					(policies, defaultPolicy, prefix, names) => {
 						const permissions = compilePermissions(policies, defaultPolicy);
 						const allowed = slowAllowsTree(policies, defaultPolicy, prefix);
-						same(permissions.allowsTree(prefix), allowed);
+						expectSame(permissions.allowsTree(prefix), allowed);
 						const { missing, blocking, decided, ...explained } = explainTree(permissions, prefix);
-						same(explained.allowed, allowed);
-						if (decided !== undefined) same(decided.level === "write", allowed);
+						expectSame(explained.allowed, allowed);
+						if (decided !== undefined) expectSame(decided.level === "write", allowed);
 						for (const name of allowed ? names : []) {
-							same(permissions.allows({ resource: "key", access: "write" }, prefix + name), true);
+							expectSame(permissions.allows({ resource: "key", access: "write" }, prefix + name), true);
 						}
-						same(missing.length > 0 || blocking.length > 0, !allowed);
+						expectSame(missing.length > 0 || blocking.length > 0, !allowed);
 						if (missing.length === 0) return;
 						const allowedWith = (rules: readonly RuleWords[]) =>
 							slowAllowsTree([...policies, policyOf(rules)], defaultPolicy, prefix);
-						same(allowedWith(missing), true);
+						expectSame(allowedWith(missing), true);
 						// No line can be left out.
-						for (const index of missing.keys()) same(allowedWith(without(missing, index)), false);
+						for (const index of missing.keys()) expectSame(allowedWith(without(missing, index)), false);
 					},
 				),
 				{ numRuns },
@@ -136,9 +136,9 @@ describe("compiled permissions", () => {
 									? slowAllowsTree([...policies, policyOf(rules)], defaultPolicy, name)
 									: slowAllows([...policies, policyOf(rules)], defaultPolicy, permission, name),
 							);
-						same(allowsAll(smallest), true);
+						expectSame(allowsAll(smallest), true);
 						// No line can be left out.
-						for (const index of smallest.keys()) same(allowsAll(without(smallest, index)), false);
+						for (const index of smallest.keys()) expectSame(allowsAll(without(smallest, index)), false);
 					},
 				),
 				{ numRuns: numRuns / 2 },

@@ -11,7 +11,7 @@ export function slowAllows(
 	{ resource, access }: Permission,
 	name: string,
 ): boolean {
-	const level = levelFor(rulesOf(policies, resource), name);
+	const level = levelFor(rulesForResource(policies, resource), name);
 	if (level === undefined) return defaultPolicy === "allow" && resource !== "acl";
 	if (level === "write") return true;
 	if (level === "list") return access !== "write";
@@ -20,7 +20,7 @@ export function slowAllows(
 
 /** Returns whether a prefix rule with the level `write` covers the tree, and no rule within it has a lower level. */
 export function slowAllowsTree(policies: readonly Policy[], defaultPolicy: DefaultPolicy, prefix: string): boolean {
-	const rules = rulesOf(policies, "key");
+	const rules = rulesForResource(policies, "key");
 	const covering = levelFor(
 		rules.filter(({ match }) => match === "prefix"),
 		prefix,
@@ -33,7 +33,7 @@ export function slowAllowsTree(policies: readonly Policy[], defaultPolicy: Defau
 		);
 }
 
-function rulesOf(policies: readonly Policy[], resource: Resource): Rule[] {
+function rulesForResource(policies: readonly Policy[], resource: Resource): Rule[] {
 	return policies.flatMap(({ rules }) => rules).filter((rule) => rule.resource === resource);
 }
 

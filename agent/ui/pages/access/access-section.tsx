@@ -2,21 +2,21 @@ import type { ComponentChildren } from "preact";
 import type { Kind } from "../../api/access.ts";
 import { SearchField } from "../../components/choices.tsx";
 import { Title } from "../../components/page.tsx";
-import { linkTo, place } from "../../router.ts";
+import { linkTo, currentPage } from "../../router.ts";
 import { Explain } from "./explain.tsx";
 import { ObjectList } from "./object-list.tsx";
 import { ObjectPage } from "./object-page.tsx";
 import { OwnToken } from "./own-token.tsx";
 
 /** The tabs of this section. The paths match those of Consul's UI. */
-const parts: readonly (readonly [path: string, label: string, kind?: Kind])[] = [
+const tabs: readonly (readonly [path: string, label: string, kind?: Kind])[] = [
 	["", "This token"],
 	["tokens", "Tokens", "token"],
 	["policies", "Policies", "policy"],
 	["roles", "Roles", "role"],
 ];
 
-const uses: Readonly<Record<Kind, string>> = {
+const descriptions: Readonly<Record<Kind, string>> = {
 	token: "A token is a secret that a program sends with its requests.",
 	policy: "A policy defines what a token may read and write.",
 	role: "A role is a set of policies that several tokens share.",
@@ -24,33 +24,33 @@ const uses: Readonly<Record<Kind, string>> = {
 
 /** Shows the current token's permissions, and the lists of tokens, policies and roles. */
 export function AccessSection() {
-	const [part = "", id] = place.value.path;
-	const kind = parts.find(([path]) => path === part)?.[2];
+	const [tab = "", id] = currentPage.value.path;
+	const kind = tabs.find(([path]) => path === tab)?.[2];
 	if (kind !== undefined && id) {
-		return <ObjectPage kind={kind} id={id === "new" ? undefined : id} list={part} />;
+		return <ObjectPage kind={kind} id={id === "new" ? undefined : id} list={tab} />;
 	}
 
 	return (
 		<>
 			<Title
 				text="Access"
-				about={kind === undefined ? "A token controls what a person or program may read and write." : uses[kind]}
+				about={kind === undefined ? "A token controls what a person or program may read and write." : descriptions[kind]}
 			>
 				{kind !== undefined && <SearchField label="Filter by name or permissions" />}
 				{kind !== undefined && (
-					<a class="button" aria-keyshortcuts="n" href={linkTo("acls", [part, "new"])}>
+					<a class="button" aria-keyshortcuts="n" href={linkTo("acls", [tab, "new"])}>
 						New {kind}
 					</a>
 				)}
 			</Title>
-			<Navigation current={part} />
+			<Navigation current={tab} />
 			{kind === undefined ? (
 				<>
 					<OwnToken />
 					<Explain />
 				</>
 			) : (
-				<ObjectList kind={kind} path={part} />
+				<ObjectList kind={kind} path={tab} />
 			)}
 		</>
 	);
@@ -59,7 +59,7 @@ export function AccessSection() {
 function Navigation({ current }: { readonly current: string }): ComponentChildren {
 	return (
 		<nav class="tabs" aria-label="Access">
-			{parts.map(([path, label]) => (
+			{tabs.map(([path, label]) => (
 				<a key={path} href={linkTo("acls", path)} aria-current={path === current ? "page" : undefined}>
 					{label}
 				</a>

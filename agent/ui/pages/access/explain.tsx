@@ -6,11 +6,11 @@ import type {
 	AclExplainedRule,
 	AclExplanation,
 } from "../../../../lib/api/index.ts";
-import { explain } from "../../api/access.ts";
+import { explainAccess } from "../../api/access.ts";
 import { CopyButton } from "../../components/copy.tsx";
 import { Form } from "../../components/form.tsx";
 import { Badge } from "../../components/state.tsx";
-import { questionOf } from "./grants.ts";
+import { parseExplainRequest } from "./grants.ts";
 
 /**
  * Explains why a token may or may not do something, like `disco acl explain`. Without an ID, it uses the current token.
@@ -32,19 +32,19 @@ export function Explain({ accessorId }: { readonly accessorId?: string }) {
 				verb="Explain"
 				run={async ({ question: text = "" }) => {
 					const token = accessorId === undefined ? {} : { AccessorID: accessorId };
-					explanation.value = await explain({ ...token, ...questionOf(text) });
+					explanation.value = await explainAccess({ ...token, ...parseExplainRequest(text) });
 				}}
 			/>
 			{explanation.value !== undefined && (
 				<div role="status">
-					<Response {...explanation.value} />
+					<Explanation {...explanation.value} />
 				</div>
 			)}
 		</section>
 	);
 }
 
-function Response({
+function Explanation({
 	Needs: needs,
 	Lists: lists = [],
 	OtherError: error,
@@ -57,23 +57,23 @@ function Response({
 	return (
 		<>
 			{needs.map((need) => (
-				<Need key={`${need.Permission} ${need.Name}`} need={need} defaultPolicy={policy} />
+				<RequiredPermission key={`${need.Permission} ${need.Name}`} need={need} defaultPolicy={policy} />
 			))}
 			{lists.map((list) => (
-				<Entries key={list.Permission} {...list} />
+				<FilteredEntries key={list.Permission} {...list} />
 			))}
 			{needs.length + lists.length === 0 && error === undefined && (
 				<Badge state="passing" text="Allowed: the request needs no permission" />
 			)}
 			{denied.length > 1 && isPossible && smallest !== "" && (
-				<Remedy title="To allow everything, add" rules={smallest} />
+				<SuggestedRules title="To allow everything, add" rules={smallest} />
 			)}
 			{error !== undefined && <p>The request would fail for another reason: {error}</p>}
 		</>
 	);
 }
 
-function Need({ need, defaultPolicy }: { readonly need: AclExplainedNeed; readonly defaultPolicy: string }) {
+function RequiredPermission({ need, defaultPolicy }: { readonly need: AclExplainedNeed; readonly defaultPolicy: string }) {
 	const { Allowed: isAllowed, Permission: permission, Name: name, Rule: rule, TooNarrow: narrow } = need;
 	const text = `${isAllowed ? "Allowed" : "Denied"}: ${permission}${name === "" ? "" : ` on "${name}"`}`;
 
@@ -90,7 +90,7 @@ function Need({ need, defaultPolicy }: { readonly need: AclExplainedNeed; readon
 				title="Does not match"
 				rules={narrow === null ? [] : [{ ...narrow, Reason: "it covers only this exact name" }]}
 			/>
-			{need.Missing !== "" && <Remedy title="To allow it, add" rules={need.Missing} />}
+			{need.Missing !== "" && <SuggestedRules title="To allow it, add" rules={need.Missing} />}
 			<Rules title="Change this first; no rule can override it" rules={need.Blocking} />
 		</div>
 	);
@@ -123,7 +123,7 @@ function Rules({ title, rules, children }: RulesProps) {
 	);
 }
 
-function Remedy({ title, rules }: { readonly title: string; readonly rules: string }) {
+function SuggestedRules({ title, rules }: { readonly title: string; readonly rules: string }) {
 	return (
 		<>
 			<p>
@@ -134,7 +134,7 @@ function Remedy({ title, rules }: { readonly title: string; readonly rules: stri
 	);
 }
 
-function Entries({ Permission: permission, Shown: shown, Hidden: hidden, HiddenNames: names = [] }: AclExplainedList) {
+function FilteredEntries({ Permission: permission, Shown: shown, Hidden: hidden, HiddenNames: names = [] }: AclExplainedList) {
 	return (
 		<p>
 			Entries in the response that need {permission}: {shown} shown, {hidden} hidden

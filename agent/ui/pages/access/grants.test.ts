@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { AclObject, Kind } from "../../api/access.ts";
-import { fieldsOf, grantsText, objectOf, questionOf } from "./grants.ts";
+import { buildFields, describeGrants, buildAclObject, parseExplainRequest } from "./grants.ts";
 
 const links = {
 	policies: [
@@ -11,8 +11,8 @@ const links = {
 };
 
 const changed = (kind: Kind, object: AclObject | undefined, values = {}) => {
-	const initial = fieldsOf(kind, { object, ...links }).map(({ name, initial: text = "" }) => [name, text]);
-	return objectOf(kind, { ...Object.fromEntries(initial), ...values }, object);
+	const initial = buildFields(kind, { object, ...links }).map(({ name, initial: text = "" }) => [name, text]);
+	return buildAclObject(kind, { ...Object.fromEntries(initial), ...values }, object);
 };
 
 const token: AclObject = {
@@ -46,7 +46,7 @@ it("makes a token that ends", () => {
 });
 
 it("says in words what a token may do", () => {
-	expect(grantsText(token)).toBe("role deploy; policy web; service api, web; node n:1; built-in policy builtin/dns");
+	expect(describeGrants(token)).toBe("role deploy; policy web; service api, web; node n:1; built-in policy builtin/dns");
 });
 
 it.each([
@@ -63,5 +63,5 @@ it.each([
 		},
 	],
 ])("understands %s", (text, question) => {
-	expect(questionOf(text)).toEqual(question);
+	expect(parseExplainRequest(text)).toEqual(question);
 });

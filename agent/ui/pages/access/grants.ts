@@ -1,17 +1,17 @@
 import type { AclExplainRequest } from "../../../../lib/api/index.ts";
 import type { AclObject, Editable, Kind } from "../../api/access.ts";
-import { type Field, partsOf, type Values } from "../../components/fields.ts";
+import { type Field, splitList, type Values } from "../../components/fields.ts";
 
 /** Returns the form fields for a token, policy or role. */
-export function fieldsOf(kind: Kind, { object, policies, roles }: Editable): readonly Field[] {
+export function buildFields(kind: Kind, { object, policies, roles }: Editable): readonly Field[] {
 	const { Name: name, Description: description, Rules: rules, Datacenters: datacenters } = object ?? {};
 	const isNew = object === undefined;
-	const about: Field = { name: "description", label: "Description", initial: description };
+	const descriptionField: Field = { name: "description", label: "Description", initial: description };
 
 	if (kind === "policy") {
 		return [
 			{ name: "name", label: "Name", initial: name, isRequired: true },
-			about,
+			descriptionField,
 			{
 				name: "rules",
 				label: "Rules",
@@ -30,7 +30,7 @@ export function fieldsOf(kind: Kind, { object, policies, roles }: Editable): rea
 
 	const nodes = object?.NodeIdentities?.map(({ NodeName: node, Datacenter: datacenter }) => `${node}:${datacenter}`);
 	const grants: readonly Field[] = [
-		{ name: "policies", label: "Policies", kind: "set", options: namesOf(policies), initial: textOf(object?.Policies) },
+		{ name: "policies", label: "Policies", kind: "set", options: sortedNames(policies), initial: joinNames(object?.Policies) },
 		{
 			name: "services",
 			label: "Services it may register",
@@ -45,10 +45,10 @@ export function fieldsOf(kind: Kind, { object, policies, roles }: Editable): rea
 		},
 	];
 
-	if (kind === "role") return [{ name: "name", label: "Name", initial: name, isRequired: true }, about, ...grants];
+	if (kind === "role") return [{ name: "name", label: "Name", initial: name, isRequired: true }, descriptionField, ...grants];
 	return [
-		about,
-		{ name: "roles", label: "Roles", kind: "set", options: namesOf(roles), initial: textOf(object?.Roles) },
+		descriptionField,
+		{ name: "roles", label: "Roles", kind: "set", options: sortedNames(roles), initial: joinNames(object?.Roles) },
 		...grants,
 		...(isNew
 			? [
@@ -60,18 +60,18 @@ export function fieldsOf(kind: Kind, { object, policies, roles }: Editable): rea
 }
 
 /** Builds the ACL object from the form's values. Settings that the form does not cover are preserved. */
-export function objectOf(kind: Kind, values: Values, object: AclObject | undefined): object {
+export function buildAclObject(kind: Kind, values: Values, object: AclObject | undefined): object {
 	const { name = "", description = "", rules = "", ttl = "" } = values;
 	const common = { ...object, Description: description };
 	if (kind === "policy") {
-		return { ...common, Name: name.trim(), Rules: rules, Datacenters: partsOf(values["datacenters"]) };
+		return { ...common, Name: name.trim(), Rules: rules, Datacenters: splitList(values["datacenters"]) };
 	}
 
 	const known = new Map(object?.ServiceIdentities?.map((each) => [each.ServiceName, each]));
 	const grants = {
-		Policies: linksOf(values["policies"]),
-		ServiceIdentities: partsOf(values["services"]).map((service) => known.get(service) ?? { ServiceName: service }),
-		NodeIdentities: partsOf(values["nodes"]).map((text) => {
+		Policies: parseLinks(values["policies"]),
+		ServiceIdentities: splitList(values["services"]).map((service) => known.get(service) ?? { ServiceName: service }),
+		NodeIdentities: splitList(values["nodes"]).map((text) => {
 			const [node, datacenter = ""] = text.split(/:(?=[^:]*$)/);
 			return { NodeName: node, Datacenter: datacenter };
 		}),
@@ -81,7 +81,7 @@ export function objectOf(kind: Kind, values: Values, object: AclObject | undefin
 	return {
 		...common,
 		...grants,
-		Roles: linksOf(values["roles"]),
+		Roles: parseLinks(values["roles"]),
 		...(ttl.trim() === "" ? {} : { ExpirationTTL: ttl.trim() }),
 		...(object === undefined ? { Local: Boolean(values["local"]) } : {}),
 	};
@@ -89,23 +89,23 @@ export function objectOf(kind: Kind, values: Values, object: AclObject | undefin
 
 type Links = AclObject["Policies"];
 
-function namesOf(links: Links): readonly string[] {
+function sortedNames(links: Links): readonly string[] {
 	return (links ?? []).flatMap(({ Name: name }) => name ?? []).toSorted();
 }
 
-function textOf(links: Links): string {
-	return namesOf(links).join(",");
+function joinNames(links: Links): string {
+	return sortedNames(links).join(",");
 }
 
-function linksOf(text: string | undefined) {
-	return partsOf(text).map((name) => ({ Name: name }));
+function parseLinks(text: string | undefined) {
+	return splitList(text).map((name) => ({ Name: name }));
 }
 
 /** Describes the permissions of a token or role: `policy base, web; service api`. */
-export function grantsText(object: AclObject): string {
+export function describeGrants(object: AclObject): string {
 	const groups = {
-		role: namesOf(object.Roles),
-		policy: namesOf(object.Policies),
+		role: sortedNames(object.Roles),
+		policy: sortedNames(object.Policies),
 		service: object.ServiceIdentities?.map(({ ServiceName: name }) => name) ?? [],
 		node: object.NodeIdentities?.map(({ NodeName: name }) => name) ?? [],
 		"built-in policy": object.TemplatedPolicies?.map(({ TemplateName: name }) => name) ?? [],
@@ -118,7 +118,7 @@ export function grantsText(object: AclObject): string {
 }
 
 /** Parses the user's input as `disco acl explain` does: `PUT /v1/kv/a`, or `key:write a operator:read`. */
-export function questionOf(text: string): AclExplainRequest {
+export function parseExplainRequest(text: string): AclExplainRequest {
 	const words = text.trim().split(/\s+/);
 	const [method = "", path = ""] = words;
 	if (/^[a-z]+$/i.test(method) && /^(?:https?:\/)?\//i.test(path)) return { Method: method.toUpperCase(), Path: path };

@@ -1,10 +1,10 @@
-import { type AclObject, idOf, type Kind, readList } from "../../api/access.ts";
+import { type AclObject, aclObjectId, type Kind, readAclList } from "../../api/access.ts";
 import { useLive } from "../../api/live.ts";
 import { matchesFilter, NoMatches } from "../../components/filter.tsx";
 import { Loaded } from "../../components/page.tsx";
 import { Name, Table } from "../../components/table.tsx";
 import { linkTo } from "../../router.ts";
-import { grantsText } from "./grants.ts";
+import { describeGrants } from "./grants.ts";
 
 interface ObjectListProps {
 	readonly kind: Kind;
@@ -14,7 +14,7 @@ interface ObjectListProps {
 
 /** Lists all tokens, policies or roles. */
 export function ObjectList({ kind, path }: ObjectListProps) {
-	const live = useLive((signal) => readList(kind, signal)).value;
+	const live = useLive((signal) => readAclList(kind, signal)).value;
 	return (
 		<Loaded live={live}>
 			{(objects) =>
@@ -32,8 +32,8 @@ function List({ objects, kind, path }: ObjectListProps & { readonly objects: rea
 	const rows = objects
 		.map((object) => {
 			const { Name: name, Description: about = "" } = object;
-			const id = idOf(object);
-			return { id, name: name || about || id, about: name ? about : id, permissions: grantsText(object) };
+			const id = aclObjectId(object);
+			return { id, name: name || about || id, about: name ? about : id, permissions: describeGrants(object) };
 		})
 		.filter(({ name, about, permissions }) => matchesFilter(name, about, permissions))
 		.toSorted((a, b) => (a.name < b.name ? -1 : 1));

@@ -2,24 +2,24 @@ import { useSignal } from "@preact/signals";
 import {
 	type AclObject,
 	type Editable,
-	idOf,
+	aclObjectId,
 	type Kind,
 	readEditable,
 	readSecret,
-	remove,
-	save,
+	deleteAclObject,
+	saveAclObject,
 } from "../../api/access.ts";
 import { useLive } from "../../api/live.ts";
-import { refusalOf } from "../../api/rights.ts";
-import { askFor } from "../../components/action.tsx";
+import { refusalFor } from "../../api/rights.ts";
+import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { Form } from "../../components/form.tsx";
 import { notify } from "../../components/notices.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
 import { Secret } from "../../components/secret.tsx";
-import { linkTo, open } from "../../router.ts";
+import { linkTo, navigate } from "../../router.ts";
 import { Explain } from "./explain.tsx";
-import { fieldsOf, objectOf } from "./grants.ts";
+import { buildFields, buildAclObject } from "./grants.ts";
 import { TokenFacts } from "./token-facts.tsx";
 
 interface ObjectPageProps {
@@ -33,7 +33,7 @@ interface ObjectPageProps {
 /** Shows a token, policy or role, with a form to edit it. */
 export function ObjectPage({ kind, id, list }: ObjectPageProps) {
 	const live = useLive((signal) => readEditable(kind, id, signal)).value;
-	const refusal = refusalOf({ Resource: "acl", Access: "write" }).value;
+	const refusal = refusalFor({ Resource: "acl", Access: "write" }).value;
 	const object = live.value?.object;
 	const name = object?.Name || object?.Description || id;
 
@@ -68,7 +68,7 @@ function Token({ token }: { readonly token: AclObject }) {
 			<h2 id="token">Token</h2>
 			<TokenFacts token={token} />
 			<p class="actions">
-				<Secret name="secret" text={() => readSecret(idOf(token))} />
+				<Secret name="secret" text={() => readSecret(aclObjectId(token))} />
 			</p>
 		</section>
 	);
@@ -83,7 +83,7 @@ function Definition({ kind, id, list, editable, refusal }: DefinitionProps) {
 	// The form keeps the version that it was opened with, so that it cannot mix two versions.
 	const opened = useSignal(editable);
 	const { object } = opened.value;
-	const isOld = object !== undefined && object.ModifyIndex !== editable.object?.ModifyIndex;
+	const isOutdated = object !== undefined && object.ModifyIndex !== editable.object?.ModifyIndex;
 	const reopen = () => {
 		opened.value = editable;
 	};
@@ -91,7 +91,7 @@ function Definition({ kind, id, list, editable, refusal }: DefinitionProps) {
 	return (
 		<section class="card" aria-labelledby="definition">
 			<h2 id="definition">Definition</h2>
-			{isOld && (
+			{isOutdated && (
 				<p class="notice">
 					This {kind} has changed since you opened it. Saving overwrites that change.{" "}
 					<button type="button" onClick={reopen}>
@@ -101,13 +101,13 @@ function Definition({ kind, id, list, editable, refusal }: DefinitionProps) {
 			)}
 			<Form
 				key={object?.ModifyIndex}
-				fields={fieldsOf(kind, opened.value)}
+				fields={buildFields(kind, opened.value)}
 				verb={id === undefined ? "Create" : "Save"}
 				refusal={refusal}
 				run={async (values) => {
-					const saved = await save(kind, id, objectOf(kind, values, object));
+					const saved = await saveAclObject(kind, id, buildAclObject(kind, values, object));
 					notify(id === undefined ? `The ${kind} was created.` : `The ${kind} was saved and applies immediately.`);
-					if (id === undefined) open(linkTo("acls", [list, saved]));
+					if (id === undefined) navigate(linkTo("acls", [list, saved]));
 					else opened.value = (await readEditable(kind, id, AbortSignal.timeout(10_000))).value;
 				}}
 			/>
@@ -122,13 +122,13 @@ const effects: Readonly<Record<Kind, string>> = {
 };
 
 function askToDelete(kind: Kind, id: string, name: string, list: string): void {
-	askFor({
+	confirmAction({
 		title: `Delete ${name}`,
 		effect: effects[kind],
 		verb: "Delete",
 		run: async () => {
-			await remove(kind, id);
-			open(linkTo("acls", list));
+			await deleteAclObject(kind, id);
+			navigate(linkTo("acls", list));
 			notify(`${name} was deleted.`);
 		},
 	});

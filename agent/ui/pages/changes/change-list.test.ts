@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { TimelineEntry } from "../../../../lib/api/index.ts";
-import { grouped, withNewest, withOlder } from "./change-list.ts";
+import { groupChanges, withNewest, withOlder } from "./change-list.ts";
 
 const entry = (id: number, fields: Partial<TimelineEntry> = {}): TimelineEntry => ({
 	ID: `${id}.0`,
@@ -25,7 +25,7 @@ test("older changes stay when new ones arrive", () => {
 test("instances that fail in the same minute are one group", () => {
 	const check = { Kind: "check", ServiceName: "web", Before: "passing", After: "critical" } as const;
 	const changes = [entry(62, { ...check, ServiceID: "web-3" }), entry(61), entry(60, { ...check, ServiceID: "web-9" })];
-	expect(grouped([...changes, entry(59, check)]).map((group) => group.map(({ ID: id }) => Number(id)))).toEqual([
+	expect(groupChanges([...changes, entry(59, check)]).map((group) => group.map(({ ID: id }) => Number(id)))).toEqual([
 		[62, 60],
 		[61],
 		[59],

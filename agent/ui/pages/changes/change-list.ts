@@ -1,5 +1,5 @@
 import { isMaintenanceCheck, type Timeline, type TimelineEntry } from "../../../../lib/api/index.ts";
-import { projectOfKey } from "../../../../lib/catalog/deployments.ts";
+import { parseDeploymentKey } from "../../../../lib/catalog/deployments.ts";
 
 /** The changes that the page has read, newest first. */
 export interface ChangeList {
@@ -14,11 +14,11 @@ export function withNewest(list: ChangeList | undefined, page: Timeline): Change
 	const { Entries: newest, Next: next, HistorySince: since } = page;
 	const oldest = newest.at(-1);
 	const first = list?.entries[0];
-	const isConnected = list !== undefined && (next === undefined || first === undefined || isNewer(first, oldest));
+	const isConnected = list !== undefined && (next === undefined || first === undefined || isSameOrNewer(first, oldest));
 	if (!isConnected) return { entries: newest, next, since };
 
 	// Recent entries that are no longer in the response were merged into other entries, so they are dropped.
-	const older = next === undefined ? [] : list.entries.filter((entry) => !isNewer(entry, oldest));
+	const older = next === undefined ? [] : list.entries.filter((entry) => !isSameOrNewer(entry, oldest));
 	return { entries: [...newest, ...older], next: older.length === 0 ? next : list.next, since };
 }
 
@@ -27,7 +27,7 @@ export function withOlder(list: ChangeList, { Entries: older, Next: next }: Time
 }
 
 /** Returns whether `a` is the same entry as `b`, or newer. */
-function isNewer(a: TimelineEntry | undefined, b: TimelineEntry | undefined): boolean {
+function isSameOrNewer(a: TimelineEntry | undefined, b: TimelineEntry | undefined): boolean {
 	const [index = 0, order = 0] = (a?.ID ?? "").split(".").map(Number);
 	const [otherIndex = 0, otherOrder = 0] = (b?.ID ?? "").split(".").map(Number);
 	return index > otherIndex || (index === otherIndex && order >= otherOrder);
@@ -37,7 +37,7 @@ function isNewer(a: TimelineEntry | undefined, b: TimelineEntry | undefined): bo
  * Returns the project if a change records the result of `disco deploy`. The change's note then describes the result.
  */
 export function deployedProject({ Kind: kind, Key: key = "", Note: note }: TimelineEntry): string | undefined {
-	return kind === "key" && note ? projectOfKey(key, "result") : undefined;
+	return kind === "key" && note ? parseDeploymentKey(key, "result") : undefined;
 }
 
 const minuteMs = 60_000;
@@ -54,10 +54,10 @@ export function isRoutine({ Kind: kind, CheckID: id = "", Before: before, After:
 }
 
 /** Groups similar changes that happened to several instances or nodes in the same minute. */
-export function grouped(entries: readonly TimelineEntry[]): readonly Group[] {
+export function groupChanges(entries: readonly TimelineEntry[]): readonly Group[] {
 	const groups = new Map<string, [TimelineEntry, ...TimelineEntry[]]>();
 	for (const entry of entries) {
-		const key = groupOf(entry);
+		const key = groupKey(entry);
 		const group = groups.get(key);
 		if (group === undefined) groups.set(key, [entry]);
 		else group.push(entry);
@@ -65,7 +65,7 @@ export function grouped(entries: readonly TimelineEntry[]): readonly Group[] {
 	return [...groups.values()];
 }
 
-function groupOf(entry: TimelineEntry): string {
+function groupKey(entry: TimelineEntry): string {
 	const {
 		ID: id,
 		Kind: kind,
@@ -76,8 +76,8 @@ function groupOf(entry: TimelineEntry): string {
 		After: after,
 	} = entry;
 
-	const isCommon = kind === "check" || kind === "service" || kind === "node";
-	if (!isCommon || entry.Changes !== undefined) return id;
+	const isGroupable = kind === "check" || kind === "service" || kind === "node";
+	if (!isGroupable || entry.Changes !== undefined) return id;
 
 	const change = kind === "check" ? [before, after] : [before === undefined, after === undefined];
 	return JSON.stringify([kind, Math.floor(Date.parse(time) / minuteMs), service ?? check, ...change]);

@@ -2,24 +2,24 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { stateOfCheck, type TimelineEntry } from "../../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
-import { folderOf, lastPartOf } from "../../api/key-names.ts";
+import { parentFolder, baseName } from "../../api/key-names.ts";
 import { undoChange } from "../../api/keys.ts";
-import { refusalOf } from "../../api/rights.ts";
-import { askFor } from "../../components/action.tsx";
+import { refusalFor } from "../../api/rights.ts";
+import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { Diff } from "../../components/diff.tsx";
 import { notify } from "../../components/notices.tsx";
 import { Masked, RevealButton } from "../../components/secret.tsx";
 import { Reason } from "../../components/state.tsx";
 import { Name, Table, toggle } from "../../components/table.tsx";
-import { clock, Time } from "../../components/time.tsx";
+import { formatTime, Time } from "../../components/time.tsx";
 import { linkTo } from "../../router.ts";
 import { serversService } from "../../situation.ts";
-import { count, some } from "../../words.ts";
+import { pluralize, listNames } from "../../words.ts";
 import { linkToKey } from "../keys/link.ts";
-import { deployedProject, type Group, grouped } from "./change-list.ts";
+import { deployedProject, type Group, groupChanges } from "./change-list.ts";
 import { describeChange } from "./change-words.ts";
-import { IncidentDetails, IncidentRoute, IncidentSummary, incidentOf } from "./incident.tsx";
+import { IncidentDetails, IncidentRoute, IncidentSummary, parseIncident } from "./incident.tsx";
 
 interface ChangeRowsProps {
 	readonly entries: readonly TimelineEntry[];
@@ -34,7 +34,7 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 	const isShown = ({ ID: id }: TimelineEntry) => revealed.value.has(id);
 
 	const listed = entries.filter((entry) => entry.ServiceName !== serversService);
-	const rows = grouped(listed).slice(0, rowsMax);
+	const rows = groupChanges(listed).slice(0, rowsMax);
 	if (rows.length === 0) return <>{children}</>;
 
 	return (
@@ -74,7 +74,7 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 								/>
 							</>
 						) : (
-							causeOf(entry) !== "" && (
+							detailText(entry) !== "" && (
 								<button
 									type="button"
 									class="plain small"
@@ -88,7 +88,7 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 				},
 				{
 					label: "Time",
-					width: rows.some(([{ Time: time }]) => clock(time).includes(" ")) ? 112 : 64,
+					width: rows.some(([{ Time: time }]) => formatTime(time).includes(" ")) ? 112 : 64,
 					class: "beside end",
 					cell: ([entry]) => <Time at={entry.Time} />,
 				},
@@ -102,25 +102,25 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
  * not meant for people.
  */
 function hasValues(entry: TimelineEntry): boolean {
-	return entry.Kind === "key" && deployedProject(entry) === undefined && incidentOf(entry) === undefined;
+	return entry.Kind === "key" && deployedProject(entry) === undefined && parseIncident(entry) === undefined;
 }
 
 /** Returns the note or check output, which may be too long for the row. */
-function causeOf({ Note = "", Output = "", After }: TimelineEntry): string {
+function detailText({ Note = "", Output = "", After }: TimelineEntry): string {
 	return Note || (After === undefined || After === "passing" ? "" : Output);
 }
 
 function Details({ entry }: { readonly entry: TimelineEntry }) {
 	if (hasValues(entry)) return <Values entry={entry} />;
 
-	const incident = incidentOf(entry);
-	return incident === undefined ? <pre>{causeOf(entry)}</pre> : <IncidentDetails incident={incident} />;
+	const incident = parseIncident(entry);
+	return incident === undefined ? <pre>{detailText(entry)}</pre> : <IncidentDetails incident={incident} />;
 }
 
 /** Names the changed object, or several of them for a group. */
 function Subject({ group }: { readonly group: Group }) {
 	const [{ Kind: kind, Node: node = "", ServiceName: service, Key: key, After: after }] = group;
-	const incident = incidentOf(group[0]);
+	const incident = parseIncident(group[0]);
 	if (incident !== undefined) return <IncidentRoute incident={incident} />;
 
 	const project = deployedProject(group[0]);
@@ -129,7 +129,7 @@ function Subject({ group }: { readonly group: Group }) {
 
 	if (key !== undefined) {
 		const href = linkToKey(key.replace(/\*$/, ""));
-		return <Name icon={kind === "lock" ? "locks" : "kv"} before={folderOf(key)} text={lastPartOf(key)} href={href} />;
+		return <Name icon={kind === "lock" ? "locks" : "kv"} before={parentFolder(key)} text={baseName(key)} href={href} />;
 	}
 	if (kind === "leader") return <Name icon="cluster" text={after ?? "No server"} href={linkTo("cluster")} />;
 
@@ -138,7 +138,7 @@ function Subject({ group }: { readonly group: Group }) {
 		return (
 			<Name
 				icon={kind === "session" ? "locks" : "nodes"}
-				text={some(nodes)}
+				text={listNames(nodes)}
 				href={linkTo("nodes", nodes.length > 1 ? [] : node)}
 			/>
 		);
@@ -149,8 +149,8 @@ function Subject({ group }: { readonly group: Group }) {
 	const href = linkTo("services", service);
 	if (names.size === 1 && first.includes(service)) return <Name icon="services" text={first} href={href} />;
 
-	const which = names.size === 1 ? first : `${count(names.size, "instance")} on ${some(nodes, 2)}`;
-	return <Name icon="services" text={service} kind={which} href={href} />;
+	const instancesLabel = names.size === 1 ? first : `${pluralize(names.size, "instance")} on ${listNames(nodes, 2)}`;
+	return <Name icon="services" text={service} kind={instancesLabel} href={href} />;
 }
 
 function Change({ group, isShown }: { readonly group: Group; readonly isShown: boolean }) {
@@ -165,7 +165,7 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 		Output: output,
 	} = entry;
 
-	const incident = incidentOf(entry);
+	const incident = parseIncident(entry);
 	if (incident !== undefined) return <IncidentSummary incident={incident} />;
 	if (deployedProject(entry) !== undefined) return <span title={note}>{note}</span>;
 
@@ -199,7 +199,7 @@ function Values({ entry: { Before: before = "", After: after = "" } }: { readonl
 }
 
 function Undo({ entry: { ID: id, Key: key = "" } }: { readonly entry: TimelineEntry }) {
-	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: key.replace(/\*$/, "") }).value;
+	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: key.replace(/\*$/, "") }).value;
 	const title = `Undo the change to ${key}`;
 
 	const run = async () => {
@@ -211,7 +211,7 @@ function Undo({ entry: { ID: id, Key: key = "" } }: { readonly entry: TimelineEn
 
 	const effect = "Reverts everything that this write changed. Fails if any of its keys has changed since.";
 	return (
-		<Button isSmall refusal={refusal} label={title} onClick={() => askFor({ title, effect, verb: "Undo", run })}>
+		<Button isSmall refusal={refusal} label={title} onClick={() => confirmAction({ title, effect, verb: "Undo", run })}>
 			Undo…
 		</Button>
 	);

@@ -1,16 +1,16 @@
 import { isMaintenanceCheck, type TimelineEntry } from "../../../../lib/api/index.ts";
-import { lost } from "../../api/situation.ts";
-import { nameOfCheck } from "../../components/checks.tsx";
-import { clock } from "../../components/time.tsx";
-import { isRemovalOf } from "../../situation.ts";
-import { count } from "../../words.ts";
+import { lostServers } from "../../api/situation.ts";
+import { checkName } from "../../components/checks.tsx";
+import { formatTime } from "../../components/time.tsx";
+import { isCausedByLoss } from "../../situation.ts";
+import { pluralize } from "../../words.ts";
 import type { Group } from "./change-list.ts";
 
 const statusWords: Readonly<Record<string, string>> = { passing: "Healthy", warning: "Warning", critical: "Down" };
 
-const wordOf = (status: TimelineEntry["After"]) => statusWords[status ?? ""] ?? status;
+const statusWord = (status: TimelineEntry["After"]) => statusWords[status ?? ""] ?? status;
 
-const isLoss = (entry: TimelineEntry) => lost.value.some((server) => isRemovalOf(server, entry));
+const isLoss = (entry: TimelineEntry) => lostServers.value.some((server) => isCausedByLoss(server, entry));
 
 /** Describes what happened, without revealing key values: `Healthy → down`, `Maintenance started`, `Created`. */
 export function describeChange(group: Group): string {
@@ -26,14 +26,14 @@ export function describeChange(group: Group): string {
 	const [isNew, isGone] = [before === undefined, after === undefined];
 
 	if (entry.FirstTime !== undefined) {
-		const present = isGone ? ", now gone" : kind === "check" ? `, now ${wordOf(after)?.toLowerCase()}` : "";
-		return `Changed ${changes} times since ${clock(entry.FirstTime)}${present}`;
+		const currentState = isGone ? ", now gone" : kind === "check" ? `, now ${statusWord(after)?.toLowerCase()}` : "";
+		return `Changed ${changes} times since ${formatTime(entry.FirstTime)}${currentState}`;
 	}
 
 	switch (kind) {
 		case "key": {
 			const verb = isGone ? "Deleted" : isNew ? "Created" : "Changed";
-			return changes === undefined ? verb : `${verb} ${count(changes, "key")}`;
+			return changes === undefined ? verb : `${verb} ${pluralize(changes, "key")}`;
 		}
 		case "lock":
 			return isGone ? "Released" : "Acquired";
@@ -43,9 +43,9 @@ export function describeChange(group: Group): string {
 			return isNew ? "Became the leader" : `Became the leader after ${before}`;
 		case "check": {
 			if (isMaintenanceCheck(check)) return isGone ? "Maintenance ended" : "Maintenance started";
-			const title = `Check “${nameOfCheck({ CheckID: check, Name: name })}”`;
+			const title = `Check “${checkName({ CheckID: check, Name: name })}”`;
 			if (isGone) return `${title} removed`;
-			return `${isNew ? `${title} added:` : `${wordOf(before)} →`} ${wordOf(after)?.toLowerCase()}`;
+			return `${isNew ? `${title} added:` : `${statusWord(before)} →`} ${statusWord(after)?.toLowerCase()}`;
 		}
 		case "service":
 		case "node":

@@ -1,13 +1,13 @@
 import { type Signal, useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { useLive } from "../../api/live.ts";
-import { messageOf } from "../../api/request.ts";
-import { chooseRange, chosenRange, readTimeline, type TimelineQuestion } from "../../api/timeline.ts";
+import { describeError } from "../../api/request.ts";
+import { chooseRange, chosenRange, readTimeline, type TimelineQuery } from "../../api/timeline.ts";
 import { Choice, SearchField } from "../../components/choices.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
-import { clock } from "../../components/time.tsx";
+import { formatTime } from "../../components/time.tsx";
 import { TimeChoice } from "../../components/timeline-bars.tsx";
-import { parameter, setParameter } from "../../router.ts";
+import { getParameter, setParameter } from "../../router.ts";
 import { type ChangeList, withNewest, withOlder } from "./change-list.ts";
 import { ChangeRows } from "./change-rows.tsx";
 
@@ -21,16 +21,16 @@ const kinds = [
 ] as const;
 
 /** The filter is applied once the user has stopped typing for this long. */
-const typingMs = 300;
+const debounceMs = 300;
 
 /** Shows what changed, when, and who changed it. */
 export function ChangesSection() {
 	const question = {
-		search: parameter("filter"),
-		kind: parameter("kind"),
-		service: parameter("service"),
-		node: parameter("node"),
-		key: parameter("key"),
+		search: getParameter("filter"),
+		kind: getParameter("kind"),
+		service: getParameter("service"),
+		node: getParameter("node"),
+		key: getParameter("key"),
 		since: `${chosenRange().minutes}m`,
 	};
 	const list = useSignal<ChangeList | undefined>(undefined);
@@ -38,7 +38,7 @@ export function ChangesSection() {
 
 	return (
 		<>
-			<Title text="Changes" about={since !== undefined && `The history begins at ${clock(since)}.`}>
+			<Title text="Changes" about={since !== undefined && `The history begins at ${formatTime(since)}.`}>
 				<Filters />
 			</Title>
 			<Changes key={JSON.stringify(question)} question={question} list={list} />
@@ -59,7 +59,7 @@ function Filters() {
 		timer.current = setTimeout(() => {
 			setParameter("filter", text);
 			typed.value = undefined;
-		}, typingMs);
+		}, debounceMs);
 	};
 
 	return (
@@ -72,7 +72,7 @@ function Filters() {
 }
 
 interface ChangesProps {
-	readonly question: TimelineQuestion;
+	readonly question: TimelineQuery;
 	readonly list: Signal<ChangeList | undefined>;
 }
 
@@ -97,7 +97,7 @@ function Changes({ question, list }: ChangesProps) {
 				return (
 					<>
 						<ChangeRows entries={entries}>{next === undefined && <NoChanges />}</ChangeRows>
-						{next !== undefined && <Older key={next} after={next} question={question} list={list} />}
+						{next !== undefined && <OlderChanges key={next} after={next} question={question} list={list} />}
 					</>
 				);
 			}}
@@ -106,7 +106,7 @@ function Changes({ question, list }: ChangesProps) {
 }
 
 /** A button that loads older changes. It also loads them when it scrolls into view. */
-function Older({ question, list, after }: ChangesProps & { readonly after: string }) {
+function OlderChanges({ question, list, after }: ChangesProps & { readonly after: string }) {
 	const button = useRef<HTMLButtonElement>(null);
 	const failure = useSignal("");
 
@@ -115,7 +115,7 @@ function Older({ question, list, after }: ChangesProps & { readonly after: strin
 			const { value } = await readTimeline({ ...question, after }, AbortSignal.timeout(30_000));
 			if (list.value?.next === after) list.value = withOlder(list.value, value);
 		} catch (error) {
-			failure.value = messageOf(error);
+			failure.value = describeError(error);
 		}
 	};
 
@@ -138,7 +138,7 @@ function Older({ question, list, after }: ChangesProps & { readonly after: strin
 }
 
 function NoChanges() {
-	const names = ["filter", "kind", "service", "node", "key"].filter((name) => parameter(name) !== "");
+	const names = ["filter", "kind", "service", "node", "key"].filter((name) => getParameter(name) !== "");
 	const { label, minutes } = chosenRange();
 	const clear = () => {
 		for (const name of names) setParameter(name, "");

@@ -1,9 +1,9 @@
 import type { TimelineEntry } from "../../../../lib/api/index.ts";
-import { duration } from "../../../../lib/api/verdict/duration.ts";
+import { describeDuration } from "../../../../lib/api/verdict/duration.ts";
 import { type IncidentEvent, parseIncidentNote, routeOfIncidentKey } from "../../../../lib/routes/incidents.ts";
-import { Ink } from "../../components/state.tsx";
+import { StateText } from "../../components/state.tsx";
 import { Name } from "../../components/table.tsx";
-import { clock, exactTime } from "../../components/time.tsx";
+import { formatTime, formatExactTime } from "../../components/time.tsx";
 import { linkTo } from "../../router.ts";
 
 export interface IncidentChange extends IncidentEvent {
@@ -12,35 +12,35 @@ export interface IncidentChange extends IncidentEvent {
 }
 
 /** Returns the start, change or end of an outage or ejection, if the entry records one. */
-export function incidentOf({ Key = "", Note = "" }: TimelineEntry): IncidentChange | undefined {
+export function parseIncident({ Key = "", Note = "" }: TimelineEntry): IncidentChange | undefined {
 	const route = routeOfIncidentKey(Key);
 	const event = route && parseIncidentNote(Note);
 	return route && event && { ...route, ...event };
 }
 
-function stateOf({ State, End }: IncidentChange) {
+function incidentState({ State, End }: IncidentChange) {
 	if (End !== undefined) return End.Kind === "ended" ? "passing" : "none";
 	return State === "down" ? "critical" : "warning";
 }
 
-function headlineOf({ State, Since, End }: IncidentChange): string {
-	if (End === undefined) return `${State === "down" ? "Down" : "Degraded"} since ${clock(Since)}`;
+function describeIncident({ State, Since, End }: IncidentChange): string {
+	if (End === undefined) return `${State === "down" ? "Down" : "Degraded"} since ${formatTime(Since)}`;
 
-	const lasted = duration(Date.parse(End.Time) - Date.parse(Since));
-	return `${End.Kind === "removed" ? "Removed" : "Recovered"} at ${clock(End.Time)}, was ${State} for ${lasted}`;
+	const lasted = describeDuration(Date.parse(End.Time) - Date.parse(Since));
+	return `${End.Kind === "removed" ? "Removed" : "Recovered"} at ${formatTime(End.Time)}, was ${State} for ${lasted}`;
 }
 
 export function IncidentRoute({ incident }: { readonly incident: IncidentChange }) {
 	const { Address, Project = "-" } = incident;
 	const href = `${linkTo("routes")}?filter=${encodeURIComponent(Address)}`;
 	const kind = Project === "-" ? "route" : `route in ${Project}`;
-	return <Name state={stateOf(incident)} text={Address} kind={kind} href={href} />;
+	return <Name state={incidentState(incident)} text={Address} kind={kind} href={href} />;
 }
 
 export function IncidentSummary({ incident }: { readonly incident: IncidentChange }) {
 	return (
 		<>
-			<Ink state={stateOf(incident)} text={headlineOf(incident)} />
+			<StateText state={incidentState(incident)} text={describeIncident(incident)} />
 			{incident.End === undefined && (
 				<span class="why" title={incident.Text}>
 					<b>{incident.Text}</b>
@@ -54,7 +54,7 @@ export function IncidentDetails({ incident: { Since, End, Text } }: { readonly i
 	return (
 		<>
 			<p>
-				From {exactTime(Since)} {End && `until ${exactTime(End.Time)}`}
+				From {formatExactTime(Since)} {End && `until ${formatExactTime(End.Time)}`}
 			</p>
 			<pre>{Text}</pre>
 		</>

@@ -1,17 +1,17 @@
 import type { AutopilotState } from "../../../../lib/api/index.ts";
-import { type Cluster, readCluster, type Unknown } from "../../api/cluster.ts";
+import { type Cluster, readCluster, type ReadFailure } from "../../api/cluster.ts";
 import { useLive } from "../../api/live.ts";
-import { lost } from "../../api/situation.ts";
+import { lostServers } from "../../api/situation.ts";
 import { Command } from "../../components/copy.tsx";
-import { Loaded, Refused, Section, Title } from "../../components/page.tsx";
+import { Loaded, PermissionDenied, Section, Title } from "../../components/page.tsx";
 import { Badge } from "../../components/state.tsx";
-import { linkTo, place } from "../../router.ts";
+import { linkTo, currentPage } from "../../router.ts";
 import { settings } from "../../settings.ts";
 import { GossipKeys } from "./gossip-keys.tsx";
 import { LostServerCard } from "./lost-servers.tsx";
 import { Members } from "./members.tsx";
 import { Servers } from "./servers.tsx";
-import { advice, toleranceText } from "./tolerance.ts";
+import { toleranceAdvice, toleranceText } from "./tolerance.ts";
 
 const joinCommand = "disco agent -server -data-dir=/var/lib/disco -retry-join=ADDRESS";
 
@@ -22,8 +22,8 @@ export function ClusterSection() {
 
 	return (
 		<>
-			<Title text="Cluster" badge={servers && <Verdict state={servers} />} about={servers && advice(servers)} />
-			{lost.value.map((server) => (
+			<Title text="Cluster" badge={servers && <StatusBadges state={servers} />} about={servers && toleranceAdvice(servers)} />
+			{lostServers.value.map((server) => (
 				<LostServerCard key={server.name} server={server} />
 			))}
 			<Loaded live={live}>{(cluster) => <Details {...cluster} />}</Loaded>
@@ -31,7 +31,7 @@ export function ClusterSection() {
 	);
 }
 
-function Verdict({ state }: { readonly state: AutopilotState }) {
+function StatusBadges({ state }: { readonly state: AutopilotState }) {
 	const leader = state.Servers[state.Leader];
 	return (
 		<>
@@ -42,7 +42,7 @@ function Verdict({ state }: { readonly state: AutopilotState }) {
 }
 
 function Details({ servers, members, datacenters }: Cluster) {
-	const isHere = place.value.datacenter === settings.datacenter;
+	const isLocalDatacenter = currentPage.value.datacenter === settings.datacenter;
 	return (
 		<>
 			{"Leader" in servers ? (
@@ -58,15 +58,15 @@ function Details({ servers, members, datacenters }: Cluster) {
 				<NoServers {...servers} />
 			)}
 			{/* An agent knows the members and keys of its own datacenter only. */}
-			{isHere && <Members members={members} />}
-			{isHere && <GossipKeys />}
+			{isLocalDatacenter && <Members members={members} />}
+			{isLocalDatacenter && <GossipKeys />}
 			{datacenters.length > 1 && <Datacenters names={datacenters} />}
 		</>
 	);
 }
 
-function NoServers({ status, reason }: Unknown) {
-	if (status === 403) return <Refused message={reason} />;
+function NoServers({ status, reason }: ReadFailure) {
+	if (status === 403) return <PermissionDenied message={reason} />;
 	return (
 		<p class="notice critical" role="alert">
 			{reason}. Without a leader, nothing can be changed. More than half of the servers must be alive, so restart the
@@ -84,7 +84,7 @@ function Datacenters({ names }: { readonly names: readonly string[] }) {
 						key={name}
 						class="button"
 						href={linkTo("cluster", [], name)}
-						aria-current={name === place.value.datacenter ? "true" : undefined}
+						aria-current={name === currentPage.value.datacenter ? "true" : undefined}
 					>
 						{name}
 					</a>

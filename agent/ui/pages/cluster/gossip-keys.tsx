@@ -1,9 +1,9 @@
 import { useSignal } from "@preact/signals";
 import type { Keyring } from "../../../../lib/api/index.ts";
 import { changeKeyring, readKeyring } from "../../api/cluster.ts";
-import { messageOf } from "../../api/request.ts";
-import { refusalOf } from "../../api/rights.ts";
-import { askFor } from "../../components/action.tsx";
+import { describeError } from "../../api/request.ts";
+import { refusalFor } from "../../api/rights.ts";
+import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { notify } from "../../components/notices.tsx";
 import { Section } from "../../components/page.tsx";
@@ -19,7 +19,7 @@ export function GossipKeys() {
 		try {
 			keyring.value = (await readKeyring()) ?? "off";
 		} catch (error) {
-			notify(`Failed to read the gossip keys: ${messageOf(error)}`);
+			notify(`Failed to read the gossip keys: ${describeError(error)}`);
 		}
 	};
 
@@ -29,7 +29,7 @@ export function GossipKeys() {
 			{value === undefined ? (
 				<p class="empty">
 					The keys are fetched from the members on demand.
-					<Button refusal={refusalOf({ Resource: "keyring", Access: "read" }).value} onClick={() => void read()}>
+					<Button refusal={refusalFor({ Resource: "keyring", Access: "read" }).value} onClick={() => void read()}>
 						Show the keys in use
 					</Button>
 				</p>
@@ -48,9 +48,9 @@ export function GossipKeys() {
 }
 
 function Keys({ keyring, read }: { readonly keyring: Keyring; readonly read: () => Promise<void> }) {
-	const refusal = refusalOf({ Resource: "keyring", Access: "write" }).value;
-	const change = (method: "POST" | "PUT" | "DELETE", key: string, texts: Texts) => () =>
-		askFor({
+	const refusal = refusalFor({ Resource: "keyring", Access: "write" }).value;
+	const confirmChange = (method: "POST" | "PUT" | "DELETE", key: string, texts: DialogTexts) => () =>
+		confirmAction({
 			...texts,
 			run: async () => {
 				await changeKeyring(method, key);
@@ -81,10 +81,10 @@ function Keys({ keyring, read }: { readonly keyring: Keyring; readonly read: () 
 						cell: ([key]) =>
 							primaryKeys?.[key] === undefined && (
 								<>
-									<Button isSmall refusal={refusal} onClick={change("PUT", key, use)}>
+									<Button isSmall refusal={refusal} onClick={confirmChange("PUT", key, activateTexts)}>
 										Use…
 									</Button>
-									<Button isSmall isDanger refusal={refusal} onClick={change("DELETE", key, remove)}>
+									<Button isSmall isDanger refusal={refusal} onClick={confirmChange("DELETE", key, removeTexts)}>
 										Remove…
 									</Button>
 								</>
@@ -93,7 +93,7 @@ function Keys({ keyring, read }: { readonly keyring: Keyring; readonly read: () 
 				]}
 			/>
 			<p class="actions">
-				<Button refusal={refusal} onClick={() => change("POST", newKey(), install)()}>
+				<Button refusal={refusal} onClick={() => confirmChange("POST", generateKey(), installTexts)()}>
 					New key…
 				</Button>
 			</p>
@@ -101,14 +101,14 @@ function Keys({ keyring, read }: { readonly keyring: Keyring; readonly read: () 
 	);
 }
 
-interface Texts {
+interface DialogTexts {
 	readonly title: string;
 	readonly effect: string;
 	readonly verb: string;
 	readonly done: string;
 }
 
-const install: Texts = {
+const installTexts: DialogTexts = {
 	title: "Create a gossip key",
 	effect:
 		"Sends a new random key to all members. They continue to encrypt with the current one until you choose “Use”.",
@@ -116,7 +116,7 @@ const install: Texts = {
 	done: "All members have the new key.",
 };
 
-const use: Texts = {
+const activateTexts: DialogTexts = {
 	title: "Use another gossip key",
 	effect:
 		"All members encrypt with this key from now on, and still accept the others. Agents that join later need it in their configuration.",
@@ -124,13 +124,13 @@ const use: Texts = {
 	done: "All members encrypt with the key.",
 };
 
-const remove: Texts = {
+const removeTexts: DialogTexts = {
 	title: "Remove a gossip key",
 	effect: "Agents that have only this key can no longer join.",
 	verb: "Remove",
 	done: "The key was removed from all members.",
 };
 
-function newKey(): string {
+function generateKey(): string {
 	return btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(keyBytes))));
 }

@@ -1,21 +1,21 @@
 import { removeServer } from "../../api/cluster.ts";
-import { refusalOf } from "../../api/rights.ts";
+import { refusalFor } from "../../api/rights.ts";
 import { liveServers } from "../../api/situation.ts";
-import { askFor } from "../../components/action.tsx";
+import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { CloseButton, Dialog, showDialog } from "../../components/dialog.tsx";
-import { tagsOf } from "../../components/facts.tsx";
+import { renderTags } from "../../components/facts.tsx";
 import { notify } from "../../components/notices.tsx";
 import { StateIcon } from "../../components/state.tsx";
-import { clock } from "../../components/time.tsx";
+import { formatTime } from "../../components/time.tsx";
 import { linkTo } from "../../router.ts";
-import type { Lost } from "../../situation.ts";
-import { count } from "../../words.ts";
+import type { LostServerInfo } from "../../situation.ts";
+import { pluralize } from "../../words.ts";
 
 /** Shows what was lost with a server, and what an operator can do about it. */
-export function LostServerCard({ server: { name, address, sinceMs, services, instances } }: { readonly server: Lost }) {
-	const refusal = refusalOf({ Resource: "operator", Access: "write" }).value;
+export function LostServerCard({ server: { name, address, sinceMs, services, instances } }: { readonly server: LostServerInfo }) {
+	const refusal = refusalFor({ Resource: "operator", Access: "write" }).value;
 	const removed = liveServers.value.value?.LostServers?.find(({ Name }) => Name === name);
 
 	return (
@@ -23,13 +23,13 @@ export function LostServerCard({ server: { name, address, sinceMs, services, ins
 			<div class="words">
 				<StateIcon state="critical" isSilent />
 				<h2>
-					{name} stopped responding at {clock(sinceMs)}
+					{name} stopped responding at {formatTime(sinceMs)}
 				</h2>
 				<p>
-					Its address was {address}. {instances > 0 && `It ran ${count(instances, "instance")}. `}
+					Its address was {address}. {instances > 0 && `It ran ${pluralize(instances, "instance")}. `}
 					Restart or replace it.
 				</p>
-				{services.length > 0 && <div class="actions">{tagsOf(services, linkTo("services"))}</div>}
+				{services.length > 0 && <div class="actions">{renderTags(services, linkTo("services"))}</div>}
 			</div>
 			<div class="actions">
 				<ReplaceButton name={name} />
@@ -44,7 +44,7 @@ export function LostServerCard({ server: { name, address, sinceMs, services, ins
 }
 
 export function ReplaceButton({ name }: { readonly name: string }) {
-	const explain = () =>
+	const showInstructions = () =>
 		showDialog(
 			<Dialog title={`Replace ${name}`}>
 				<p>Run this on a server. It prints the command that sets up a new server:</p>
@@ -62,11 +62,11 @@ export function ReplaceButton({ name }: { readonly name: string }) {
 			</Dialog>,
 		);
 
-	return <Button onClick={explain}>Replace the server…</Button>;
+	return <Button onClick={showInstructions}>Replace the server…</Button>;
 }
 
 function askToForget(id: string, name: string): void {
-	askFor({
+	confirmAction({
 		title: `Forget ${name}`,
 		effect: `The cluster stops reporting ${name} and the services that ran on it. The server can still return.`,
 		verb: "Forget",

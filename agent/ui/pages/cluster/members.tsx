@@ -1,15 +1,15 @@
 import { useSignal } from "@preact/signals";
 import type { AgentMember } from "../../../../lib/api/index.ts";
 import { forceLeave, measureReachability } from "../../api/cluster.ts";
-import { isServer, programOf } from "../../api/members.ts";
-import { messageOf } from "../../api/request.ts";
-import { refusalOf } from "../../api/rights.ts";
-import { lost } from "../../api/situation.ts";
-import { askFor } from "../../components/action.tsx";
+import { isServer, describeVersion } from "../../api/members.ts";
+import { describeError } from "../../api/request.ts";
+import { refusalFor } from "../../api/rights.ts";
+import { lostServers } from "../../api/situation.ts";
+import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { notify } from "../../components/notices.tsx";
 import { Section } from "../../components/page.tsx";
-import { Ink } from "../../components/state.tsx";
+import { StateText } from "../../components/state.tsx";
 import { Name, Table } from "../../components/table.tsx";
 import type { State } from "../../health.ts";
 import { linkTo } from "../../router.ts";
@@ -21,36 +21,36 @@ const states: Readonly<Record<number, readonly [State, string]>> = {
 	3: ["none", "Left"],
 	4: ["critical", "Failed"],
 };
-const failed = 4;
+const failedStatus = 4;
 
 /** Lists the agents of the datacenter, failed ones first. */
 export function Members({ members }: { readonly members: readonly AgentMember[] }) {
-	const responses = useSignal<ReadonlyMap<string, number | null> | undefined>(undefined);
+	const roundTrips = useSignal<ReadonlyMap<string, number | null> | undefined>(undefined);
 	const sorted = members.toSorted((a, b) => b.Status - a.Status || (a.Name < b.Name ? -1 : 1));
 
-	const check = async () => {
+	const checkReachability = async () => {
 		try {
-			responses.value = await measureReachability();
-			const missing = [...responses.value.values()].filter((each) => each === null).length;
+			roundTrips.value = await measureReachability();
+			const missing = [...roundTrips.value.values()].filter((each) => each === null).length;
 			notify(
-				missing === 0 ? "All members responded." : `${missing} of ${responses.value.size} members did not respond.`,
+				missing === 0 ? "All members responded." : `${missing} of ${roundTrips.value.size} members did not respond.`,
 			);
 		} catch (error) {
-			notify(`Failed to probe the members: ${messageOf(error)}`);
+			notify(`Failed to probe the members: ${describeError(error)}`);
 		}
 	};
 
-	const answerOf = ({ Name: name }: AgentMember) => {
-		const ms = responses.value?.get(name);
-		return responses.value && (typeof ms === "number" ? `Responded in ${ms.toFixed(1)} ms` : "No response");
+	const describeRoundTrip = ({ Name: name }: AgentMember) => {
+		const ms = roundTrips.value?.get(name);
+		return roundTrips.value && (typeof ms === "number" ? `Responded in ${ms.toFixed(1)} ms` : "No response");
 	};
 
-	const refusal = refusalOf({ Resource: "operator", Access: "read" }).value;
+	const refusal = refusalFor({ Resource: "operator", Access: "read" }).value;
 	return (
 		<Section
 			title="Members"
 			actions={
-				<Button isSmall refusal={refusal} shortcut="r" onClick={() => void check()}>
+				<Button isSmall refusal={refusal} shortcut="r" onClick={() => void checkReachability()}>
 					Check reachability
 				</Button>
 			}
@@ -66,7 +66,7 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 						cell: (member) => (
 							<Name
 								text={member.Name}
-								state={stateOf(member)[0]}
+								state={memberState(member)[0]}
 								kind={isServer(member) ? "server" : ""}
 								href={linkTo("nodes", member.Name)}
 							/>
@@ -76,22 +76,22 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 						label: "State",
 						width: 104,
 						class: "beside",
-						cell: (member) => <Ink state={stateOf(member)[0]} text={stateOf(member)[1]} />,
+						cell: (member) => <StateText state={memberState(member)[0]} text={memberState(member)[1]} />,
 					},
 					{
 						label: "Address",
 						width: 168,
-						class: responses.value ? "quiet" : "below quiet",
+						class: roundTrips.value ? "quiet" : "below quiet",
 						cell: ({ Addr, Port }) => <code>{Addr.includes(":") ? `[${Addr}]:${Port}` : `${Addr}:${Port}`}</code>,
 					},
-					{ label: "Version", width: 112, class: "quiet", cell: programOf },
-					{ label: "Response", head: "", class: responses.value ? "below quiet" : "", cell: answerOf },
+					{ label: "Version", width: 112, class: "quiet", cell: describeVersion },
+					{ label: "Response", head: "", class: roundTrips.value ? "below quiet" : "", cell: describeRoundTrip },
 					{
 						label: "Actions",
 						head: "",
 						width: 144,
 						class: "after end",
-						cell: ({ Name: name, Status }) => Status === failed && <ForceLeave name={name} />,
+						cell: ({ Name: name, Status }) => Status === failedStatus && <ForceLeave name={name} />,
 					},
 				]}
 			/>
@@ -99,23 +99,23 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 	);
 }
 
-function stateOf({ Name: name, Status: status }: AgentMember): readonly [State, string] {
+function memberState({ Name: name, Status: status }: AgentMember): readonly [State, string] {
 	// Autopilot marks a failed server as left when it removes it.
-	if (status !== failed && lost.value.some((server) => server.name === name)) return ["critical", "Lost"];
+	if (status !== failedStatus && lostServers.value.some((server) => server.name === name)) return ["critical", "Lost"];
 	return states[status] ?? ["none", "Unknown"];
 }
 
 function ForceLeave({ name }: { readonly name: string }) {
-	const refusal = refusalOf({ Resource: "operator", Access: "write" }).value;
+	const refusal = refusalFor({ Resource: "operator", Access: "write" }).value;
 	return (
-		<Button isSmall isDanger refusal={refusal} label={`Force to leave: ${name}`} onClick={() => askForLeave(name)}>
+		<Button isSmall isDanger refusal={refusal} label={`Force to leave: ${name}`} onClick={() => askToForceLeave(name)}>
 			Force to leave…
 		</Button>
 	);
 }
 
-function askForLeave(name: string): void {
-	askFor({
+function askToForceLeave(name: string): void {
+	confirmAction({
 		title: `Force ${name} to leave`,
 		effect: `Removes ${name} and its services and checks from the catalog, and ends its sessions, which releases their locks. If it comes back later, it rejoins.`,
 		verb: "Force to leave",

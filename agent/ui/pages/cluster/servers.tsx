@@ -1,17 +1,17 @@
 import type { AgentMember, AutopilotState } from "../../../../lib/api/index.ts";
 import { removeServer, type Server, transferLeadership } from "../../api/cluster.ts";
-import { programOf } from "../../api/members.ts";
-import { refusalOf } from "../../api/rights.ts";
-import { askFor } from "../../components/action.tsx";
+import { describeVersion } from "../../api/members.ts";
+import { refusalFor } from "../../api/rights.ts";
+import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { notify } from "../../components/notices.tsx";
 import { Name, Table } from "../../components/table.tsx";
 import { linkTo } from "../../router.ts";
-import { lagOf } from "./tolerance.ts";
+import { describeLag } from "./tolerance.ts";
 
 const roles: Readonly<Record<string, string>> = { leader: "Leader", voter: "Follower", "non-voter": "Non-voter" };
 
-export function roleOf({ ReadReplica: isReplica, Status: status }: Server): string {
+export function serverRole({ ReadReplica: isReplica, Status: status }: Server): string {
 	return isReplica ? "Read replica" : (roles[status] ?? status);
 }
 
@@ -36,20 +36,20 @@ export function Servers({
 						<Name text={name} state={Healthy ? "passing" : "critical"} href={linkTo("nodes", name)} />
 					),
 				},
-				{ label: "Role", width: 104, class: "beside", cell: roleOf },
+				{ label: "Role", width: 104, class: "beside", cell: serverRole },
 				{ label: "Address", width: 168, class: "quiet", cell: ({ Address }) => <code>{Address}</code> },
 				{
 					label: "Version",
 					width: 112,
 					class: "quiet",
-					cell: (server) => programOf(members.find(({ Name: name }) => name === server.Name)),
+					cell: (server) => describeVersion(members.find(({ Name: name }) => name === server.Name)),
 				},
 				{
 					label: "Log",
 					class: "quiet",
-					cell: ({ LastIndex, LastTerm }) => <span title={`Term ${LastTerm}`}>{lagOf(LastIndex, leaderIndex)}</span>,
+					cell: ({ LastIndex, LastTerm }) => <span title={`Term ${LastTerm}`}>{describeLag(LastIndex, leaderIndex)}</span>,
 				},
-				{ label: "Last contact", width: 112, class: "below quiet", cell: contactOf },
+				{ label: "Last contact", width: 112, class: "below quiet", cell: describeLastContact },
 				{
 					label: "Actions",
 					head: "",
@@ -62,13 +62,13 @@ export function Servers({
 	);
 }
 
-function contactOf({ NodeStatus: status, Status: role, LastContact: time }: Server): string {
+function describeLastContact({ NodeStatus: status, Status: role, LastContact: time }: Server): string {
 	if (role === "leader") return "";
 	return status === "alive" ? `${time.replace(/\.\d+/, "")} ago` : `none (${status})`;
 }
 
 function ServerActions({ server, state }: { readonly server: Server; readonly state: AutopilotState }) {
-	const refusal = refusalOf({ Resource: "operator", Access: "write" }).value;
+	const refusal = refusalFor({ Resource: "operator", Access: "write" }).value;
 	const { Name: name, ID: id, Healthy: isHealthy, Status: status, NodeStatus: nodeStatus } = server;
 
 	if (status === "voter" && isHealthy) {
@@ -88,7 +88,7 @@ function ServerActions({ server, state }: { readonly server: Server; readonly st
 }
 
 function askForTransfer(id: string, name: string): void {
-	askFor({
+	confirmAction({
 		title: `Make ${name} the leader`,
 		effect:
 			"The current leader becomes a follower. Writes wait until the change is done, which usually takes less than a second.",
@@ -101,10 +101,10 @@ function askForTransfer(id: string, name: string): void {
 }
 
 function askForRemoval(id: string, name: string, { Voters: voters }: AutopilotState): void {
-	const left = voters.filter((each) => each !== id).length;
-	askFor({
+	const remaining = voters.filter((each) => each !== id).length;
+	confirmAction({
 		title: `Remove ${name}`,
-		effect: `Do this only if ${name} will not return. The cluster will have ${left} voting ${left === 1 ? "server" : "servers"}, and ${Math.floor(left / 2) + 1} must be alive.`,
+		effect: `Do this only if ${name} will not return. The cluster will have ${remaining} voting ${remaining === 1 ? "server" : "servers"}, and ${Math.floor(remaining / 2) + 1} must be alive.`,
 		verb: "Remove",
 		run: async () => {
 			await removeServer(id);

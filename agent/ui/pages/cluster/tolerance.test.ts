@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { AutopilotState } from "../../../../lib/api/index.ts";
-import { advice, lagOf, toleranceText } from "./tolerance.ts";
+import { toleranceAdvice, describeLag, toleranceText } from "./tolerance.ts";
 
 const state = (FailureTolerance: number, healthy: readonly boolean[]) => {
 	const servers = healthy.map((Healthy, at) => [`id-${at + 1}`, { Name: `server-${at + 1}`, Healthy }] as const);
@@ -20,11 +20,11 @@ it.each([
 	[state(2, [true, true, true, true, true]), "2 servers", "if 2 servers fail"],
 ])("%# says that the failure tolerance is %s", (given, count, text) => {
 	expect(toleranceText(given)).toBe(`Failure tolerance: ${count}`);
-	expect(advice(given)).toContain(text);
+	expect(toleranceAdvice(given)).toContain(text);
 });
 
 it("counts the entries that a server lacks", () => {
-	expect([lagOf(7, 7), lagOf(8, 7), lagOf(6, 7), lagOf(1, 5)]).toEqual([
+	expect([describeLag(7, 7), describeLag(8, 7), describeLag(6, 7), describeLag(1, 5)]).toEqual([
 		"up to date",
 		"up to date",
 		"1 entry behind",

@@ -6,7 +6,7 @@ export function toleranceText({ FailureTolerance: count }: Pick<AutopilotState, 
 }
 
 /** Describes what a server failure would mean, and what to do about it. */
-export function advice({ FailureTolerance: tolerance, Servers: servers, Voters: voters }: AutopilotState): string {
+export function toleranceAdvice({ FailureTolerance: tolerance, Servers: servers, Voters: voters }: AutopilotState): string {
 	if (tolerance > 0) {
 		return `The cluster keeps working if ${tolerance === 1 ? "one server fails" : `${tolerance} servers fail`}.`;
 	}
@@ -24,7 +24,7 @@ export function advice({ FailureTolerance: tolerance, Servers: servers, Voters: 
 }
 
 /** Returns how far a server's log is behind the leader's. */
-export function lagOf(lastIndex: number, leaderIndex: number): string {
+export function describeLag(lastIndex: number, leaderIndex: number): string {
 	const entries = leaderIndex - lastIndex;
 	if (entries <= 0) return "up to date";
 	return `${entries === 1 ? "1 entry" : `${entries.toLocaleString()} entries`} behind`;

@@ -1,4 +1,4 @@
-import { messageOf } from "../../api/request.ts";
+import { describeError } from "../../api/request.ts";
 import { notify } from "../../components/notices.tsx";
 import * as actions from "./editor/editor-actions.tsx";
 
@@ -8,7 +8,7 @@ export function withActions(run: (all: typeof actions) => unknown): () => void {
 		Promise.resolve(actions)
 			.then(run)
 			.catch((error: unknown) => {
-				notify(`The action failed: ${messageOf(error)}`);
+				notify(`The action failed: ${describeError(error)}`);
 			});
 	};
 }

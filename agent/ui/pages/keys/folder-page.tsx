@@ -1,16 +1,16 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import type { KvPage, KvPageEntry } from "../../../../lib/api/index.ts";
-import { lastPartOf } from "../../api/key-names.ts";
+import { baseName } from "../../api/key-names.ts";
 import { readFolder } from "../../api/keys.ts";
 import { useLive } from "../../api/live.ts";
-import { messageOf } from "../../api/request.ts";
-import { refusalOf } from "../../api/rights.ts";
+import { describeError } from "../../api/request.ts";
+import { refusalFor } from "../../api/rights.ts";
 import { Button } from "../../components/button.tsx";
 import { Menu } from "../../components/menu.tsx";
 import { notify } from "../../components/notices.tsx";
 import { Loaded } from "../../components/page.tsx";
-import { count } from "../../words.ts";
+import { pluralize } from "../../words.ts";
 import { withActions } from "./actions.ts";
 import { KeyTable } from "./key-table.tsx";
 import { KeyTitle } from "./key-title.tsx";
@@ -33,7 +33,7 @@ export function FolderPage({ name, isNew }: FolderPageProps) {
 
 	return (
 		<>
-			<KeyTitle name={name} badge={live.value && <span class="tag">{count(live.value.Total, "key")}</span>}>
+			<KeyTitle name={name} badge={live.value && <span class="tag">{pluralize(live.value.Total, "key")}</span>}>
 				<FolderActions name={name} create={create} />
 			</KeyTitle>
 			<Loaded live={live}>
@@ -52,7 +52,7 @@ export function FolderPage({ name, isNew }: FolderPageProps) {
 }
 
 function FolderActions({ name, create }: { readonly name: string; readonly create: () => void }) {
-	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: name }).value;
+	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: name }).value;
 	return (
 		<>
 			<Button isPrimary shortcut="n" refusal={refusal} onClick={create}>
@@ -70,13 +70,13 @@ function FolderActions({ name, create }: { readonly name: string; readonly creat
 }
 
 /** The entries after the first page. */
-interface Later {
+interface LaterPages {
 	readonly entries: readonly KvPageEntry[];
 	readonly next: string | null;
 }
 
-/** Reads pages, starting at `from`, until it has at least `count` entries or reaches the end. */
-async function readLater(folder: string, from: string | null, count: number, signal: AbortSignal): Promise<Later> {
+/** Reads pages, starting at `from`, until it has at least `pluralize` entries or reaches the end. */
+async function readLaterPages(folder: string, from: string | null, count: number, signal: AbortSignal): Promise<LaterPages> {
 	const entries: KvPageEntry[] = [];
 	let next = from;
 	while (next !== null && entries.length < count) {
@@ -92,13 +92,13 @@ async function readLater(folder: string, from: string | null, count: number, sig
  * when the folder changes.
  */
 function Entries({ folder, page }: { readonly folder: string; readonly page: KvPage }) {
-	const later = useSignal<Later | undefined>(undefined);
+	const later = useSignal<LaterPages | undefined>(undefined);
 
 	useEffect(() => {
 		const count = later.peek()?.entries.length;
 		if (count === undefined) return;
-		const ended = new AbortController();
-		readLater(folder, page.Next, count, ended.signal).then(
+		const controller = new AbortController();
+		readLaterPages(folder, page.Next, count, controller.signal).then(
 			(read) => {
 				later.value = read;
 			},
@@ -106,7 +106,7 @@ function Entries({ folder, page }: { readonly folder: string; readonly page: KvP
 				// The page already reports that the agent is unreachable. The entries are reread on the next change.
 			},
 		);
-		return () => ended.abort();
+		return () => controller.abort();
 	}, [page]);
 
 	const known = new Set(page.Entries.map(({ Name: name }) => name));
@@ -116,20 +116,20 @@ function Entries({ folder, page }: { readonly folder: string; readonly page: KvP
 	const showMore = async () => {
 		const before = later.peek();
 		try {
-			const read = await readLater(folder, next, 1, AbortSignal.timeout(10_000));
+			const read = await readLaterPages(folder, next, 1, AbortSignal.timeout(10_000));
 			// Discard the result if the folder has changed and all entries were reread in the meantime.
 			if (later.peek() === before) later.value = { ...read, entries: [...(before?.entries ?? []), ...read.entries] };
 		} catch (error) {
-			notify(`Failed to load more names: ${messageOf(error)}`);
+			notify(`Failed to load more names: ${describeError(error)}`);
 		}
 	};
 
-	const more = next !== null && <More key={next} count={entries.length} show={() => void showMore()} />;
-	return <KeyTable entries={entries} label={lastPartOf} more={more} />;
+	const more = next !== null && <LoadMore key={next} count={entries.length} show={() => void showMore()} />;
+	return <KeyTable entries={entries} label={baseName} more={more} />;
 }
 
 /** Loads the next page when it is about to scroll into view. */
-function More({ count, show }: { readonly count: number; readonly show: () => void }) {
+function LoadMore({ count, show }: { readonly count: number; readonly show: () => void }) {
 	const end = useRef<HTMLParagraphElement>(null);
 	useEffect(() => {
 		// A busy browser reports several frames in one call.

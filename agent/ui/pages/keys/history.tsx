@@ -1,23 +1,23 @@
 import { type Signal, useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { type KeyValue, type Revision, readHistory } from "../../api/keys.ts";
-import { refusalOf } from "../../api/rights.ts";
+import { refusalFor } from "../../api/rights.ts";
 import { Button } from "../../components/button.tsx";
 import { countChanges } from "../../components/changed-lines.ts";
 import { Diff } from "../../components/diff.tsx";
 import { Icon } from "../../components/icon.tsx";
 import { Section } from "../../components/page.tsx";
-import { clock } from "../../components/time.tsx";
+import { formatTime } from "../../components/time.tsx";
 import { withActions } from "./actions.ts";
-import { shownText } from "./text.ts";
+import { displayText } from "./text.ts";
 
 /** Reads the revisions of a key, newest first, and rereads them when the key's index changes. */
 export function useHistory(name: string, index: number | undefined): Signal<readonly Revision[]> {
 	const revisions = useSignal<readonly Revision[]>([]);
 
 	useEffect(() => {
-		const ended = new AbortController();
-		readHistory(name, ended.signal).then(
+		const controller = new AbortController();
+		readHistory(name, controller.signal).then(
 			(read) => {
 				revisions.value = read;
 			},
@@ -25,7 +25,7 @@ export function useHistory(name: string, index: number | undefined): Signal<read
 				// The page already reports that the agent is unreachable. The history is reread on the next change.
 			},
 		);
-		return () => ended.abort();
+		return () => controller.abort();
 	}, [index]);
 
 	return revisions;
@@ -54,19 +54,19 @@ export function History({ revisions, shown }: HistoryProps) {
 			)}
 			{revisions.length > 0 && (
 				<ol class="box entries history">
-					{revisions.map((revision, number) => (
+					{revisions.map((revision, position) => (
 						<li key={revision.Index}>
 							<span>
-								<b>{timeOf(revision)}</b> <span class="quiet">{revision.Author}</span>
+								<b>{revisionTime(revision)}</b> <span class="quiet">{revision.Author}</span>
 							</span>
 							<span class="quiet">
-								{summaryOf(revision, revisions[number + 1])} {revision.Note && <b>“{revision.Note}”</b>}
+								{summarizeRevision(revision, revisions[position + 1])} {revision.Note && <b>“{revision.Note}”</b>}
 							</span>
 							<button
 								type="button"
 								class="plain small"
-								aria-label={`Show change at ${timeOf(revision)}`}
-								aria-keyshortcuts={number === 0 ? "h" : undefined}
+								aria-label={`Show change at ${revisionTime(revision)}`}
+								aria-keyshortcuts={position === 0 ? "h" : undefined}
 								aria-pressed={shown.value === revision.Index}
 								onClick={toggle(revision.Index)}
 							>
@@ -81,15 +81,15 @@ export function History({ revisions, shown }: HistoryProps) {
 	);
 }
 
-function timeOf({ Time: time }: Revision): string {
-	return Date.parse(time) > 0 ? clock(time) : "an unknown time";
+function revisionTime({ Time: time }: Revision): string {
+	return Date.parse(time) > 0 ? formatTime(time) : "an unknown time";
 }
 
-function summaryOf(revision: Revision, before: Revision | undefined): string {
+function summarizeRevision(revision: Revision, before: Revision | undefined): string {
 	if (revision.Deleted) return "Deleted";
 	if (before?.Deleted) return "Recreated";
 	if (before === undefined) return "First stored value";
-	const lines = countChanges(shownText(before.bytes), shownText(revision.bytes));
+	const lines = countChanges(displayText(before.bytes), displayText(revision.bytes));
 	return lines === "" ? "Same value" : `Lines ${lines}`;
 }
 
@@ -114,7 +114,7 @@ interface ShownRevisionProps extends Omit<ComparisonProps, "revisions"> {
 }
 
 function ShownRevision({ revision, before, shown, current }: ShownRevisionProps) {
-	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: revision.Key }).value;
+	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: revision.Key }).value;
 	const heading = useRef<HTMLHeadingElement>(null);
 	// Move the focus here, because the comparison appears above the list that the user clicked in.
 	useEffect(() => heading.current?.focus(), []);
@@ -126,10 +126,10 @@ function ShownRevision({ revision, before, shown, current }: ShownRevisionProps)
 	return (
 		<section class="section" aria-labelledby="revision-title">
 			<h2 ref={heading} id="revision-title" tabIndex={-1}>
-				Change at {timeOf(revision)}
+				Change at {revisionTime(revision)}
 				{revision.Author && ` by ${revision.Author}`}
 			</h2>
-			<Diff before={shownText(before?.bytes ?? new Uint8Array())} after={shownText(revision.bytes)} />
+			<Diff before={displayText(before?.bytes ?? new Uint8Array())} after={displayText(revision.bytes)} />
 			<p class="actions">
 				{!revision.Deleted && revision.Index !== current?.index && (
 					<Button refusal={refusal} onClick={withActions(({ askToRestore }) => askToRestore(revision, current, close))}>

@@ -3,7 +3,7 @@ import type { FunctionComponent } from "preact";
 import { useRef } from "preact/hooks";
 import { type KeyValue, type Revision, readKey } from "../../api/keys.ts";
 import { useLive } from "../../api/live.ts";
-import { refusalOf } from "../../api/rights.ts";
+import { refusalFor } from "../../api/rights.ts";
 import { Button } from "../../components/button.tsx";
 import { Facts } from "../../components/facts.tsx";
 import { Icon } from "../../components/icon.tsx";
@@ -14,21 +14,21 @@ import { Masked } from "../../components/secret.tsx";
 import { Time } from "../../components/time.tsx";
 import { UsedBy } from "../../components/used-by.tsx";
 import { linkTo } from "../../router.ts";
-import { count } from "../../words.ts";
+import { pluralize } from "../../words.ts";
 import { withActions } from "./actions.ts";
 import type { EditKeyProps } from "./editor/editor.tsx";
 import { Comparison, History, useHistory } from "./history.tsx";
 import { KeyTitle } from "./key-title.tsx";
 import { linkToKey } from "./link.ts";
 import { MoveActions } from "./move-actions.tsx";
-import { textOf } from "./text.ts";
+import { decodeUtf8 } from "./text.ts";
 import { Value } from "./value.tsx";
 
 /** The editor, once it is loaded. */
 let Editor: FunctionComponent<EditKeyProps> | undefined;
 
 /** The URLs of the keys that are being edited. Their pages open with the editor showing. */
-const edited = new Set<string>();
+const editedUrls = new Set<string>();
 
 /** Shows the value of a key and its history. */
 export function KeyPage({ name }: { readonly name: string }) {
@@ -37,7 +37,7 @@ export function KeyPage({ name }: { readonly name: string }) {
 	const shown = useSignal<number | undefined>(undefined);
 
 	const url = linkToKey(name);
-	const isEditing = useSignal(edited.has(url));
+	const isEditing = useSignal(editedUrls.has(url));
 	const isRevealed = useSignal(false);
 	const reveal = () => {
 		isRevealed.value = !isRevealed.value;
@@ -50,7 +50,7 @@ export function KeyPage({ name }: { readonly name: string }) {
 	const edit = async () => {
 		try {
 			Editor ??= (await import("./editor/editor.tsx")).EditKey;
-			edited.add(url);
+			editedUrls.add(url);
 			isRevealed.value = true;
 			isEditing.value = true;
 		} catch {
@@ -59,7 +59,7 @@ export function KeyPage({ name }: { readonly name: string }) {
 	};
 
 	const close = () => {
-		edited.delete(url);
+		editedUrls.delete(url);
 		isEditing.value = false;
 	};
 
@@ -109,7 +109,7 @@ function KeyFacts({
 	return (
 		<Facts
 			facts={{
-				Size: count(bytes.length, "byte"),
+				Size: pluralize(bytes.length, "byte"),
 				Changed: latest && Date.parse(latest.Time) > 0 && <Time at={latest.Time} />,
 				By: latest?.Author,
 				Flags: flags !== "0" && flags,
@@ -164,8 +164,8 @@ interface KeyActionsProps {
 }
 
 function KeyActions({ name, value, canUndo, edit }: KeyActionsProps) {
-	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: name }).value;
-	const isText = value === null || textOf(value.bytes) !== undefined;
+	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: name }).value;
+	const isText = value === null || decodeUtf8(value.bytes) !== undefined;
 
 	return (
 		<>

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { folderOf, foldersAbove, lastPartOf } from "../../api/key-names.ts";
-import { keyPlaceOf, needsParameter } from "./key-place.ts";
+import { parentFolder, foldersAbove, baseName } from "../../api/key-names.ts";
+import { parseKeyLocation, needsParameter } from "./key-place.ts";
 
 it.each([
 	["", "", "", false],
@@ -14,7 +14,7 @@ it.each([
 	["", "..", "..", false],
 	["", "app/edit", "app/edit", false],
 ])("/kv/%s?key=%s is %j", (path, parameter, name, isNew) => {
-	expect(keyPlaceOf(path.split("/"), parameter)).toEqual({ name, isNew });
+	expect(parseKeyLocation(path.split("/"), parameter)).toEqual({ name, isNew });
 });
 
 it.each(["a//b", "/a", "a/../b", ".", "app/edit", "create"])("%s needs a parameter", (name) => {
@@ -26,8 +26,8 @@ it.each(["a b?#%", "a/b/", "...", "credit", "a/.b"])("%s fits into a path", (nam
 });
 
 it("returns the folders in a key's name", () => {
-	expect(["a", "a/", "a/b", "a/b/"].map(folderOf)).toEqual(["", "", "a/", "a/"]);
-	expect(["a", "a/", "a/b", "a/b/", "a//b"].map(lastPartOf)).toEqual(["a", "a/", "b", "b/", "b"]);
+	expect(["a", "a/", "a/b", "a/b/"].map(parentFolder)).toEqual(["", "", "a/", "a/"]);
+	expect(["a", "a/", "a/b", "a/b/", "a//b"].map(baseName)).toEqual(["a", "a/", "b", "b/", "b"]);
 	expect(foldersAbove("a/b/c")).toEqual(["a/", "a/b/"]);
 	expect(foldersAbove("a//b")).toEqual(["a/", "a//"]);
 });

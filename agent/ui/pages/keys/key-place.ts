@@ -1,7 +1,7 @@
-import { isUnusual } from "../../api/key-names.ts";
+import { isUnsafeInPath } from "../../api/key-names.ts";
 
 /** The key or folder that a URL under `kv` refers to. */
-export interface KeyPlace {
+export interface KeyLocation {
 	/** The full name of a key or folder. */
 	readonly name: string;
 	/** Whether the form for a new key is open. */
@@ -13,24 +13,24 @@ export interface KeyPlace {
  * `/create` to a folder for a new key. `?key=` carries keys that cannot be put in a path, or whose last segment is
  * `edit` or `create`.
  */
-export function keyPlaceOf(path: readonly string[], parameter: string): KeyPlace {
-	if (parameter !== "") return placeOf(parameter);
+export function parseKeyLocation(path: readonly string[], keyParameter: string): KeyLocation {
+	if (keyParameter !== "") return locationFor(keyParameter);
 
 	const last = path.at(-1);
 	if (last === "create") {
 		const folders = path.slice(0, -1).map((part) => `${part}/`);
-		return { ...placeOf(folders.join("")), isNew: true };
+		return { ...locationFor(folders.join("")), isNew: true };
 	}
 
 	const segments = last === "edit" && path.length > 1 ? path.slice(0, -1) : path;
-	return placeOf(segments.join("/"));
+	return locationFor(segments.join("/"));
 }
 
-function placeOf(name: string): KeyPlace {
+function locationFor(name: string): KeyLocation {
 	return { name, isNew: false };
 }
 
 /** Returns whether the URL of a key needs `?key=`. */
 export function needsParameter(name: string): boolean {
-	return isUnusual(name) || /(?:^|\/)(?:edit|create)$/.test(name);
+	return isUnsafeInPath(name) || /(?:^|\/)(?:edit|create)$/.test(name);
 }

@@ -4,15 +4,15 @@ import type { KvPageEntry } from "../../../../lib/api/index.ts";
 import { isFolder } from "../../api/key-names.ts";
 import { readKey } from "../../api/keys.ts";
 import { useRead } from "../../api/live.ts";
-import { messageOf } from "../../api/request.ts";
-import { refusalOf } from "../../api/rights.ts";
+import { describeError } from "../../api/request.ts";
+import { refusalFor } from "../../api/rights.ts";
 import { Button } from "../../components/button.tsx";
 import { Masked, RevealButton } from "../../components/secret.tsx";
 import { Name, Table, toggle } from "../../components/table.tsx";
-import { count } from "../../words.ts";
+import { pluralize } from "../../words.ts";
 import { withActions } from "./actions.ts";
 import { linkToKey } from "./link.ts";
-import { textOf } from "./text.ts";
+import { decodeUtf8 } from "./text.ts";
 
 interface KeyTableProps {
 	readonly entries: readonly KvPageEntry[];
@@ -80,7 +80,7 @@ export function KeyTable({ entries, label, more }: KeyTableProps) {
 					label: "Size",
 					width: 112,
 					class: "beside end",
-					cell: ({ Name: name, Count = 0, Size = 0 }) => (isFolder(name) ? count(Count, "key") : count(Size, "byte")),
+					cell: ({ Name: name, Count = 0, Size = 0 }) => (isFolder(name) ? pluralize(Count, "key") : pluralize(Size, "byte")),
 				},
 			]}
 		>
@@ -96,16 +96,16 @@ function ValueLine({ name, index }: { readonly name: string; readonly index: num
 	const shown = useRead(
 		(signal) =>
 			readKey(name, signal).then(({ value }) => {
-				const text = value === null ? "" : textOf(value.bytes);
+				const text = value === null ? "" : decodeUtf8(value.bytes);
 				return text ? <code>{text.slice(0, lengthMax)}</code> : text === "" ? "Empty" : "Not text";
-			}, messageOf),
+			}, describeError),
 		[index],
 	);
 	return <>{shown}</>;
 }
 
 function Selection({ names }: { readonly names: readonly string[] }) {
-	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: names[0] ?? "" }).value;
+	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: names[0] ?? "" }).value;
 	return (
 		<>
 			<Button onClick={withActions(({ downloadKeys }) => downloadKeys(names))}>Export</Button>

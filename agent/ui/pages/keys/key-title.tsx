@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { foldersAbove, lastPartOf } from "../../api/key-names.ts";
+import { foldersAbove, baseName } from "../../api/key-names.ts";
 import { Title } from "../../components/page.tsx";
 import { linkToKey } from "./link.ts";
 
@@ -17,11 +17,11 @@ export function KeyTitle({
 
 	return (
 		<Title
-			text={lastPartOf(name) || "Keys"}
+			text={baseName(name) || "Keys"}
 			badge={badge}
 			before={above.map((folder) => (
 				<a key={folder} href={linkToKey(folder)}>
-					{lastPartOf(folder).replace(/\/$/, "") || "Keys"}
+					{baseName(folder).replace(/\/$/, "") || "Keys"}
 				</a>
 			))}
 		>

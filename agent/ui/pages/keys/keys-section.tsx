@@ -1,15 +1,15 @@
 import { isFolder } from "../../api/key-names.ts";
-import { parameter, place } from "../../router.ts";
+import { getParameter, currentPage } from "../../router.ts";
 import { FolderPage } from "./folder-page.tsx";
 import { KeyPage } from "./key-page.tsx";
-import { keyPlaceOf } from "./key-place.ts";
+import { parseKeyLocation } from "./key-place.ts";
 import { KeySearch, SearchResults } from "./search.tsx";
 import { Tree } from "./tree.tsx";
 
 /** The KV browser. The tree and the search field stay in place while the rest of the page changes. */
 export function KeysSection() {
-	const { name, isNew } = keyPlaceOf(place.value.path, parameter("key"));
-	const words = parameter("search").trim();
+	const { name, isNew } = parseKeyLocation(currentPage.value.path, getParameter("key"));
+	const words = getParameter("search").trim();
 
 	return (
 		<div class="keys">
@@ -19,7 +19,7 @@ export function KeysSection() {
 			</div>
 			<div class="stack">
 				{words !== "" ? (
-					<SearchResults words={words} isInValues={parameter("values") !== ""} />
+					<SearchResults words={words} isInValues={getParameter("values") !== ""} />
 				) : isFolder(name) ? (
 					<FolderPage key={name} name={name} isNew={isNew} />
 				) : (

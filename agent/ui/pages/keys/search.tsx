@@ -2,17 +2,17 @@ import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { KvPageEntry } from "../../../../lib/api/index.ts";
 import { searchKeys } from "../../api/keys.ts";
-import { messageOf } from "../../api/request.ts";
+import { describeError } from "../../api/request.ts";
 import { SearchField } from "../../components/choices.tsx";
 import { Skeleton, Title } from "../../components/page.tsx";
-import { parameter, setParameter } from "../../router.ts";
+import { getParameter, setParameter } from "../../router.ts";
 import { KeyTable } from "./key-table.tsx";
-import { writes } from "./tree.tsx";
+import { writeCount } from "./tree.tsx";
 
 /** The search starts once the user has stopped typing for this long. */
-const typingMs = 100;
+const debounceMs = 100;
 /** Number of matches that are read at a time. */
-const matchesStep = 100;
+const pageSize = 100;
 
 /** The field for searching all keys. Its text is kept in the URL. */
 export function KeySearch() {
@@ -22,7 +22,7 @@ export function KeySearch() {
 			<label class="choice">
 				<input
 					type="checkbox"
-					checked={parameter("values") !== ""}
+					checked={getParameter("values") !== ""}
 					onChange={({ currentTarget }) => setParameter("values", currentTarget.checked ? "1" : "")}
 				/>{" "}
 				Also in values
@@ -31,14 +31,14 @@ export function KeySearch() {
 	);
 }
 
-interface Found {
+interface SearchState {
 	readonly entries: readonly KvPageEntry[];
 	readonly next: string | null;
 	readonly isSearching: boolean;
 	readonly failure: string;
 }
 
-const nothing: Found = { entries: [], next: null, isSearching: true, failure: "" };
+const initialState: SearchState = { entries: [], next: null, isSearching: true, failure: "" };
 
 interface SearchResultsProps {
 	readonly words: string;
@@ -46,42 +46,42 @@ interface SearchResultsProps {
 }
 
 export function SearchResults({ words, isInValues }: SearchResultsProps) {
-	const found = useSignal(nothing);
-	const wanted = useSignal(matchesStep);
+	const found = useSignal(initialState);
+	const wantedCount = useSignal(pageSize);
 
 	useEffect(() => {
-		const ended = new AbortController();
+		const controller = new AbortController();
 		found.value = { ...found.peek(), isSearching: true };
 
 		const search = async () => {
-			let result = nothing;
+			let result = initialState;
 			try {
 				// The agent scans a limited number of keys per request, so a page may be empty and still be followed by
 				// another.
 				do {
-					const options = { isInValues, after: result.next, limit: matchesStep };
-					const page = await searchKeys("", words, options, ended.signal);
-					result = { ...nothing, entries: [...result.entries, ...page.Entries], next: page.Next };
+					const options = { isInValues, after: result.next, limit: pageSize };
+					const page = await searchKeys("", words, options, controller.signal);
+					result = { ...initialState, entries: [...result.entries, ...page.Entries], next: page.Next };
 					found.value = result;
-				} while (result.next !== null && result.entries.length < wanted.value);
+				} while (result.next !== null && result.entries.length < wantedCount.value);
 				found.value = { ...result, isSearching: false };
 			} catch (error) {
-				if (ended.signal.aborted) return;
-				const failure = messageOf(error);
+				if (controller.signal.aborted) return;
+				const failure = describeError(error);
 				found.value = { ...result, isSearching: false, failure };
 			}
 		};
 
-		const timer = setTimeout(() => void search(), typingMs);
+		const timer = setTimeout(() => void search(), debounceMs);
 		return () => {
 			clearTimeout(timer);
-			ended.abort();
+			controller.abort();
 		};
-	}, [words, isInValues, wanted.value, writes.value]);
+	}, [words, isInValues, wantedCount.value, writeCount.value]);
 
 	const { entries, next, isSearching, failure } = found.value;
 	const showMore = () => {
-		wanted.value = entries.length + matchesStep;
+		wantedCount.value = entries.length + pageSize;
 	};
 	const more = next !== null && !isSearching && (
 		<p class="foot">

@@ -4,7 +4,7 @@ const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const hexBytesMax = 4_096;
 
 /** Decodes a value without losing any bytes. Returns undefined if it is not valid UTF-8. */
-export function textOf(bytes: Uint8Array): string | undefined {
+export function decodeUtf8(bytes: Uint8Array): string | undefined {
 	try {
 		return utf8.decode(bytes);
 	} catch {
@@ -13,12 +13,12 @@ export function textOf(bytes: Uint8Array): string | undefined {
 }
 
 /** Returns a value as text, or its first bytes in hex. */
-export function shownText(bytes: Uint8Array): string {
-	return textOf(bytes) ?? hexOf(bytes);
+export function displayText(bytes: Uint8Array): string {
+	return decodeUtf8(bytes) ?? hexDump(bytes);
 }
 
 /** Formats the first bytes as lines of offset, hex and ASCII. */
-export function hexOf(bytes: Uint8Array): string {
+export function hexDump(bytes: Uint8Array): string {
 	const lines: string[] = [];
 	for (let offset = 0; offset < Math.min(bytes.length, hexBytesMax); offset += 16) {
 		const part = [...bytes.subarray(offset, offset + 16)];

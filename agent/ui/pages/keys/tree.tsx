@@ -1,7 +1,7 @@
 import { signal, useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { KvPage } from "../../../../lib/api/index.ts";
-import { isFolder, lastPartOf } from "../../api/key-names.ts";
+import { isFolder, baseName } from "../../api/key-names.ts";
 import { readFolder } from "../../api/keys.ts";
 import { Icon } from "../../components/icon.tsx";
 import { linkToKey } from "./link.ts";
@@ -10,15 +10,15 @@ import { linkToKey } from "./link.ts";
 const namesMax = 200;
 
 /** Counts the writes made from this page. Each one causes the lists of names to be reread. */
-export const writes = signal(0);
+export const writeCount = signal(0);
 
 /** Reloads the tree and the search results after a write. */
 export function refreshTree(): void {
-	writes.value += 1;
+	writeCount.value += 1;
 }
 
 /** The folders that the user has expanded or collapsed. Any other folder is expanded if it contains the current key. */
-const chosen = signal<Readonly<Record<string, boolean>>>({});
+const expandedByUser = signal<Readonly<Record<string, boolean>>>({});
 
 /**
  * Shows the parent folders of the current key, and those that the user has expanded. Folders are read one at a time.
@@ -39,8 +39,8 @@ interface BranchProps {
 function Branch({ folder, current }: BranchProps) {
 	const page = useSignal<KvPage | undefined>(undefined);
 	useEffect(() => {
-		const ended = new AbortController();
-		readFolder(folder, "", ended.signal).then(
+		const controller = new AbortController();
+		readFolder(folder, "", controller.signal).then(
 			({ value }) => {
 				page.value = value;
 			},
@@ -48,8 +48,8 @@ function Branch({ folder, current }: BranchProps) {
 				// The page next to the tree reports the error. The tree is reread on the next navigation.
 			},
 		);
-		return () => ended.abort();
-	}, [writes.value, current]);
+		return () => controller.abort();
+	}, [writeCount.value, current]);
 
 	if (page.value === undefined) return null;
 	const { Entries: entries } = page.value;
@@ -82,9 +82,9 @@ interface FolderProps {
 }
 
 function Folder({ name, count, current }: FolderProps) {
-	const isOpen = chosen.value[name] ?? current.startsWith(name);
+	const isOpen = expandedByUser.value[name] ?? current.startsWith(name);
 	const toggle = () => {
-		chosen.value = { ...chosen.value, [name]: !isOpen };
+		expandedByUser.value = { ...expandedByUser.value, [name]: !isOpen };
 	};
 
 	return (
@@ -107,7 +107,7 @@ function Folder({ name, count, current }: FolderProps) {
 function TreeLink({ name, current }: { readonly name: string; readonly current: string }) {
 	return (
 		<a href={linkToKey(name)} aria-current={name === current ? "page" : undefined}>
-			{lastPartOf(name)}
+			{baseName(name)}
 		</a>
 	);
 }

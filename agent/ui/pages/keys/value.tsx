@@ -1,40 +1,40 @@
 import type { ComponentChildren } from "preact";
-import { type Language, languageOf, tokensOf } from "./editor/tokens.ts";
-import { hexOf, textOf } from "./text.ts";
+import { type Language, detectLanguage, tokenize } from "./editor/tokens.ts";
+import { hexDump, decodeUtf8 } from "./text.ts";
 
 /** Longer texts get neither syntax highlighting nor line numbers. */
-const colouredLengthMax = 100_000;
+const highlightLengthMax = 100_000;
 
 /** Shows a value, read-only. */
 export function Value({ name, bytes }: { readonly name: string; readonly bytes: Uint8Array }) {
-	const text = textOf(bytes);
+	const text = decodeUtf8(bytes);
 	if (bytes.length === 0) return <p class="empty">The value is empty.</p>;
 
 	if (text === undefined) {
 		return (
 			<>
 				<p class="notice">This value is not text (UTF-8). It has {bytes.length.toLocaleString()} bytes.</p>
-				<pre class="value">{hexOf(bytes)}</pre>
+				<pre class="value">{hexDump(bytes)}</pre>
 			</>
 		);
 	}
 
-	if (text.length > colouredLengthMax) return <pre class="value">{text}</pre>;
+	if (text.length > highlightLengthMax) return <pre class="value">{text}</pre>;
 
-	const language = languageOf(name, text);
+	const language = detectLanguage(name, text);
 	return (
 		<pre class="value lines">
 			{text.split(/(?<=\n)/).map((line, number) => (
-				<code key={number}>{coloured(line, language)}</code>
+				<code key={number}>{highlight(line, language)}</code>
 			))}
 		</pre>
 	);
 }
 
-function coloured(line: string, language: Language): ComponentChildren {
+function highlight(line: string, language: Language): ComponentChildren {
 	const parts: ComponentChildren[] = [];
 	let position = 0;
-	for (const { from, to, kind } of tokensOf(line, language)) {
+	for (const { from, to, kind } of tokenize(line, language)) {
 		parts.push(line.slice(position, from), <span class={kind}>{line.slice(from, to)}</span>);
 		position = to;
 	}

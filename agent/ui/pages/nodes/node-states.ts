@@ -1,6 +1,6 @@
 import type { BriefNodeSummary } from "../../../../lib/api/index.ts";
 import type { State } from "../../health.ts";
-import type { Lost } from "../../situation.ts";
+import type { LostServerInfo } from "../../situation.ts";
 
 export interface NodeState {
 	readonly name: string;
@@ -14,7 +14,7 @@ export interface NodeState {
 }
 
 /** Returns the nodes of the catalog and the lost servers. */
-export function nodesOf(summaries: readonly BriefNodeSummary[], lost: readonly Lost[]): readonly NodeState[] {
+export function buildNodeStates(summaries: readonly BriefNodeSummary[], lost: readonly LostServerInfo[]): readonly NodeState[] {
 	const present = summaries.map((summary): NodeState => {
 		const { Node: name, Address: address, Status: state, Reason: reason, ChangedAt: changed } = summary;
 		const changedAt = changed === undefined ? undefined : Date.parse(changed);

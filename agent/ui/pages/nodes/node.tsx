@@ -1,25 +1,25 @@
 import { useRef } from "preact/hooks";
 import { severity } from "../../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
-import { type BriefNode, useNode, useWholeChecks } from "../../api/catalog.ts";
-import { isServer, programOf, useMembers } from "../../api/members.ts";
-import { lost } from "../../api/situation.ts";
-import { type Check, nameOfCheck, Outputs, reasonOf, worstFirst } from "../../components/checks.tsx";
-import { Facts, pairsOf, tagsOf } from "../../components/facts.tsx";
+import { type BriefNode, useNode, useFullChecks } from "../../api/catalog.ts";
+import { isServer, describeVersion, useMembers } from "../../api/members.ts";
+import { lostServers } from "../../api/situation.ts";
+import { type Check, checkName, Outputs, worstReason, worstFirst } from "../../components/checks.tsx";
+import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
 import { NodeActions } from "../../components/node-actions.tsx";
 import { Loaded, Section, Title } from "../../components/page.tsx";
 import { Badge, Reason, stateWords } from "../../components/state.tsx";
 import { Name, Table } from "../../components/table.tsx";
 import { JsonButton } from "../../components/text-dialog.tsx";
-import { clock } from "../../components/time.tsx";
+import { formatTime } from "../../components/time.tsx";
 import {
 	Bars,
 	Legend,
-	Present,
-	spansOfChecks,
+	CurrentState,
+	spansForChecks,
 	TimeAxis,
 	TimeChoice,
-	useBars,
+	useTimelineHistory,
 } from "../../components/timeline-bars.tsx";
 import { UsedBy } from "../../components/used-by.tsx";
 import { stateOfCheck, stateOfInstance, stateOfNode } from "../../health.ts";
@@ -40,17 +40,17 @@ export function NodePage({ name }: { readonly name: string }) {
 	else if (node === null && last.current !== undefined) last.current = { removedAt: new Date(), ...last.current };
 	const { node: shown, removedAt } = last.current ?? {};
 
-	const server = lost.value.find((each) => each.name === name);
+	const server = lostServers.value.find((each) => each.name === name);
 	const badge = server ? (
 		<Badge state="critical" text="Lost" />
 	) : (
-		node && <Badge state={stateOfNode(checksOf(node, ""))} />
+		node && <Badge state={stateOfNode(selectChecks(node, ""))} />
 	);
 
 	return (
 		<>
 			<Title text={name} before={<a href={linkTo("nodes")}>Nodes</a>} badge={badge}>
-				{shown && <JsonButton name={name} value={{ ...shown, Services: undefined, Checks: checksOf(shown, "") }} />}
+				{shown && <JsonButton name={name} value={{ ...shown, Services: undefined, Checks: selectChecks(shown, "") }} />}
 				{shown && <DashboardLink kind="node" Node={{ Name: name, Meta: shown.Meta }} />}
 				{node && <NodeActions node={node} />}
 			</Title>
@@ -59,7 +59,7 @@ export function NodePage({ name }: { readonly name: string }) {
 				{() => (
 					<>
 						{removedAt !== undefined && (
-							<p class="notice">This node left the catalog at {clock(removedAt)}. This is its last known state.</p>
+							<p class="notice">This node left the catalog at {formatTime(removedAt)}. This is its last known state.</p>
 						)}
 						{shown ? (
 							<Details node={shown} />
@@ -75,11 +75,11 @@ export function NodePage({ name }: { readonly name: string }) {
 
 function Details({ node }: { readonly node: BriefNode }) {
 	const { Node: name } = node;
-	useBars("node", name, node.Checks);
-	const checks = worstFirst(useWholeChecks(name, "", checksOf(node, "")));
+	useTimelineHistory("node", name, node.Checks);
+	const checks = worstFirst(useFullChecks(name, "", selectChecks(node, "")));
 	const member = useMembers(name)?.get(name);
 	// Hide `consul-version`, because agents set it to the API version and not to their own.
-	const meta = pairsOf(node.Meta).filter((pair) => !pair.startsWith("consul-version="));
+	const meta = metaPairs(node.Meta).filter((pair) => !pair.startsWith("consul-version="));
 
 	return (
 		<>
@@ -87,9 +87,9 @@ function Details({ node }: { readonly node: BriefNode }) {
 				facts={{
 					Address: <code>{node.Address}</code>,
 					Role: member && (isServer(member) ? "Server" : "Client"),
-					Version: programOf(member),
+					Version: describeVersion(member),
 					"Round trip": useRoundTrips(name),
-					Metadata: tagsOf(meta, linkTo("nodes")),
+					Metadata: renderTags(meta, linkTo("nodes")),
 				}}
 			/>
 			<Section title="Checks" actions={<TimeChoice />}>
@@ -110,11 +110,11 @@ function Details({ node }: { readonly node: BriefNode }) {
 	);
 }
 
-const history = { label: "History", head: <TimeAxis />, width: 253, class: "beside" };
+const historyColumn = { label: "History", head: <TimeAxis />, width: 253, class: "beside" };
 
 function Checks({ node, checks }: { readonly node: string; readonly checks: readonly Check[] }) {
 	const spans = (check: Check) =>
-		spansOfChecks([check], ({ Node, CheckID }) => Node === node && CheckID === check.CheckID);
+		spansForChecks([check], ({ Node, CheckID }) => Node === node && CheckID === check.CheckID);
 
 	return (
 		<Table
@@ -122,19 +122,19 @@ function Checks({ node, checks }: { readonly node: string; readonly checks: read
 			class="compact"
 			rows={checks}
 			keyOf={({ CheckID: id }) => id}
-			nameOf={nameOfCheck}
+			nameOf={checkName}
 			details={(check) => (
 				<div class="check">
 					<Outputs checks={[check]} />
 				</div>
 			)}
 			columns={[
-				{ label: "Check", width: 340, cell: (check) => <Name text={nameOfCheck(check)} state={stateOfCheck(check)} /> },
-				{ ...history, cell: (check) => <Bars spans={spans(check)} /> },
+				{ label: "Check", width: 340, cell: (check) => <Name text={checkName(check)} state={stateOfCheck(check)} /> },
+				{ ...historyColumn, cell: (check) => <Bars spans={spans(check)} /> },
 				{
 					label: "State",
 					class: "below apart quiet",
-					cell: (check) => <Present state={stateOfCheck(check)} checks={[check]} spans={spans(check)} />,
+					cell: (check) => <CurrentState state={stateOfCheck(check)} checks={[check]} spans={spans(check)} />,
 				},
 			]}
 		>
@@ -147,7 +147,7 @@ function Instances({ node }: { readonly node: BriefNode }) {
 	const { Node: name } = node;
 	const rows = node.Services.filter(({ Service }) => Service !== serversService)
 		.map((service) => {
-			const checks = checksOf(node, "", service.ID);
+			const checks = selectChecks(node, "", service.ID);
 			return { ...service, checks, state: stateOfInstance(checks) };
 		})
 		.sort((a, b) => severity[a.state] - severity[b.state]);
@@ -174,14 +174,14 @@ function Instances({ node }: { readonly node: BriefNode }) {
 				{ label: "Service", width: 110, cell: ({ Service }) => <a href={linkTo("services", Service)}>{Service}</a> },
 				{ label: "Port", width: 60, class: "quiet", cell: ({ Port }) => <code>{Port || ""}</code> },
 				{
-					...history,
-					cell: ({ ID, checks }) => <Bars spans={spansOfChecks(checks, ({ ServiceID = ID }) => ServiceID === ID)} />,
+					...historyColumn,
+					cell: ({ ID, checks }) => <Bars spans={spansForChecks(checks, ({ ServiceID = ID }) => ServiceID === ID)} />,
 				},
 				{
 					label: "State",
 					class: "below apart quiet",
 					cell: ({ state, checks }) =>
-						reasonOf(checks) === "" ? stateWords[state] : <Reason state={state} text={reasonOf(checks)} />,
+						worstReason(checks) === "" ? stateWords[state] : <Reason state={state} text={worstReason(checks)} />,
 				},
 			]}
 		/>
@@ -192,6 +192,6 @@ function Instances({ node }: { readonly node: BriefNode }) {
  * Returns the checks of the instances with these IDs. An empty ID selects the node's own checks, which affect all its
  * instances.
  */
-function checksOf({ Checks: checks }: BriefNode, ...serviceIds: readonly string[]) {
+function selectChecks({ Checks: checks }: BriefNode, ...serviceIds: readonly string[]) {
 	return checks.filter(({ ServiceID: id }) => serviceIds.includes(id));
 }

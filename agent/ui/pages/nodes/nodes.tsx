@@ -1,27 +1,27 @@
 import { useNodes } from "../../api/catalog.ts";
-import { isServer, programOf, useMembers } from "../../api/members.ts";
-import { lost } from "../../api/situation.ts";
+import { isServer, describeVersion, useMembers } from "../../api/members.ts";
+import { lostServers } from "../../api/situation.ts";
 import { CopyJson } from "../../components/copy.tsx";
-import { pairsOf } from "../../components/facts.tsx";
+import { metaPairs } from "../../components/facts.tsx";
 import { FilterBar } from "../../components/filter.tsx";
 import { List } from "../../components/list.tsx";
 import { SelectedNodesActions } from "../../components/node-actions.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
-import { Ink, Reason, stateWords } from "../../components/state.tsx";
+import { StateText, Reason, stateWords } from "../../components/state.tsx";
 import { Name } from "../../components/table.tsx";
 import { Time } from "../../components/time.tsx";
 import { linkTo } from "../../router.ts";
-import { summaryOf } from "../summary.ts";
-import { type NodeState, nodesOf } from "./node-states.ts";
+import { summarizeStates } from "../summary.ts";
+import { type NodeState, buildNodeStates } from "./node-states.ts";
 
 /** Lists the nodes and whether they are reachable. */
 export function NodesPage() {
 	const live = useNodes().value;
-	const nodes = nodesOf(live.value ?? [], lost.value);
+	const nodes = buildNodeStates(live.value ?? [], lostServers.value);
 
 	return (
 		<>
-			<Title text="Nodes" about={live.value && summaryOf(nodes, "node")}>
+			<Title text="Nodes" about={live.value && summarizeStates(nodes, "node")}>
 				<FilterBar label="Filter by name, address or metadata" rows={nodes} hasTimes />
 			</Title>
 			<Loaded live={live}>{() => nodes.length > 0 && <Nodes nodes={nodes} />}</Loaded>
@@ -34,10 +34,10 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 	const rows = nodes.map((node) => {
 		const { name, address, summary, isLost } = node;
 		const member = members?.get(name);
-		const texts = [[name, address, ...pairsOf(summary?.Meta)].join("\n").toLowerCase()];
+		const texts = [[name, address, ...metaPairs(summary?.Meta)].join("\n").toLowerCase()];
 		// The servers' own service does not count.
 		const services = summary && Math.max(0, summary.ServiceCount - Number(isServer(member)));
-		return { ...node, texts, services, program: programOf(member), kind: isLost || isServer(member) ? "server" : "" };
+		return { ...node, texts, services, program: describeVersion(member), kind: isLost || isServer(member) ? "server" : "" };
 	});
 
 	return (
@@ -64,7 +64,7 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 					label: "State",
 					width: 124,
 					class: "beside",
-					cell: ({ state, isLost }) => <Ink state={state} text={isLost ? "Lost" : stateWords[state]} />,
+					cell: ({ state, isLost }) => <StateText state={state} text={isLost ? "Lost" : stateWords[state]} />,
 				},
 				{
 					label: "Cause",
@@ -78,7 +78,7 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 					width: 112,
 					cell: ({ services = 0, summary }) =>
 						summary?.ServicesCritical ? (
-							<Ink state="critical" text={`${Math.min(summary.ServicesCritical, services)} of ${services} down`} />
+							<StateText state="critical" text={`${Math.min(summary.ServicesCritical, services)} of ${services} down`} />
 						) : (
 							summary && services
 						),

@@ -1,6 +1,6 @@
 import { type NodeCoordinate, roundTripSeconds } from "../../../../lib/api/index.ts";
 import { useRead } from "../../api/live.ts";
-import { ask } from "../../api/request.ts";
+import { fetchJson } from "../../api/request.ts";
 
 interface RoundTrip {
 	readonly node: string;
@@ -12,16 +12,16 @@ interface RoundTrip {
  * joins.
  */
 export function useRoundTrips(node: string): string {
-	const read = useRead((signal) => ask<readonly NodeCoordinate[]>("v1/coordinate/nodes", signal), [node]);
+	const read = useRead((signal) => fetchJson<readonly NodeCoordinate[]>("v1/coordinate/nodes", signal), [node]);
 	const all = roundTripsFrom(node, read?.value ?? []);
 
-	const ends = all.length > 2 ? all.toSpliced(1, all.length - 2) : all;
-	const texts = ends.map((each) => `${written(each.ms)} to ${each.node}`);
+	const extremes = all.length > 2 ? all.toSpliced(1, all.length - 2) : all;
+	const texts = extremes.map((each) => `${formatMs(each.ms)} to ${each.node}`);
 	const median = all[Math.floor(all.length / 2)];
-	return [...texts, ...(median && all.length > 2 ? [`median ${written(median.ms)}`] : [])].join(", ");
+	return [...texts, ...(median && all.length > 2 ? [`median ${formatMs(median.ms)}`] : [])].join(", ");
 }
 
-function written(ms: number): string {
+function formatMs(ms: number): string {
 	return `${ms.toFixed(ms < 10 ? 2 : 0)} ms`;
 }
 
@@ -29,9 +29,9 @@ function written(ms: number): string {
 function roundTripsFrom(name: string, coordinates: readonly NodeCoordinate[]): readonly RoundTrip[] {
 	const own = coordinates.filter(({ Node }) => Node === name);
 	return coordinates
-		.flatMap(({ Node: node, Segment: segment, Coord: place }) => {
+		.flatMap(({ Node: node, Segment: segment, Coord: coordinate }) => {
 			const from = own.find((each) => each.Segment === segment);
-			return from === undefined || node === name ? [] : [{ node, ms: roundTripSeconds(from.Coord, place) * 1000 }];
+			return from === undefined || node === name ? [] : [{ node, ms: roundTripSeconds(from.Coord, coordinate) * 1000 }];
 		})
 		.sort((a, b) => a.ms - b.ms);
 }

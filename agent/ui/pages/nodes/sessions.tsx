@@ -1,7 +1,7 @@
 import type { SessionLocks } from "../../../../lib/api/index.ts";
 import { useLive } from "../../api/live.ts";
-import { ask } from "../../api/request.ts";
-import { DestroySession, titleOf } from "../../components/destroy-session.tsx";
+import { fetchJson } from "../../api/request.ts";
+import { DestroySession, sessionTitle } from "../../components/destroy-session.tsx";
 import { Section } from "../../components/page.tsx";
 import { Name, Table } from "../../components/table.tsx";
 
@@ -10,7 +10,7 @@ type NodeSession = Omit<SessionLocks, "CreatedAt" | "ExpiresAt" | "Keys">;
 /** Lists the sessions of a node, which may hold locks. */
 export function Sessions({ node }: { readonly node: string }) {
 	const path = `v1/session/node/${encodeURIComponent(node)}`;
-	const { value: sessions = [] } = useLive((signal) => ask<readonly NodeSession[]>(path, signal)).value;
+	const { value: sessions = [] } = useLive((signal) => fetchJson<readonly NodeSession[]>(path, signal)).value;
 	if (sessions.length === 0) return null;
 
 	return (
@@ -21,7 +21,7 @@ export function Sessions({ node }: { readonly node: string }) {
 				rows={sessions}
 				keyOf={({ ID }) => ID}
 				columns={[
-					{ label: "Session", width: 340, cell: (session) => <Name icon="locks" text={titleOf(session)} /> },
+					{ label: "Session", width: 340, cell: (session) => <Name icon="locks" text={sessionTitle(session)} /> },
 					{
 						label: "Expiry",
 						class: "below quiet",

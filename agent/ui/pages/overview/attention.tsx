@@ -2,13 +2,13 @@ import { useSignal } from "@preact/signals";
 import type { Problem } from "../../../../lib/api/index.ts";
 import { problems, services, verdict } from "../../api/situation.ts";
 import { Section } from "../../components/page.tsx";
-import { Ink, Reason } from "../../components/state.tsx";
+import { StateText, Reason } from "../../components/state.tsx";
 import { Name, Table } from "../../components/table.tsx";
-import { age, clock, Time } from "../../components/time.tsx";
+import { formatAge, formatTime, Time } from "../../components/time.tsx";
 import type { State } from "../../health.ts";
 import { linkTo } from "../../router.ts";
 import { stateOfProblem } from "../../situation.ts";
-import { capitalized } from "../../words.ts";
+import { capitalize } from "../../words.ts";
 
 const rowsMax = 20;
 
@@ -30,13 +30,13 @@ export function Attention() {
 	if (main.length === 0) return null;
 
 	const counts = verdict.value?.Counts ?? {};
-	const isCut = main.some(({ Code }) => (counts[Code] ?? 0) > all.filter((each) => each.Code === Code).length);
+	const isTruncated = main.some(({ Code }) => (counts[Code] ?? 0) > all.filter((each) => each.Code === Code).length);
 
 	return (
 		<Section title="Needs attention">
 			<Table
 				label="Problems, worst first"
-				rows={main.slice(0, rowsMax).map(rowOf)}
+				rows={main.slice(0, rowsMax).map(toRow)}
 				keyOf={({ key }) => key}
 				nameOf={({ problem }) => `${problem.Code} of ${problem.Subject.Name}`}
 				open={open}
@@ -46,14 +46,14 @@ export function Attention() {
 						label: "Name",
 						width: "25%",
 						cell: ({ state, problem: { Subject } }) => (
-							<Name text={Subject.Name || "No address"} state={state} kind={Subject.Kind} href={linkOf(Subject)} />
+							<Name text={Subject.Name || "No address"} state={state} kind={Subject.Kind} href={linkToSubject(Subject)} />
 						),
 					},
 					{
 						label: "State",
 						width: 168,
 						class: "beside",
-						cell: ({ state, health }) => <Ink state={state} text={health} />,
+						cell: ({ state, health }) => <StateText state={state} text={health} />,
 					},
 					{
 						label: "Cause",
@@ -63,23 +63,23 @@ export function Attention() {
 								<Reason state={state} text={reason} />
 							) : (
 								<span class="why" title={Text}>
-									{capitalized(Text)}
+									{capitalize(Text)}
 								</span>
 							),
 					},
 					{
 						label: "Since",
-						width: main.some(({ Since }) => clock(Since).includes(" ")) ? 184 : 136,
+						width: main.some(({ Since }) => formatTime(Since).includes(" ")) ? 184 : 136,
 						class: "after end",
 						cell: ({ problem }) => (
 							<>
-								<Time at={problem.Since} /> <span class="quiet wide">({age(problem.Since)})</span>
+								<Time at={problem.Since} /> <span class="quiet wide">({formatAge(problem.Since)})</span>
 							</>
 						),
 					},
 				]}
 			>
-				{(isCut || main.length > rowsMax) && (
+				{(isTruncated || main.length > rowsMax) && (
 					<p class="foot">
 						There are more problems:
 						{["services", "routes", "nodes"].map((section) => (
@@ -94,19 +94,19 @@ export function Attention() {
 	);
 }
 
-function rowOf(problem: Problem, at: number, all: readonly Problem[]): Row {
+function toRow(problem: Problem, at: number, all: readonly Problem[]): Row {
 	const { Code, Subject, Instances } = problem;
 	// Prefer the reason from the service list. It has the check's full output, from which the page can extract the
 	// message.
 	const service =
 		Subject.Kind === "service" && Instances ? services.value.find(({ name }) => name === Subject.Name) : undefined;
-	const twins = all.slice(0, at).filter((other) => other.Code === Code && other.Subject.Name === Subject.Name);
+	const duplicates = all.slice(0, at).filter((other) => other.Code === Code && other.Subject.Name === Subject.Name);
 
 	return {
-		key: `${Code} ${Subject.Name} ${twins.length}`,
+		key: `${Code} ${Subject.Name} ${duplicates.length}`,
 		problem,
 		state: stateOfProblem(problem),
-		health: service?.health ?? capitalized(Code.replaceAll("-", " ")),
+		health: service?.health ?? capitalize(Code.replaceAll("-", " ")),
 		reason: service?.reason || problem.Reason,
 	};
 }
@@ -115,14 +115,14 @@ function Details({ problem: { Code, Text, Advice } }: { readonly problem: Proble
 	return (
 		<div class="check">
 			<p>
-				<code>{Code}</code> {capitalized(Text)}
+				<code>{Code}</code> {capitalize(Text)}
 			</p>
 			{Advice && <pre>{Advice}</pre>}
 		</div>
 	);
 }
 
-function linkOf({ Kind, Name: name }: Problem["Subject"]): string {
+function linkToSubject({ Kind, Name: name }: Problem["Subject"]): string {
 	if (Kind === "route") return `${linkTo("routes")}?filter=${encodeURIComponent(name)}`;
 	if (Kind === "service" || Kind === "node") return linkTo(`${Kind}s`, name);
 	return linkTo(Kind === "tool" ? "tools" : "cluster");

@@ -1,12 +1,12 @@
 import { useLive } from "../../api/live.ts";
 import { readOverview } from "../../api/overview.ts";
-import { liveVerdict, lost } from "../../api/situation.ts";
+import { liveVerdict, lostServers } from "../../api/situation.ts";
 import { Icon } from "../../components/icon.tsx";
 import { Heading, Loaded, Section, Skeleton } from "../../components/page.tsx";
 import { linkTo } from "../../router.ts";
 import { isRoutine } from "../changes/change-list.ts";
 import { ChangeRows } from "../changes/change-rows.tsx";
-import { nodesOf } from "../nodes/node-states.ts";
+import { buildNodeStates } from "../nodes/node-states.ts";
 import { Attention } from "./attention.tsx";
 import { Totals } from "./totals.tsx";
 import { VerdictCard } from "./verdict-card.tsx";
@@ -16,7 +16,7 @@ const changesMax = 6;
 /** Shows whether anything is wrong right now. */
 export function OverviewPage() {
 	const live = useLive(readOverview).value;
-	const nodes = nodesOf(live.value?.nodes ?? [], lost.value);
+	const nodes = buildNodeStates(live.value?.nodes ?? [], lostServers.value);
 
 	if (liveVerdict.value.value === undefined && liveVerdict.value.failure === undefined) {
 		return (

@@ -1,10 +1,10 @@
-import { balancers, rates, routes, services, trafficOf } from "../../api/situation.ts";
+import { balancers, rates, routes, services, sumTraffic } from "../../api/situation.ts";
 import { StateIcon } from "../../components/state.tsx";
 import type { State } from "../../health.ts";
 import { linkTo } from "../../router.ts";
-import { countOf } from "../../situation.ts";
-import { count } from "../../words.ts";
-import { errorShare, rate } from "../routes/traffic.ts";
+import { countInState } from "../../situation.ts";
+import { pluralize } from "../../words.ts";
+import { formatErrorRate, formatRate } from "../routes/traffic.ts";
 
 type States = readonly { readonly state: State }[];
 
@@ -15,8 +15,8 @@ export function Totals({ nodes }: { readonly nodes: States }) {
 
 	return (
 		<div class="box totals">
-			<Total label="Services" rows={services.value} note={count(instances, "instance")} />
-			{hasBalancers && <Total label="Routes" rows={routes.value} note={count(balancers.value.length, "balancer")} />}
+			<Total label="Services" rows={services.value} note={pluralize(instances, "instance")} />
+			{hasBalancers && <Total label="Routes" rows={routes.value} note={pluralize(balancers.value.length, "balancer")} />}
 			<Total label="Nodes" rows={nodes} note="None down" />
 			{hasBalancers && <Traffic />}
 		</div>
@@ -32,7 +32,7 @@ const problemWords = [
 /** `note` is shown if no row has a problem. */
 function Total({ label, rows, note }: { readonly label: string; readonly rows: States; readonly note: string }) {
 	const problems = problemWords
-		.map(([state, word]) => ({ state, word, number: countOf(rows, state) }))
+		.map(([state, word]) => ({ state, word, number: countInState(rows, state) }))
 		.filter(({ number }) => number > 0);
 	const healthy = problems.reduce((rest, { number }) => rest - number, rows.length);
 
@@ -62,7 +62,7 @@ function Total({ label, rows, note }: { readonly label: string; readonly rows: S
 
 /** Plots the samples taken since the tab was opened, because the balancers report only the current rate. */
 function Traffic() {
-	const traffic = trafficOf(routes.value);
+	const traffic = sumTraffic(routes.value);
 	const samples = rates.value.length < 2 ? [traffic.RequestsPerSecond, traffic.RequestsPerSecond] : rates.value;
 	const top = Math.max(1, ...samples);
 	const points = samples.map((each, at) => `${(100 * at) / (samples.length - 1)} ${19 - (15 * each) / top}`).join("L");
@@ -71,7 +71,7 @@ function Traffic() {
 		<a href={linkTo("routes")}>
 			<b>Traffic</b>
 			<span class="figure">
-				<b>{rate(traffic)}</b> req/s
+				<b>{formatRate(traffic)}</b> req/s
 			</span>
 			<svg class="spark" viewBox="0 0 100 20" preserveAspectRatio="none" aria-hidden="true">
 				<path d={`M0 20L${points}L100 20z`} />
@@ -80,7 +80,7 @@ function Traffic() {
 			<span class="parts">
 				<span>
 					{traffic.ErrorsPerSecond > 0 && <StateIcon state="warning" isSilent />}
-					{errorShare(traffic)} fail
+					{formatErrorRate(traffic)} fail
 				</span>
 			</span>
 		</a>

@@ -1,18 +1,18 @@
-import { headline, liveServers, liveVerdict, lost, routes, services, verdict } from "../../api/situation.ts";
+import { headline, liveServers, liveVerdict, lostServers, routes, services, verdict } from "../../api/situation.ts";
 import { Icon } from "../../components/icon.tsx";
 import { Heading } from "../../components/page.tsx";
 import { StateIcon } from "../../components/state.tsx";
-import { age, clock } from "../../components/time.tsx";
+import { formatAge, formatTime } from "../../components/time.tsx";
 import type { State } from "../../health.ts";
 import { linkTo } from "../../router.ts";
-import type { Lost } from "../../situation.ts";
-import { count, some } from "../../words.ts";
+import type { LostServerInfo } from "../../situation.ts";
+import { pluralize, listNames } from "../../words.ts";
 import { ReplaceButton } from "../cluster/lost-servers.tsx";
-import { roleOf } from "../cluster/servers.tsx";
+import { serverRole } from "../cluster/servers.tsx";
 
 /** The top of the Overview: the overall status, an explanation, and the servers. */
 export function VerdictCard() {
-	const [first] = lost.value;
+	const [first] = lostServers.value;
 	const { state, text } = headline.value;
 	const hasNoLeader = verdict.value?.Counts["no-leader"] !== undefined;
 
@@ -24,9 +24,9 @@ export function VerdictCard() {
 				{hasNoLeader ? (
 					<p>Nothing can be changed until the cluster has a leader. See below for the cause and the next steps.</p>
 				) : first !== undefined && verdict.value !== undefined ? (
-					<Loss first={first} />
+					<LossSummary first={first} />
 				) : (
-					<p>{explanationOf(state)}</p>
+					<p>{explainState(state)}</p>
 				)}
 			</div>
 			{liveServers.value.failure === undefined && <ServerTiles />}
@@ -34,7 +34,7 @@ export function VerdictCard() {
 	);
 }
 
-function explanationOf(state: State): string {
+function explainState(state: State): string {
 	if (verdict.value === undefined) return `Failed to read the status: ${liveVerdict.value.failure?.message}`;
 	if (state === "none") return "No problems were found, but the agent could not read everything.";
 
@@ -42,24 +42,24 @@ function explanationOf(state: State): string {
 	if (state !== "passing") return `The causes are listed below, worst first. ${servers}`;
 	if (services.value.length === 0) return `No services are registered yet. ${servers}`;
 
-	const routeCount = routes.value.length === 0 ? "" : ` and ${count(routes.value.length, "route")}`;
-	return `No failures in ${count(services.value.length, "service")}${routeCount}. ${servers}`;
+	const routeCount = routes.value.length === 0 ? "" : ` and ${pluralize(routes.value.length, "route")}`;
+	return `No failures in ${pluralize(services.value.length, "service")}${routeCount}. ${servers}`;
 }
 
 function describeTolerance(tolerance: number | undefined): string {
 	if (tolerance === undefined) return "";
-	return tolerance === 0 ? "The cluster stops if a server fails." : `${count(tolerance, "server")} can fail safely.`;
+	return tolerance === 0 ? "The cluster stops if a server fails." : `${pluralize(tolerance, "server")} can fail safely.`;
 }
 
-function Loss({ first: { name, sinceMs } }: { readonly first: Lost }) {
-	const instances = lost.value.reduce((sum, server) => sum + server.instances, 0);
-	const them = lost.value.length === 1 ? "it" : "them";
+function LossSummary({ first: { name, sinceMs } }: { readonly first: LostServerInfo }) {
+	const instances = lostServers.value.reduce((sum, server) => sum + server.instances, 0);
+	const them = lostServers.value.length === 1 ? "it" : "them";
 
 	return (
 		<>
 			<p>
-				<b>{some(lost.value.map((server) => server.name))}</b> stopped responding{sinceMs > 0 && ` ${age(sinceMs)} ago`}
-				{instances > 0 && `, with ${count(instances, "instance")} on ${them}`}. The cluster still works
+				<b>{listNames(lostServers.value.map((server) => server.name))}</b> stopped responding{sinceMs > 0 && ` ${formatAge(sinceMs)} ago`}
+				{instances > 0 && `, with ${pluralize(instances, "instance")} on ${them}`}. The cluster still works
 				{liveServers.value.value?.FailureTolerance === 0 && (
 					<>
 						, but <b>it stops if another server fails</b>
@@ -79,12 +79,12 @@ function Loss({ first: { name, sinceMs } }: { readonly first: Lost }) {
 
 function ServerTiles() {
 	const present = Object.values(liveServers.value.value?.Servers ?? {})
-		.filter(({ Name }) => !lost.value.some(({ name }) => name === Name))
+		.filter(({ Name }) => !lostServers.value.some(({ name }) => name === Name))
 		.map(
-			(server) => ({ name: server.Name, text: roleOf(server), state: server.Healthy ? "passing" : "warning" }) as const,
+			(server) => ({ name: server.Name, text: serverRole(server), state: server.Healthy ? "passing" : "warning" }) as const,
 		);
-	const missing = lost.value.map(
-		({ name, sinceMs }) => ({ name, text: `Lost at ${clock(sinceMs)}`, state: "critical" }) as const,
+	const missing = lostServers.value.map(
+		({ name, sinceMs }) => ({ name, text: `Lost at ${formatTime(sinceMs)}`, state: "critical" }) as const,
 	);
 
 	return (

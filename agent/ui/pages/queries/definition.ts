@@ -1,10 +1,10 @@
 import type { PreparedQuery } from "../../../../lib/api/index.ts";
-import { type Field, partsOf, type Values } from "../../components/fields.ts";
+import { type Field, splitList, type Values } from "../../components/fields.ts";
 
 const templateType = "name_prefix_match";
 
 /** Returns the form fields for a query. */
-export function fieldsOf(query: PreparedQuery | undefined): readonly Field[] {
+export function buildFields(query: PreparedQuery | undefined): readonly Field[] {
 	const { Name: name, Service: service, DNS: dns, Template: template } = query ?? { Service: { Service: "" } };
 
 	return [
@@ -52,21 +52,21 @@ export function fieldsOf(query: PreparedQuery | undefined): readonly Field[] {
 }
 
 /** Builds the query from the form's values. Settings that the form does not cover are preserved. */
-export function queryOf(values: Values, present: PreparedQuery | undefined): PreparedQuery {
+export function buildQuery(values: Values, existing: PreparedQuery | undefined): PreparedQuery {
 	const { name = "", service = "", near = "", ttl = "", regexp = "" } = values;
 	const nearest = values["nearest"]?.trim() ?? "";
 	if (!/^\d{0,4}$/.test(nearest)) throw new Error("The number of nearest datacenters must be a whole number.");
 
-	const datacenters = partsOf(values["datacenters"]);
-	const { Datacenters: _, ...failover } = present?.Service.Failover ?? {};
+	const datacenters = splitList(values["datacenters"]);
+	const { Datacenters: _, ...failover } = existing?.Service.Failover ?? {};
 
 	return {
-		...present,
+		...existing,
 		Name: name.trim(),
 		Service: {
-			...present?.Service,
+			...existing?.Service,
 			Service: service.trim(),
-			Tags: partsOf(values["tags"]),
+			Tags: splitList(values["tags"]),
 			OnlyPassing: values["passing"] !== "",
 			Near: near.trim(),
 			Failover: {
@@ -76,6 +76,6 @@ export function queryOf(values: Values, present: PreparedQuery | undefined): Pre
 			},
 		},
 		DNS: { TTL: ttl.trim() },
-		Template: values["template"] === "" ? { Type: "" } : { ...present?.Template, Type: templateType, Regexp: regexp },
+		Template: values["template"] === "" ? { Type: "" } : { ...existing?.Template, Type: templateType, Regexp: regexp },
 	};
 }

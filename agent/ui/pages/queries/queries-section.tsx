@@ -6,7 +6,7 @@ import { SearchField } from "../../components/choices.tsx";
 import { matchesFilter, NoMatches } from "../../components/filter.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
 import { Name, Table } from "../../components/table.tsx";
-import { linkTo, place } from "../../router.ts";
+import { linkTo, currentPage } from "../../router.ts";
 import { QueryPage } from "./query-page.tsx";
 
 /** The path of the form for a new query. An existing query has its ID as its path. */
@@ -15,7 +15,7 @@ const newPath = "new";
 /** The list of prepared queries, or one query. */
 export function QueriesSection() {
 	const live = useLive(readQueries).value;
-	const { name } = place.value;
+	const { name } = currentPage.value;
 
 	if (name === newPath) return <QueryPage query={undefined} />;
 	if (name !== "") {
@@ -80,20 +80,20 @@ function List({ queries }: { readonly queries: readonly PreparedQuery[] }) {
 						/>
 					),
 				},
-				{ label: "Finds", class: "below", cell: ruleOf },
-				{ label: "Failover", class: "quiet", cell: failoverOf },
+				{ label: "Finds", class: "below", cell: describeRule },
+				{ label: "Failover", class: "quiet", cell: describeFailover },
 			]}
 		/>
 	);
 }
 
 /** Describes which instances a query finds: `web with tag v1, nearest to _agent first`. */
-function ruleOf({ Service: { Service: service, Tags: tags, Near: near } }: PreparedQuery): string {
+function describeRule({ Service: { Service: service, Tags: tags, Near: near } }: PreparedQuery): string {
 	const tagged = tags?.length ? ` with tag ${tags.join(", ")}` : "";
 	return `${service}${tagged}${near ? `, nearest to ${near} first` : ""}`;
 }
 
-function failoverOf({ Service: { Failover: failover } }: PreparedQuery): string {
+function describeFailover({ Service: { Failover: failover } }: PreparedQuery): string {
 	const { NearestN: count, Datacenters: named, Targets: targets } = failover ?? {};
 	const nearest = count ? [`the nearest ${count === 1 ? "datacenter" : `${count} datacenters`}`] : [];
 	const others = [...nearest, ...(named ?? []), ...(targets ?? []).map(({ Datacenter: each }) => each)];

@@ -1,19 +1,19 @@
 import type { PreparedQuery } from "../../../../lib/api/index.ts";
 import { deleteQuery, saveQuery } from "../../api/queries.ts";
-import { refusalOf } from "../../api/rights.ts";
-import { askFor } from "../../components/action.tsx";
+import { refusalFor } from "../../api/rights.ts";
+import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { Form } from "../../components/form.tsx";
 import { notify } from "../../components/notices.tsx";
 import { Title } from "../../components/page.tsx";
-import { linkTo, open } from "../../router.ts";
-import { fieldsOf, queryOf } from "./definition.ts";
-import { Trial } from "./trial.tsx";
+import { linkTo, navigate } from "../../router.ts";
+import { buildFields, buildQuery } from "./definition.ts";
+import { QueryTester } from "./trial.tsx";
 
 /** Shows a query's definition, and lets the user try it out. */
 export function QueryPage({ query }: { readonly query: PreparedQuery | undefined }) {
 	const name = query?.Name ?? "";
-	const refusal = refusalOf({ Resource: "query", Access: "write", Segment: name }).value;
+	const refusal = refusalFor({ Resource: "query", Access: "write", Segment: name }).value;
 
 	return (
 		<>
@@ -27,17 +27,17 @@ export function QueryPage({ query }: { readonly query: PreparedQuery | undefined
 					</Button>
 				)}
 			</Title>
-			{query !== undefined && <Trial query={query} />}
+			{query !== undefined && <QueryTester query={query} />}
 			<section class="card" aria-labelledby="definition">
 				<h2 id="definition">Definition</h2>
 				<Form
-					fields={fieldsOf(query)}
+					fields={buildFields(query)}
 					verb={query === undefined ? "Create" : "Save"}
 					refusal={refusal}
 					run={async (values) => {
-						const id = await saveQuery(queryOf(values, query));
+						const id = await saveQuery(buildQuery(values, query));
 						notify(query === undefined ? "The query was created." : "The query was saved.");
-						if (query === undefined) open(linkTo("queries", id));
+						if (query === undefined) navigate(linkTo("queries", id));
 					}}
 				/>
 			</section>
@@ -47,13 +47,13 @@ export function QueryPage({ query }: { readonly query: PreparedQuery | undefined
 
 function askToDelete(query: PreparedQuery): void {
 	const { ID: id = "", Name: name = "" } = query;
-	askFor({
+	confirmAction({
 		title: `Delete ${name || "this query"}`,
 		effect: "Its clients will no longer get any addresses.",
 		verb: "Delete",
 		run: async () => {
 			const definition = await deleteQuery(id);
-			open(linkTo("queries"));
+			navigate(linkTo("queries"));
 			notify(`${name || "The query"} was deleted.`, async () => {
 				await saveQuery(definition);
 			});

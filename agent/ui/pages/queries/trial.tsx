@@ -1,11 +1,11 @@
 import { useSignal } from "@preact/signals";
 import type { DnsAnswer, PreparedQuery, PreparedQueryAnswer } from "../../../../lib/api/index.ts";
-import { type Trial as Result, tryQuery } from "../../api/queries.ts";
+import { type QueryTestResult as Result, tryQuery } from "../../api/queries.ts";
 import { Form } from "../../components/form.tsx";
 import { linkTo } from "../../router.ts";
 
 /** Executes the query, and shows what clients get over HTTP and over DNS. */
-export function Trial({ query }: { readonly query: PreparedQuery }) {
+export function QueryTester({ query }: { readonly query: PreparedQuery }) {
 	const result = useSignal<Result | undefined>(undefined);
 	const { ID: id = "", Name: name = "", Template: template } = query;
 	const isTemplate = Boolean(template?.Type);
@@ -74,14 +74,14 @@ function Instances({
 
 const shownMax = 20;
 
-function Dns({ Name: name, Code: code, Answers: responses, Additional: additional, UDPAnswerLimit: limit }: DnsAnswer) {
-	const lines = [...responses, ...additional].map((each) => `${each.Name}. ${each.TTL} IN ${each.Type} ${each.Data}`);
+function Dns({ Name: name, Code: code, Answers: answers, Additional: additional, UDPAnswerLimit: limit }: DnsAnswer) {
+	const lines = [...answers, ...additional].map((each) => `${each.Name}. ${each.TTL} IN ${each.Type} ${each.Data}`);
 
 	return (
 		<>
 			<h3>DNS: {name} SRV</h3>
 			<pre>{lines.length === 0 ? code : [...new Set(lines)].slice(0, 2 * shownMax).join("\n")}</pre>
-			{responses.length > limit && (
+			{answers.length > limit && (
 				<p class="quiet">Clients that use UDP without EDNS get {limit} of these answers, chosen at random.</p>
 			)}
 		</>

@@ -2,8 +2,8 @@ import { type Signal, useSignal } from "@preact/signals";
 import type { TrafficReport } from "../../../../lib/api/index.ts";
 import type { MergedRoute } from "../../../../lib/routes/merge.ts";
 import { usePolled } from "../../api/consumers.ts";
-import { ask } from "../../api/request.ts";
-import { axisTop, type Chart, chartOf, lineOf, type Point } from "./history.ts";
+import { fetchJson } from "../../api/request.ts";
+import { axisTop, type Chart, buildChart, polylinePoints, type Point } from "./history.ts";
 
 const panels = [
 	["Requests", "Requests per second"],
@@ -16,22 +16,22 @@ const panels = [
 const markStates = { deployment: "maintenance", ejection: "critical", readmission: "none" };
 const marksShownMax = 8;
 
-const timeOf = (timeMs: number) => new Date(timeMs).toLocaleTimeString("en-GB");
-const figure = (value = 0) => value.toLocaleString("en", { maximumSignificantDigits: 2 });
+const formatClockTime = (timeMs: number) => new Date(timeMs).toLocaleTimeString("en-GB");
+const formatNumber = (value = 0) => value.toLocaleString("en", { maximumSignificantDigits: 2 });
 
 /** Charts the last hour of a route, with a line for each instance. */
 export function Charts({ route }: { readonly route: MergedRoute }) {
 	const query = new URLSearchParams({ route: route.Address, view: "history" });
-	const { value, failure } = usePolled((signal) => ask<TrafficReport>(`v1/disco/traffic?${query}`, signal));
+	const { value, failure } = usePolled((signal) => fetchJson<TrafficReport>(`v1/disco/traffic?${query}`, signal));
 	const cursor = useSignal<number | undefined>(undefined);
-	const chart = chartOf(value, route);
+	const chart = buildChart(value, route);
 
 	const silent = value?.Silent.join(", ");
-	const absence = value ? "No traffic in the last hour." : "Loading";
-	const notice = failure?.message ?? (silent ? `The traffic at ${silent} is unknown.` : !chart && absence);
+	const placeholder = value ? "No traffic in the last hour." : "Loading";
+	const notice = failure?.message ?? (silent ? `The traffic at ${silent} is unknown.` : !chart && placeholder);
 	if (chart === undefined) return <p class="charts quiet">{notice}</p>;
 
-	const lines = linesOf(chart);
+	const lines = chartLines(chart);
 	return (
 		<div class="charts">
 			<p>
@@ -48,7 +48,7 @@ export function Charts({ route }: { readonly route: MergedRoute }) {
 			<ul aria-label="Events">
 				{chart.marks.slice(-marksShownMax).map(({ TimeMs, Kind, Instance, Text }, at) => (
 					<li key={at} class={markStates[Kind]}>
-						<span class="quiet">{timeOf(TimeMs)}</span> <b class="ink">{Instance}</b> {Text}
+						<span class="quiet">{formatClockTime(TimeMs)}</span> <b class="ink">{Instance}</b> {Text}
 					</li>
 				))}
 			</ul>
@@ -57,13 +57,13 @@ export function Charts({ route }: { readonly route: MergedRoute }) {
 }
 
 /** Returns the lines of a chart. Ejected instances are red, and the others cycle through the remaining colours. */
-function linesOf({ total, instances, marks }: Chart) {
+function chartLines({ total, instances, marks }: Chart) {
 	const colors = ["accent", "passing-bar", "maintenance-bar", "warning-bar", "text"];
-	const ofInstances = instances.map((instance, at) => {
+	const instanceLines = instances.map((instance, at) => {
 		const wasEjected = marks.some(({ Kind, Instance }) => Kind === "ejection" && Instance === instance.name);
 		return { ...instance, color: `var(--${wasEjected ? "critical-bar" : colors[at % colors.length]})` };
 	});
-	return [{ name: "All", points: total, color: "var(--border)" }, ...ofInstances];
+	return [{ name: "All", points: total, color: "var(--border)" }, ...instanceLines];
 }
 
 interface PanelProps {
@@ -76,7 +76,7 @@ interface PanelProps {
 
 function Panel({ chart, column, title, cursor }: PanelProps) {
 	const { startMs, stepMs, total, marks } = chart;
-	const lines = linesOf(chart);
+	const lines = chartLines(chart);
 	const top = axisTop(
 		lines.flatMap(({ points }) => points),
 		column,
@@ -85,17 +85,17 @@ function Panel({ chart, column, title, cursor }: PanelProps) {
 	const lengthMs = total.length * stepMs;
 	const step = cursor.value ?? total.length - 1;
 	const stepAtMs = startMs + step * stepMs;
-	const rule = (timeMs: number) => `M${(100 * (timeMs - startMs)) / lengthMs} 0v100`;
+	const verticalLine = (timeMs: number) => `M${(100 * (timeMs - startMs)) / lengthMs} 0v100`;
 
 	return (
 		<figure>
 			<figcaption>
 				<span>
-					{title} {cursor.value !== undefined && `at ${timeOf(stepAtMs)}`}
+					{title} {cursor.value !== undefined && `at ${formatClockTime(stepAtMs)}`}
 				</span>
-				<b>{figure(total[step]?.[column])}</b>
+				<b>{formatNumber(total[step]?.[column])}</b>
 			</figcaption>
-			<span>{figure(top)}</span>
+			<span>{formatNumber(top)}</span>
 			<svg
 				class="chart"
 				viewBox="0 0 100 100"
@@ -109,18 +109,18 @@ function Panel({ chart, column, title, cursor }: PanelProps) {
 					cursor.value = undefined;
 				}}
 			>
-				<polygon points={`0,100 ${lineOf(total, column, top)} 100,100`} />
+				<polygon points={`0,100 ${polylinePoints(total, column, top)} 100,100`} />
 				{marks.map(({ TimeMs, Kind }, at) => (
-					<path key={at} class={markStates[Kind]} d={rule(TimeMs)} />
+					<path key={at} class={markStates[Kind]} d={verticalLine(TimeMs)} />
 				))}
 				{lines.map(({ name, points, color }) => (
-					<polyline key={name} stroke={color} points={lineOf(points, column, top)} />
+					<polyline key={name} stroke={color} points={polylinePoints(points, column, top)} />
 				))}
-				{cursor.value !== undefined && <path class="none" d={rule(stepAtMs + stepMs / 2)} />}
+				{cursor.value !== undefined && <path class="none" d={verticalLine(stepAtMs + stepMs / 2)} />}
 			</svg>
 			<div>
 				{[0, 0.5, 1].map((share) => (
-					<span key={share}>{timeOf(startMs + share * lengthMs)}</span>
+					<span key={share}>{formatClockTime(startMs + share * lengthMs)}</span>
 				))}
 			</div>
 		</figure>

@@ -1,16 +1,16 @@
 import type { LoggedRequest, RequestLog } from "../../../../lib/api/index.ts";
 import { logNotices } from "../../../../lib/routes/log-notices.ts";
 import { usePolled } from "../../api/consumers.ts";
-import { ask } from "../../api/request.ts";
+import { fetchJson } from "../../api/request.ts";
 import { Time } from "../../components/time.tsx";
-import { capitalized } from "../../words.ts";
+import { capitalize } from "../../words.ts";
 
 const shownMax = 20;
 
 /** Lists a route's most recent failed and refused requests across all balancers, newest first. */
 export function FailedRequests({ route, service }: { readonly route: string; readonly service: string }) {
 	const query = new URLSearchParams({ route, limit: String(shownMax) });
-	const { value, failure } = usePolled((signal) => ask<RequestLog>(`v1/disco/requests?${query}`, signal));
+	const { value, failure } = usePolled((signal) => fetchJson<RequestLog>(`v1/disco/requests?${query}`, signal));
 
 	// Services of different projects may have the same address.
 	const requests =
@@ -61,7 +61,7 @@ function Entry({
 			<Time at={time} />
 			<b class={Status >= 400 && Status < 500 ? "ink warning" : "ink critical"}>{Status || "–"}</b>
 			<code title={Host}>{Method === "" ? Host : `${Method} ${Path}`}</code>
-			<span>{capitalized(Cause)}</span>
+			<span>{capitalize(Cause)}</span>
 			<span class="quiet">{`${Client} → ${node}${Instance && ` → ${Instance}`}, ${DurationMs} ms`}</span>
 		</li>
 	);

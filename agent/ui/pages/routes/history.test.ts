@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { chartOf } from "./history.ts";
+import { buildChart } from "./history.ts";
 
 function balancer(StartMs: number, StepMs: number, Requests: number[], meanMs: number) {
 	const Total = {
@@ -16,9 +16,9 @@ function balancer(StartMs: number, StepMs: number, Requests: number[], meanMs: n
 it("sums balancers with different steps, and scales the incomplete last step", () => {
 	const Balancers = [balancer(0, 60_000, [60, 20], 100), balancer(60_000, 10_000, [30, 30], 20)];
 
-	expect(chartOf({ Balancers, Silent: [] }, { Address: "shop" })?.total).toMatchObject([
+	expect(buildChart({ Balancers, Silent: [] }, { Address: "shop" })?.total).toMatchObject([
 		{ Requests: 1, MeanMs: 100, Open: 2 },
 		{ Requests: 4, MeanMs: 40, Open: 4 },
 	]);
-	expect(chartOf({ Balancers, Silent: [] }, { Address: "blog" })).toBeUndefined();
+	expect(buildChart({ Balancers, Silent: [] }, { Address: "blog" })).toBeUndefined();
 });

@@ -5,7 +5,7 @@ import type { MergedRoute } from "../../../../lib/routes/merge.ts";
 export type Point = Record<keyof TrafficSeries, number>;
 
 /** The history of a route, summed over all balancers. */
-export type Chart = NonNullable<ReturnType<typeof chartOf>>;
+export type Chart = NonNullable<ReturnType<typeof buildChart>>;
 
 const hourMs = 3_600_000;
 
@@ -13,7 +13,7 @@ const hourMs = 3_600_000;
  * Sums the histories of all balancers, using the longest step among them. Returns undefined if the route has had no
  * traffic.
  */
-export function chartOf(report: TrafficReport | undefined, route: Pick<MergedRoute, "Address" | "Project">) {
+export function buildChart(report: TrafficReport | undefined, route: Pick<MergedRoute, "Address" | "Project">) {
 	const histories = (report?.Balancers ?? [])
 		.flatMap(({ Routes }) => Routes)
 		.flatMap(({ Address, Project, History }) =>
@@ -71,7 +71,7 @@ function addStep(
 }
 
 /** Returns the points of an SVG line in a 100 by 100 box. Each step is a horizontal segment. */
-export function lineOf(points: readonly Point[], column: keyof Point, top: number): string {
+export function polylinePoints(points: readonly Point[], column: keyof Point, top: number): string {
 	const width = 100 / points.length;
 	return points
 		.map((point, at) => {

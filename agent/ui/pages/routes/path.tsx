@@ -1,14 +1,14 @@
 import type { ComponentChildren } from "preact";
 import type { RouteInstanceReport } from "../../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
-import { certificateText, type MergedRoute, waysOf } from "../../../../lib/routes/merge.ts";
-import { causeOf } from "../../cause.ts";
+import { certificateText, type MergedRoute, describeRequestPaths } from "../../../../lib/routes/merge.ts";
+import { parseCause } from "../../cause.ts";
 import { Icon, type IconName } from "../../components/icon.tsx";
 import { StateIcon } from "../../components/state.tsx";
 import { linkTo } from "../../router.ts";
 import { routeStates } from "../../situation.ts";
-import { capitalized, count } from "../../words.ts";
-import { errorShare, rate } from "./traffic.ts";
+import { capitalize, pluralize } from "../../words.ts";
+import { formatErrorRate, formatRate } from "./traffic.ts";
 
 const instancesMax = 12;
 /**
@@ -19,7 +19,7 @@ const [targetPx, gapPx] = [32, 4];
 
 const sources = { file: "File", local: "Local CA", acme: "ACME", "": "" } as const;
 
-const serves = ({ State, Reachable }: RouteInstanceReport) => State === "ready" && Reachable !== false;
+const isServing = ({ State, Reachable }: RouteInstanceReport) => State === "ready" && Reachable !== false;
 
 /**
  * Draws the path of a request from the domain through the balancers to the instances. `reason` says why a check of the
@@ -28,44 +28,44 @@ const serves = ({ State, Reachable }: RouteInstanceReport) => State === "ready" 
 export function Path({ route, reason }: { readonly route: MergedRoute; readonly reason: string }) {
 	const { Address, Service, Certificate, Options, Balancers, Instances, Problems, Traffic } = route;
 
-	const hidden = Instances.toSorted((a, b) => Number(serves(b)) - Number(serves(a)) || (a.ID < b.ID ? -1 : 1));
+	const hidden = Instances.toSorted((a, b) => Number(isServing(b)) - Number(isServing(a)) || (a.ID < b.ID ? -1 : 1));
 	// Failing instances sort last, so they are always shown.
 	const shown = hidden.splice(-instancesMax);
 	const height = Math.max(0, shown.length * (targetPx + gapPx) - gapPx);
 
 	// If several instances are failing, it is unknown which one the reason belongs to.
-	const { code, lead } = causeOf(Instances.filter(({ State }) => State === "critical").length === 1 ? reason : "");
+	const { code, lead } = parseCause(Instances.filter(({ State }) => State === "critical").length === 1 ? reason : "");
 	const failure = `${code} ${lead.replace(/[:,]$/, "")}`.trim() || "Check fails";
 	const validity = certificateText(route, Date.now());
 
 	// The rows and the diagram have room only for the start of a cause, so the full texts are listed below them.
-	const others = [
+	const fullTexts = [
 		...Problems,
 		...(reason === "" ? [] : [reason]),
 		...(route.Warnings ?? []).map((warning) => `Warning: ${warning}`),
 	];
 
-	const ways = shown.flatMap((each) =>
-		waysOf({ ...each, Ways: each.Ways?.filter(({ Way }) => Way !== "local") ?? [] }).map((way) => [each.Node, way]),
+	const remotePaths = shown.flatMap((each) =>
+		describeRequestPaths({ ...each, Ways: each.Ways?.filter(({ Way }) => Way !== "local") ?? [] }).map((way) => [each.Node, way]),
 	);
-	const crossings = [...new Map(ways.map((pair) => [pair.join(), pair])).values()];
+	const crossings = [...new Map(remotePaths.map((pair) => [pair.join(), pair])).values()];
 
 	return (
 		<div class="path">
-			<Stop title="Domain" icon="routes" name={Address || "No address"}>
+			<Stage title="Domain" icon="routes" name={Address || "No address"}>
 				<Line name="Certificate">
-					{Certificate?.Source ? `${sources[Certificate.Source]}, ${validity}` : capitalized(validity) || "Not needed"}
+					{Certificate?.Source ? `${sources[Certificate.Source]}, ${validity}` : capitalize(validity) || "Not needed"}
 				</Line>
 				{Options.map((option) => (
 					<Line key={option} name="Option">
 						{option}
 					</Line>
 				))}
-			</Stop>
+			</Stage>
 			<div class="wire">
-				<span>{rate(Traffic)}/s</span>
+				<span>{formatRate(Traffic)}/s</span>
 			</div>
-			<Stop title="Balancers" icon="balancer" name={count(Balancers.length, "balancer")}>
+			<Stage title="Balancers" icon="balancer" name={pluralize(Balancers.length, "balancer")}>
 				{Balancers.map(({ Host, State, Traffic: own }) => (
 					<Line
 						key={Host}
@@ -75,7 +75,7 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 							</>
 						}
 					>
-						{rate(own)} req/s
+						{formatRate(own)} req/s
 					</Line>
 				))}
 				{crossings.map(([node, way]) => (
@@ -83,15 +83,15 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 						{way}
 					</Line>
 				))}
-				<Line name="Errors">{errorShare(Traffic)}</Line>
-			</Stop>
+				<Line name="Errors">{formatErrorRate(Traffic)}</Line>
+			</Stage>
 			<svg class="fan" width="88" height={height} aria-hidden="true">
 				{shown.map((instance, at) => {
 					const y = at * (targetPx + gapPx) + targetPx / 2;
 					return (
 						<path
 							key={at}
-							class={serves(instance) ? "" : "out"}
+							class={isServing(instance) ? "" : "out"}
 							d={`M0 ${height / 2}C48 ${height / 2} 36 ${y} 88 ${y}`}
 						/>
 					);
@@ -110,19 +110,19 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 					))}
 				</ul>
 			</div>
-			{others.length > 0 && <pre>{others.join("\n")}</pre>}
+			{fullTexts.length > 0 && <pre>{fullTexts.join("\n")}</pre>}
 		</div>
 	);
 }
 
-interface StopProps {
+interface StageProps {
 	readonly title: string;
 	readonly icon: IconName;
 	readonly name: string;
 	readonly children: ComponentChildren;
 }
 
-function Stop({ title, icon, name, children }: StopProps) {
+function Stage({ title, icon, name, children }: StageProps) {
 	return (
 		<div>
 			<h2>{title}</h2>
@@ -155,7 +155,7 @@ interface TargetProps {
 
 function Target({ instance, service, failure }: TargetProps) {
 	const { ID, Node, Address, State, Problem, Traffic, Ejected } = instance;
-	const state = serves(instance) ? "passing" : State === "draining" && !Ejected ? "maintenance" : "critical";
+	const state = isServing(instance) ? "passing" : State === "draining" && !Ejected ? "maintenance" : "critical";
 	// An instance can pass its checks and still fail its requests.
 	const failsMost = state === "passing" && 2 * Traffic.ErrorsPerSecond > Traffic.RequestsPerSecond;
 
@@ -167,11 +167,11 @@ function Target({ instance, service, failure }: TargetProps) {
 			</a>{" "}
 			{state === "passing" ? (
 				<>
-					<span class="number">{rate(Traffic)}</span> <span class="number quiet">{errorShare(Traffic)}</span>
+					<span class="number">{formatRate(Traffic)}</span> <span class="number quiet">{formatErrorRate(Traffic)}</span>
 				</>
 			) : (
 				<span class="ink">
-					{State === "critical" ? failure : Ejected ? "Ejected" : causeOf(Problem).lead || "Draining"}
+					{State === "critical" ? failure : Ejected ? "Ejected" : parseCause(Problem).lead || "Draining"}
 				</span>
 			)}
 		</li>

@@ -7,16 +7,16 @@ import { FilterBar } from "../../components/filter.tsx";
 import { Icon } from "../../components/icon.tsx";
 import { List } from "../../components/list.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
-import { Ink, Reason, StateIcon } from "../../components/state.tsx";
+import { StateText, Reason, StateIcon } from "../../components/state.tsx";
 import { linkTo } from "../../router.ts";
-import { capitalized } from "../../words.ts";
-import { summaryOf } from "../summary.ts";
+import { capitalize } from "../../words.ts";
+import { summarizeStates } from "../summary.ts";
 import { Charts } from "./charts.tsx";
 import { FailedRequests } from "./failed-requests.tsx";
 import { Path } from "./path.tsx";
 import { RouteLink } from "./route-link.tsx";
 import { Sparkline, useSummaries } from "./sparkline.tsx";
-import { rate } from "./traffic.ts";
+import { formatRate } from "./traffic.ts";
 
 const example = "docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE";
 
@@ -25,15 +25,15 @@ export function RoutesPage() {
 	const notices = problems.value.filter(({ Code }) => balancerCodes.includes(Code));
 	return (
 		<>
-			<Title text="Routes" about={summaryOf(routes.value, "route")}>
+			<Title text="Routes" about={summarizeStates(routes.value, "route")}>
 				{routes.value.length > 0 && <FilterBar label="Filter by address or service" rows={routes.value} />}
-				<button type="button" class="wide" onClick={explain}>
+				<button type="button" class="wide" onClick={showInstructions}>
 					How to add a route
 				</button>
 			</Title>
 			{notices.map(({ Code, Severity, Text, Advice }) => (
 				<p key={`${Code} ${Text}`} class={Severity === "failure" ? "notice critical" : "notice"}>
-					{capitalized(Text)}. {Advice && `What to do: ${Advice}`}
+					{capitalize(Text)}. {Advice && `What to do: ${Advice}`}
 				</p>
 			))}
 			{balancers.value.map(
@@ -64,7 +64,7 @@ export function RoutesPage() {
 	);
 }
 
-function explain(): void {
+function showInstructions(): void {
 	showDialog(
 		<Dialog title="How to add a route" isWide>
 			<p>Set a port and a domain on a container. The registrator registers it, and every balancer then serves it.</p>
@@ -111,7 +111,7 @@ function Routes() {
 				{ label: "Instances", width: 84, class: "beside", cell: ({ route }) => <Instances {...route} /> },
 				{ label: "Certificate", width: 112, cell: ({ route }) => <Certificate route={route} /> },
 				{ label: "Last hour", width: 88, cell: ({ route }) => <Sparkline route={route} report={summaries} /> },
-				{ label: "Req/s", width: 64, class: "end", cell: ({ route }) => rate(route.Traffic) },
+				{ label: "Req/s", width: 64, class: "end", cell: ({ route }) => formatRate(route.Traffic) },
 				{
 					label: "Problem",
 					class: "below apart",
@@ -133,7 +133,7 @@ function Routes() {
 
 function Instances({ State, Ready, Total }: MergedRoute) {
 	const text = State === "refused" ? "Refused" : `${Ready} of ${Total}`;
-	return Ready > 0 && Ready === Total ? text : <Ink state={Ready === 0 ? "critical" : "warning"} text={text} />;
+	return Ready > 0 && Ready === Total ? text : <StateText state={Ready === 0 ? "critical" : "warning"} text={text} />;
 }
 
 function Certificate({ route }: { readonly route: MergedRoute }) {
@@ -141,7 +141,7 @@ function Certificate({ route }: { readonly route: MergedRoute }) {
 	const isMissing = text === "waiting" || text === "expired";
 	return (
 		<span class={isMissing ? "ink critical" : "quiet"}>
-			{text !== "" && <Icon name={isMissing ? "changes" : "locks"} />} {capitalized(text) || "Not needed"}
+			{text !== "" && <Icon name={isMissing ? "changes" : "locks"} />} {capitalize(text) || "Not needed"}
 		</span>
 	);
 }

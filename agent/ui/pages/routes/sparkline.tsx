@@ -3,19 +3,19 @@ import type { TrafficReport } from "../../../../lib/api/index.ts";
 import { trafficSubjectsMax } from "../../../../lib/api/traffic.ts";
 import type { MergedRoute } from "../../../../lib/routes/merge.ts";
 import { usePolled } from "../../api/consumers.ts";
-import { ask } from "../../api/request.ts";
-import { axisTop, chartOf, lineOf } from "./history.ts";
+import { fetchJson } from "../../api/request.ts";
+import { axisTop, buildChart, polylinePoints } from "./history.ts";
 
 /** The routes whose rows are rendered. A long list renders only the rows near the viewport. */
-const drawn = new Set<MergedRoute>();
+const renderedRoutes = new Set<MergedRoute>();
 
 /** Reads the summaries of all rendered rows in one request. */
 export function useSummaries(): TrafficReport | undefined {
 	return usePolled((signal) => {
 		// The agent rejects a request without a route.
-		const addresses = drawn.size === 0 ? [""] : [...drawn].slice(-trafficSubjectsMax).map(({ Address }) => Address);
+		const addresses = renderedRoutes.size === 0 ? [""] : [...renderedRoutes].slice(-trafficSubjectsMax).map(({ Address }) => Address);
 		const query = new URLSearchParams(addresses.map((address) => ["route", address]));
-		return ask<TrafficReport>(`v1/disco/traffic?view=summary&${query}`, signal);
+		return fetchJson<TrafficReport>(`v1/disco/traffic?view=summary&${query}`, signal);
 	}).value;
 }
 
@@ -28,11 +28,11 @@ export function Sparkline({
 	readonly report: TrafficReport | undefined;
 }) {
 	useEffect(() => {
-		drawn.add(route);
-		return () => drawn.delete(route);
+		renderedRoutes.add(route);
+		return () => renderedRoutes.delete(route);
 	}, [route]);
 
-	const total = chartOf(report, route)?.total;
+	const total = buildChart(report, route)?.total;
 	if (total === undefined || route.State === "refused") return null;
 
 	const top = axisTop(total, "Requests");
@@ -44,9 +44,9 @@ export function Sparkline({
 			role="img"
 			aria-label="Requests in the last hour"
 		>
-			<polygon points={`0,100 ${lineOf(total, "Requests", top)} 100,100`} />
-			<polygon class="critical" points={`0,100 ${lineOf(total, "Errors", top)} 100,100`} />
-			<polyline stroke="var(--accent)" points={lineOf(total, "Requests", top)} />
+			<polygon points={`0,100 ${polylinePoints(total, "Requests", top)} 100,100`} />
+			<polygon class="critical" points={`0,100 ${polylinePoints(total, "Errors", top)} 100,100`} />
+			<polyline stroke="var(--accent)" points={polylinePoints(total, "Requests", top)} />
 		</svg>
 	);
 }

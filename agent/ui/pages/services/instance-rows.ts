@@ -1,9 +1,9 @@
 import type { TimelineEntry } from "../../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
 import { type BriefEntry, instanceKey } from "../../api/catalog.ts";
-import { pairsOf } from "../../components/facts.tsx";
+import { metaPairs } from "../../components/facts.tsx";
 import { type State, stateOfInstance } from "../../health.ts";
-import { isRemovalOf, type Lost } from "../../situation.ts";
+import { isCausedByLoss, type LostServerInfo } from "../../situation.ts";
 
 export interface InstanceRow {
 	readonly key: string;
@@ -15,14 +15,14 @@ export interface InstanceRow {
 	readonly texts: readonly string[];
 	/** An instance is either in the catalog, or was lost with a server. */
 	readonly entry?: BriefEntry;
-	readonly server?: Lost;
+	readonly server?: LostServerInfo;
 }
 
-export function rowOf(entry: BriefEntry): InstanceRow {
+export function toInstanceRow(entry: BriefEntry): InstanceRow {
 	const { ID: id, Tags: tags, Meta: meta } = entry.Service;
-	const [node, address] = [entry.Node.Node, addressOf(entry)];
+	const [node, address] = [entry.Node.Node, instanceAddress(entry)];
 	const name = shortInstanceName({ ID: id, Node: node });
-	const texts = [[id, name, address, ...tags, ...pairsOf(meta)].join("\n").toLowerCase()];
+	const texts = [[id, name, address, ...tags, ...metaPairs(meta)].join("\n").toLowerCase()];
 	const state = stateOfInstance(entry.Checks);
 	return { key: instanceKey(entry), id, name, node, address, state, texts, entry };
 }
@@ -31,9 +31,9 @@ export function rowOf(entry: BriefEntry): InstanceRow {
  * Returns rows for the instances of a lost server. Their IDs come from `changes`. If the loss is older than those, one
  * row stands for them all.
  */
-export function lostRowsOf(server: Lost, changes: readonly TimelineEntry[]): readonly InstanceRow[] {
+export function buildLostRows(server: LostServerInfo, changes: readonly TimelineEntry[]): readonly InstanceRow[] {
 	const { name: node } = server;
-	const removed = changes.filter((change) => change.Kind === "service" && isRemovalOf(server, change));
+	const removed = changes.filter((change) => change.Kind === "service" && isCausedByLoss(server, change));
 	const known = new Map(removed.map(({ ServiceID: id = "", Before: before }) => [id, before?.split(" ", 1)[0] ?? ""]));
 
 	return [...(known.size > 0 ? known : [["", ""] as const])].map(([id, address]) => {
@@ -43,7 +43,7 @@ export function lostRowsOf(server: Lost, changes: readonly TimelineEntry[]): rea
 	});
 }
 
-export function addressOf({ Node: node, Service: service }: BriefEntry): string {
+export function instanceAddress({ Node: node, Service: service }: BriefEntry): string {
 	if (service.SocketPath) return service.SocketPath;
 	const host = service.Address || node.Address;
 	if (service.Port === 0) return host;

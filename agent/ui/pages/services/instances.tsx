@@ -1,32 +1,32 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { severity } from "../../../../lib/api/index.ts";
-import { type BriefEntry, useWholeChecks } from "../../api/catalog.ts";
-import { lost } from "../../api/situation.ts";
+import { type BriefEntry, useFullChecks } from "../../api/catalog.ts";
+import { lostServers } from "../../api/situation.ts";
 import { Outputs, worstFirst } from "../../components/checks.tsx";
 import { CopyButton } from "../../components/copy.tsx";
-import { currentFilter, FilterBar, filtered } from "../../components/filter.tsx";
+import { currentFilter, FilterBar, applyFilter } from "../../components/filter.tsx";
 import { List } from "../../components/list.tsx";
 import { Section } from "../../components/page.tsx";
 import { InstanceActions } from "../../components/service-actions.tsx";
 import { Name } from "../../components/table.tsx";
 import { JsonButton } from "../../components/text-dialog.tsx";
-import { age } from "../../components/time.tsx";
+import { formatAge } from "../../components/time.tsx";
 import {
 	Bars,
 	Legend,
-	Present,
-	shownChanges,
-	spansOfChecks,
+	CurrentState,
+	loadedChanges,
+	spansForChecks,
 	TimeAxis,
 	TimeChoice,
-	useBars,
+	useTimelineHistory,
 } from "../../components/timeline-bars.tsx";
 import { linkTo } from "../../router.ts";
 import type { Span } from "../../spans.ts";
-import { count } from "../../words.ts";
+import { pluralize } from "../../words.ts";
 import { DashboardLink } from "../dashboard-link.tsx";
-import { addressOf, type InstanceRow, lostRowsOf, rowOf } from "./instance-rows.ts";
+import { instanceAddress, type InstanceRow, buildLostRows, toInstanceRow } from "./instance-rows.ts";
 
 /** Maximum number of unhealthy instances that start expanded. */
 const openedMax = 3;
@@ -42,17 +42,17 @@ interface InstancesProps {
 
 /** Lists the instances of a service, worst first. Expanding a row shows the check output and the actions. */
 export function Instances({ service, instances, opened }: InstancesProps) {
-	const servers = lost.value.filter(({ services }) => services.includes(service));
-	const all = [...instances.map(rowOf), ...servers.flatMap((server) => lostRowsOf(server, shownChanges()))];
-	const matching = filtered(all, currentFilter());
+	const servers = lostServers.value.filter(({ services }) => services.includes(service));
+	const all = [...instances.map(toInstanceRow), ...servers.flatMap((server) => buildLostRows(server, loadedChanges()))];
+	const matching = applyFilter(all, currentFilter());
 
 	// The search links here with a filter, so the bar must show while a filter is active. It stays after the filter is
 	// cleared, because it has the focus.
 	const hasFilter = useRef(false);
 	hasFilter.current ||= instances.length > unfilteredMax || matching.length < all.length;
 
-	const open = useSignal<ReadonlySet<string>>(openedFirst(matching, opened));
-	useBars(
+	const open = useSignal<ReadonlySet<string>>(initiallyOpen(matching, opened));
+	useTimelineHistory(
 		"service",
 		service,
 		instances.flatMap(({ Checks: checks }) => checks),
@@ -103,9 +103,9 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 						head: <TimeAxis />,
 						width: 253,
 						class: "beside",
-						cell: (row) => <Bars spans={spansOfRow(row)} />,
+						cell: (row) => <Bars spans={rowSpans(row)} />,
 					},
-					{ label: "State", class: "below apart quiet", cell: (row) => <StateOf row={row} /> },
+					{ label: "State", class: "below apart quiet", cell: (row) => <InstanceState row={row} /> },
 				]}
 			>
 				<Legend />
@@ -114,8 +114,8 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 	);
 }
 
-function spansOfRow({ entry, node, id, server }: InstanceRow): readonly Span[] {
-	const spans = spansOfChecks(entry?.Checks ?? [], (change) => change.Node === node && (change.ServiceID ?? id) === id);
+function rowSpans({ entry, node, id, server }: InstanceRow): readonly Span[] {
+	const spans = spansForChecks(entry?.Checks ?? [], (change) => change.Node === node && (change.ServiceID ?? id) === id);
 	if (server === undefined) return spans;
 
 	const loss = {
@@ -127,17 +127,17 @@ function spansOfRow({ entry, node, id, server }: InstanceRow): readonly Span[] {
 	return [...spans, loss];
 }
 
-function StateOf({ row }: { readonly row: InstanceRow }) {
+function InstanceState({ row }: { readonly row: InstanceRow }) {
 	const { state, entry, server } = row;
-	if (server === undefined) return <Present state={state} checks={entry?.Checks ?? []} spans={spansOfRow(row)} />;
+	if (server === undefined) return <CurrentState state={state} checks={entry?.Checks ?? []} spans={rowSpans(row)} />;
 	return (
 		<span class="why">
-			<b>Lost with {server.name}</b> {age(server.sinceMs)} ago
+			<b>Lost with {server.name}</b> {formatAge(server.sinceMs)} ago
 		</span>
 	);
 }
 
-function openedFirst(rows: readonly InstanceRow[], opened: string): ReadonlySet<string> {
+function initiallyOpen(rows: readonly InstanceRow[], opened: string): ReadonlySet<string> {
 	if (opened !== "") return new Set([opened]);
 	const unhealthy = rows.filter(({ state, entry }) => entry !== undefined && severity[state] <= severity.warning);
 	return new Set(unhealthy.slice(0, openedMax).map(({ key }) => key));
@@ -145,10 +145,10 @@ function openedFirst(rows: readonly InstanceRow[], opened: string): ReadonlySet<
 
 function Details({ entry }: { readonly entry: BriefEntry }) {
 	const { Node: node, Service: service } = entry;
-	const checks = worstFirst(useWholeChecks(node.Node, service.ID, entry.Checks));
+	const checks = worstFirst(useFullChecks(node.Node, service.ID, entry.Checks));
 	const own = checks.filter(({ ServiceID: id }) => id !== "");
 	const failing = checks.filter(({ Status: status }) => status !== "passing");
-	const address = addressOf(entry);
+	const address = instanceAddress(entry);
 
 	return (
 		<div class="check">
@@ -156,7 +156,7 @@ function Details({ entry }: { readonly entry: BriefEntry }) {
 			<div class="actions">
 				<p>
 					<code>{service.ID}</code> on <a href={linkTo("nodes", node.Node)}>{node.Node}</a> passes{" "}
-					{checks.length - failing.length} of {count(checks.length, "check")}. <code class="narrow">{address}</code>
+					{checks.length - failing.length} of {pluralize(checks.length, "check")}. <code class="narrow">{address}</code>
 					<CopyButton text={address} label="Copy the address" />
 				</p>
 				<DashboardLink

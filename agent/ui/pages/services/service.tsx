@@ -1,22 +1,22 @@
 import { useRef } from "preact/hooks";
 import { countStates } from "../../../../lib/api/index.ts";
 import { type BriefEntry, useInstances } from "../../api/catalog.ts";
-import { lost, routes, trafficOf } from "../../api/situation.ts";
+import { lostServers, routes, sumTraffic } from "../../api/situation.ts";
 import { CopyButton, copy } from "../../components/copy.tsx";
-import { Facts, pairsOf, tagsOf } from "../../components/facts.tsx";
+import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
 import { Icon } from "../../components/icon.tsx";
 import { Loaded, Section, Title } from "../../components/page.tsx";
 import { ServiceActions } from "../../components/service-actions.tsx";
 import { Badge } from "../../components/state.tsx";
-import { clock } from "../../components/time.tsx";
+import { formatTime } from "../../components/time.tsx";
 import { UsedBy } from "../../components/used-by.tsx";
 import { describeCounts, stateOfCounts, stateOfInstance } from "../../health.ts";
-import { linkTo, place } from "../../router.ts";
+import { linkTo, currentPage } from "../../router.ts";
 import { settings } from "../../settings.ts";
 import { DashboardLink } from "../dashboard-link.tsx";
 import { RouteLink } from "../routes/route-link.tsx";
-import { errorShare, rate } from "../routes/traffic.ts";
-import { addressOf } from "./instance-rows.ts";
+import { formatErrorRate, formatRate } from "../routes/traffic.ts";
+import { instanceAddress } from "./instance-rows.ts";
 import { Instances } from "./instances.tsx";
 
 interface ServicePageProps {
@@ -29,7 +29,7 @@ interface ServicePageProps {
 export function ServicePage({ name, instance }: ServicePageProps) {
 	const live = useInstances(name).value;
 	const { value: instances = [] } = live;
-	const hasLost = lost.value.some(({ services }) => services.includes(name));
+	const hasLost = lostServers.value.some(({ services }) => services.includes(name));
 
 	const last = useRef<{ readonly instances: readonly BriefEntry[]; readonly removedAt?: Date }>({ instances: [] });
 	if (instances.length > 0 || hasLost) last.current = { instances };
@@ -63,7 +63,7 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 					) : (
 						<>
 							{removedAt !== undefined && (
-								<p class="notice">The last instance left at {clock(removedAt)}. This is the last known state.</p>
+								<p class="notice">The last instance left at {formatTime(removedAt)}. This is the last known state.</p>
 							)}
 							<ServiceFacts name={name} instances={shown} />
 							<Instances service={name} instances={shown} opened={instance} />
@@ -82,30 +82,30 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 const tagsMax = 12;
 
 function ServiceFacts({ name, instances }: { readonly name: string; readonly instances: readonly BriefEntry[] }) {
-	const own = routes.value.filter(({ route }) => route.Service === name && route.State !== "refused");
-	const traffic = trafficOf(own);
+	const serviceRoutes = routes.value.filter(({ route }) => route.Service === name && route.State !== "refused");
+	const traffic = sumTraffic(serviceRoutes);
 
-	const { datacenter } = place.value;
+	const { datacenter } = currentPage.value;
 	const dnsName = `${name}.service.${datacenter === settings.datacenter ? "" : `${datacenter}.`}${settings.domain}`;
 
 	const tags = [...new Set(instances.flatMap(({ Service }) => Service.Tags))].slice(0, tagsMax);
-	const common = Object.entries(instances[0]?.Service.Meta ?? {}).filter(([key, value]) =>
+	const commonMeta = Object.entries(instances[0]?.Service.Meta ?? {}).filter(([key, value]) =>
 		instances.every(({ Service }) => Service.Meta?.[key] === value),
 	);
 
 	return (
 		<Facts
 			facts={{
-				Route: own.map(({ route }) => <RouteLink key={route.Address} address={route.Address} />),
+				Route: serviceRoutes.map(({ route }) => <RouteLink key={route.Address} address={route.Address} />),
 				"DNS name": (
 					<>
 						<code>{dnsName}</code>
 						<CopyButton text={dnsName} label="Copy the DNS name" />
 					</>
 				),
-				Traffic: own.length > 0 && `${rate(traffic)} req/s, ${errorShare(traffic)} fail`,
-				Tags: tagsOf(tags),
-				Metadata: tagsOf(pairsOf(Object.fromEntries(common)).slice(0, tagsMax), linkTo("services")),
+				Traffic: serviceRoutes.length > 0 && `${formatRate(traffic)} req/s, ${formatErrorRate(traffic)} fail`,
+				Tags: renderTags(tags),
+				Metadata: renderTags(metaPairs(Object.fromEntries(commonMeta)).slice(0, tagsMax), linkTo("services")),
 			}}
 		/>
 	);
@@ -115,7 +115,7 @@ function ServiceFacts({ name, instances }: { readonly name: string; readonly ins
 function CopyAddresses({ instances }: { readonly instances: readonly BriefEntry[] }) {
 	const working = instances.filter(({ Checks: checks }) => checks.every(({ Status: status }) => status !== "critical"));
 	return (
-		<button type="button" disabled={working.length === 0} onClick={() => void copy(working.map(addressOf).join("\n"))}>
+		<button type="button" disabled={working.length === 0} onClick={() => void copy(working.map(instanceAddress).join("\n"))}>
 			<Icon name="copy" />
 			Copy {working.length === 1 ? "address" : "addresses"}
 		</button>

@@ -1,19 +1,19 @@
-import { useServiceTexts } from "../../api/catalog.ts";
+import { useServiceSearchTexts } from "../../api/catalog.ts";
 import { liveServices, routes, services } from "../../api/situation.ts";
 import { isAnonymous } from "../../api/token.ts";
 import { Command, CopyJson } from "../../components/copy.tsx";
-import { tagsOf } from "../../components/facts.tsx";
+import { renderTags } from "../../components/facts.tsx";
 import { FilterBar } from "../../components/filter.tsx";
 import { List } from "../../components/list.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
 import { SelectedServicesActions } from "../../components/service-actions.tsx";
-import { Ink, Reason } from "../../components/state.tsx";
+import { StateText, Reason } from "../../components/state.tsx";
 import { Name } from "../../components/table.tsx";
 import { Time } from "../../components/time.tsx";
-import { linkTo, parameter } from "../../router.ts";
+import { linkTo, getParameter } from "../../router.ts";
 import type { ServiceState } from "../../situation.ts";
 import { RouteLink } from "../routes/route-link.tsx";
-import { summaryOf } from "../summary.ts";
+import { summarizeStates } from "../summary.ts";
 
 interface Row extends ServiceState {
 	readonly tags: readonly string[];
@@ -25,11 +25,11 @@ interface Row extends ServiceState {
 /** Lists the services and their health. */
 export function ServicesPage() {
 	const live = liveServices.value;
-	const isFiltered = parameter("filter") !== "";
-	const details = useServiceTexts(isFiltered);
+	const isFiltered = getParameter("filter") !== "";
+	const details = useServiceSearchTexts(isFiltered);
 
-	const served = routes.value.filter(({ route }) => route.State !== "refused").reverse();
-	const addresses = new Map(served.map(({ route }) => [route.Service, route.Address]));
+	const served = routes.value.filter(({ route: routeColumn }) => routeColumn.State !== "refused").reverse();
+	const addresses = new Map(served.map(({ route: routeColumn }) => [routeColumn.Service, routeColumn.Address]));
 
 	const rows = services.value.map(({ name, state, health, reason, changedAt, summary }): Row => {
 		const [tags, address] = [summary?.Tags ?? [], addresses.get(name)];
@@ -39,7 +39,7 @@ export function ServicesPage() {
 
 	return (
 		<>
-			<Title text="Services" about={summaryOf(rows, "service")}>
+			<Title text="Services" about={summarizeStates(rows, "service")}>
 				<FilterBar label="Filter by name, tag, node or metadata" rows={rows} hasTimes />
 			</Title>
 			<Loaded live={live}>
@@ -59,7 +59,7 @@ export function ServicesPage() {
 }
 
 function Services({ rows, hasRoutes }: { readonly rows: readonly Row[]; readonly hasRoutes: boolean }) {
-	const route = {
+	const routeColumn = {
 		label: "Route",
 		width: "19%",
 		cell: ({ address }: Row) => address && <RouteLink address={address} />,
@@ -86,16 +86,16 @@ function Services({ rows, hasRoutes }: { readonly rows: readonly Row[]; readonly
 					label: "State",
 					width: 136,
 					class: "beside",
-					cell: ({ state, health }) => <Ink state={state} text={health} />,
+					cell: ({ state, health }) => <StateText state={state} text={health} />,
 				},
 				{
 					label: "Cause",
 					class: "below",
 					cell: ({ state, reason, tags }) =>
-						reason === "" ? <span class="narrow">{tagsOf(tags)}</span> : <Reason state={state} text={reason} />,
+						reason === "" ? <span class="narrow">{renderTags(tags)}</span> : <Reason state={state} text={reason} />,
 				},
-				...(hasRoutes ? [route] : []),
-				{ label: "Tags", width: hasRoutes ? "13%" : "24%", cell: ({ tags }) => tagsOf(tags) },
+				...(hasRoutes ? [routeColumn] : []),
+				{ label: "Tags", width: hasRoutes ? "13%" : "24%", cell: ({ tags }) => renderTags(tags) },
 				{ label: "Since", width: 80, class: "end", cell: ({ changedAt }) => <Time at={changedAt} isAge /> },
 			]}
 		/>

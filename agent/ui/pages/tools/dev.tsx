@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { pause } from "../../api/live.ts";
-import { ask } from "../../api/request.ts";
+import { fetchJson } from "../../api/request.ts";
 import { Section } from "../../components/page.tsx";
 import { Badge } from "../../components/state.tsx";
 import { Time } from "../../components/time.tsx";
@@ -29,11 +29,11 @@ const pollMs = 1_000;
 export function Dev() {
 	const status = useSignal<DevStatus | undefined>(undefined);
 	useEffect(() => {
-		const ended = new AbortController();
-		void poll(ended.signal, (value) => {
+		const controller = new AbortController();
+		void poll(controller.signal, (value) => {
 			status.value = value;
 		});
-		return () => ended.abort();
+		return () => controller.abort();
 	}, [status]);
 
 	if (status.value === undefined) return null;
@@ -85,7 +85,7 @@ function ProxyBadge({ Running: isRunning, Installed: isInstalled }: ProxyStatus)
 async function poll(signal: AbortSignal, show: (status: DevStatus) => void): Promise<void> {
 	while (!signal.aborted) {
 		try {
-			if (!document.hidden) show((await ask<DevStatus>("v1/disco/dev", signal)).value);
+			if (!document.hidden) show((await fetchJson<DevStatus>("v1/disco/dev", signal)).value);
 		} catch {
 			// The header already says that the agent cannot be reached.
 		}

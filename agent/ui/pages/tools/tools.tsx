@@ -1,13 +1,13 @@
 import { useSignal } from "@preact/signals";
 import type { Tool, ToolFile } from "../../../../lib/api/index.ts";
 import { usePolled } from "../../api/consumers.ts";
-import { ask } from "../../api/request.ts";
+import { fetchJson } from "../../api/request.ts";
 import { Command } from "../../components/copy.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
-import { Badge, Ink } from "../../components/state.tsx";
+import { Badge, StateText } from "../../components/state.tsx";
 import { Name, Table } from "../../components/table.tsx";
 import { showText } from "../../components/text-dialog.tsx";
-import { clock, Time } from "../../components/time.tsx";
+import { formatTime, Time } from "../../components/time.tsx";
 import type { State } from "../../health.ts";
 import { settings } from "../../settings.ts";
 import { Dev } from "./dev.tsx";
@@ -23,7 +23,7 @@ const states: Readonly<Record<ToolFile["State"], readonly [State, string]>> = {
 
 /** Shows whether the files that disco's tools write are up to date. */
 export function ToolsPage() {
-	const live = usePolled((ended) => ask<readonly Tool[]>("v1/disco/tools", ended));
+	const live = usePolled((ended) => fetchJson<readonly Tool[]>("v1/disco/tools", ended));
 	return (
 		<>
 			<Title text="Tools" about="These programs turn services and keys into files, settings and routes." />
@@ -49,13 +49,13 @@ const openedMax = 5;
 
 /** Lists the tools, those with a problem first. */
 function Tools({ tools }: { readonly tools: readonly Tool[] }) {
-	const rows = tools.toSorted((a, b) => Number(isFine(a)) - Number(isFine(b)));
+	const rows = tools.toSorted((a, b) => Number(isHealthy(a)) - Number(isHealthy(b)));
 	const open = useSignal<ReadonlySet<string>>(
 		new Set(
 			rows
 				.filter(({ Files, Problems = [] }) => Files.length + Problems.length > 0)
 				.slice(0, openedMax)
-				.map(idOf),
+				.map(toolKey),
 		),
 	);
 
@@ -63,7 +63,7 @@ function Tools({ tools }: { readonly tools: readonly Tool[] }) {
 		<Table
 			label="Tools"
 			rows={rows}
-			keyOf={idOf}
+			keyOf={toolKey}
 			nameOf={(tool) => `${tool.Name} on ${tool.Host}`}
 			open={open}
 			details={(tool) => <Files tool={tool} />}
@@ -72,14 +72,14 @@ function Tools({ tools }: { readonly tools: readonly Tool[] }) {
 					label: "Tool",
 					width: "33%",
 					cell: (tool) => (
-						<Name text={tool.Name} kind={`on ${tool.Host}`} state={isFine(tool) ? "passing" : "warning"} />
+						<Name text={tool.Name} kind={`on ${tool.Host}`} state={isHealthy(tool) ? "passing" : "warning"} />
 					),
 				},
 				{
 					label: "State",
 					width: 112,
 					class: "beside",
-					cell: ({ Ready }) => <Ink state={Ready ? "passing" : "warning"} text={Ready ? "Ready" : "Not ready"} />,
+					cell: ({ Ready }) => <StateText state={Ready ? "passing" : "warning"} text={Ready ? "Ready" : "Not ready"} />,
 				},
 				{
 					label: "Summary",
@@ -97,11 +97,11 @@ function Tools({ tools }: { readonly tools: readonly Tool[] }) {
 	);
 }
 
-function isFine({ Ready: isReady, Files: files, Problems: problems = [] }: Tool): boolean {
+function isHealthy({ Ready: isReady, Files: files, Problems: problems = [] }: Tool): boolean {
 	return isReady && problems.length === 0 && files.every(({ State: state }) => state === "rendered");
 }
 
-function idOf({ Name, Host, ID }: Tool): string {
+function toolKey({ Name, Host, ID }: Tool): string {
 	return `${Name}-${Host}-${ID}`;
 }
 
@@ -134,7 +134,7 @@ function File({ file }: { readonly file: ToolFile }) {
 	const sentences = [
 		file.Error,
 		...file.WaitsFor.map((missing) => `Waiting for ${missing}`),
-		changedAt && `Changed at ${clock(changedAt)}${cause && ` because of ${cause}`}`,
+		changedAt && `Changed at ${formatTime(changedAt)}${cause && ` because of ${cause}`}`,
 		destination && `Rendered from ${name}`,
 	];
 

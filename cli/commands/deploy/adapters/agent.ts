@@ -17,7 +17,7 @@ import type { Maintenance, MaintenanceMode } from "./maintenance.ts";
 const sessionTtl = "15s";
 const renewMs = 4_000;
 const aliveStatus = 1;
-const reading = { consistency: "consistent" } as const;
+const consistentRead = { consistency: "consistent" } as const;
 
 /** The calls that a deployment makes to the agent of one host. All arguments and results are JSON values. */
 export type DeployAgent = Pick<DirectAgent, keyof DirectAgent>;
@@ -37,7 +37,7 @@ export class DirectAgent {
 
 	/** Returns this node's name and ID, and those of all nodes in its cluster. Fails if the cluster has no quorum. */
 	async identify(): Promise<{ node: string; id: string; clusterIds: readonly string[]; nodes: readonly string[] }> {
-		const { value: nodes } = await this.#client.catalog.nodes(reading).catch((error: unknown) => {
+		const { value: nodes } = await this.#client.catalog.nodes(consistentRead).catch((error: unknown) => {
 			if (!isClientError(error) || !/leader|quorum/i.test(error.message)) throw error;
 			throw deployError(
 				"the cluster has no quorum and therefore no leader; run disco status to see which servers are missing",
@@ -103,7 +103,7 @@ export class DirectAgent {
 	async readLock(
 		project: string,
 	): Promise<{ holder: "none" | "self" | "other"; progress: DeploymentProgress | undefined }> {
-		const { value: pair } = await this.#client.kv.get(deploymentKey(project, "lock"), reading);
+		const { value: pair } = await this.#client.kv.get(deploymentKey(project, "lock"), consistentRead);
 		const progress = pair && parseProgress(kvText(pair));
 		if (!pair?.Session) return { holder: "none", progress };
 		return { holder: pair.Session === this.#session ? "self" : "other", progress };
@@ -123,7 +123,7 @@ export class DirectAgent {
 
 	/** Returns the project's release history as text, or an empty string if there is none. */
 	async readReleases(project: string): Promise<string> {
-		const { value: pair } = await this.#client.kv.get(releasesKey(project), reading);
+		const { value: pair } = await this.#client.kv.get(releasesKey(project), consistentRead);
 		return pair ? kvText(pair) : "";
 	}
 

@@ -5,7 +5,7 @@ import { type Container, isRunning, serviceName } from "../plan/container.ts";
 import { type Project, parseProject, type Service } from "../plan/project.ts";
 import type { DockerCli } from "./docker-cli.ts";
 
-const withLocalImages = ["--no-build", "--pull=never"];
+const localImageFlags = ["--no-build", "--pull=never"];
 
 /**
  * Earlier versions include `depends_on` in a service's hash, except with `--no-deps`, so the containers that we start
@@ -110,7 +110,7 @@ export class Compose {
 			"up",
 			"--no-start",
 			...(skipsDependencies ? ["--no-deps"] : []),
-			...withLocalImages,
+			...localImageFlags,
 			...scales,
 			"--",
 			...names,
@@ -123,24 +123,24 @@ export class Compose {
 		});
 
 		const events = `${stdout}\n${stderr}`.split("\n").map((line) => progressLine.exec(line)?.slice(1) ?? []);
-		const subjects = (wanted: string, steps: RegExp) =>
+		const namesInEvents = (wanted: string, steps: RegExp) =>
 			events.filter(([kind, , step = ""]) => kind === wanted && steps.test(step)).map(([, name = ""]) => name);
 
 		// Compose 2 identifies a network by its name; Compose 5.2 and later identify it by its key.
-		const [network] = subjects("Network", /^Remov/);
+		const [network] = namesInEvents("Network", /^Remov/);
 		if (network !== undefined)
 			throw deployError(
 				`the network ${network} has changed, and Compose would stop all its containers; rename its key under networks (and its name, if it has one) and list that key in its services, or run docker compose up -d`,
 			);
 
 		// Output that we do not understand must not look like an unchanged project.
-		const mentioned = subjects("Container", /^(?:Running|Recreate|Stop)/);
+		const mentioned = namesInEvents("Container", /^(?:Running|Recreate|Stop)/);
 		if (mentioned.length === 0 && containers.some((each) => isRunning(each) && each.RestartCount === 0))
 			throw deployError(
 				"the Compose dry run did not list any running container; disco deploy needs Compose 2.26 or later",
 			);
 
-		return new Set(subjects("Container", /^(?:Recreate|Remov)/));
+		return new Set(namesInEvents("Container", /^(?:Recreate|Remov)/));
 	}
 
 	/** Pulls or builds the images of these services, regardless of their `pull_policy`. */
@@ -178,7 +178,7 @@ export class Compose {
 	 * killed.
 	 */
 	async up(service: string, options: readonly string[]): Promise<void> {
-		const up = ["up", "--detach", "--no-deps", ...withLocalImages, ...options, "--", service];
+		const up = ["up", "--detach", "--no-deps", ...localImageFlags, ...options, "--", service];
 		await this.#run(["--progress=quiet", ...up]);
 	}
 

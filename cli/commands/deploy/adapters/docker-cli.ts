@@ -62,7 +62,7 @@ export class DockerCli {
 	}
 
 	/** Aborts all commands, because they have no timeout of their own. */
-	hostIsLost(): void {
+	markHostLost(): void {
 		this.#lost.abort(deployError("the host is not responding"));
 	}
 

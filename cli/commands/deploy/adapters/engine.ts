@@ -5,8 +5,8 @@ import { deployError } from "../errors.ts";
 import type { Container, Image } from "../plan/container.ts";
 import type { Hook } from "../plan/project.ts";
 
-const responseMs = 60_000;
-const logLines = 30;
+const responseTimeoutMs = 60_000;
+const logLinesMax = 30;
 
 /** A client for Docker's API. It acts on individual containers, which Compose cannot do. No method deletes a volume. */
 export class Engine {
@@ -28,20 +28,20 @@ export class Engine {
 
 		const containers: Container[] = [];
 		for (const { Id } of listed) {
-			const found = await this.#json<Container>("GET", `/containers/${Id}/json`).catch(unlessMissing);
+			const found = await this.#json<Container>("GET", `/containers/${Id}/json`).catch(ignoreNotFound);
 			if (found !== undefined) containers.push({ ...found, Name: found.Name.replace(/^\//, "") });
 		}
 		return containers.sort((a, b) => a.Name.localeCompare(b.Name, "en", { numeric: true }));
 	}
 
 	image(name: string): Promise<Image | undefined> {
-		return this.#json<Image>("GET", `/images/${encodeURIComponent(name)}/json`).catch(unlessMissing);
+		return this.#json<Image>("GET", `/images/${encodeURIComponent(name)}/json`).catch(ignoreNotFound);
 	}
 
 	/** Returns false if the image no longer exists. */
 	async tagImage(id: string, name: string): Promise<boolean> {
 		const [repository, tag] = name.split(":");
-		const response = await this.#call("POST", `/images/${id}/tag?repo=${repository}&tag=${tag}`).catch(unlessMissing);
+		const response = await this.#call("POST", `/images/${id}/tag?repo=${repository}&tag=${tag}`).catch(ignoreNotFound);
 		return response !== undefined;
 	}
 
@@ -57,7 +57,7 @@ export class Engine {
 	 * it.
 	 */
 	async removeImageName(name: string): Promise<void> {
-		await this.#call("DELETE", `/images/${encodeURIComponent(name)}`).catch(unlessMissing);
+		await this.#call("DELETE", `/images/${encodeURIComponent(name)}`).catch(ignoreNotFound);
 	}
 
 	/** Returns the command lines of a running container's processes. */
@@ -72,18 +72,18 @@ export class Engine {
 	}
 
 	async lastLogLines(id: string, sinceMs = 0): Promise<readonly string[]> {
-		const query = `stdout=1&stderr=1&tail=${logLines}&since=${sinceMs / 1_000}`;
+		const query = `stdout=1&stderr=1&tail=${logLinesMax}&since=${sinceMs / 1_000}`;
 		let rest = await this.#call("GET", `/containers/${id}/logs?${query}`);
 
 		// Without a TTY, each frame begins with an 8-byte header that contains its stream and length.
-		const parts: Buffer[] = [];
+		const frames: Buffer[] = [];
 		while (rest.length >= 8 && rest.readUInt32LE(0) <= 2) {
 			const end = 8 + rest.readUInt32BE(4);
-			parts.push(rest.subarray(8, end));
+			frames.push(rest.subarray(8, end));
 			rest = rest.subarray(end);
 		}
 
-		return Buffer.concat([...parts, rest])
+		return Buffer.concat([...frames, rest])
 			.toString()
 			.split(/\r?\n/)
 			.filter((line) => line.trim() !== "");
@@ -102,7 +102,7 @@ export class Engine {
 	}
 
 	async stop({ Id, Config }: Container): Promise<void> {
-		await this.#call("POST", `/containers/${Id}/stop`, undefined, stopTimeoutMs(Config)).catch(unlessMissing);
+		await this.#call("POST", `/containers/${Id}/stop`, undefined, stopTimeoutMs(Config)).catch(ignoreNotFound);
 	}
 
 	/** Restarts a container. Docker completes the restart even if this process dies. */
@@ -112,12 +112,12 @@ export class Engine {
 
 	async stopAndRemove(container: Container): Promise<void> {
 		await this.stop(container);
-		await this.#call("DELETE", `/containers/${container.Id}`).catch(unlessMissing);
+		await this.#call("DELETE", `/containers/${container.Id}`).catch(ignoreNotFound);
 	}
 
 	/** Returns a tar archive that contains the file, or undefined if the file does not exist. */
 	download(id: string, path: string): Promise<Buffer | undefined> {
-		return this.#call("GET", `/containers/${id}/archive?path=${encodeURIComponent(path)}`).catch(unlessMissing);
+		return this.#call("GET", `/containers/${id}/archive?path=${encodeURIComponent(path)}`).catch(ignoreNotFound);
 	}
 
 	async upload(id: string, directory: string, archive: Uint8Array): Promise<void> {
@@ -146,12 +146,12 @@ export class Engine {
 		return JSON.parse((await this.#call(method, path, body)).toString()) as Result;
 	}
 
-	async #call(method: string, path: string, body?: object, timeoutMs = responseMs): Promise<Buffer> {
+	async #call(method: string, path: string, body?: object, timeoutMs = responseTimeoutMs): Promise<Buffer> {
 		const isArchive = body instanceof Uint8Array;
 		const headers = { "Content-Type": isArchive ? "application/x-tar" : "application/json" };
 		const timeout = AbortSignal.timeout(timeoutMs);
 		const signal = AbortSignal.any([timeout, this.#lost]);
-		const unreachable = (error: unknown) => {
+		const throwUnreachable = (error: unknown) => {
 			const reason = timeout.aborted
 				? `no response within ${timeoutMs / 1_000} s`
 				: errorMessage(this.#lost.reason ?? error);
@@ -160,10 +160,10 @@ export class Engine {
 
 		const response = await new Promise<IncomingMessage>((resolve, reject) => {
 			signal.throwIfAborted();
-			const sent = request({ agent: this.#connections, method, path, headers, signal }, resolve);
-			sent.on("error", reject).end(isArchive ? body : body && JSON.stringify(body));
-		}).catch(unreachable);
-		const content = await buffer(response).catch(unreachable);
+			const outgoing = request({ agent: this.#connections, method, path, headers, signal }, resolve);
+			outgoing.on("error", reject).end(isArchive ? body : body && JSON.stringify(body));
+		}).catch(throwUnreachable);
+		const content = await buffer(response).catch(throwUnreachable);
 
 		const { statusCode = 500, statusMessage } = response;
 		if (statusCode < 400) return content;
@@ -175,10 +175,10 @@ export class Engine {
 }
 
 function stopTimeoutMs({ StopTimeout = 0 }: Container["Config"]): number {
-	return responseMs + 1_000 * Math.max(0, StopTimeout);
+	return responseTimeoutMs + 1_000 * Math.max(0, StopTimeout);
 }
 
-function unlessMissing(error: unknown): undefined {
+function ignoreNotFound(error: unknown): undefined {
 	if (errorCode(error) !== "DOCKER_NOT_FOUND") throw error;
 	return undefined;
 }

@@ -59,8 +59,8 @@ export async function connectHosts(
 		if (!first.clusterIds.includes(host.id))
 			throw deployError(`${first.name} and ${host.name} belong to different clusters; deploy to them separately`);
 
-		const twin = hosts.find((other) => other !== host && other.id === host.id);
-		if (twin !== undefined) throw deployError(`${host.name} and ${twin.name} are the same machine`);
+		const duplicate = hosts.find((other) => other !== host && other.id === host.id);
+		if (duplicate !== undefined) throw deployError(`${host.name} and ${duplicate.name} are the same machine`);
 	}
 	return hosts;
 }
@@ -84,7 +84,7 @@ async function connect(
 	opened.push(agent);
 
 	const labels = [`com.docker.compose.project=${project}`, "com.docker.compose.oneoff=False"];
-	const labelsOf = (service?: string) =>
+	const labelsFor = (service?: string) =>
 		service === undefined ? labels : [...labels, `com.docker.compose.service=${service}`];
 
 	return {
@@ -93,9 +93,9 @@ async function connect(
 		engine,
 		agent,
 		disco,
-		containers: (service?: string) => engine.containers(labelsOf(service)),
+		containers: (service?: string) => engine.containers(labelsFor(service)),
 		guard: async (service: string, recreation: Omit<Recreation, "labels">) =>
-			tunnel?.guard({ ...recreation, labels: labelsOf(service) }),
+			tunnel?.guard({ ...recreation, labels: labelsFor(service) }),
 		endGuard: async () => tunnel?.guard(null),
 		compose: new Compose(cli, composeOptions),
 	};

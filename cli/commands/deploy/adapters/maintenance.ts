@@ -29,12 +29,12 @@ export class Maintenance {
 		const checks = await this.#agent.checks();
 
 		for (const id of ids) {
-			const check = checks[checkIdOf(id)];
+			const check = checks[maintenanceCheckId(id)];
 			if (check !== undefined && check.Notes !== replacementReason) continue;
 
 			if (mode === "off") {
 				this.#modes.delete(id);
-				if (check !== undefined) await this.#agent.deregisterCheck(check.CheckID).catch(unlessGone);
+				if (check !== undefined) await this.#agent.deregisterCheck(check.CheckID).catch(ignoreNotFound);
 			} else if (check === undefined || this.#modes.get(id) !== mode) {
 				this.#modes.set(id, mode);
 				await this.#start(id, ttls[mode]);
@@ -53,7 +53,7 @@ export class Maintenance {
 	async #start(id: string, TTL: string): Promise<void> {
 		this.#renewal ??= setInterval(() => this.#renew(), renewMs);
 
-		const check = { ID: checkIdOf(id), ServiceID: id, Name: "Service Maintenance Mode", Notes: replacementReason, TTL };
+		const check = { ID: maintenanceCheckId(id), ServiceID: id, Name: "Service Maintenance Mode", Notes: replacementReason, TTL };
 		try {
 			await this.#agent.registerCheck({ ...check, Status: "critical" });
 			// A re-registered check keeps its previous output, which may say that it has expired.
@@ -67,15 +67,15 @@ export class Maintenance {
 	#renew(): void {
 		for (const id of this.#modes.keys()) {
 			// A failed renewal is retried at the next interval, and a removed container needs no renewal.
-			void this.#agent.failCheck(checkIdOf(id)).catch((error: unknown) => {
+			void this.#agent.failCheck(maintenanceCheckId(id)).catch((error: unknown) => {
 				if (!isClientError(error)) throw error;
 			});
 		}
 	}
 }
 
-const checkIdOf = (id: string) => `${serviceMaintenancePrefix}${id}`;
+const maintenanceCheckId = (id: string) => `${serviceMaintenancePrefix}${id}`;
 
-function unlessGone(error: unknown): void {
+function ignoreNotFound(error: unknown): void {
 	if (!isHttpStatus(error, 404)) throw error;
 }

@@ -10,8 +10,8 @@ type Environment = CommandIo["env"];
 
 /** A socket path can be at most 103 bytes long on macOS, and ssh treats spaces and `%` specially. */
 const usableParent = /^\/[\w./-]{1,27}$/;
-const unwritable = ["EACCES", "ENOENT", "ENOSPC", "EPERM", "EROFS"];
-const stopMs = 1_000;
+const unwritableCodes = ["EACCES", "ENOENT", "ENOSPC", "EPERM", "EROFS"];
+const stopTimeoutMs = 1_000;
 
 /**
  * Removes the directory once its input closes, which happens even after `kill -9`. The pause lets an ssh that has just
@@ -50,7 +50,7 @@ function createDirectory(env: Environment, path: string): string | undefined {
 	try {
 		directory = mkdtempSync(join(usableParent.test(tmpdir()) ? tmpdir() : "/tmp", "disco-ssh-"));
 	} catch (error) {
-		if (unwritable.includes(errorCode(error) ?? "")) return undefined;
+		if (unwritableCodes.includes(errorCode(error) ?? "")) return undefined;
 		throw error;
 	}
 
@@ -76,7 +76,7 @@ function removeDirectories(env: Environment): void {
 		const sockets = readdirSync(directory, { withFileTypes: true }).filter((entry) => entry.isSocket());
 		for (const { name } of sockets) {
 			const args = ["-S", join(directory, name), "-O", "stop", "host"];
-			spawnSync("ssh", args, { env, stdio: "ignore", timeout: stopMs, killSignal: "SIGKILL" });
+			spawnSync("ssh", args, { env, stdio: "ignore", timeout: stopTimeoutMs, killSignal: "SIGKILL" });
 		}
 		rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
 	}

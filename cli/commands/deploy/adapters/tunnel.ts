@@ -47,7 +47,7 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 	const heartbeat = setInterval(() => child.stdin.write("\n"), heartbeatMs);
 	const silence = setTimeout(() => {
 		end("not responding");
-		cli.hostIsLost();
+		cli.markHostLost();
 	}, silenceMs);
 
 	function end(reason: string): void {
@@ -112,8 +112,8 @@ export async function serveTunnel(version: number, io: CommandIo): Promise<void>
 	if (version < oldestProtocol || version > protocol)
 		throw deployError("the CLI and the container must run the same version of disco");
 
-	const [client, maintainer] = [toolClient("balancer", io), toolClient("registrator", io)];
-	const maintenance = new Maintenance(maintainer);
+	const [client, maintenanceClient] = [toolClient("balancer", io), toolClient("registrator", io)];
+	const maintenance = new Maintenance(maintenanceClient);
 
 	const lines = createInterface(process.stdin);
 	const heartbeat = setInterval(() => io.stdout("\n"), heartbeatMs);
@@ -150,7 +150,7 @@ export async function serveTunnel(version: number, io: CommandIo): Promise<void>
 		await Promise.allSettled(cleanups);
 		await agent.close();
 		client.close();
-		maintainer.close();
+		maintenanceClient.close();
 		await Promise.all(cleanups);
 	}
 }

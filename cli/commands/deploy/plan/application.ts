@@ -2,7 +2,7 @@ import { type Container, type Image, type Instance, instancesOf, serviceName } f
 import { sharesMount } from "./mounts.ts";
 import { findDependents, type Project, type Service } from "./project.ts";
 
-interface Observed {
+interface ObservedState {
 	readonly containers: readonly Container[];
 	readonly instances: readonly Instance[];
 	/** The services whose containers run nothing but a proxy. */
@@ -16,7 +16,7 @@ interface Observed {
  */
 export function findApplication(
 	project: Project,
-	{ containers, instances, proxies, images }: Observed,
+	{ containers, instances, proxies, images }: ObservedState,
 ): ReadonlySet<string> {
 	const { all } = project;
 	const containersOf = ({ name }: Service) => containers.filter((container) => serviceName(container) === name);
@@ -44,6 +44,6 @@ export function findApplication(
 		);
 	};
 
-	const names = new Set([...routed, ...all.filter(isBehindProxy)].map(({ image }) => image));
-	return new Set(all.filter(({ image }) => names.has(image)).map(({ name }) => name));
+	const applicationImages = new Set([...routed, ...all.filter(isBehindProxy)].map(({ image }) => image));
+	return new Set(all.filter(({ image }) => applicationImages.has(image)).map(({ name }) => name));
 }

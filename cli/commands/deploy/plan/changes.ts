@@ -1,4 +1,4 @@
-import { variablesOf } from "./container.ts";
+import { parseContainerEnv } from "./container.ts";
 import { changedMounts, type Versions } from "./mounts.ts";
 
 /** The differences between two versions that the plan shows. It lists only names, because values may be secrets. */
@@ -13,13 +13,13 @@ export function findChanges(versions: Versions): Changes {
 	const [container] = containers;
 	if (container === undefined) return { variables: [], mounts: [] };
 
-	const before = variablesOf(container.Config);
+	const before = parseContainerEnv(container.Config);
 	const declared = Object.entries(service.definition.environment ?? {}).filter(([, value]) => value !== null);
 
 	// If the image has changed, a variable that the user removed cannot be distinguished from one that the previous image
 	// set.
 	const isSameImage = container.Image === image?.Id;
-	const after = { ...(isSameImage && variablesOf(image.Config)), ...Object.fromEntries(declared) };
+	const after = { ...(isSameImage && parseContainerEnv(image.Config)), ...Object.fromEntries(declared) };
 	const names = Object.keys({ ...(isSameImage && before), ...after });
 
 	return { variables: names.filter((name) => before[name] !== after[name]).sort(), mounts: changedMounts(versions) };

@@ -75,7 +75,7 @@ export function instancesOf(containers: readonly Container[], instances: readonl
 	return instances.filter(({ container }) => containers.some(({ Name }) => Name === container));
 }
 
-export function variablesOf(config: ContainerConfig | null | undefined): Readonly<Record<string, string>> {
+export function parseContainerEnv(config: ContainerConfig | null | undefined): Readonly<Record<string, string>> {
 	const pairs = (config?.Env ?? []).map((line) => line.split(/=(.*)/s));
 	return Object.fromEntries(pairs.map(([name = "", value = ""]) => [name, value]));
 }

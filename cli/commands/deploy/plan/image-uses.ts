@@ -40,14 +40,14 @@ export function listImageUses(project: Project): readonly ImageUse[] {
 		const { pull_policy: policy = "missing", volumes = [] } = service.definition;
 
 		const use = (kind: ImageUse["kind"], image: string, policy: string): ImageUse => {
-			const builder = [service, ...builders].find((each) => builds(each, image));
+			const builder = [service, ...builders].find((each) => buildsImage(each, image));
 			return {
 				image,
 				service,
 				kind,
 				policy,
 				builder,
-				platform: kind === "service" ? fields(service).platform : undefined,
+				platform: kind === "service" ? imageFields(service).platform : undefined,
 			};
 		};
 
@@ -66,12 +66,12 @@ export function listImageUses(project: Project): readonly ImageUse[] {
 
 /** Returns the images of a service's hooks, excluding the service's own image. */
 export function hookImages(service: Service): readonly string[] {
-	const images = (fields(service).pre_start ?? []).map(({ image }) => image ?? service.image);
+	const images = (imageFields(service).pre_start ?? []).map(({ image }) => image ?? service.image);
 	return images.filter((image) => image !== service.image);
 }
 
 export function buildsSeveralPlatforms(service: Service): boolean {
-	return (fields(service).build?.platforms ?? []).length > 1;
+	return (imageFields(service).build?.platforms ?? []).length > 1;
 }
 
 /**
@@ -89,8 +89,8 @@ export function matchesPlatform(image: Image, platform: string | undefined): boo
 	return !differs(architectureAliases[architecture ?? ""] ?? architecture, Architecture) && !differs(variant, Variant);
 }
 
-function builds(service: Service, image: string): boolean {
-	const { build } = fields(service);
+function buildsImage(service: Service, image: string): boolean {
+	const { build } = imageFields(service);
 	return (
 		build !== undefined && [service.image, ...(build.tags ?? [])].some((tag) => shortName(tag) === shortName(image))
 	);
@@ -100,6 +100,6 @@ function shortName(image: string): string {
 	return image.replace(/^docker\.io\/(?:library\/)?/, "").replace(/:latest$/, "");
 }
 
-function fields({ definition }: Service): ImageFields {
+function imageFields({ definition }: Service): ImageFields {
 	return definition as ImageFields;
 }

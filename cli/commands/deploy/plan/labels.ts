@@ -1,4 +1,4 @@
-import { type Container, variablesOf } from "./container.ts";
+import { type Container, parseContainerEnv } from "./container.ts";
 import type { Versions } from "./mounts.ts";
 
 type Labels = readonly (readonly [name: string, value: string])[];
@@ -10,7 +10,7 @@ const traefikRule = /^traefik\.\w+\.routers\..+\.rule$/i;
 /** Returns the new version's non-empty environment variables and labels. The registrator reads both. */
 export function newLabels({ service: { definition }, image }: Versions): Labels {
 	const all = {
-		...variablesOf(image?.Config),
+		...parseContainerEnv(image?.Config),
 		...definition.environment,
 		...image?.Config?.Labels,
 		...definition.labels,
@@ -23,13 +23,13 @@ export function declaresRoute(versions: Versions): boolean {
 }
 
 /** Returns whether the new version claims one of this container's route addresses. */
-export function claimsRouteOf(versions: Versions, { Config }: Container): boolean {
-	const wanted = listAddresses(newLabels(versions));
-	const present = listAddresses(Object.entries({ ...variablesOf(Config), ...Config.Labels }));
+export function claimsSameRoute(versions: Versions, { Config }: Container): boolean {
+	const wanted = listRouteAddresses(newLabels(versions));
+	const present = listRouteAddresses(Object.entries({ ...parseContainerEnv(Config), ...Config.Labels }));
 	return present.some((address) => wanted.includes(address));
 }
 
-function listAddresses(labels: Labels): readonly string[] {
+function listRouteAddresses(labels: Labels): readonly string[] {
 	return labels.flatMap(([name, value]) => {
 		if (traefikRule.test(name)) return value;
 		if (!routeLabel.test(name) && !foreignRouteLabel.test(name)) return [];

@@ -11,7 +11,7 @@ export interface Versions {
 
 type Mount = Container["Mounts"][number];
 
-const plainPath = (path: string) => posix.resolve("/", path.replace(/:.*/, ""));
+const normalizePath = (path: string) => posix.resolve("/", path.replace(/:.*/, ""));
 const isWritable = ({ Type, RW }: Mount) => RW && Type !== "tmpfs";
 const mountSource = ({ Name, Source }: Mount) => Name ?? Source;
 
@@ -23,7 +23,7 @@ export function writablePaths(versions: Versions): readonly string[] {
 	const lenders = volumes_from.filter((source) => !source.endsWith(":ro"));
 
 	const paths = [
-		...declared.map(({ target }) => plainPath(target)),
+		...declared.map(({ target }) => normalizePath(target)),
 		...mounted.map(({ Destination }) => Destination),
 		...anonymousVolumes(versions),
 	];
@@ -35,9 +35,9 @@ export function anonymousVolumes({ service, image }: Versions): readonly string[
 	const { volumes = [], tmpfs = [] } = service.definition;
 	const declared = volumes.filter(({ type, source }) => type === "volume" && !source).map(({ target }) => target);
 
-	const covered = [...volumes.map(({ target }) => target), ...tmpfs].map(plainPath);
-	const fromImage = Object.keys(image?.Config?.Volumes ?? {}).filter((path) => !covered.includes(plainPath(path)));
-	return [...declared, ...fromImage].map(plainPath);
+	const covered = [...volumes.map(({ target }) => target), ...tmpfs].map(normalizePath);
+	const fromImage = Object.keys(image?.Config?.Volumes ?? {}).filter((path) => !covered.includes(normalizePath(path)));
+	return [...declared, ...fromImage].map(normalizePath);
 }
 
 /** Returns whether two running containers of the same image already write to the mount at this path. */
@@ -60,10 +60,10 @@ export function sharesMount(writer: Container, other: Container): boolean {
 /** Returns a directory or volume to which both the new version and this container write. */
 export function findSharedData({ service }: Versions, container: Container): string | undefined {
 	const writable = (service.definition.volumes ?? []).filter(({ read_only }) => !read_only);
-	const sources = writable.flatMap(({ target }) => service.sources.get(target) ?? []).map(withoutFinalSlash);
+	const sources = writable.flatMap(({ target }) => service.sources.get(target) ?? []).map(withoutTrailingSlash);
 
 	// Docker's socket and the like are mounted by unrelated services.
-	const mounted = container.Mounts.filter(isWritable).map((mount) => givenSource(container, mount));
+	const mounted = container.Mounts.filter(isWritable).map((mount) => configuredSource(container, mount));
 	return mounted.find((source) => sources.includes(source) && !source.endsWith(".sock"));
 }
 
@@ -71,7 +71,7 @@ export function findSharedData({ service }: Versions, container: Container): str
 export function findMovedData(versions: Versions): readonly string[] {
 	const moves = versions.containers.flatMap((container) =>
 		container.Mounts.filter(isWritable).flatMap((mount) => {
-			const [before, after] = [givenSource(container, mount), nextSource(versions, container, mount)];
+			const [before, after] = [configuredSource(container, mount), nextSource(versions, container, mount)];
 			const isSame = after === undefined || after === before || after === mount.Source;
 			return isSame ? [] : `${mount.Destination} from ${before} to ${after}`;
 		}),
@@ -88,13 +88,13 @@ export function changedMounts(versions: Versions): readonly string[] {
 	const declared = (service.definition.volumes ?? []).filter(({ type }) => type === "bind" || type === "volume");
 
 	const differing = declared.filter(({ target, source, read_only = false }) => {
-		const mount = before.Mounts.find(({ Destination }) => Destination === plainPath(target));
+		const mount = before.Mounts.find(({ Destination }) => Destination === normalizePath(target));
 		if (mount === undefined || mount.RW === read_only) return true;
-		return Boolean(source) && ![givenSource(before, mount), mount.Source].includes(service.sources.get(target));
+		return Boolean(source) && ![configuredSource(before, mount), mount.Source].includes(service.sources.get(target));
 	});
 
 	const kept = [
-		...(service.definition.volumes ?? []).map(({ target }) => plainPath(target)),
+		...(service.definition.volumes ?? []).map(({ target }) => normalizePath(target)),
 		...anonymousVolumes(versions),
 	];
 	const isBorrowed = service.definition.volumes_from !== undefined;
@@ -108,12 +108,12 @@ export function changedMounts(versions: Versions): readonly string[] {
 /**
  * Returns the volume's name, or the host path as Compose specified it, because Docker Desktop reports a different path.
  */
-function givenSource({ HostConfig }: Container, { Name, Source = "", Destination }: Mount): string {
+function configuredSource({ HostConfig }: Container, { Name, Source = "", Destination }: Mount): string {
 	const binds = (HostConfig.Binds ?? []).map((bind) => /^(.+?):(\/[^:]*)(?::[^:]*)?$/.exec(bind) ?? []);
-	const fromBinds = binds.find(([, , target = ""]) => plainPath(target) === Destination)?.[1];
-	const fromMounts = HostConfig.Mounts?.find(({ Target }) => plainPath(Target) === Destination)?.Source;
+	const fromBinds = binds.find(([, , target = ""]) => normalizePath(target) === Destination)?.[1];
+	const fromMounts = HostConfig.Mounts?.find(({ Target }) => normalizePath(Target) === Destination)?.Source;
 
-	return Name ?? withoutFinalSlash(fromBinds ?? fromMounts ?? Source);
+	return Name ?? withoutTrailingSlash(fromBinds ?? fromMounts ?? Source);
 }
 
 /**
@@ -122,14 +122,14 @@ function givenSource({ HostConfig }: Container, { Name, Source = "", Destination
  */
 function nextSource(versions: Versions, container: Container, { Type, Destination }: Mount): string | undefined {
 	const { service } = versions;
-	const declared = [...service.sources].find(([target]) => plainPath(target) === Destination);
-	if (declared !== undefined) return withoutFinalSlash(declared[1]);
+	const declared = [...service.sources].find(([target]) => normalizePath(target) === Destination);
+	if (declared !== undefined) return withoutTrailingSlash(declared[1]);
 
 	// Compose hands a volume over only between containers of the same service.
 	const inherits = Type === "volume" && serviceName(container) === service.name;
 	return !inherits && anonymousVolumes(versions).includes(Destination) ? "a new anonymous volume" : undefined;
 }
 
-function withoutFinalSlash(path: string): string {
+function withoutTrailingSlash(path: string): string {
 	return path.replace(/(?<=.)\/+$/, "");
 }

@@ -3,7 +3,7 @@ import { noCounts } from "../../../../lib/traffic/index.ts";
 import { type Container, listNames } from "./container.ts";
 import { type HostState, planHost } from "./plan.ts";
 import { type Definition, parseProject } from "./project.ts";
-import { balancersWithout } from "./readings.ts";
+import { findBalancersNotUsing } from "./readings.ts";
 import { planRescue } from "./rescue.ts";
 
 const routed = { image: "shop", environment: { SERVICE_5000_ROUTE: "shop.test" } };
@@ -176,6 +176,6 @@ describe("the rotation of a new version", () => {
 			],
 		});
 		const report = { Balancers: [balancer("m1", true), balancer("m2", false)], Silent: ["m3"] };
-		expect(balancersWithout(report, "m1", "new")).toEqual(["m2", "m3"]);
+		expect(findBalancersNotUsing(report, "m1", "new")).toEqual(["m2", "m3"]);
 	});
 });

@@ -11,7 +11,7 @@ import {
 	serviceName,
 	shortId,
 } from "./container.ts";
-import { claimsRouteOf, declaresRoute } from "./labels.ts";
+import { claimsSameRoute, declaresRoute } from "./labels.ts";
 import { findMovedData, writablePaths } from "./mounts.ts";
 import { overlapObstacle } from "./overlap.ts";
 import type { Project, Service } from "./project.ts";
@@ -85,12 +85,12 @@ export function planHost(project: Project, host: HostState): readonly Update[] {
 
 	const updates: Update[] = [];
 	for (const service of project.services) {
-		const restartsIt = ({ service: other, action }: Update) =>
+		const forcesRestart = ({ service: other, action }: Update) =>
 			service.definition.depends_on?.[other.name]?.restart === true && isReplacement(action);
 		const versions = added.find((each) => each.service === service);
 
 		const update = planService(service, project, host, {
-			mustRestart: updates.some(restartsIt),
+			mustRestart: updates.some(forcesRestart),
 			isApplication: application.has(service.name),
 			renamed: host.orphans.filter((orphan) => successors.get(orphan) === service.name),
 		});
@@ -122,7 +122,7 @@ export function rollbackObstacle({ service, dataPath, isDatabaseUpgrade }: Updat
 	return `the new version may have migrated the data in ${dataPath} (failure_action: rollback overrides this)`;
 }
 
-interface Traits {
+interface ServiceTraits {
 	readonly mustRestart: boolean;
 	readonly isApplication: boolean;
 	/** The orphans that the service replaces. */
@@ -133,7 +133,7 @@ function planService(
 	service: Service,
 	project: Project,
 	host: HostState,
-	{ mustRestart, isApplication, renamed }: Traits,
+	{ mustRestart, isApplication, renamed }: ServiceTraits,
 ): Omit<Update, "rivalWriter"> {
 	const key = `${service.name}@${host.node}`;
 	const image = host.images.get(service.image);
@@ -149,8 +149,8 @@ function planService(
 	const versions = { service, image, containers };
 	const instances = instancesOf(containers, host.instances);
 	const hadRoute = instances.some((each) => each.hasRoute);
-	const passingOn = [...own, ...renamed.filter((orphan) => claimsRouteOf(versions, orphan))];
-	const hasRoute = instancesOf(passingOn, instances).some((each) => each.hasRoute) || declaresRoute(versions);
+	const routeOwners = [...own, ...renamed.filter((orphan) => claimsSameRoute(versions, orphan))];
+	const hasRoute = instancesOf(routeOwners, instances).some((each) => each.hasRoute) || declaresRoute(versions);
 
 	const isJob = (container: Container) =>
 		project.all.some((each) => each.isJob && each.name === serviceName(container));

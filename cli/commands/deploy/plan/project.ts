@@ -123,7 +123,7 @@ export function findDependents({ all }: Project, name: string): readonly Service
 
 function parseService(name: string, definition: Definition, config: Config): Service {
 	const settings = definition.deploy?.update_config ?? {};
-	const choice = <Word extends string>(key: "order" | "failure_action", words: readonly Word[]) => {
+	const parseChoice = <Word extends string>(key: "order" | "failure_action", words: readonly Word[]) => {
 		const word = words.find((each) => each === settings[key]);
 		if (word === undefined && settings[key] !== undefined)
 			throw deployError(`service ${name}: deploy.update_config.${key} must be one of ${words.join(", ")}`);
@@ -141,8 +141,8 @@ function parseService(name: string, definition: Definition, config: Config): Ser
 		image: definition.image ?? `${config.name}-${name}`,
 		replicas: definition.scale ?? definition.deploy?.replicas ?? 1,
 		isJob: Object.values(config.services ?? {}).some(awaitsExit),
-		order: choice("order", ["start-first", "stop-first"]),
-		failureAction: choice("failure_action", ["rollback", "pause", "continue"]),
+		order: parseChoice("order", ["start-first", "stop-first"]),
+		failureAction: parseChoice("failure_action", ["rollback", "pause", "continue"]),
 		monitorMs: parseDurationMs(settings.monitor ?? "10s", `monitor of ${name}`),
 		parallelism: settings.parallelism === 0 ? Number.POSITIVE_INFINITY : (settings.parallelism ?? 1),
 		graceMs: parseDurationMs(definition.stop_grace_period ?? "10s", `stop_grace_period of ${name}`),

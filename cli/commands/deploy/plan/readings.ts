@@ -16,7 +16,7 @@ export function listReadings(report: TrafficReport): readonly Reading[] {
 	);
 }
 
-export function readingsOf(report: TrafficReport, node: string, ids: readonly string[]): readonly Reading[] {
+export function selectReadings(report: TrafficReport, node: string, ids: readonly string[]): readonly Reading[] {
 	return listReadings(report).filter(({ Node, ID }) => Node === node && ids.includes(ID));
 }
 
@@ -48,10 +48,10 @@ export function countsBetween(earlier: Counters, now: Counters): TrafficCounts {
 /** Returns a route's recent requests across all balancers. The report must use the `summary` view. */
 export function recentCounts({ Balancers }: TrafficReport, route: string): TrafficCounts {
 	const details = Balancers.flatMap(({ Routes }) => Routes).filter(({ Address }) => Address === route);
-	return details.map(({ History }) => (History ? lastSteps(History) : noCounts)).reduce(addCounts, noCounts);
+	return details.map(({ History }) => (History ? sumRecentSteps(History) : noCounts)).reduce(addCounts, noCounts);
 }
 
-function lastSteps({ Total }: TrafficHistory): TrafficCounts {
+function sumRecentSteps({ Total }: TrafficHistory): TrafficCounts {
 	const sums = { requests: 0, clientErrors: 0, errors: 0, responseMs: 0 };
 
 	for (let step = Total.Requests.length - 1; step >= 0 && sums.requests < usualRequests; step--) {
@@ -77,7 +77,7 @@ function lastSteps({ Total }: TrafficHistory): TrafficCounts {
 const isGated = ({ Role }: InstanceTraffic) => Role === "waits" || Role === "held";
 
 /** Returns the balancers that do not yet use an instance on every one of its routes that is being served. */
-export function balancersWithout(report: TrafficReport, node: string, id: string): readonly string[] {
+export function findBalancersNotUsing(report: TrafficReport, node: string, id: string): readonly string[] {
 	const isLoaded = (instance: InstanceTraffic) =>
 		instance.InRotation || instance.Ejected || (instance.StandsBy === true && !isGated(instance));
 	const isOwn = ({ Node, ID }: InstanceTraffic) => Node === node && ID === id;

@@ -2,7 +2,7 @@
  * The history of the images that a project has run. It stores no environment variables, and this module has no side
  * effects.
  */
-import { fieldsOf, parseObject } from "../../../../lib/catalog/deployments.ts";
+import { toFields, parseObject } from "../../../../lib/catalog/deployments.ts";
 import { imageBaseName } from "./renames.ts";
 
 const releasesMax = 3;
@@ -31,11 +31,11 @@ export function parseReleases(text: string): readonly Release[] {
 	const { Releases } = parseObject(text);
 
 	return (Array.isArray(Releases) ? Releases : []).flatMap((release) => {
-		const { Time, Author, Images, HasNewSettings } = fieldsOf(release);
+		const { Time, Author, Images, HasNewSettings } = toFields(release);
 		if (typeof Time !== "string" || typeof Author !== "string") return [];
 
-		const images = Object.entries(fieldsOf(Images)).flatMap(([key, image]) => {
-			const { Name, Id } = fieldsOf(image);
+		const images = Object.entries(toFields(Images)).flatMap(([key, image]) => {
+			const { Name, Id } = toFields(image);
 			return typeof Name === "string" && /^sha256:[0-9a-f]+$/.test(String(Id)) ? [[key, { Name, Id }]] : [];
 		});
 		return { Time, Author, Images: Object.fromEntries(images), ...(HasNewSettings === true && { HasNewSettings }) };
@@ -64,7 +64,7 @@ export function isKeptName(project: string, name: string): boolean {
 /**
  * Returns whether any service has a different image in the release. Services that appear on only one side are ignored.
  */
-export function differs(images: ReleasedImages, { Images }: Release): boolean {
+export function differsFromRelease(images: ReleasedImages, { Images }: Release): boolean {
 	return Object.entries(images).some(([key, { Id }]) => (Images[key]?.Id ?? Id) !== Id);
 }
 
@@ -81,7 +81,7 @@ export function addRelease(
 	const kept = Object.entries(last?.Images ?? {}).filter(([key]) => !removed.includes(key));
 	const Images = { ...Object.fromEntries(kept), ...next.Images };
 
-	if (last !== undefined && !differs(next.Images, last))
+	if (last !== undefined && !differsFromRelease(next.Images, last))
 		return [{ ...last, Images, ...(next.HasNewSettings && { HasNewSettings: true }) }, ...older];
 	return [{ Time: next.Time, Author: next.Author, Images }, ...releases].slice(0, releasesMax);
 }
@@ -92,13 +92,13 @@ export function undoReleases(
 	target: Release,
 	images: ReleasedImages,
 ): readonly Release[] {
-	const at = releases.findIndex(({ Time, Images }) => Time === target.Time && !differs(Images, target));
+	const targetIndex = releases.findIndex(({ Time, Images }) => Time === target.Time && !differsFromRelease(Images, target));
 	const rewritten = releases.map((release, index) =>
-		index < at ? { Time: release.Time, Author: release.Author, Images: { ...release.Images, ...images } } : release,
+		index < targetIndex ? { Time: release.Time, Author: release.Author, Images: { ...release.Images, ...images } } : release,
 	);
 
 	const repeatsNext = (release: Release, index: number) =>
-		index < at && !differs(release.Images, rewritten[index + 1] ?? target);
+		index < targetIndex && !differsFromRelease(release.Images, rewritten[index + 1] ?? target);
 	return rewritten.filter((release, index) => !repeatsNext(release, index));
 }
 

@@ -1,5 +1,5 @@
 import { type Container, isRunning } from "./container.ts";
-import { claimsRouteOf } from "./labels.ts";
+import { claimsSameRoute } from "./labels.ts";
 import { findSharedData, type Versions } from "./mounts.ts";
 
 /** Returns an image's name without its registry, tag and digest. */
@@ -42,7 +42,7 @@ function rateLikeness(versions: Versions, orphan: Container, removesOrphans: boo
 	);
 
 	const signs = [
-		claimsRouteOf(versions, orphan),
+		claimsSameRoute(versions, orphan),
 		removesOrphans && (orphan.Name === definition.container_name || hasPort),
 		removesOrphans && findSharedData(versions, orphan) !== undefined,
 		removesOrphans && imageBaseName(image) === imageBaseName(orphan.Config.Image) && hasSameCommand(versions, orphan),

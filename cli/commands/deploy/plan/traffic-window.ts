@@ -10,13 +10,13 @@ import {
 } from "../../../../lib/traffic/index.ts";
 
 const failuresMin = 5;
-const refusalsMin = 10;
+const clientErrorsMin = 10;
 const overdueMin = 3;
 /**
  * Significance levels for an increase in failures. A route that always has some failures gets the stricter level,
  * because it is tested many times during a watch.
  */
-const chances = { firstFailures: 1e-4, usualFailures: 1e-7 };
+const significance = { firstFailures: 1e-4, usualFailures: 1e-7 };
 /** A symptom that needs confirmation must recur in the requests that arrive after this time. */
 const burstMs = 1_000;
 /**
@@ -31,7 +31,7 @@ const extensionMax = 3;
 
 const share = (hits: number, total: number) => (total === 0 ? 0 : hits / total);
 const failedShare = (counts: TrafficCounts) => share(failedRequests(counts), finishedRequests(counts));
-const refusedShare = (counts: TrafficCounts) => share(counts.ClientErrors, finishedRequests(counts));
+const clientErrorShare = (counts: TrafficCounts) => share(counts.ClientErrors, finishedRequests(counts));
 
 /** Compares the requests since a switch with those before the deployment. Does no I/O. */
 export class TrafficWindow {
@@ -60,7 +60,7 @@ export class TrafficWindow {
 
 		const errors = this.#findErrors(counts);
 		if (errors !== undefined && !this.#toleratesBurst) return errors;
-		return this.#confirm(errors ?? this.#findRefusals(counts), nowMs) ?? this.#findOverdue(nowMs);
+		return this.#confirm(errors ?? this.#findClientErrors(counts), nowMs) ?? this.#findOverdue(nowMs);
 	}
 
 	/** Returns whether the watch should continue beyond its `monitor` time. */
@@ -69,9 +69,9 @@ export class TrafficWindow {
 		const watchedMs = nowMs - this.#startMs;
 
 		const unanswered = unansweredRequests(counts);
-		const isMute = unanswered > 0 && finishedRequests(counts) === 0;
+		const isUnresponsive = unanswered > 0 && finishedRequests(counts) === 0;
 		const hasBacklog = unanswered >= overdueMin + usual.Waiting && unanswered > counts.Requests / 2;
-		if ((isMute || hasBacklog) && watchedMs < 2 * this.#overdueMs + monitorMs) return true;
+		if ((isUnresponsive || hasBacklog) && watchedMs < 2 * this.#overdueMs + monitorMs) return true;
 
 		return (this.hasMoreFailures || this.#suspicion !== undefined) && watchedMs < extensionMax * monitorMs;
 	}
@@ -107,7 +107,7 @@ export class TrafficWindow {
 			{ hits: failedRequests(counts), total: finishedRequests(counts) },
 			{ hits: failedRequests(this.usual), total: finishedRequests(this.usual) },
 		);
-		const isSignificant = chance <= (before === 0 ? chances.firstFailures : chances.usualFailures);
+		const isSignificant = chance <= (before === 0 ? significance.firstFailures : significance.usualFailures);
 		const isHigher = now > Math.min(2 * before + 0.02, (1 + before) / 2);
 
 		const failsMost = now > 0.5 && before <= 0.1;
@@ -116,18 +116,18 @@ export class TrafficWindow {
 
 	#describeErrors(counts: TrafficCounts): string {
 		const verb = counts.ServerErrors >= counts.Broken ? "returned 5xx for" : "reset or timed out";
-		return `${verb} ${failedRequests(counts)} of ${finishedRequests(counts)} requests${this.#compare(failedRequests)}`;
+		return `${verb} ${failedRequests(counts)} of ${finishedRequests(counts)} requests${this.#describeUsual(failedRequests)}`;
 	}
 
-	#findRefusals(counts: TrafficCounts): string | undefined {
-		const isKnown = finishedRequests(this.usual) >= failuresMin && refusedShare(this.usual) < 0.25;
-		if (!isKnown || counts.ClientErrors < refusalsMin || refusedShare(counts) <= 0.5) return undefined;
+	#findClientErrors(counts: TrafficCounts): string | undefined {
+		const isKnown = finishedRequests(this.usual) >= failuresMin && clientErrorShare(this.usual) < 0.25;
+		if (!isKnown || counts.ClientErrors < clientErrorsMin || clientErrorShare(counts) <= 0.5) return undefined;
 
-		const comparison = this.#compare(({ ClientErrors }) => ClientErrors);
+		const comparison = this.#describeUsual(({ ClientErrors }) => ClientErrors);
 		return `returned 4xx for ${counts.ClientErrors} of ${finishedRequests(counts)} requests${comparison}`;
 	}
 
-	#compare(count: (counts: TrafficCounts) => number): string {
+	#describeUsual(count: (counts: TrafficCounts) => number): string {
 		const { usual } = this;
 		return usual.Requests === 0 ? "" : ` (previous version: ${count(usual)} of ${finishedRequests(usual)})`;
 	}
@@ -146,7 +146,7 @@ export class TrafficWindow {
 		if (nowMs - this.#suspicion.atMs < burstMs) this.#suspicion.counts = this.counts;
 
 		const since = countsSince(this.#suspicion.counts, this.counts);
-		return (this.#findErrors(since) ?? this.#findRefusals(since)) === undefined ? undefined : symptom;
+		return (this.#findErrors(since) ?? this.#findClientErrors(since)) === undefined ? undefined : symptom;
 	}
 
 	#findOverdue(nowMs: number): string | undefined {

@@ -34,7 +34,7 @@ export interface Baseline {
 	readonly members: Members;
 }
 
-type Probed = Reading & { readonly container: Container };
+type ProbedReading = Reading & { readonly container: Container };
 
 /**
  * Probes all routes of the project, and reads their recent requests. `unproven` lists the containers of an unfinished
@@ -79,7 +79,7 @@ export async function readBaseline(
 async function probeOnce(agent: DeployAgent, members: Members, unproven: readonly Container[], context: Context) {
 	const prober = new Prober(agent, context.clock);
 	let report: TrafficReport = { Balancers: [], Silent: [] };
-	let probed: readonly Probed[] = [];
+	let probed: readonly ProbedReading[] = [];
 	if (members.all.length === 0) return { report, probed };
 
 	for await (const elapsedMs of polls(context)) {

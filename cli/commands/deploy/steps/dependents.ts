@@ -3,16 +3,16 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { polls } from "../context.ts";
 import { type Container, instancesOf, isAmong, isRunning, listAddresses, serviceName } from "../plan/container.ts";
 import { sharesMount } from "../plan/mounts.ts";
-import { readingsOf } from "../plan/readings.ts";
+import { selectReadings } from "../plan/readings.ts";
 import { listensCommand, RepeatedCommand } from "./commands.ts";
 import { EarlyHealth } from "./docker-health.ts";
-import { keepsAddresses } from "./processes.ts";
+import { cachesAddresses } from "./processes.ts";
 import type { Finding } from "./route-probes.ts";
 import type { Run } from "./run-context.ts";
 import { readContainers, recordNames, type Target } from "./target.ts";
 
 const drainMs = 5_000;
-const listensMs = 3_000;
+const listenCheckMs = 3_000;
 /**
  * Requests are held for 15 seconds by default. If a site works without the service, its requests are released before
  * that.
@@ -27,14 +27,14 @@ const gatewayErrors = [undefined, 502, 504];
 export class Dependents {
 	readonly #target: Target;
 	/** The service's addresses when the dependents last resolved them. */
-	#known: string;
+	#knownAddresses: string;
 	#hasMoved = false;
 	/** The containers that were restarted since the addresses last changed. */
 	#restarted: readonly Container[] = [];
 
 	constructor(target: Target) {
 		this.#target = target;
-		this.#known = listAddresses(target.previous);
+		this.#knownAddresses = listAddresses(target.previous);
 	}
 
 	readonly has = ({ containers }: Finding): boolean =>
@@ -45,13 +45,13 @@ export class Dependents {
 	 */
 	async observeUse(run: Run): Promise<{ listens: boolean; isNeeded: boolean }> {
 		const previous = this.#target.previous.find(isRunning);
-		const dependents = await this.#read();
+		const dependents = await this.#readRunning();
 		if (previous === undefined || dependents.length === 0) return { listens: false, isNeeded: false };
 
 		const command = new RepeatedCommand(this.#target.host.engine, previous, listensCommand, run.clock);
 		for await (const elapsedMs of polls(run)) {
 			await command.hasSucceeded();
-			if (command.exitCode !== undefined || elapsedMs > listensMs) break;
+			if (command.exitCode !== undefined || elapsedMs > listenCheckMs) break;
 		}
 
 		// Even without a port, the service may listen on a socket in a shared volume.
@@ -63,7 +63,7 @@ export class Dependents {
 	/** Makes the balancers hold new requests to the dependents, and waits for open requests to finish. */
 	async hold(run: Run): Promise<void> {
 		const { host } = this.#target;
-		const containers = await this.#read();
+		const containers = await this.#readRunning();
 		const instances = instancesOf(containers, await host.agent.instances()).filter(({ isHttp }) => isHttp);
 		if (instances.length === 0 || run.journal.held.has(this)) return;
 
@@ -75,7 +75,7 @@ export class Dependents {
 		const ids = instances.map(({ id }) => id);
 		for await (const elapsedMs of polls(run)) {
 			const report = await host.agent.traffic([...new Set(instances.map(({ service }) => service))]);
-			const readings = readingsOf(report, host.node, ids);
+			const readings = selectReadings(report, host.node, ids);
 			if (elapsedMs > drainMs || readings.every(({ InRotation, Counts }) => !InRotation && Counts.Waiting === 0))
 				return;
 		}
@@ -91,7 +91,7 @@ export class Dependents {
 	 */
 	async holdDuring(work: () => Promise<void>, run: Run): Promise<void> {
 		const ended = new AbortController();
-		const early = this.#releaseEarly({ ...run, signal: ended.signal }).catch((error: unknown) => {
+		const earlyRelease = this.#releaseEarly({ ...run, signal: ended.signal }).catch((error: unknown) => {
 			if (ended.signal.aborted) return;
 			if (!(error instanceof DiscoError)) throw error;
 			run.output.warn(`failed to release the held requests early: ${error.message}`);
@@ -101,7 +101,7 @@ export class Dependents {
 			await work();
 		} finally {
 			ended.abort();
-			await early;
+			await earlyRelease;
 		}
 	}
 
@@ -118,10 +118,10 @@ export class Dependents {
 		const { host, neighbours } = this.#target;
 		const pinned: Container[] = [];
 
-		for (const container of await this.#read()) {
+		for (const container of await this.#readRunning()) {
 			// A restart would cut off the containers that share its network.
 			const lendsNetwork = neighbours.some(({ HostConfig }) => HostConfig.NetworkMode === `container:${container.Id}`);
-			if (!lendsNetwork && (await keepsAddresses(host, container))) pinned.push(container);
+			if (!lendsNetwork && (await cachesAddresses(host, container))) pinned.push(container);
 		}
 		return pinned;
 	}
@@ -132,12 +132,12 @@ export class Dependents {
 	 */
 	async refresh(run: Run): Promise<void> {
 		const addresses = listAddresses(await readContainers(this.#target));
-		if (addresses === this.#known) return;
-		this.#known = addresses;
+		if (addresses === this.#knownAddresses) return;
+		this.#knownAddresses = addresses;
 		this.#hasMoved = true;
 
 		// A proxy that we restarted earlier may have exited, because the service was down.
-		const [running, pinned] = [await this.#read(), await this.findPinned()];
+		const [running, pinned] = [await this.#readRunning(), await this.findPinned()];
 		const stopped = (await this.#target.host.containers()).filter(
 			(each) => isAmong(this.#restarted, each) && !isAmong(running, each),
 		);
@@ -176,7 +176,7 @@ export class Dependents {
 		for await (const elapsedMs of polls(run)) if ((await health.hasPassed()) || elapsedMs > run.readyMs) return;
 	}
 
-	async #read(): Promise<readonly Container[]> {
+	async #readRunning(): Promise<readonly Container[]> {
 		const { host, dependents } = this.#target;
 		if (dependents.length === 0) return [];
 		return (await host.containers()).filter((each) => isRunning(each) && dependents.includes(serviceName(each)));

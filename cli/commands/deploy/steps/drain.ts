@@ -1,14 +1,14 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { MaintenanceMode } from "../adapters/maintenance.ts";
 import { type Context, polls } from "../context.ts";
-import { seconds } from "../output.ts";
+import { formatSeconds } from "../output.ts";
 import { type Container, instancesOf, isRunning, listNames } from "../plan/container.ts";
-import { balancersWithout, readingsOf } from "../plan/readings.ts";
+import { findBalancersNotUsing, selectReadings } from "../plan/readings.ts";
 import type { Place, Target } from "./target.ts";
 
 /** Templates and DNS clients cannot confirm that they have dropped an instance, so we wait this long for them. */
 const unroutedMs = 2_000;
-const returnMs = 15_000;
+const returnTimeoutMs = 15_000;
 const hookMsMin = 60_000;
 /** A balancer may miss an occasional query, so we wait this long past the deadline for its confirmation. */
 const confirmationMs = 5_000;
@@ -17,8 +17,8 @@ const confirmationMs = 5_000;
  * New requests are held during this drain, by default for at most 15 seconds, so most of that time must be left for the
  * start.
  */
-export const holding = { mode: "hold", deadlineMs: 5_000 } as const;
-const rollbackDraining = { mode: "drain", deadlineMs: 10_000 } as const;
+export const holdDrainOptions = { mode: "hold", deadlineMs: 5_000 } as const;
+const rollbackDrainOptions = { mode: "drain", deadlineMs: 10_000 } as const;
 
 interface DrainOptions {
 	readonly mode: "drain" | "hold";
@@ -70,7 +70,7 @@ export async function drain(
 		}
 
 		const report = await host.agent.traffic(instances.map(({ service }) => service));
-		const readings = readingsOf(
+		const readings = selectReadings(
 			report,
 			host.node,
 			instances.map(({ id }) => id),
@@ -92,7 +92,7 @@ export async function drain(
 
 		if (open > 0)
 			context.output.line(
-				`  requests or connections still open at ${listNames(containers)}${where} after ${seconds(deadlineMs)}: ${open}`,
+				`  requests or connections still open at ${listNames(containers)}${where} after ${formatSeconds(deadlineMs)}: ${open}`,
 			);
 		break;
 	}
@@ -109,7 +109,7 @@ export async function drainForRollback(
 	mode: DrainOptions["mode"],
 	context: Context,
 ): Promise<void> {
-	await drain(target, containers, mode === "hold" ? holding : rollbackDraining, context).catch((error: unknown) => {
+	await drain(target, containers, mode === "hold" ? holdDrainOptions : rollbackDrainOptions, context).catch((error: unknown) => {
 		if (!(error instanceof DiscoError)) throw error;
 		context.output.warn(`failed to drain ${listNames(containers)}${target.where}: ${error.message}`);
 	});
@@ -130,7 +130,7 @@ export async function returnToRotation(
 
 	for await (const elapsedMs of polls(context)) {
 		const report = await agent.traffic(returning.map(({ service }) => service));
-		if (elapsedMs > returnMs || returning.every(({ id }) => balancersWithout(report, node, id).length === 0)) return;
+		if (elapsedMs > returnTimeoutMs || returning.every(({ id }) => findBalancersNotUsing(report, node, id).length === 0)) return;
 	}
 }
 
@@ -152,7 +152,7 @@ export async function runHooks(
 			for await (const elapsedMs of polls(context)) {
 				const code = await readExitCode();
 				if (code === null && elapsedMs < limitMs) continue;
-				if (code !== 0) warn(code === null ? `is still running after ${seconds(limitMs)}` : `exited with code ${code}`);
+				if (code !== 0) warn(code === null ? `is still running after ${formatSeconds(limitMs)}` : `exited with code ${code}`);
 				break;
 			}
 		} catch (error) {

@@ -26,9 +26,9 @@ const periodicPolicy = /^(?:daily|weekly|every_)/;
  * Pulls and builds the images that `docker compose up` would, so that a missing image stops the command before it
  * changes anything.
  */
-export async function fetchImages(project: Project, host: Host, always: ImageOptions, context: Context): Promise<void> {
+export async function fetchImages(project: Project, host: Host, forced: ImageOptions, context: Context): Promise<void> {
 	const uses = listImageUses(project);
-	const fetcher = new ImageFetcher(project, host, always, context);
+	const fetcher = new ImageFetcher(project, host, forced, context);
 
 	for (const use of uses) await fetcher.pullIfDue(use);
 	for (const use of uses) await fetcher.buildIfDue(use);
@@ -43,16 +43,16 @@ export async function fetchImages(project: Project, host: Host, always: ImageOpt
 class ImageFetcher {
 	readonly #project: Project;
 	readonly #host: Host;
-	readonly #always: ImageOptions;
+	readonly #forced: ImageOptions;
 	readonly #context: Context;
 	/** The error of each pull, or undefined if it succeeded. */
 	readonly #pulls = new Map<string, string | undefined>();
 	readonly #built = new Set<string>();
 
-	constructor(project: Project, host: Host, always: ImageOptions, context: Context) {
+	constructor(project: Project, host: Host, forced: ImageOptions, context: Context) {
 		this.#project = project;
 		this.#host = host;
-		this.#always = always;
+		this.#forced = forced;
 		this.#context = context;
 	}
 
@@ -82,7 +82,7 @@ class ImageFetcher {
 
 		const key = pullKey(use);
 		const wasPulled = this.#pulls.has(key) && this.#pulls.get(key) === undefined;
-		const isForced = this.#always.build || builder.definition.pull_policy === "build";
+		const isForced = this.#forced.build || builder.definition.pull_policy === "build";
 		if (wasPulled || this.#built.has(builder.image) || !(isForced || (await this.#isMissing(use)))) return;
 
 		this.#built.add(builder.image);
@@ -102,8 +102,8 @@ class ImageFetcher {
 		const { builder, policy } = use;
 
 		// No registry knows the name that Compose generates for a service without `image`.
-		if (builder !== undefined && (this.#always.build || builder.definition.image === undefined)) return false;
-		if (this.#always.pull) return true;
+		if (builder !== undefined && (this.#forced.build || builder.definition.image === undefined)) return false;
+		if (this.#forced.pull) return true;
 
 		if (policy === "never" || policy === "build" || builder?.definition.pull_policy === "build") return false;
 		return policy === "always" || periodicPolicy.test(policy) || this.#isMissing(use);

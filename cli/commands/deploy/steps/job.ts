@@ -1,5 +1,5 @@
 import { polls } from "../context.ts";
-import { seconds } from "../output.ts";
+import { formatSeconds } from "../output.ts";
 import { type Container, hasCompleted, isRunning, listNames } from "../plan/container.ts";
 import { Rollout } from "./rollout.ts";
 
@@ -24,7 +24,7 @@ export class Job extends Rollout {
 			throw await this.monitor.failure(failed, `exited with code ${failed.State.ExitCode}`, [], sinceMs);
 
 		this.markReplaced();
-		output.line(`  ${listNames(ended)}${where} completed in ${seconds(clock.monotonicMs() - startMs)}`);
+		output.line(`  ${listNames(ended)}${where} completed in ${formatSeconds(clock.monotonicMs() - startMs)}`);
 	}
 
 	async rollBack(): Promise<string> {

@@ -1,7 +1,7 @@
 import { errorMessage } from "../../../../lib/errors.ts";
 import { polls } from "../context.ts";
 import { BadVersion } from "../errors.ts";
-import { seconds } from "../output.ts";
+import { formatSeconds } from "../output.ts";
 import {
 	type Container,
 	hasCompleted,
@@ -12,7 +12,7 @@ import {
 	isStarting,
 	listNames,
 } from "../plan/container.ts";
-import { readingsOf } from "../plan/readings.ts";
+import { selectReadings } from "../plan/readings.ts";
 import { listensCommand, RepeatedCommand } from "./commands.ts";
 import { EarlyHealth } from "./docker-health.ts";
 import { Prober } from "./prober.ts";
@@ -21,7 +21,7 @@ import type { Run } from "./run-context.ts";
 import { readContainers, type Target } from "./target.ts";
 
 /** If obstacles keep alternating, a container waits at most this many times their limit in total. */
-const turnsMax = 4;
+const limitFactorMax = 4;
 
 interface Candidate {
 	container: Container;
@@ -152,7 +152,7 @@ export class Monitor {
 		const hasTime = this.#isLenient && this.#run.clock.monotonicMs() - candidate.startMs < this.#run.readyMs;
 		const mayRecover = isRunning(now) || Status === "restarting";
 		if (hasTime && mayRecover) {
-			if (hasRestarted || !isRunning(now) || isUnhealthy || failingCheck !== undefined) this.#startAgain(candidate);
+			if (hasRestarted || !isRunning(now) || isUnhealthy || failingCheck !== undefined) this.#resetToStarting(candidate);
 			return;
 		}
 
@@ -174,7 +174,7 @@ export class Monitor {
 		return !hasRoute && !before.some(isRunning) && hasCompleted(container);
 	}
 
-	#startAgain(candidate: Candidate): void {
+	#resetToStarting(candidate: Candidate): void {
 		Object.assign(candidate, { phase: "starting", obstacle: undefined, health: undefined, listener: undefined });
 		this.#prober = new Prober(this.#target.host.agent, this.#run.clock);
 	}
@@ -195,7 +195,7 @@ export class Monitor {
 		if (detail !== undefined) return timedObstacle("fails a check", readyMs, detail);
 
 		const advice = "Check its labels. To remove the last route on purpose, run docker compose up -d.";
-		if (this.#routed(container).length > 0) return undefined;
+		if (this.#routedInstances(container).length > 0) return undefined;
 		if (this.#target.hasRoute) return timedObstacle("has no route", routingMs, advice);
 
 		return (await this.#listensIfNeeded(candidate)) ? undefined : timedObstacle("does not listen", readyMs);
@@ -221,7 +221,7 @@ export class Monitor {
 		const target = this.#target;
 		const { routes, readyMs } = this.#run;
 		const routed = (phase: Candidate["phase"]) =>
-			candidates.filter((each) => each.phase === phase).flatMap(({ container }) => this.#routed(container));
+			candidates.filter((each) => each.phase === phase).flatMap(({ container }) => this.#routedInstances(container));
 		const listServices = (instances: readonly Instance[]) => [...new Set(instances.map(({ service }) => service))];
 
 		// During a rename, the route still has the name of the previous service.
@@ -236,19 +236,19 @@ export class Monitor {
 		const report = unused.length === 0 ? probed.report : await target.host.agent.traffic(withEarlier(unused));
 
 		return candidates.map((candidate) => {
-			const instances = this.#routed(candidate.container);
+			const instances = this.#routedInstances(candidate.container);
 			const ids = instances.map(({ id }) => id);
 			const { container, phase } = candidate;
-			const sight = { target, container, instances, baseline: routes.baseline, readyMs };
+			const state = { target, container, instances, baseline: routes.baseline, readyMs };
 
 			if (phase !== "starting")
 				return [
 					candidate,
-					findRotationObstacle({ ...sight, report, readings: readingsOf(report, target.host.node, ids) }),
+					findRotationObstacle({ ...state, report, readings: selectReadings(report, target.host.node, ids) }),
 				];
 
 			const readings = probed.readings.filter(({ ID }) => ids.includes(ID));
-			const obstacle = findProbingObstacle({ ...sight, report: probed.report, readings });
+			const obstacle = findProbingObstacle({ ...state, report: probed.report, readings });
 			if (obstacle === undefined) for (const { route } of readings) routes.expected.set(route, [container]);
 			return [candidate, obstacle];
 		});
@@ -265,9 +265,9 @@ export class Monitor {
 			const sinceMs = earlier?.kind === kind ? earlier.sinceMs : nowMs;
 			candidate.obstacle = { kind, sinceMs, firstMs: earlier?.firstMs ?? nowMs };
 
-			const isEndless = nowMs - candidate.obstacle.firstMs > turnsMax * Math.max(limitMs, readyMs);
+			const isEndless = nowMs - candidate.obstacle.firstMs > limitFactorMax * Math.max(limitMs, readyMs);
 			if (nowMs - sinceMs <= limitMs && !isEndless) return;
-			if (!obstacle.isDoubt) throw await this.#neverReady(container, obstacle);
+			if (!obstacle.passesOnTimeout) throw await this.#notReadyError(container, obstacle);
 		}
 
 		candidate.obstacle = undefined;
@@ -277,11 +277,11 @@ export class Monitor {
 		}
 
 		if (candidate.readySinceMs === 0)
-			output.line(`  started ${container.Name}${this.#target.where}, ready after ${seconds(nowMs - startMs)}`);
+			output.line(`  started ${container.Name}${this.#target.where}, ready after ${formatSeconds(nowMs - startMs)}`);
 		Object.assign(candidate, { phase: "ready", readySinceMs: nowMs });
 	}
 
-	async #neverReady(container: Container, { kind, text, detail }: Obstacle): Promise<BadVersion> {
+	async #notReadyError(container: Container, { kind, text, detail }: Obstacle): Promise<BadVersion> {
 		const services = instancesOf([container], this.#instances).map(({ service }) => service);
 		if (!kind.startsWith("is not used")) return this.failure(container, text, detail === undefined ? [] : [detail]);
 
@@ -289,7 +289,7 @@ export class Monitor {
 		return this.failure(container, text, await this.#target.host.agent.routeProblems(services));
 	}
 
-	#routed(container: Container): readonly Instance[] {
+	#routedInstances(container: Container): readonly Instance[] {
 		return instancesOf([container], this.#instances).filter(({ hasRoute }) => hasRoute);
 	}
 

@@ -10,7 +10,7 @@ const resolvesOnce = /^(?:\S*\/)?(?:nginx|haproxy)\b/;
 const proxy = /^(?:\S*\/)?(?:nginx|haproxy|caddy|traefik|envoy)\b/;
 const init = /^(?:\S*\/)?(?:docker-init|tini|dumb-init)\b/;
 
-export async function keepsAddresses(host: Host, container: Container): Promise<boolean> {
+export async function cachesAddresses(host: Host, container: Container): Promise<boolean> {
 	return (await readProcesses(host, container)).some((line) => resolvesOnce.test(line));
 }
 

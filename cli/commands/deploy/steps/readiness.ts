@@ -1,8 +1,8 @@
 import type { TrafficReport } from "../../../../lib/api/index.ts";
-import { seconds } from "../output.ts";
+import { formatSeconds } from "../output.ts";
 import type { Container, Instance } from "../plan/container.ts";
 import { findProbeObstacle } from "../plan/probes.ts";
-import { balancersWithout, type Reading } from "../plan/readings.ts";
+import { findBalancersNotUsing, type Reading } from "../plan/readings.ts";
 import { type Baseline, probeMsMax } from "./baseline.ts";
 import { describeSilence, silenceMsMax } from "./reports.ts";
 import { worseMs } from "./routes.ts";
@@ -26,15 +26,15 @@ export interface Obstacle {
 	readonly limitMs: number;
 	readonly detail?: string;
 	/** Whether the container is accepted anyway when the time is up. */
-	readonly isDoubt?: true;
+	readonly passesOnTimeout?: true;
 }
 
 export function timedObstacle(kind: string, limitMs: number, detail?: string): Obstacle {
-	return { kind, text: `${kind} after ${seconds(limitMs)}`, limitMs, ...(detail !== undefined && { detail }) };
+	return { kind, text: `${kind} after ${formatSeconds(limitMs)}`, limitMs, ...(detail !== undefined && { detail }) };
 }
 
 /** The observed state of one container's routed instances. */
-export interface Sight {
+export interface RoutingState {
 	readonly target: Target;
 	readonly container: Container;
 	readonly instances: readonly Instance[];
@@ -45,8 +45,8 @@ export interface Sight {
 }
 
 /** Returns why a container must not receive requests yet. */
-export function findProbingObstacle(sight: Sight): Obstacle | undefined {
-	const { target, container, instances, report, readings, baseline, readyMs } = sight;
+export function findProbingObstacle(state: RoutingState): Obstacle | undefined {
+	const { target, container, instances, report, readings, baseline, readyMs } = state;
 	if (instances.length === 0) return undefined;
 
 	const silence = describeSilence(report);
@@ -78,16 +78,16 @@ export function findProbingObstacle(sight: Sight): Obstacle | undefined {
 	if (unprobed.some(({ Reachable }) => Reachable === false)) return timedObstacle("does not listen", readyMs);
 
 	const isUntried = ({ ID }: Reading) => !unprobed.some((other) => other.ID === ID && other.Reachable === true);
-	return unprobed.some(isUntried) ? { ...timedObstacle("was not tried", untriedMs), isDoubt: true } : undefined;
+	return unprobed.some(isUntried) ? { ...timedObstacle("was not tried", untriedMs), passesOnTimeout: true } : undefined;
 }
 
 /** Returns why a container that has been switched on is not yet receiving requests from all balancers. */
-export function findRotationObstacle({ target, instances, report, readings, readyMs }: Sight): Obstacle | undefined {
+export function findRotationObstacle({ target, instances, report, readings, readyMs }: RoutingState): Obstacle | undefined {
 	if (readings.some(({ Reachable }) => Reachable === false)) return timedObstacle("does not listen", readyMs);
 
 	const { node } = target.host;
 	const isReached = (id: string) => readings.some(({ ID, Reachable }) => ID === id && Reachable === true);
-	const lacking = instances.flatMap(({ id }) => (isReached(id) ? balancersWithout(report, node, id) : node));
+	const lacking = instances.flatMap(({ id }) => (isReached(id) ? findBalancersNotUsing(report, node, id) : node));
 	if (lacking.length === 0) return undefined;
 
 	const obstacle = timedObstacle(

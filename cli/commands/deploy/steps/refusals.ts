@@ -7,7 +7,7 @@ import type { Session } from "../session.ts";
 import type { Baseline } from "./baseline.ts";
 import type { Target } from "./target.ts";
 
-export async function refuseUnsafePlan(targets: readonly Target[], { choices }: Session): Promise<void> {
+export async function rejectUnsafePlan(targets: readonly Target[], { choices }: Session): Promise<void> {
 	for (const target of targets) {
 		const { service, host, where, obsolete, movedData } = target;
 		if (host.disco !== undefined && isAmong(obsolete, host.disco))

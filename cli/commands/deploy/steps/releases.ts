@@ -6,7 +6,7 @@ import { type Container, hasCompleted, isRunning, serviceName, shortId } from ".
 import type { Project } from "../plan/project.ts";
 import {
 	addRelease,
-	differs,
+	differsFromRelease,
 	formatReleases,
 	isKeptName,
 	keptName,
@@ -138,13 +138,13 @@ export class Releases {
 	async #prune(host: Host, { output }: Context): Promise<void> {
 		const { name: project } = this.#project;
 		const used = (await host.containers()).map(({ Image }) => ({ Name: "", Id: Image }));
-		const tagOf = (name: string) => name.slice(name.indexOf(":"));
+		const extractTag = (name: string) => name.slice(name.indexOf(":"));
 		const kept = [...used, ...this.list.flatMap(({ Images }) => imagesOn(host, Images))].map((image) =>
-			tagOf(keptName(project, image)),
+			extractTag(keptName(project, image)),
 		);
 
 		const names = await host.engine.imageNames(`${keptRepository}/*`);
-		for (const name of names.filter((each) => isKeptName(project, each) && !kept.includes(tagOf(each)))) {
+		for (const name of names.filter((each) => isKeptName(project, each) && !kept.includes(extractTag(each)))) {
 			await host.engine.removeImageName(name).catch((error: unknown) => {
 				if (!(error instanceof DiscoError && error.code === "DOCKER_REFUSED")) throw error;
 				output.warn(`failed to remove the old image ${name}: ${error.message}`);
@@ -159,7 +159,7 @@ export class Releases {
 		if (last === undefined || pending.length === 0) return [];
 
 		const present = Object.entries(await this.readPresent());
-		return present.flatMap(([key, image]) => (pending.includes(key) && differs({ [key]: image }, last) ? key : []));
+		return present.flatMap(([key, image]) => (pending.includes(key) && differsFromRelease({ [key]: image }, last) ? key : []));
 	}
 
 	/** Returns the selected services that ran on a live machine that is not one of the hosts, as `SERVICE@NODE`. */

@@ -26,16 +26,16 @@ export interface RouteResults {
 }
 
 /** Maps each route of the new containers to one container that serves it. */
-type Expected = ReadonlyMap<string, readonly Container[]>;
+type ExpectedRoutes = ReadonlyMap<string, readonly Container[]>;
 
 /** Probes the containers that are serving now, and compares the results with the baseline. */
 export class RouteProbes {
 	readonly #hosts: readonly Host[];
 	readonly #baseline: Baseline;
-	readonly #expected: Expected;
+	readonly #expected: ExpectedRoutes;
 	readonly #prober: Prober;
 
-	constructor(hosts: readonly [Host, ...Host[]], baseline: Baseline, expected: Expected, { clock }: Context) {
+	constructor(hosts: readonly [Host, ...Host[]], baseline: Baseline, expected: ExpectedRoutes, { clock }: Context) {
 		this.#hosts = hosts;
 		this.#baseline = baseline;
 		this.#expected = expected;
@@ -61,18 +61,18 @@ export class RouteProbes {
 
 		const findings: Finding[] = [];
 		const probes = new Map<string, InstanceProbe | undefined>();
-		for (const given of readings) {
-			const member = members.find(given) as Member;
-			const reading = members.withChecks(given);
+		for (const rawReading of readings) {
+			const member = members.find(rawReading) as Member;
+			const reading = members.withChecks(rawReading);
 			const { route, Probe } = reading;
 			probes.set(route, bestProbe([probes.get(route), Probe]));
 
 			// An existing container is compared with its own baseline, because it may already have been the one bad replica.
 			const before = this.#baseline.routes.get(route);
-			const own = before?.probes.has(member.container.Id) ? before.probes.get(member.container.Id) : before?.probe;
-			const obstacle = findProbeObstacle(reading, own);
+			const previousProbe = before?.probes.has(member.container.Id) ? before.probes.get(member.container.Id) : before?.probe;
+			const obstacle = findProbeObstacle(reading, previousProbe);
 
-			const hadWorked = own !== undefined && own.State !== "fails";
+			const hadWorked = previousProbe !== undefined && previousProbe.State !== "fails";
 			if (obstacle !== undefined && (hadWorked || obstacle.kind === "pending"))
 				findings.push({ ...obstacle, route, member, containers: [member.container], status: Probe?.Status });
 		}

@@ -49,7 +49,7 @@ export class RouteTraffic {
 		this.services = members.services;
 		this.#startMs = nowMs;
 
-		const isOf = (containers: readonly Container[]) => (reading: Reading) => {
+		const belongsTo = (containers: readonly Container[]) => (reading: Reading) => {
 			const member = members.find(reading);
 			return member !== undefined && isAmong(containers, member.container);
 		};
@@ -57,7 +57,7 @@ export class RouteTraffic {
 		const readings = listReadings(report).filter((reading) => members.find(reading) !== undefined);
 		for (const route of new Set(readings.map(({ route }) => route))) {
 			const own = readings.filter((reading) => reading.route === route);
-			if (/^(?:tcp|tls):/.test(route) || own.some(isOf(due))) continue;
+			if (/^(?:tcp|tls):/.test(route) || own.some(belongsTo(due))) continue;
 
 			const before = baseline.routes.get(route);
 			const add = (isNew: boolean, name: string, counters: Subject["counters"]) => {
@@ -65,9 +65,9 @@ export class RouteTraffic {
 				this.#subjects.push({ route, name, window, counters, start: counters(report), latest: new Map() });
 			};
 
-			const fresh = own.filter(isOf(added)).flatMap((reading) => members.find(reading) ?? []);
+			const fresh = own.filter(belongsTo(added)).flatMap((reading) => members.find(reading) ?? []);
 			const names = [...new Set(fresh.map(({ container, where }) => container.Name + where))].join(", ");
-			const isFresh = (reading: Reading) => reading.route === route && isOf(added)(reading);
+			const isFresh = (reading: Reading) => reading.route === route && belongsTo(added)(reading);
 			if (fresh.length > 0) add(true, names, (now) => instanceCounters(listReadings(now).filter(isFresh)));
 
 			// The route's own counts also include the balancer's 503s. A route that was already broken does not count against
@@ -124,7 +124,7 @@ export class RouteTraffic {
 		];
 
 		return {
-			text: `${counted(requests, "request")}, ${describeQuality(now)}${comparison}${basis}`,
+			text: `${formatCount(requests, "request")}, ${describeQuality(now)}${comparison}${basis}`,
 			warnings: warnings.filter((warning) => warning !== false),
 		};
 	}
@@ -135,9 +135,9 @@ export class RouteTraffic {
 	}
 }
 
-const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? "" : "s"}`;
+const formatCount = (count: number, noun: string) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
 function describeQuality(counts: TrafficCounts): string {
 	const time = counts.Responses === 0 ? "" : `, ${Math.round(meanResponseMs(counts))} ms`;
-	return `${counted(failedRequests(counts), "error")}${time}`;
+	return `${formatCount(failedRequests(counts), "error")}${time}`;
 }

@@ -176,14 +176,14 @@ export class Sequence {
 	/** Removes the old containers. */
 	async commit(): Promise<void> {
 		const run = uninterrupted(this.#run);
-		const parts = await Promise.all(
+		const partitions = await Promise.all(
 			this.begun.map(async (each) => ({ target: each.target, ...(await each.partition()) })),
 		);
-		for (const { target, current } of parts) run.journal.open(target.key, current);
+		for (const { target, current } of partitions) run.journal.open(target.key, current);
 		await run.journal.save();
 		this.isCommitted = true;
 
-		for (const { target, obsolete } of parts.reverse()) {
+		for (const { target, obsolete } of partitions.reverse()) {
 			await removeContainers(target, obsolete, run);
 			if (obsolete.length > 0) run.output.line(`  drained and removed ${listNames(obsolete)}${target.where}`);
 			run.journal.settle(target.key);

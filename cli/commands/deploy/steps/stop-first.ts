@@ -5,7 +5,7 @@ import type { Recreation } from "../plan/rescue.ts";
 import {
 	drain,
 	drainForRollback,
-	holding,
+	holdDrainOptions,
 	removeContainers,
 	returnToRotation,
 	runHooks,
@@ -26,13 +26,13 @@ const defaultStopSeconds = 10;
  */
 export class StopFirst extends Rollout {
 	readonly #saved: SavedContainer[] = [];
-	#use = { listens: false, isNeeded: false };
+	#usage = { listens: false, isNeeded: false };
 
 	async apply(): Promise<void> {
 		const { target, run, monitor, dependents } = this;
 		await this.#save();
-		this.#use = await dependents.observeUse(run);
-		monitor.mustListen = this.#use.listens;
+		this.#usage = await dependents.observeUse(run);
+		monitor.mustListen = this.#usage.listens;
 
 		await this.#hold(run);
 		await dependents.holdDuring(async () => {
@@ -60,7 +60,7 @@ export class StopFirst extends Rollout {
 		const mayStartReplaced = target.containers.some(isRunning);
 		await this.#guard(target.containers, { mayStartReplaced, mayStartSuccessors: !needsCompose });
 
-		const unconfirmed = await drain(target, target.containers, holding, run);
+		const unconfirmed = await drain(target, target.containers, holdDrainOptions, run);
 		if (unconfirmed.length > 0)
 			throw deployError(`the balancer on ${unconfirmed.join(", ")} has not confirmed the drain`);
 		run.output.line(`  stopping ${listNames(target.containers)}${target.where}`);
@@ -105,7 +105,7 @@ export class StopFirst extends Rollout {
 		if (isRenamed) journal.switches.set(target.key, { Names: this.#names(run), Serving: [] });
 		await journal.save();
 
-		if (this.#use.isNeeded) await this.dependents.hold(run);
+		if (this.#usage.isNeeded) await this.dependents.hold(run);
 	}
 
 	async #release(monitor: Monitor, run: Run): Promise<void> {
@@ -203,7 +203,7 @@ export class StopFirst extends Rollout {
 		await Promise.all(restored.map((container) => runHooks("post_start", target, container, run)));
 
 		const monitor = new Monitor({ ...target, hasRoute: target.hadRoute }, run, { isLenient: true });
-		monitor.mustListen = this.#use.listens;
+		monitor.mustListen = this.#usage.listens;
 		monitor.follow(restored, startMs);
 		await monitor.await("ready");
 

@@ -11,7 +11,7 @@ import {
 	isUnstarted,
 	listNames,
 	serviceName,
-	variablesOf,
+	parseContainerEnv,
 } from "../plan/container.ts";
 import { planHost } from "../plan/plan.ts";
 import { findDependents, type Project, type Service } from "../plan/project.ts";
@@ -53,11 +53,11 @@ async function surveyHost(
 	if (project.services.length === 0) return { targets: [], orphans: undefined };
 
 	const containers = await host.containers();
-	for (const { Config } of containers) output.redactor.add(variablesOf(Config));
+	for (const { Config } of containers) output.redactor.add(parseContainerEnv(Config));
 
 	const images = new Map<string, Image | undefined>();
 	for (const { image } of project.services) images.set(image, await host.engine.image(image));
-	for (const image of images.values()) output.redactor.add(variablesOf(image?.Config));
+	for (const image of images.values()) output.redactor.add(parseContainerEnv(image?.Config));
 
 	const [outdated, orphans, instances] = await Promise.all([
 		findOutdated(project, host, containers, session),
@@ -93,15 +93,15 @@ async function surveyHost(
 		isImageUnknown: choices.isDryRun && update.action === "none" && mayFetch(update.service, session),
 	}));
 
-	const left = orphans.filter((orphan) => !updates.some((update) => isAmong(update.containers, orphan)));
-	if (left.length === 0) return { targets, orphans: undefined };
-	if (choices.removesOrphans) return { targets, orphans: { host, where, containers: left } };
+	const unclaimed = orphans.filter((orphan) => !updates.some((update) => isAmong(update.containers, orphan)));
+	if (unclaimed.length === 0) return { targets, orphans: undefined };
+	if (choices.removesOrphans) return { targets, orphans: { host, where, containers: unclaimed } };
 
-	const isPublic = instancesOf(left, instances).some(({ hasRoute }) => hasRoute);
-	const stateWithoutRoutes = left.some(isRunning) ? "they keep running" : "they stay";
+	const isPublic = instancesOf(unclaimed, instances).some(({ hasRoute }) => hasRoute);
+	const stateWithoutRoutes = unclaimed.some(isRunning) ? "they keep running" : "they stay";
 	const fate = isPublic ? "they keep running and serving their routes" : stateWithoutRoutes;
 	output.warn(
-		`the Compose file has no service for ${listNames(left)}${where}; ${fate} until you deploy with -remove-orphans`,
+		`the Compose file has no service for ${listNames(unclaimed)}${where}; ${fate} until you deploy with -remove-orphans`,
 	);
 	return { targets, orphans: undefined };
 }
@@ -131,12 +131,12 @@ async function findOutdated(
 	containers: readonly Container[],
 	{ choices }: Session,
 ): Promise<ReadonlySet<string>> {
-	const isOf = (names: readonly string[]) => (container: Container) => names.includes(serviceName(container));
-	const selected = containers.filter(isOf(project.services.map(({ name }) => name)));
+	const belongsTo = (names: readonly string[]) => (container: Container) => names.includes(serviceName(container));
+	const selected = containers.filter(belongsTo(project.services.map(({ name }) => name)));
 	const outdated = await host.compose.findOutdated(project, selected);
 	if (!choices.forcesRecreation) return outdated;
 
-	const forced = choices.services.length === 0 ? selected : selected.filter(isOf(choices.services));
+	const forced = choices.services.length === 0 ? selected : selected.filter(belongsTo(choices.services));
 	return new Set([...outdated, ...forced.map(({ Name }) => Name)]);
 }
 

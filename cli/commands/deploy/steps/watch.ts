@@ -1,13 +1,13 @@
 import { polls } from "../context.ts";
-import { seconds } from "../output.ts";
+import { formatSeconds } from "../output.ts";
 import { hasCompleted, listNames } from "../plan/container.ts";
 import type { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 
 /** A bad version usually shows right after the switch, so the traffic is read more often at first. */
-const early = { forMs: 3_000, pollMs: 30 };
+const earlyPhase = { forMs: 3_000, pollMs: 30 };
 const pollMs = 150;
-const containersMs = 500;
+const containerCheckMs = 500;
 
 /**
  * Watches the project's routes and the new containers until each container has served for its `monitor` time. A failing
@@ -28,13 +28,13 @@ export async function watch(rollouts: readonly Rollout[], run: Run): Promise<voi
 	output.waiting(`watching ${listNames(rollouts.flatMap(({ monitor }) => monitor.containers))}`);
 
 	let [trafficMs, checkedMs] = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY];
-	for await (const elapsedMs of polls(run, early.pollMs)) {
-		if (elapsedMs > early.forMs && elapsedMs - trafficMs < pollMs) continue;
+	for await (const elapsedMs of polls(run, earlyPhase.pollMs)) {
+		if (elapsedMs > earlyPhase.forMs && elapsedMs - trafficMs < pollMs) continue;
 		trafficMs = elapsedMs;
 		await fail(await routes.checkTraffic(run));
 
 		const isDue = elapsedMs >= monitorMs && checkedMs < monitorMs;
-		if (elapsedMs - checkedMs < containersMs && !isDue) continue;
+		if (elapsedMs - checkedMs < containerCheckMs && !isDue) continue;
 		checkedMs = elapsedMs;
 		await run.checkContainers();
 
@@ -47,10 +47,10 @@ export async function watch(rollouts: readonly Rollout[], run: Run): Promise<voi
 	}
 
 	await fail(routes.traffic?.conclude());
-	report(rollouts, clock.monotonicMs() - startMs, run);
+	printSummary(rollouts, clock.monotonicMs() - startMs, run);
 }
 
-function report(rollouts: readonly Rollout[], watchedMs: number, { output, routes }: Run): void {
+function printSummary(rollouts: readonly Rollout[], watchedMs: number, { output, routes }: Run): void {
 	for (const { monitor, target } of rollouts)
 		for (const { Name } of monitor.containers.filter(hasCompleted))
 			output.line(`  ${Name}${target.where} has completed`);
@@ -58,6 +58,6 @@ function report(rollouts: readonly Rollout[], watchedMs: number, { output, route
 	const { text = "no route, so it passed on its checks alone", warnings = [] } = routes.traffic?.describe() ?? {};
 	const running = rollouts.filter(({ monitor }) => !monitor.containers.every(hasCompleted));
 
-	if (running.length > 0) output.line(`  watched for ${seconds(watchedMs)}: ${text}`);
+	if (running.length > 0) output.line(`  watched for ${formatSeconds(watchedMs)}: ${text}`);
 	for (const warning of warnings) output.warn(warning);
 }

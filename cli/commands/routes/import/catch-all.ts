@@ -1,8 +1,8 @@
-import { setNameOf } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
-import { listOf, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import { middlewareSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
+import { splitList, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { Middleware } from "./middlewares.ts";
-import { ownRouters } from "./own-routers.ts";
-import type { SetUp } from "./set-up.ts";
+import { traefikContainerRouters } from "./own-routers.ts";
+import type { TraefikSetup } from "./set-up.ts";
 
 const anyHostRule = /^hostregexp\(`(?:\{\w+:(?:\.|\[[a-z0-9.-]+\])[+*]\}|\^?\.[+*]\$?)`\)$/i;
 /**
@@ -12,13 +12,13 @@ const anyHostRule = /^hostregexp\(`(?:\{\w+:(?:\.|\[[a-z0-9.-]+\])[+*]\}|\^?\.[+
 const priorityMin = 9;
 
 /** Returns whether a router, defined in a file or on Traefik's own container, redirects all hosts to HTTPS. */
-export function redirectsAllHosts(setUp: SetUp, middlewares: ReadonlyMap<string, Middleware>): boolean {
+export function redirectsAllHosts(setup: TraefikSetup, middlewares: ReadonlyMap<string, Middleware>): boolean {
 	const redirects = (name: string) =>
-		middlewares.get(setNameOf(name))?.settings.get("redirectscheme.scheme") === "https";
+		middlewares.get(middlewareSetName(name))?.settings.get("redirectscheme.scheme") === "https";
 	const isCatchAll = (router: Settings) =>
 		anyHostRule.test(router.get("rule") ?? "") && (Number(router.get("priority")) || priorityMin) >= priorityMin;
 
-	return [...setUp.routers, ...ownRouters(setUp)].some(
-		([, router]) => isCatchAll(router) && listOf(router.get("middlewares")).some(redirects),
+	return [...setup.routers, ...traefikContainerRouters(setup)].some(
+		([, router]) => isCatchAll(router) && splitList(router.get("middlewares")).some(redirects),
 	);
 }

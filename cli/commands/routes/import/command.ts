@@ -3,10 +3,10 @@ import { commandGroup, requireArguments, simpleCommand } from "../../../command.
 import { clientFlags, serverFlags, withClient } from "../../../input/client-flags.ts";
 import { importAcme } from "../import-acme.ts";
 import { readFile, readInputs } from "./files.ts";
-import { planOf } from "./plan.ts";
-import { reportOf } from "./report.ts";
-import { setUpOf } from "./set-up.ts";
-import { changesOf, commit } from "./store.ts";
+import { planImport } from "./plan.ts";
+import { formatImportReport } from "./report.ts";
+import { parseTraefikSetup } from "./set-up.ts";
+import { computeChanges, commitChanges } from "./store.ts";
 
 const traefik = simpleCommand({
 	usage: "[options] FILE...",
@@ -34,20 +34,20 @@ const traefik = simpleCommand({
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, Number.POSITIVE_INFINITY, "at least one FILE, or - for standard input");
-		const setUp = setUpOf(await readInputs(rest, io), io.env);
-		const plan = await planOf(setUp, (path) => readFile(path, io));
+		const setup = parseTraefikSetup(await readInputs(rest, io), io.env);
+		const plan = await planImport(setup, (path) => readFile(path, io));
 		const dry = values.dry === true;
 
 		await withClient(values, io, async (client) => {
 			const context = { client, io, keyFile: values["key-file"] };
-			const changes = await changesOf(plan, client, values);
+			const changes = await computeChanges(plan, client, values);
 			const services = new Set(Object.keys((await client.catalog.services()).value));
 
 			// Everything is checked before the first write.
-			const certificates = await Promise.all(setUp.acme.map((each) => importAcme(each, { ...context, dry: true })));
+			const certificates = await Promise.all(setup.acme.map((each) => importAcme(each, { ...context, dry: true })));
 
-			if (!dry) await commit(changes, client);
-			for (const document of dry ? [] : setUp.acme) {
+			if (!dry) await commitChanges(changes, client);
+			for (const document of dry ? [] : setup.acme) {
 				await importAcme(document, { ...context, dry }).catch((cause: unknown) => {
 					if (changes.operations.length === 0) throw cause;
 					throw new DiscoError(
@@ -58,7 +58,7 @@ const traefik = simpleCommand({
 				});
 			}
 
-			io.stdout(reportOf(plan, { changes, certificates, services, dry }));
+			io.stdout(formatImportReport(plan, { changes, certificates, services, dry }));
 		});
 		return 0;
 	},

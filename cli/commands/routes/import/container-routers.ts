@@ -1,8 +1,8 @@
 /**
  * Passes file-defined routers that point at containers on to the registrator, which knows the containers' addresses.
  */
-import { setNameOf } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
-import { listOf, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import { middlewareSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
+import { splitList, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { ContainerTarget } from "./container-targets.ts";
 import type { Middleware } from "./middlewares.ts";
 
@@ -17,15 +17,15 @@ export interface ContainerRouter {
  * Matches the middlewares that are passed along as labels, because their translation depends on the rule and they hold
  * no secrets. All others become option sets.
  */
-const ofRule = /^(?:redirectscheme|redirectregex|addprefix)\./;
+const ruleDependentKey = /^(?:redirectscheme|redirectregex|addprefix)\./;
 
 /** Returns the value of `DISCO_TRAEFIK_ROUTERS`, which is empty if no router points at a container. */
 export function routersVariable(routers: readonly ContainerRouter[], defined: ReadonlyMap<string, Middleware>): string {
 	const byContainer = new Map<string, Map<string, string>>();
 	for (const [at, router] of routers.entries()) {
-		const plain = (name: string) => name.toLowerCase().replaceAll(/[^\w-]/g, "-");
-		const isShared = routers.some((other) => other !== router && plain(other.name) === plain(router.name));
-		const labels = labelsOf(`${plain(router.name)}${isShared ? `-${at}` : ""}`, router, defined);
+		const sanitize = (name: string) => name.toLowerCase().replaceAll(/[^\w-]/g, "-");
+		const hasNameClash = routers.some((other) => other !== router && sanitize(other.name) === sanitize(router.name));
+		const labels = buildLabels(`${sanitize(router.name)}${hasNameClash ? `-${at}` : ""}`, router, defined);
 		for (const { name } of router.target.containers)
 			byContainer.set(name, new Map([...(byContainer.get(name) ?? []), ...labels]));
 	}
@@ -38,20 +38,20 @@ export function routersVariable(routers: readonly ContainerRouter[], defined: Re
 	return text.replaceAll("$", "\\u0024").replaceAll("#", "\\u0023");
 }
 
-function labelsOf(name: string, { settings, target }: ContainerRouter, defined: ReadonlyMap<string, Middleware>) {
+function buildLabels(name: string, { settings, target }: ContainerRouter, defined: ReadonlyMap<string, Middleware>) {
 	const labels = new Map<string, string>();
 	const add = (section: string, pairs: Settings) => {
 		for (const [key, value] of pairs) labels.set(`http.${section}.${key}`, value);
 	};
 
-	const middlewares = listOf(settings.get("middlewares")).map((reference) => {
-		const own = reference.replace(/@.*/s, "");
-		const found = defined.get(setNameOf(own));
-		const isOfRule =
-			found !== undefined && found.settings.size > 0 && [...found.settings.keys()].every((key) => ofRule.test(key));
-		if (!isOfRule || found.conflict !== undefined || !/^[a-z0-9_-]+$/.test(own)) return `${own}@file`;
-		add(`middlewares.${own}`, found.settings);
-		return own;
+	const middlewares = splitList(settings.get("middlewares")).map((reference) => {
+		const baseName = reference.replace(/@.*/s, "");
+		const found = defined.get(middlewareSetName(baseName));
+		const isRuleDependent =
+			found !== undefined && found.settings.size > 0 && [...found.settings.keys()].every((key) => ruleDependentKey.test(key));
+		if (!isRuleDependent || found.conflict !== undefined || !/^[a-z0-9_-]+$/.test(baseName)) return `${baseName}@file`;
+		add(`middlewares.${baseName}`, found.settings);
+		return baseName;
 	});
 
 	const { service } = target;

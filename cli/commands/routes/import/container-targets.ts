@@ -5,8 +5,8 @@ import { defaultName } from "../../../../registrator/mapping/labels/traefik-defa
 import { enableLabel } from "../../../../registrator/mapping/labels/traefik-labels.ts";
 import { parseRule } from "../../../../registrator/mapping/labels/traefik-rule.ts";
 import { isFalse, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
-import type { SetUp } from "./set-up.ts";
-import { groupsOf, isOn } from "./tree.ts";
+import type { TraefikSetup } from "./set-up.ts";
+import { groupSettings, isEnabled } from "./tree.ts";
 
 export interface ContainerTarget {
 	/** The replicas of one application. */
@@ -21,33 +21,33 @@ export interface ContainerTarget {
 /**
  * Returns a container's router or service labels, grouped by name. Traefik ignores the labels of a disabled container.
  */
-function labelled(container: Container, kind: "routers" | "services"): ReadonlyMap<string, Settings> {
+function labelGroups(container: Container, kind: "routers" | "services"): ReadonlyMap<string, Settings> {
 	const labels = Object.entries(container.labels).map(([key, value]) => [key.trim().toLowerCase(), value] as const);
-	return groupsOf(new Map(isFalse(enableLabel(container)) ? [] : labels), `traefik.http.${kind}`);
+	return groupSettings(new Map(isFalse(enableLabel(container)) ? [] : labels), `traefik.http.${kind}`);
 }
 
 /** Returns the target of `NAME@docker`. */
-export function dockerService(name: string, setUp: SetUp): ContainerTarget | undefined {
-	const named = setUp.containers.filter((each) => labelled(each, "services").has(name.toLowerCase()));
-	if (named.length > 0) return targetOf(named, name, setUp);
+export function resolveDockerService(name: string, setup: TraefikSetup): ContainerTarget | undefined {
+	const named = setup.containers.filter((each) => labelGroups(each, "services").has(name.toLowerCase()));
+	if (named.length > 0) return toUsableTarget(named, name, setup);
 
 	const hasDefault = (each: Container) =>
-		defaultName(each) === name && labelled(each, "services").size === 0 && !isFalse(enableLabel(each));
-	return targetOf(setUp.containers.filter(hasDefault), "", setUp);
+		defaultName(each) === name && labelGroups(each, "services").size === 0 && !isFalse(enableLabel(each));
+	return toUsableTarget(setup.containers.filter(hasDefault), "", setup);
 }
 
 /** Returns the containers that a hostname resolved to in Docker's DNS, as seen from Traefik. */
-export function containersNamed(host: string, { containers, traefik }: SetUp): readonly Container[] {
+export function containersNamed(host: string, { containers, traefik }: TraefikSetup): readonly Container[] {
 	const named = containers.filter((each) => dockerNames(each).includes(host));
-	const near = named.filter(({ addresses }) =>
+	const onSharedNetwork = named.filter(({ addresses }) =>
 		Object.keys(addresses).some((name) => name in (traefik?.addresses ?? {})),
 	);
-	return near.length > 0 ? near : named;
+	return onSharedNetwork.length > 0 ? onSharedNetwork : named;
 }
 
 /** Returns the target of a service whose URLs all point at the same application and port. */
-export function serviceAtUrls(urls: readonly URL[], isSticky: boolean, setUp: SetUp): ContainerTarget | undefined {
-	const found = urls.map(({ hostname }) => containersNamed(hostname, setUp));
+export function resolveUrlTarget(urls: readonly URL[], isSticky: boolean, setup: TraefikSetup): ContainerTarget | undefined {
+	const found = urls.map(({ hostname }) => containersNamed(hostname, setup));
 	const [first] = urls;
 	if (first === undefined || found.some((each) => each.length === 0) || urls.some(({ port }) => port !== first.port))
 		return undefined;
@@ -56,31 +56,31 @@ export function serviceAtUrls(urls: readonly URL[], isSticky: boolean, setUp: Se
 	const service = new Map([["loadbalancer.server.port", first.port || (scheme === "https" ? "443" : "80")]]);
 	if (scheme !== "http") service.set("loadbalancer.server.scheme", scheme);
 	if (isSticky) service.set("loadbalancer.sticky", "true");
-	return targetOf([...new Set(found.flat())], service, setUp);
+	return toUsableTarget([...new Set(found.flat())], service, setup);
 }
 
-function targetOf(containers: readonly Container[], service: ContainerTarget["service"], setUp: SetUp) {
+function toUsableTarget(containers: readonly Container[], service: ContainerTarget["service"], setup: TraefikSetup) {
 	const isOneApplication = new Set(containers.map(defaultName)).size === 1;
 	// If Traefik's Docker provider was off, enabling the registrator would also expose labels that Traefik never read.
 	const hasUnreadLabels =
-		setUp.settings !== undefined &&
-		!isOn(setUp.settings, "providers.docker") &&
-		setUp.containers.some((each) => each !== setUp.traefik && labelled(each, "routers").size > 0);
+		setup.settings !== undefined &&
+		!isEnabled(setup.settings, "providers.docker") &&
+		setup.containers.some((each) => each !== setup.traefik && labelGroups(each, "routers").size > 0);
 
-	const isUsable = isOneApplication && !hasUnreadLabels && containers.every((each) => each !== setUp.traefik);
+	const isUsable = isOneApplication && !hasUnreadLabels && containers.every((each) => each !== setup.traefik);
 	return isUsable ? { containers, service } : undefined;
 }
 
 /** Returns whether a router in the target's own labels could match one of these hosts. */
-export function hasOwnRouterAt({ containers }: ContainerTarget, hosts: readonly string[], setUp: SetUp): boolean {
+export function hasOwnRouterAt({ containers }: ContainerTarget, hosts: readonly string[], setup: TraefikSetup): boolean {
 	const isPattern = (host: string) => /^[*~]/.test(host);
-	const hasDefaultRule = setUp.settings?.has("providers.docker.defaultrule") ?? true;
+	const hasDefaultRule = setup.settings?.has("providers.docker.defaultrule") ?? true;
 
 	return containers.some((container) => {
-		const rules = [...labelled(container, "routers").values()].map((router) => router.get("rule"));
+		const rules = [...labelGroups(container, "routers").values()].map((router) => router.get("rule"));
 		if (rules.length === 0) return hasDefaultRule && !isFalse(enableLabel(container) ?? "false");
 		// A missing rule matches every host.
-		const own = rules.flatMap((rule) => parseRule(rule ?? "").matches.map(({ host }) => host));
-		return own.some((host) => hosts.some((other) => host === other || isPattern(host) || isPattern(other)));
+		const ownHosts = rules.flatMap((rule) => parseRule(rule ?? "").matches.map(({ host }) => host));
+		return ownHosts.some((host) => hosts.some((other) => host === other || isPattern(host) || isPattern(other)));
 	});
 }

@@ -5,7 +5,7 @@ import { isTraefik } from "../../../../registrator/mapping/labels/traefik-labels
 import type { Settings, TraefikSettings } from "../../../../registrator/mapping/labels/translation.ts";
 import { metadataSpelling } from "../../../../registrator/mapping/metadata.ts";
 import { type MappingOptions, servicesFromContainer } from "../../../../registrator/mapping/services-from-container.ts";
-import { childOf } from "./tree.ts";
+import { valueAtPath } from "./tree.ts";
 
 /** These options produce the same service names and routes as the registrator in disco-edge. */
 const mapping: MappingOptions = {
@@ -25,7 +25,7 @@ const mapping: MappingOptions = {
 	compat: false,
 };
 
-export function variablesOf({ environment }: Container): readonly (readonly [name: string, value: string])[] {
+export function parseContainerEnv({ environment }: Container): readonly (readonly [name: string, value: string])[] {
 	return environment.map((line) => [line.replace(/=.*/s, ""), line.replace(/^[^=]*=?/, "")]);
 }
 
@@ -33,15 +33,15 @@ export function variablesOf({ environment }: Container): readonly (readonly [nam
  * Returns the static configuration from the command line of Traefik's container, or else from its environment
  * variables.
  */
-export function commandSettings(traefik: Container): Settings {
-	const words = [childOf(traefik.inspect, "config", "cmd") ?? []].flat().map(String);
+export function readCommandLineSettings(traefik: Container): Settings {
+	const words = [valueAtPath(traefik.inspect, "config", "cmd") ?? []].flat().map(String);
 	const options = words.flatMap((word, at) => {
 		const [, key, value] = /^--([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
 		const next = words[at + 1] ?? "-";
 		return key === undefined ? [] : [[key, value ?? (next.startsWith("-") ? "true" : next)] as const];
 	});
 
-	const variables = variablesOf(traefik).flatMap(([name, value]) => {
+	const variables = parseContainerEnv(traefik).flatMap(([name, value]) => {
 		const key = /^TRAEFIK_((?:ENTRYPOINTS|PROVIDERS|CERTIFICATESRESOLVERS|SERVERSTRANSPORT|CORE)_.*)/i.exec(name)?.[1];
 		return key === undefined ? [] : [[key.replaceAll("_", "."), value] as const];
 	});
@@ -61,7 +61,7 @@ export function commandSettings(traefik: Container): Settings {
  * Maps the containers to services as the registrator would if no other containers were running. Returns their names,
  * for resolving forward auth services, and the option sets and user lists that their routes refer to.
  */
-export function surveyOf(containers: readonly Container[], traefik: TraefikSettings) {
+export function surveyContainers(containers: readonly Container[], traefik: TraefikSettings) {
 	const neighbours = new Neighbourhood();
 	const services = containers
 		.filter((container) => !isTraefik(container))
@@ -70,6 +70,6 @@ export function surveyOf(containers: readonly Container[], traefik: TraefikSetti
 		);
 
 	const pairs = services.flatMap(({ meta }) => Object.entries(meta));
-	const valuesOf = (pattern: RegExp) => pairs.flatMap(([key, value]) => (pattern.test(key) ? value.split(",") : []));
-	return { neighbours, sets: valuesOf(/^route(?:_\d+)?_use$/), users: valuesOf(/^route(?:_\d+)?_auth$/) };
+	const collectValues = (pattern: RegExp) => pairs.flatMap(([key, value]) => (pattern.test(key) ? value.split(",") : []));
+	return { neighbours, sets: collectValues(/^route(?:_\d+)?_use$/), users: collectValues(/^route(?:_\d+)?_auth$/) };
 }

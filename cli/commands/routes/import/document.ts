@@ -1,5 +1,5 @@
 import { parse as parseToml, TomlError } from "smol-toml";
-import { jsonMistake } from "../../../../lib/json/index.ts";
+import { findJsonSyntaxError } from "../../../../lib/json/index.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
 import { plainYaml, readYamlDocuments } from "../../../../lib/yaml/index.ts";
 import { ruleFunctions } from "../../../../registrator/mapping/labels/traefik-default-rule.ts";
@@ -9,7 +9,7 @@ import { sprigMathFunctions } from "../../../../template/functions/sprig/math.ts
 import { stringFunctions } from "../../../../template/functions/sprig/strings.ts";
 import { goFunc, parse } from "../../../../template/gotmpl/index.ts";
 import type { CommandIo } from "../../../command.ts";
-import { invalid } from "./tree.ts";
+import { invalidImport } from "./tree.ts";
 
 export interface InputFile {
 	readonly name: string;
@@ -28,28 +28,28 @@ export interface Variables {
 const plainFile = /^(?:["']?(?:entrypoints|providers|services)["']?\s*:|[ \t]*\[(?:entrypoints|providers)\b)/im;
 
 /** Returns whether a file begins like the output of `docker inspect`. */
-export function isInspection({ name, bytes }: InputFile): boolean {
+export function isDockerInspectOutput({ name, bytes }: InputFile): boolean {
 	return /^\s*\[\s*[{\]]/.test(decodeText(bytes, name));
 }
 
 /** Parses YAML, JSON or TOML. Errors name the file and the line. */
 export function parseDocument(file: InputFile, variables: Variables): unknown {
 	const { name } = file;
-	const written = decodeText(file.bytes, name);
-	const isTemplate = written.includes("{{") && !plainFile.test(written) && !isInspection(file);
-	const text = isTemplate ? executed(written, name, variables) : written;
+	const source = decodeText(file.bytes, name);
+	const isTemplate = source.includes("{{") && !plainFile.test(source) && !isDockerInspectOutput(file);
+	const text = isTemplate ? renderTemplate(source, name, variables) : source;
 
-	if (/^\s*\[?\s*\{\s*"/.test(text) && jsonMistake(text) === undefined) return JSON.parse(text);
-	const pasted = text.split("\n").findIndex((line) => /^[^#"']*\u00a0/.test(line));
-	if (pasted >= 0)
-		throw invalid(`${name}, line ${pasted + 1}: found a non-breaking space; replace it with a regular space`);
+	if (/^\s*\[?\s*\{\s*"/.test(text) && findJsonSyntaxError(text) === undefined) return JSON.parse(text);
+	const nbspLineIndex = text.split("\n").findIndex((line) => /^[^#"']*\u00a0/.test(line));
+	if (nbspLineIndex >= 0)
+		throw invalidImport(`${name}, line ${nbspLineIndex + 1}: found a non-breaking space; replace it with a regular space`);
 
 	const firstLine = /^[ \t]*[^#\s].*/m.exec(text)?.[0] ?? "";
 	if (/^\s*(?:\[+\s*["\w]|[\w."-]+\s*=)/.test(firstLine) || /\.toml$/i.test(name)) return fromToml(text, name);
 
 	const documents = readYamlDocuments(text, { name, scalars: "source" }).filter((each) => each !== null);
 	if (documents.length > 1 && !file.isInDir)
-		throw invalid(
+		throw invalidImport(
 			`${name} contains several documents, but Traefik only reads the first; put each one in a separate file`,
 		);
 	return plainYaml(documents[0] ?? null);
@@ -61,11 +61,11 @@ function fromToml(text: string, name: string): unknown {
 	} catch (error) {
 		if (!(error instanceof TomlError)) throw error;
 		// Use only the first line of the message. The rest quotes the file, which may contain secrets.
-		throw invalid(`${name}, line ${error.line}: ${error.message.split("\n")[0]}`);
+		throw invalidImport(`${name}, line ${error.line}: ${error.message.split("\n")[0]}`);
 	}
 }
 
-function executed(written: string, name: string, { values, isComplete }: Variables): string {
+function renderTemplate(source: string, name: string, { values, isComplete }: Variables): string {
 	const missing = new Set<string>();
 	const env = goFunc("func(string) string", (variable: string) => {
 		if (values[variable] === undefined && !isComplete) missing.add(variable);
@@ -78,9 +78,9 @@ function executed(written: string, name: string, { values, isComplete }: Variabl
 	const sprig = { ...stringFunctions, ...sprigListFunctions, ...sprigDictFunctions, ...sprigMathFunctions };
 	const functions = new Map(Object.entries({ ...sprig, env, split, normalize }));
 
-	const text = parse({ name, text: written, functions }).execute({ functions, data: false });
+	const text = parse({ name, text: source, functions }).execute({ functions, data: false });
 	if (missing.size === 0) return text;
-	throw invalid(
+	throw invalidImport(
 		`${name} is a template that reads ${[...missing].join(", ")}; set each variable to the value that it had for Traefik, even if it was empty, or add the output of "docker inspect" for Traefik's container`,
 	);
 }

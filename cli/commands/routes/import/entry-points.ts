@@ -1,16 +1,16 @@
-import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
 import { enableLabel } from "../../../../registrator/mapping/labels/traefik-labels.ts";
-import { setNameOf, tlsSetNameOf } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
+import { middlewareSetName, tlsSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
 import { plainEntryPoint, secureEntryPoint } from "../../../../registrator/mapping/labels/traefik-router.ts";
 import {
 	isFalse,
 	isTrue,
-	listOf,
+	splitList,
 	type Options,
 	type Settings,
 } from "../../../../registrator/mapping/labels/translation.ts";
-import type { SetUp } from "./set-up.ts";
-import { groupsOf, isOn } from "./tree.ts";
+import type { TraefikSetup } from "./set-up.ts";
+import { groupSettings, isEnabled } from "./tree.ts";
 
 export interface EntryPoint {
 	readonly name: string;
@@ -22,14 +22,14 @@ export interface EntryPoint {
 const translatedKey =
 	/^(?:$|address|asdefault|http3|forwardedheaders\.trustedips|http\.(?:middlewares$|tls|redirections))/;
 
-export function entryPointsOf({ settings: all = new Map(), traefik }: SetUp): readonly EntryPoint[] {
-	return [...groupsOf(all, "entrypoints")].map(([name, settings]) => {
-		const inner = /^(?:0\.0\.0\.0|\[::\])?:(\d+)(?:\/tcp)?$/.exec(settings.get("address") ?? "")?.[1];
+export function readEntryPoints({ settings: all = new Map(), traefik }: TraefikSetup): readonly EntryPoint[] {
+	return [...groupSettings(all, "entrypoints")].map(([name, settings]) => {
+		const containerPort = /^(?:0\.0\.0\.0|\[::\])?:(\d+)(?:\/tcp)?$/.exec(settings.get("address") ?? "")?.[1];
 		// Docker may publish the port under a different number, or only on a private address.
-		const published = traefik?.bindings[`${inner}/tcp`];
+		const published = traefik?.bindings[`${containerPort}/tcp`];
 		const port =
 			published === undefined
-				? inner
+				? containerPort
 				: String(published.find(({ hostAddress }) => /^[0.:]*$/.test(hostAddress))?.hostPort);
 
 		if (port === "443" || secureEntryPoint.test(name)) return { name, role: "websecure", settings };
@@ -41,29 +41,29 @@ export function entryPointsOf({ settings: all = new Map(), traefik }: SetUp): re
  * Returns the options that the static configuration applies to all routes. Settings that cannot be translated are added
  * to `leftOut`.
  */
-export function entryPointOptions(all: Settings, setUp: SetUp, leftOut: string[]): Options {
-	const entryPoints = entryPointsOf(setUp);
+export function entryPointOptions(all: Settings, setup: TraefikSetup, leftOut: string[]): Options {
+	const entryPoints = readEntryPoints(setup);
 	const served = entryPoints.filter(({ role }) => role !== undefined);
-	const redirects = ({ role, settings }: EntryPoint) => role === "web" && isOn(settings, "http.redirections");
+	const redirects = ({ role, settings }: EntryPoint) => role === "web" && isEnabled(settings, "http.redirections");
 
 	const use = served
 		.filter((each) => !redirects(each))
 		.flatMap(({ settings }) => [
-			...listOf(settings.get("http.middlewares")).map(setNameOf),
-			...listOf(settings.get("http.tls.options")).map(tlsSetNameOf),
+			...splitList(settings.get("http.middlewares")).map(middlewareSetName),
+			...splitList(settings.get("http.tls.options")).map(tlsSetName),
 		]);
 	const traefik = [
-		served.some(({ role, settings }) => role === "websecure" && isOn(settings, "http.tls")) ? "tls" : [],
+		served.some(({ role, settings }) => role === "websecure" && isEnabled(settings, "http.tls")) ? "tls" : [],
 		isFalse(all.get("providers.docker.exposedbydefault")) ? "explicit" : [],
 	].flat();
 
-	leftOut.push(...entryPoints.flatMap(untranslated));
-	for (const name of groupsOf(all, "providers").keys()) {
+	leftOut.push(...entryPoints.flatMap(listUntranslated));
+	for (const name of groupSettings(all, "providers").keys()) {
 		if (!/^(?:docker|file|providersthrottleduration)$/.test(name))
-			leftOut.push(`provider ${shownName(name)}: only files and the labels of containers are read`);
+			leftOut.push(`provider ${displayName(name)}: only files and the labels of containers are read`);
 	}
 
-	const problem = entryPoints.flatMap((each) => problemOf(each) ?? [])[0] ?? constraintProblem(all, setUp.containers);
+	const problem = entryPoints.flatMap((each) => findEntryPointProblem(each) ?? [])[0] ?? constraintProblem(all, setup.containers);
 	return {
 		...(use.length > 0 && { use: [...new Set(use)].join(",") }),
 		...(served.some(redirects) && { https_only: "true" }),
@@ -72,29 +72,29 @@ export function entryPointOptions(all: Settings, setUp: SetUp, leftOut: string[]
 	};
 }
 
-function untranslated({ name, role, settings }: EntryPoint): readonly string[] {
-	const named = (text: string) => `entry point ${shownName(name)}: ${text}`;
+function listUntranslated({ name, role, settings }: EntryPoint): readonly string[] {
+	const withPrefix = (text: string) => `entry point ${displayName(name)}: ${text}`;
 	if (role === undefined)
 		return [
-			named("the balancer has one port for HTTP and one for HTTPS, so routers that use this entry point are disabled"),
+			withPrefix("the balancer has one port for HTTP and one for HTTPS, so routers that use this entry point are disabled"),
 		];
 
 	const texts = [...settings.keys()].flatMap((key) =>
-		translatedKey.test(key) ? [] : `${shownName(key)} is not translated`,
+		translatedKey.test(key) ? [] : `${displayName(key)} is not translated`,
 	);
-	return texts.map(named);
+	return texts.map(withPrefix);
 }
 
-function problemOf({ name, role, settings }: EntryPoint): string | undefined {
+function findEntryPointProblem({ name, role, settings }: EntryPoint): string | undefined {
 	if (role === undefined)
 		return isTrue(settings.get("asdefault"))
-			? `the entry point ${shownName(name)} is the default, and may be private`
+			? `the entry point ${displayName(name)} is the default, and may be private`
 			: undefined;
 
 	const stray = [...settings.keys()].find((key) => key.includes("middleware") && key !== "http.middlewares");
 	return (
 		stray &&
-		`${shownName(stray)} on the entry point ${shownName(name)} is not known, and may have been intended to protect it`
+		`${displayName(stray)} on the entry point ${displayName(name)} is not known, and may have been intended to protect it`
 	);
 }
 
@@ -102,7 +102,7 @@ function problemOf({ name, role, settings }: EntryPoint): string | undefined {
  * Reports a constraint that may keep containers private. A constraint is harmless if it is a single label that every
  * container with routers has.
  */
-function constraintProblem(all: Settings, containers: SetUp["containers"]): string | undefined {
+function constraintProblem(all: Settings, containers: TraefikSetup["containers"]): string | undefined {
 	const constraints = all.get("providers.docker.constraints");
 	if (!constraints) return undefined;
 

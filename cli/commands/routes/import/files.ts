@@ -2,15 +2,15 @@ import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { CommandIo } from "../../../command.ts";
-import { dataArgument } from "../../../input/data-argument.ts";
-import { fileReason } from "../../../output/file-reason.ts";
+import { readDataArgument } from "../../../input/data-argument.ts";
+import { describeFileError } from "../../../output/file-reason.ts";
 import type { InputFile } from "./document.ts";
-import { invalid } from "./tree.ts";
+import { invalidImport } from "./tree.ts";
 
 const limit = { maxBytes: 16 * 1024 * 1024 };
 const filesMax = 1_000;
 
-export const readFile = (path: string, io: CommandIo) => dataArgument(`@${path}`, io, limit);
+export const readFile = (path: string, io: CommandIo) => readDataArgument(`@${path}`, io, limit);
 
 /** Reads the files and directories given on the command line, and standard input for `-`. */
 export async function readInputs(paths: readonly string[], io: CommandIo): Promise<readonly InputFile[]> {
@@ -21,18 +21,18 @@ export async function readInputs(paths: readonly string[], io: CommandIo): Promi
 			continue;
 		}
 
-		const names = await namesAt(path).catch((error: unknown) => {
-			throw new DiscoError("FILE_UNREADABLE", `failed to read ${path}: ${fileReason(error)}`, { cause: error });
+		const names = await listInputFiles(path).catch((error: unknown) => {
+			throw new DiscoError("FILE_UNREADABLE", `failed to read ${path}: ${describeFileError(error)}`, { cause: error });
 		});
-		if (names.length === 0) throw invalid(`${path} contains no *.yml, *.yaml, *.toml or acme*.json files`);
-		if (files.length + names.length > filesMax) throw invalid(`${path}: an import reads at most ${filesMax} files`);
+		if (names.length === 0) throw invalidImport(`${path} contains no *.yml, *.yaml, *.toml or acme*.json files`);
+		if (files.length + names.length > filesMax) throw invalidImport(`${path}: an import reads at most ${filesMax} files`);
 
 		for (const name of names) files.push({ name, bytes: await readFile(name, io), isInDir: name !== path });
 	}
 	return files;
 }
 
-async function namesAt(path: string): Promise<readonly string[]> {
+async function listInputFiles(path: string): Promise<readonly string[]> {
 	if (!(await stat(path)).isDirectory()) return [path];
 	const isWanted = (name: string) => /\.(?:ya?ml|toml)$|acme[^/]*\.json$/i.test(name) && !/(?:^|\/)\._/.test(name);
 	return (await readdir(path, { recursive: true }))

@@ -1,12 +1,12 @@
 import type { TxnKvOperation } from "../../../../client/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { routeKeys } from "../../../../lib/routes/index.ts";
-import { setText } from "../../../../template/balancer/index.ts";
+import { formatOptionSet } from "../../../../template/balancer/index.ts";
 import type { Provider } from "./middlewares.ts";
 import type { Plan } from "./plan.ts";
 
 /** The KV flags that mark a key as last written by an import, for each provider. */
-const marks: Readonly<Record<Provider, number>> = { file: 0x7472_6601, docker: 0x7472_6602 };
+const importFlags: Readonly<Record<Provider, number>> = { file: 0x7472_6601, docker: 0x7472_6602 };
 
 export interface StoredKey {
 	readonly text: string;
@@ -25,7 +25,7 @@ export interface KeyChanges {
  * Compares a plan with the stored keys. Throws `IMPORT_CONFLICT` if it would overwrite a key that no import wrote,
  * unless `mayReplace` is set.
  */
-export function keyChanges(plan: Plan, stored: ReadonlyMap<string, StoredKey>, mayReplace: boolean): KeyChanges {
+export function planKeyChanges(plan: Plan, stored: ReadonlyMap<string, StoredKey>, mayReplace: boolean): KeyChanges {
 	const operations: TxnKvOperation[] = [];
 	const kept = new Set<string>();
 	const conflicts: string[] = [];
@@ -35,10 +35,10 @@ export function keyChanges(plan: Plan, stored: ReadonlyMap<string, StoredKey>, m
 		if (previous?.text !== value) operations.push({ verb: "cas", key, value, flags, index: previous?.index ?? 0 });
 	};
 
-	const offer = (key: string, value: string, provider: Provider, isUnusable: boolean) => {
+	const writeUnlessForeign = (key: string, value: string, provider: Provider, isUnusable: boolean) => {
 		const previous = stored.get(key);
-		if (mayReplace || previous === undefined || previous.text === value || previous.flags === marks[provider])
-			write(key, value, marks[provider]);
+		if (mayReplace || previous === undefined || previous.text === value || previous.flags === importFlags[provider])
+			write(key, value, importFlags[provider]);
 		else if (isUnusable && previous.flags === 0) kept.add(key);
 		else conflicts.push(key);
 	};
@@ -47,11 +47,11 @@ export function keyChanges(plan: Plan, stored: ReadonlyMap<string, StoredKey>, m
 	const defaultKey = `${routeKeys.options}default`;
 	if (plan.defaults.length > 0) write(defaultKey, withSets(stored.get(defaultKey)?.text ?? "", plan.defaults), 0);
 
-	for (const [name, { text, provider }] of plan.users) offer(routeKeys.users + name, text, provider, text === "");
+	for (const [name, { text, provider }] of plan.users) writeUnlessForeign(routeKeys.users + name, text, provider, text === "");
 	for (const [name, { options, provider, isAssumed }] of plan.sets) {
 		const key = routeKeys.options + name;
 		if (!(isAssumed && stored.has(key)))
-			offer(key, setText(new Map(Object.entries(options))), provider, "problem" in options);
+			writeUnlessForeign(key, formatOptionSet(new Map(Object.entries(options))), provider, "problem" in options);
 	}
 
 	if (conflicts.length === 0) return { operations, kept };

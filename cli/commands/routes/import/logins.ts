@@ -1,8 +1,8 @@
-import { loginAddress } from "../../../../registrator/mapping/labels/middleware-options.ts";
+import { parseForwardAuthAddress } from "../../../../registrator/mapping/labels/middleware-options.ts";
 import { dockerNames } from "../../../../registrator/mapping/labels/neighbours.ts";
 import type { Neighbours } from "../../../../registrator/mapping/labels/translation.ts";
 import type { Middleware } from "./middlewares.ts";
-import type { SetUp } from "./set-up.ts";
+import type { TraefikSetup } from "./set-up.ts";
 
 /**
  * Returns the forward auth services that are not registered because they have no route, as a map from name to
@@ -10,16 +10,16 @@ import type { SetUp } from "./set-up.ts";
  */
 export function unregisteredLogins(
 	middlewares: Iterable<Middleware>,
-	{ containers }: SetUp,
+	{ containers }: TraefikSetup,
 	neighbours: Neighbours,
 ): ReadonlyMap<string, string> {
-	const places = new Map<string, Set<string>>();
+	const targetsByHost = new Map<string, Set<string>>();
 	for (const { settings } of middlewares) {
-		const { host, port } = loginAddress(settings);
+		const { host, port } = parseForwardAuthAddress(settings);
 		if (host === undefined || neighbours.serviceAt(host, port) !== undefined) continue;
 		const named = containers.filter((each) => dockerNames(each).includes(host.toLowerCase()));
-		places.set(host, new Set([...(places.get(host) ?? []), ...named.map(({ name }) => `${name}:${port}`)]));
+		targetsByHost.set(host, new Set([...(targetsByHost.get(host) ?? []), ...named.map(({ name }) => `${name}:${port}`)]));
 	}
 
-	return new Map([...places].flatMap(([host, [only, second]]) => (only && !second ? [[host, only]] : [])));
+	return new Map([...targetsByHost].flatMap(([host, [only, second]]) => (only && !second ? [[host, only]] : [])));
 }

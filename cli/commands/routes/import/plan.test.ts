@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
 import { parseContainer } from "../../../../registrator/docker/container.ts";
-import { traefikSettings } from "../../../../registrator/mapping/labels/index.ts";
+import { parseTraefikSettings } from "../../../../registrator/mapping/labels/index.ts";
 import { servicesFromContainer } from "../../../../registrator/mapping/services-from-container.ts";
 import { type ContainerDraft, inspectResponse } from "../../../../registrator/testing/containers.ts";
 import { plainMapping } from "../../../../registrator/testing/mapping.ts";
-import { keyChanges } from "./keys.ts";
-import { planOf } from "./plan.ts";
-import { setUpOf } from "./set-up.ts";
+import { planKeyChanges } from "./keys.ts";
+import { planImport } from "./plan.ts";
+import { parseTraefikSetup } from "./set-up.ts";
 
 const user = "ada:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=";
 const says = (text: string) => expect.stringContaining(text);
 
 async function plan(...texts: readonly (string | Buffer)[]) {
 	const files = texts.map((text, at) => ({ name: `file ${at + 1}`, bytes: Buffer.from(text) }));
-	return planOf(setUpOf(files, { LAN: "10.0.0.0/8" }), async () => Buffer.from(`${user}\r\nbob:plain\r\n`));
+	return planImport(parseTraefikSetup(files, { LAN: "10.0.0.0/8" }), async () => Buffer.from(`${user}\r\nbob:plain\r\n`));
 }
 
 async function sets(...texts: readonly (string | Buffer)[]) {
@@ -189,7 +189,7 @@ test.each<[string, Record<string, string>, object]>([
 	const routers = { a: { rule: "Host(`a.test`)", tls: {}, service, middlewares: ["Lan"] } };
 	const http = { routers, services: { url: { loadBalancer: { servers: [{ url: "http://web:8080" }] } } } };
 	const { variables } = await plan(lan, "providers: { docker: {} }", JSON.stringify({ http }), inspection({ labels }));
-	const traefik = traefikSettings(Object.fromEntries(variables.map((line) => line.split(/=(.*)/s))));
+	const traefik = parseTraefikSettings(Object.fromEntries(variables.map((line) => line.split(/=(.*)/s))));
 	const options = { ...plainMapping, internal: true, explicit: true, dialects: ["traefik"], traefik } as const;
 	const { services } = servicesFromContainer(parseContainer(inspectResponse({ labels })), undefined, "", options);
 	const routes = services.flatMap(({ port, meta }) =>
@@ -241,7 +241,7 @@ test.each<[string, string, object]>([
 test("keeps the user's default options, and a set that replaces a plug-in", async () => {
 	const result = await plan("log: {}", "http: { middlewares: { m: { plugin: { x: {} } } } }");
 	const own = { text: "use=home\nallow=lan\n", flags: 0, index: 1 };
-	const { operations } = keyChanges(
+	const { operations } = planKeyChanges(
 		result,
 		new Map(["default", "m"].map((name) => [`disco/routes/options/${name}`, own])),
 		false,

@@ -1,25 +1,25 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { traefikSettings } from "../../../../registrator/mapping/labels/index.ts";
-import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
-import { tlsSetNameOf, translateMiddleware } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
-import { listOf, type Neighbours, type Options } from "../../../../registrator/mapping/labels/translation.ts";
+import { parseTraefikSettings } from "../../../../registrator/mapping/labels/index.ts";
+import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
+import { tlsSetName, translateMiddleware } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
+import { splitList, type Neighbours, type Options } from "../../../../registrator/mapping/labels/translation.ts";
 import { problemText } from "../../../../registrator/mapping/route-keys.ts";
 import { parseSet } from "../../../../template/balancer/index.ts";
 import { redirectsAllHosts } from "./catch-all.ts";
 import { ciphersVariable } from "./ciphers.ts";
 import { type ContainerRouter, routersVariable } from "./container-routers.ts";
-import { surveyOf } from "./containers.ts";
+import { surveyContainers } from "./containers.ts";
 import { entryPointOptions } from "./entry-points.ts";
 import { unregisteredLogins } from "./logins.ts";
-import { type Middleware, middlewaresOf, type Provider } from "./middlewares.ts";
+import { type Middleware, collectMiddlewares, type Provider } from "./middlewares.ts";
 import { type ExternalService, translateFileRouters } from "./routers.ts";
-import type { SetUp } from "./set-up.ts";
+import type { TraefikSetup } from "./set-up.ts";
 import { tlsOptionsSet } from "./tls-options.ts";
-import { type ReadFile, usersOf } from "./users.ts";
+import { type ReadFile, readBasicAuthUsers } from "./users.ts";
 import { balancerVariables } from "./variables.ts";
 
 /** The option sets that `default` uses. Each source has its own set, so that files can be imported one at a time. */
-const shared = { entryPoints: "traefik-entry-points", redirect: "traefik-catch-all", tls: tlsSetNameOf("default") };
+const sharedSetNames = { entryPoints: "traefik-entry-points", redirect: "traefik-catch-all", tls: tlsSetName("default") };
 const validName = /^\w[\w.-]{0,63}$/;
 
 export interface PlannedSet {
@@ -38,7 +38,7 @@ export interface Plan {
 	readonly users: ReadonlyMap<string, { readonly text: string; readonly provider: Provider }>;
 	readonly services: readonly ExternalService[];
 	/** The routers that are attached to containers through `variables`. */
-	readonly ofContainers: readonly ContainerRouter[];
+	readonly containerRouters: readonly ContainerRouter[];
 	/** The forward auth services that are registered through `variables`. */
 	readonly logins: readonly string[];
 	readonly variables: readonly string[];
@@ -46,20 +46,20 @@ export interface Plan {
 }
 
 /** Translates a Traefik setup into an import plan. `readFile` is only used for files that list users. */
-export async function planOf(setUp: SetUp, readFile: ReadFile): Promise<Plan> {
-	const leftOut = [...setUp.leftOut];
-	const middlewares = middlewaresOf(setUp);
-	const { services, ofContainers } = translateFileRouters(setUp, middlewares, leftOut);
+export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promise<Plan> {
+	const leftOut = [...setup.leftOut];
+	const middlewares = collectMiddlewares(setup);
+	const { services, containerRouters } = translateFileRouters(setup, middlewares, leftOut);
 
 	const environment = {
-		...(setUp.settings && balancerVariables(setUp.settings, setUp, leftOut)),
-		...(ofContainers.length > 0 && { DISCO_LABELS: "traefik" }),
-		DISCO_TRAEFIK_ROUTERS: routersVariable(ofContainers, middlewares),
+		...(setup.settings && balancerVariables(setup.settings, setup, leftOut)),
+		...(containerRouters.length > 0 && { DISCO_LABELS: "traefik" }),
+		DISCO_TRAEFIK_ROUTERS: routersVariable(containerRouters, middlewares),
 	};
-	const survey = surveyOf(setUp.containers, traefikSettings(environment));
+	const survey = surveyContainers(setup.containers, parseTraefikSettings(environment));
 
-	const sets = sharedSets(setUp, middlewares, leftOut);
-	const defaults = Object.values(shared).filter((name) => sets.has(name));
+	const sets = sharedSets(setup, middlewares, leftOut);
+	const defaults = Object.values(sharedSetNames).filter((name) => sets.has(name));
 	const taken = [...sets.keys()].find((name) => middlewares.has(name));
 	if (taken !== undefined)
 		throw new DiscoError(
@@ -68,48 +68,48 @@ export async function planOf(setUp: SetUp, readFile: ReadFile): Promise<Plan> {
 		);
 
 	const wanted = new Set([
-		...[...middlewares].flatMap(([name, { isTraefiks }]) => (isTraefiks ? name : [])),
+		...[...middlewares].flatMap(([name, { isOwnedByTraefik }]) => (isOwnedByTraefik ? name : [])),
 		...survey.sets,
-		...[...sets.values()].flatMap(({ options }) => listOf(options["use"])),
+		...[...sets.values()].flatMap(({ options }) => splitList(options["use"])),
 		...services.flatMap(({ meta }) =>
-			Object.entries(meta).flatMap(([key, value]) => (key.endsWith("_use") ? listOf(value) : [])),
+			Object.entries(meta).flatMap(([key, value]) => (key.endsWith("_use") ? splitList(value) : [])),
 		),
 	]);
-	const lists = new Set(survey.users);
+	const userLists = new Set(survey.users);
 	for (const name of wanted) {
 		const middleware = middlewares.get(name);
 		if (middleware === undefined) continue;
 		const options = middlewareSet(middleware, survey.neighbours);
 		sets.set(name, { options, provider: middleware.provider });
-		for (const member of listOf(options["use"])) wanted.add(member);
-		if (options["auth"] !== undefined) lists.add(options["auth"]);
+		for (const member of splitList(options["use"])) wanted.add(member);
+		if (options["auth"] !== undefined) userLists.add(options["auth"]);
 	}
 
-	if (wanted.has(shared.tls) && !sets.has(shared.tls) && setUp.hasDynamic)
-		sets.set(shared.tls, { options: {}, provider: "file", isAssumed: true });
+	if (wanted.has(sharedSetNames.tls) && !sets.has(sharedSetNames.tls) && setup.hasDynamic)
+		sets.set(sharedSetNames.tls, { options: {}, provider: "file", isAssumed: true });
 	for (const name of [...sets.keys()].filter((each) => !validName.test(each))) {
 		sets.delete(name);
 		leftOut.push(
-			`${shownName(name)}: a set name must consist of at most 64 letters, digits, dots, underscores and hyphens`,
+			`${displayName(name)}: a set name must consist of at most 64 letters, digits, dots, underscores and hyphens`,
 		);
 	}
 
 	const users = new Map<string, { text: string; provider: Provider }>();
 	for (const middleware of middlewares.values()) {
 		const { name, conflict, provider } = middleware;
-		if (!lists.has(name) || !validName.test(name)) continue;
+		if (!userLists.has(name) || !validName.test(name)) continue;
 		if (conflict !== undefined) leftOut.push(`users of ${name}: ${conflict}`);
-		users.set(name, { text: conflict === undefined ? await usersOf(middleware, readFile, leftOut) : "", provider });
+		users.set(name, { text: conflict === undefined ? await readBasicAuthUsers(middleware, readFile, leftOut) : "", provider });
 	}
 
-	const logins = unregisteredLogins(middlewares.values(), setUp, survey.neighbours);
+	const logins = unregisteredLogins(middlewares.values(), setup, survey.neighbours);
 	const variables = Object.entries({
 		...environment,
 		DISCO_TRAEFIK_LOGINS: [...logins].map((pair) => pair.join("=")).join(),
-		DISCO_TLS_CIPHERS: ciphersVariable(setUp),
+		DISCO_TLS_CIPHERS: ciphersVariable(setup),
 	}).flatMap(([name, value]) => (value ? `${name}=${value}` : []));
 
-	if (setUp.traefik !== undefined && setUp.settings === undefined)
+	if (setup.traefik !== undefined && setup.settings === undefined)
 		leftOut.push(
 			"Traefik's static configuration was not provided; import it too, because its entry points may protect all routes",
 		);
@@ -120,7 +120,7 @@ export async function planOf(setUp: SetUp, readFile: ReadFile): Promise<Plan> {
 		missing: [...wanted].filter((name) => !sets.has(name)),
 		users,
 		services,
-		ofContainers,
+		containerRouters,
 		logins: [...logins.keys()],
 		variables,
 		leftOut,
@@ -128,17 +128,17 @@ export async function planOf(setUp: SetUp, readFile: ReadFile): Promise<Plan> {
 }
 
 function sharedSets(
-	setUp: SetUp,
+	setup: TraefikSetup,
 	middlewares: ReadonlyMap<string, Middleware>,
 	leftOut: string[],
 ): Map<string, PlannedSet> {
 	const sets = new Map<string, PlannedSet>();
-	const add = (name: string, options: Options) => sets.set(name, { options: checked(options), provider: "file" });
+	const add = (name: string, options: Options) => sets.set(name, { options: validateOptions(options), provider: "file" });
 
-	if (setUp.settings !== undefined) add(shared.entryPoints, entryPointOptions(setUp.settings, setUp, leftOut));
-	if (redirectsAllHosts(setUp, middlewares)) add(shared.redirect, { https_only: "true" });
-	for (const [name, settings] of setUp.tlsOptions)
-		add(tlsSetNameOf(name), tlsOptionsSet(name, settings, setUp, leftOut));
+	if (setup.settings !== undefined) add(sharedSetNames.entryPoints, entryPointOptions(setup.settings, setup, leftOut));
+	if (redirectsAllHosts(setup, middlewares)) add(sharedSetNames.redirect, { https_only: "true" });
+	for (const [name, settings] of setup.tlsOptions)
+		add(tlsSetName(name), tlsOptionsSet(name, settings, setup, leftOut));
 	return sets;
 }
 
@@ -148,14 +148,14 @@ function middlewareSet({ name, settings, conflict }: Middleware, neighbours: Nei
 	const outcome = translateMiddleware({ middleware: name, settings, isSecure: true, neighbours });
 	if ("problem" in outcome) return { problem: problemText(outcome.problem) };
 	const warning = problemText(outcome.warnings.join("; "));
-	return checked({ ...outcome.options, ...(warning !== "" && { warning }) });
+	return validateOptions({ ...outcome.options, ...(warning !== "" && { warning }) });
 }
 
 /**
  * Returns the options with each value on a single line. If the balancer would reject one of them, returns only the
  * problem.
  */
-function checked(given: Options): Options {
+function validateOptions(given: Options): Options {
 	if (given["problem"] !== undefined) return { problem: given["problem"] };
 
 	// Go also sends a line break in a header as a space.

@@ -13,7 +13,7 @@ interface Outcome {
 }
 
 /** Formats the report of an import. Options are listed without their values, which may be secrets. */
-export function reportOf(plan: Plan, outcome: Outcome): string {
+export function formatImportReport(plan: Plan, outcome: Outcome): string {
 	const { changes, certificates, dry } = outcome;
 	const imported = [...importedLines(plan), ...certificates.flatMap((each) => each.imported)];
 
@@ -21,7 +21,7 @@ export function reportOf(plan: Plan, outcome: Outcome): string {
 		[dry ? "Would import" : "Imported"]: imported.length > 0 ? imported : ["nothing"],
 		[dry ? "Would remove" : "Removed"]: changes.removed.map((name) => `service ${name}`),
 		"Kept, because you wrote them yourself": [...changes.kept],
-		"These disable the routes that use them": closingLines(plan, outcome),
+		"These disable the routes that use them": disabledRouteLines(plan, outcome),
 		"Left out": [
 			...[...plan.sets].flatMap(([name, { options }]) =>
 				options["warning"] ? `set ${name}: ${options["warning"]}` : [],
@@ -39,7 +39,7 @@ export function reportOf(plan: Plan, outcome: Outcome): string {
 		.join("\n");
 }
 
-function importedLines({ sets, defaults, users, services, ofContainers }: Plan): readonly string[] {
+function importedLines({ sets, defaults, users, services, containerRouters }: Plan): readonly string[] {
 	return [
 		...[...sets].flatMap(([name, { options }]) => {
 			const names = Object.keys(options).filter((key) => key !== "warning");
@@ -55,14 +55,14 @@ function importedLines({ sets, defaults, users, services, ofContainers }: Plan):
 					return `route ${meta[key]}: ${target} (service ${name})`;
 				}),
 		),
-		...ofContainers.map(({ name, target }) => {
+		...containerRouters.map(({ name, target }) => {
 			const containers = target.containers.map((each) => each.name).join(", ");
 			return `router ${name}: container ${containers} (needs DISCO_TRAEFIK_ROUTERS)`;
 		}),
 	];
 }
 
-function closingLines({ sets, missing, logins }: Plan, { changes, services }: Outcome): readonly string[] {
+function disabledRouteLines({ sets, missing, logins }: Plan, { changes, services }: Outcome): readonly string[] {
 	const unusable = [...sets].flatMap(([name, { options }]) => {
 		if (changes.kept.has(routeKeys.options + name)) return [];
 		if ("problem" in options)

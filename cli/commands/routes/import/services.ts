@@ -1,10 +1,10 @@
-import { findingsOf, shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import { checkLabels, displayName } from "../../../../registrator/mapping/labels/rows.ts";
 import { table } from "../../../../registrator/mapping/labels/table.ts";
 import type { Service } from "../../../../registrator/mapping/labels/traefik-service.ts";
-import { isTrue, listOf, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
-import { type ContainerTarget, containersNamed, dockerService, serviceAtUrls } from "./container-targets.ts";
-import type { SetUp } from "./set-up.ts";
-import { groupsOf, isOn } from "./tree.ts";
+import { isTrue, splitList, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import { type ContainerTarget, containersNamed, resolveDockerService, resolveUrlTarget } from "./container-targets.ts";
+import type { TraefikSetup } from "./set-up.ts";
+import { groupSettings, isEnabled } from "./tree.ts";
 
 export interface FileService extends Omit<Service, "port"> {
 	readonly urls: readonly string[];
@@ -15,66 +15,66 @@ export interface FileService extends Omit<Service, "port"> {
 }
 
 /** Translates the service that a file-defined router refers to. */
-export function fileService(name: string, setUp: SetUp): FileService {
-	const settings = setUp.services.get(name);
-	const named = (text: string) => `service ${name.split("@", 2).map(shownName).join("@")}: ${text}`;
-	const middlewares = listOf(settings?.get("middlewares"));
-	const without = (reason: string) => ({
+export function translateFileService(name: string, setup: TraefikSetup): FileService {
+	const settings = setup.services.get(name);
+	const withPrefix = (text: string) => `service ${name.split("@", 2).map(displayName).join("@")}: ${text}`;
+	const middlewares = splitList(settings?.get("middlewares"));
+	const unusable = (reason: string) => ({
 		urls: [],
 		options: {},
 		middlewares,
 		warnings: [],
-		unusableReason: named(reason),
+		unusableReason: withPrefix(reason),
 	});
 
-	if (name.endsWith("@internal")) return without("it is internal to Traefik");
+	if (name.endsWith("@internal")) return unusable("it is internal to Traefik");
 	if (name.endsWith("@docker")) {
 		const advice =
-			setUp.containers.length === 0 ? 'add the output of "docker inspect"' : "move the router into its labels";
-		return { ...without(`it is a container; ${advice}`), target: dockerService(name.replace(/@docker$/, ""), setUp) };
+			setup.containers.length === 0 ? 'add the output of "docker inspect"' : "move the router into its labels";
+		return { ...unusable(`it is a container; ${advice}`), target: resolveDockerService(name.replace(/@docker$/, ""), setup) };
 	}
-	if (settings === undefined) return without("none of the given files defines it");
+	if (settings === undefined) return unusable("none of the given files defines it");
 
-	const servers = [...groupsOf(settings, "loadbalancer.servers").values()];
+	const servers = [...groupSettings(settings, "loadbalancer.servers").values()];
 	const rest = [...settings].filter(
 		([key]) => !/^loadbalancer\.(?:servers\.|healthcheck\.|serverstransport$)/.test(key),
 	);
-	const { problems, warnings } = findingsOf(table.service, rest);
+	const { problems, warnings } = checkLabels(table.service, rest);
 	const reason = problems[0] ?? servers.flatMap((server) => serverProblem(server) ?? [])[0];
-	if (reason !== undefined || servers.length === 0) return without(reason ?? "it has no servers with a url");
+	if (reason !== undefined || servers.length === 0) return unusable(reason ?? "it has no servers with a url");
 
 	// Like Traefik, this drops the path of a URL.
 	const urls = servers.filter((each) => each.get("weight") !== "0").map((each) => new URL(each.get("url") ?? ""));
 	if (new Set(urls.map(({ protocol }) => protocol)).size !== 1)
-		return without("its servers use different schemes, or all have weight 0");
+		return unusable("its servers use different schemes, or all have weight 0");
 
-	const verifies = urls[0]?.protocol === "https:" && verifiesServers(settings, setUp);
-	const isSticky = isOn(settings, "loadbalancer.sticky");
-	const [container] = urls.flatMap(({ hostname }) => containersNamed(hostname, setUp));
+	const verifies = urls[0]?.protocol === "https:" && verifiesServers(settings, setup);
+	const isSticky = isEnabled(settings, "loadbalancer.sticky");
+	const [container] = urls.flatMap(({ hostname }) => containersNamed(hostname, setup));
 	if (container !== undefined) {
-		const lost = isOn(settings, "loadbalancer.healthcheck") ? ["its health check is not translated"] : [];
+		const healthCheckWarnings = isEnabled(settings, "loadbalancer.healthcheck") ? ["its health check is not translated"] : [];
 		return {
-			...without(`it is the container ${container.name}; move the router into its labels`),
-			warnings: [...warnings, ...lost].map(named),
-			target: verifies ? undefined : serviceAtUrls(urls, isSticky, setUp),
+			...unusable(`it is the container ${container.name}; move the router into its labels`),
+			warnings: [...warnings, ...healthCheckWarnings].map(withPrefix),
+			target: verifies ? undefined : resolveUrlTarget(urls, isSticky, setup),
 		};
 	}
 
-	const inDocker = urls.find(({ hostname }) => /^(?!localhost$)[\w-]+$|\.docker\.internal$/.test(hostname));
+	const dockerOnlyUrl = urls.find(({ hostname }) => /^(?!localhost$)[\w-]+$|\.docker\.internal$/.test(hostname));
 	return {
 		urls: [...new Set(urls.map(({ protocol, host }) => `${protocol}//${host}`))],
 		options: isSticky ? { sticky: "true" } : {},
 		middlewares,
 		problem: verifies
-			? named("Traefik verifies its certificate, but the balancer cannot; set insecureSkipVerify to accept that")
+			? withPrefix("Traefik verifies its certificate, but the balancer cannot; set insecureSkipVerify to accept that")
 			: undefined,
 		warnings: [
 			...warnings,
 			verifies === undefined && "its certificate is not verified",
-			inDocker && `the balancer cannot resolve ${inDocker.hostname} if only Docker knows that name`,
-			isOn(settings, "loadbalancer.healthcheck") && "its health check only tests the TCP connection",
+			dockerOnlyUrl && `the balancer cannot resolve ${dockerOnlyUrl.hostname} if only Docker knows that name`,
+			isEnabled(settings, "loadbalancer.healthcheck") && "its health check only tests the TCP connection",
 			new Set(servers.map((each) => each.get("weight") ?? "1")).size > 1 && "its servers get equal weights",
-		].flatMap((text) => (text ? named(text) : [])),
+		].flatMap((text) => (text ? withPrefix(text) : [])),
 	};
 }
 
@@ -92,7 +92,7 @@ function serverProblem(server: Settings): string | undefined {
  * Returns whether Traefik verifies the servers' certificates, or undefined if that depends on a static configuration
  * that was not provided.
  */
-function verifiesServers(service: Settings, { transports, settings }: SetUp): boolean | undefined {
+function verifiesServers(service: Settings, { transports, settings }: TraefikSetup): boolean | undefined {
 	const name = service.get("loadbalancer.serverstransport")?.replace(/@file$/, "");
 	if (name !== undefined) return !isTrue(transports.get(name)?.get("insecureskipverify"));
 	return settings && !isTrue(settings.get("serverstransport.insecureskipverify"));

@@ -1,12 +1,12 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { type Container, parseContainer } from "../../../../registrator/docker/container.ts";
-import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
-import { isTraefik, settingsText } from "../../../../registrator/mapping/labels/traefik-labels.ts";
+import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
+import { isTraefik, serializeSettings } from "../../../../registrator/mapping/labels/traefik-labels.ts";
 import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { CommandIo } from "../../../command.ts";
-import { commandSettings, variablesOf } from "./containers.ts";
-import { type InputFile, isInspection, parseDocument } from "./document.ts";
-import { childOf, entriesOf, invalid, isMap, settingsOf } from "./tree.ts";
+import { readCommandLineSettings, parseContainerEnv } from "./containers.ts";
+import { type InputFile, isDockerInspectOutput, parseDocument } from "./document.ts";
+import { valueAtPath, mapEntries, invalidImport, isMap, flattenSettings } from "./tree.ts";
 
 const sections = {
 	"http.routers": "routers",
@@ -16,7 +16,7 @@ const sections = {
 	"tls.options": "tlsOptions",
 } as const;
 
-const reasons: readonly (readonly [section: RegExp, reason: string])[] = [
+const unsupportedSections: readonly (readonly [section: RegExp, reason: string])[] = [
 	[/^tcp\./, "give each service a tcp:// or tls:// route"],
 	[/^udp\./, "the balancer does not forward UDP"],
 	[/^tls\.(?:certificates|stores)$/, "set DISCO_CERTIFICATES to the directory that contains your certificates"],
@@ -25,7 +25,7 @@ const dynamicKey = /^(?:http|tcp|udp|tls)$/i;
 const staticKey = /^(?:entrypoints|providers|certificatesresolvers|serverstransport|api|log|accesslog|global)$/i;
 
 /** The merged contents of all the files in one import. */
-export interface SetUp extends Readonly<Record<(typeof sections)[keyof typeof sections], Map<string, Settings>>> {
+export interface TraefikSetup extends Readonly<Record<(typeof sections)[keyof typeof sections], Map<string, Settings>>> {
 	readonly containers: readonly Container[];
 	readonly traefik: Container | undefined;
 	/** The static configuration. */
@@ -36,18 +36,18 @@ export interface SetUp extends Readonly<Record<(typeof sections)[keyof typeof se
 }
 
 /** Classifies the files by their content and merges them. Errors include the file name. */
-export function setUpOf(files: readonly InputFile[], env: CommandIo["env"]): SetUp {
-	const inspections = files.filter(isInspection);
-	const containers = inspections.flatMap(containersIn);
+export function parseTraefikSetup(files: readonly InputFile[], env: CommandIo["env"]): TraefikSetup {
+	const inspections = files.filter(isDockerInspectOutput);
+	const containers = inspections.flatMap(parseContainers);
 	const [traefik, second] = containers.filter(isTraefik);
 	if (second !== undefined)
-		throw invalid(`${traefik?.name} and ${second.name} both run Traefik; inspect only one of them`);
+		throw invalidImport(`${traefik?.name} and ${second.name} both run Traefik; inspect only one of them`);
 
 	const variables = {
-		values: { ...env, ...(traefik && Object.fromEntries(variablesOf(traefik))) },
+		values: { ...env, ...(traefik && Object.fromEntries(parseContainerEnv(traefik))) },
 		isComplete: traefik !== undefined,
 	};
-	const setUp: SetUp = {
+	const setup: TraefikSetup = {
 		routers: new Map(),
 		services: new Map(),
 		middlewares: new Map(),
@@ -64,37 +64,37 @@ export function setUpOf(files: readonly InputFile[], env: CommandIo["env"]): Set
 	for (const file of files.filter((each) => !inspections.includes(each))) {
 		const tree = parseDocument(file, variables);
 		try {
-			addDocument(setUp, tree, file);
+			addDocument(setup, tree, file);
 		} catch (error) {
-			throw error instanceof DiscoError ? invalid(`${file.name}: ${error.message}`) : error;
+			throw error instanceof DiscoError ? invalidImport(`${file.name}: ${error.message}`) : error;
 		}
 	}
 
-	const options = traefik && commandSettings(traefik);
-	if (options?.size) setUp.settings ??= options;
-	return setUp;
+	const options = traefik && readCommandLineSettings(traefik);
+	if (options?.size) setup.settings ??= options;
+	return setup;
 }
 
-function containersIn(file: InputFile): readonly Container[] {
+function parseContainers(file: InputFile): readonly Container[] {
 	const containers = [parseDocument(file, { values: {}, isComplete: false })].flat().map(parseContainer);
 	if (containers.length > 0 && containers.every(({ id, name }) => id && name)) return containers;
-	throw invalid(`${file.name} is a list, but not the output of "docker inspect" for containers`);
+	throw invalidImport(`${file.name} is a list, but not the output of "docker inspect" for containers`);
 }
 
-function addDocument(setUp: SetUp, tree: unknown, file: InputFile): void {
-	const top = entriesOf(tree);
+function addDocument(setup: TraefikSetup, tree: unknown, file: InputFile): void {
+	const top = mapEntries(tree);
 	const has = (pattern: RegExp) => top.some(([key]) => pattern.test(key));
 
 	const isAcmeStore = top.some(
-		([, value]) => childOf(value, "account") !== undefined || (!has(dynamicKey) && childOf(value, "certificates")),
+		([, value]) => valueAtPath(value, "account") !== undefined || (!has(dynamicKey) && valueAtPath(value, "certificates")),
 	);
 	if (isAcmeStore) {
-		setUp.acme.push(tree);
+		setup.acme.push(tree);
 		return;
 	}
 
 	if (has(/^(?:frontends|backends|defaultentrypoints|account)$/i))
-		throw invalid("it is a Traefik 1 file, but only Traefik 2 and 3 are supported");
+		throw invalidImport("it is a Traefik 1 file, but only Traefik 2 and 3 are supported");
 
 	if (!has(staticKey) && !has(dynamicKey)) {
 		const reason =
@@ -103,52 +103,52 @@ function addDocument(setUp: SetUp, tree: unknown, file: InputFile): void {
 				: tree === null
 					? "it is empty"
 					: "it has none of Traefik's sections, such as http or entryPoints";
-		if (!file.isInDir) throw invalid(reason);
-		setUp.leftOut.push(`${file.name}: ${reason}`);
+		if (!file.isInDir) throw invalidImport(reason);
+		setup.leftOut.push(`${file.name}: ${reason}`);
 		return;
 	}
 
 	if (has(staticKey)) {
-		const settings = settingsOf(Object.fromEntries(top.filter(([key]) => !dynamicKey.test(key))));
-		if (settingsText(setUp.settings ?? settings) !== settingsText(settings))
-			throw invalid("it is a second static configuration file; pass only the one that Traefik reads");
-		setUp.settings = settings;
+		const settings = flattenSettings(Object.fromEntries(top.filter(([key]) => !dynamicKey.test(key))));
+		if (serializeSettings(setup.settings ?? settings) !== serializeSettings(settings))
+			throw invalidImport("it is a second static configuration file; pass only the one that Traefik reads");
+		setup.settings = settings;
 	}
 
 	for (const [key, value] of top) {
 		if (dynamicKey.test(key))
-			for (const [name, section] of mapAt(key, value)) addSection(setUp, `${key}.${name}`, section);
-		else if (!has(staticKey) && !key.startsWith("x-")) throw unknownSection(key);
+			for (const [name, section] of requireMapEntries(key, value)) addSection(setup, `${key}.${name}`, section);
+		else if (!has(staticKey) && !key.startsWith("x-")) throw unknownSectionError(key);
 	}
-	setUp.hasDynamic ||= has(dynamicKey);
+	setup.hasDynamic ||= has(dynamicKey);
 }
 
-function addSection(setUp: SetUp, path: string, tree: unknown): void {
+function addSection(setup: TraefikSetup, path: string, tree: unknown): void {
 	const key = path.toLowerCase();
 	if (!(key in sections)) {
-		const [, reason] = reasons.find(([pattern]) => pattern.test(key)) ?? [];
-		if (reason === undefined) throw unknownSection(path);
-		const names = entriesOf(tree).map(([name]) => ` ${shownName(name)}`);
-		if (Object.keys(tree ?? {}).length > 0) setUp.leftOut.push(`${shownName(path)}${names.join()}: ${reason}`);
+		const [, reason] = unsupportedSections.find(([pattern]) => pattern.test(key)) ?? [];
+		if (reason === undefined) throw unknownSectionError(path);
+		const names = mapEntries(tree).map(([name]) => ` ${displayName(name)}`);
+		if (Object.keys(tree ?? {}).length > 0) setup.leftOut.push(`${displayName(path)}${names.join()}: ${reason}`);
 		return;
 	}
 
-	const known = setUp[sections[key as keyof typeof sections]];
-	for (const [name, value] of mapAt(path, tree)) {
-		const settings = settingsOf(Object.fromEntries(mapAt(`${path}.${name}`, value)));
-		if (settingsText(known.get(name) ?? settings) !== settingsText(settings))
-			throw invalid(
-				`${path}.${shownName(name)} has different settings in an earlier file; remove one of the definitions`,
+	const known = setup[sections[key as keyof typeof sections]];
+	for (const [name, value] of requireMapEntries(path, tree)) {
+		const settings = flattenSettings(Object.fromEntries(requireMapEntries(`${path}.${name}`, value)));
+		if (serializeSettings(known.get(name) ?? settings) !== serializeSettings(settings))
+			throw invalidImport(
+				`${path}.${displayName(name)} has different settings in an earlier file; remove one of the definitions`,
 			);
 		known.set(name, settings);
 	}
 }
 
-function mapAt(path: string, tree: unknown) {
-	if (tree === null || isMap(tree)) return entriesOf(tree);
-	throw invalid(`${shownName(path)} must be a map; check its indentation and dashes`);
+function requireMapEntries(path: string, tree: unknown) {
+	if (tree === null || isMap(tree)) return mapEntries(tree);
+	throw invalidImport(`${displayName(path)} must be a map; check its indentation and dashes`);
 }
 
-function unknownSection(path: string): DiscoError {
-	return invalid(`${shownName(path)} is not a section of a dynamic file; check its spelling and indentation`);
+function unknownSectionError(path: string): DiscoError {
+	return invalidImport(`${displayName(path)} is not a section of a dynamic file; check its spelling and indentation`);
 }

@@ -3,8 +3,8 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { externalNode, routeKeys } from "../../../../lib/routes/index.ts";
 import { isTranslated } from "../../../../lib/routes/translated-routers.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
-import { externalInstances, externalRoute, replacing } from "../external.ts";
-import { keyChanges, type StoredKey } from "./keys.ts";
+import { externalInstances, externalRouteOperations, withStaleInstancesRemoved } from "../external.ts";
+import { planKeyChanges, type StoredKey } from "./keys.ts";
 import type { Plan } from "./plan.ts";
 import type { ExternalService } from "./routers.ts";
 
@@ -23,15 +23,15 @@ export interface Changes {
  * Returns the operations that register a service. A service without URLs gets one instance with port 0, which only
  * carries its metadata.
  */
-function registrationOf(service: ExternalService): readonly TxnOperation[] {
+function registrationOperations(service: ExternalService): readonly TxnOperation[] {
 	const { name, urls, meta } = service;
-	if (urls.length > 0) return externalRoute(service);
+	if (urls.length > 0) return externalRouteOperations(service);
 	if (Object.keys(meta).length === 0) return [];
 	return [{ service: { verb: "set", node: externalNode, service: { ID: name, Service: name, Port: 0, Meta: meta } } }];
 }
 
 /** Compares a plan with the agent's data. Errors: `IMPORT_CONFLICT`, `IMPORT_TOO_LARGE`. */
-export async function changesOf(
+export async function computeChanges(
 	plan: Plan,
 	client: Client,
 	{ replace = false, prune, split }: Choices,
@@ -47,7 +47,7 @@ export async function changesOf(
 		}
 	}
 
-	const keys = keyChanges(plan, stored, replace);
+	const keys = planKeyChanges(plan, stored, replace);
 	const imported = (await externalInstances(client)).flatMap(({ Service, Meta }) =>
 		isTranslated(Meta ?? {}) ? Service : [],
 	);
@@ -56,7 +56,7 @@ export async function changesOf(
 		!written.includes(name) && (prune || plan.services.some((each) => each.name === name));
 	const removed = [...new Set(imported)].filter(isGone);
 
-	const services = await replacing(client, [...written, ...removed], plan.services.flatMap(registrationOf));
+	const services = await withStaleInstancesRemoved(client, [...written, ...removed], plan.services.flatMap(registrationOperations));
 	const operations = [...keys.operations.map((kv) => ({ kv })), ...services];
 	if (operations.length <= operationsMax || split) return { operations, stored, kept: keys.kept, removed };
 	throw new DiscoError(
@@ -66,7 +66,7 @@ export async function changesOf(
 }
 
 /** Writes the changes in as few transactions as possible. Errors: `IMPORT_REFUSED`, and those of the client. */
-export async function commit({ operations }: Changes, client: Client): Promise<void> {
+export async function commitChanges({ operations }: Changes, client: Client): Promise<void> {
 	for (let at = 0; at < operations.length; at += operationsMax) {
 		const result = await client.txn.apply(operations.slice(at, at + operationsMax));
 		if (result.committed) continue;

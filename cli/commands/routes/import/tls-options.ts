@@ -1,30 +1,30 @@
-import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
 import type { Options, Settings } from "../../../../registrator/mapping/labels/translation.ts";
-import { ciphersOf, commonCiphers } from "./ciphers.ts";
-import type { SetUp } from "./set-up.ts";
+import { allowedCiphers, commonCiphers } from "./ciphers.ts";
+import type { TraefikSetup } from "./set-up.ts";
 
 /** Matches the keys of `clientAuth`, even if they are misspelled or misplaced. */
-const aboutClients = /client|auth|cafile|cert/;
+const clientAuthKey = /client|auth|cafile|cert/;
 
 /**
  * Translates TLS options into an option set. The set disables its routes if the TLS options could reject clients that
  * the balancer would accept.
  */
-export function tlsOptionsSet(name: string, settings: Settings, setUp: SetUp, leftOut: string[]): Options {
+export function tlsOptionsSet(name: string, settings: Settings, setup: TraefikSetup, leftOut: string[]): Options {
 	for (const [key, value] of settings) {
 		if (key === "snistrict" || /^(?:NoClientCert|VersionTLS12)$/i.test(value)) continue;
-		if (aboutClients.test(key))
-			return { problem: `${shownName(key)} is not translated: the balancer does not ask for client certificates` };
+		if (clientAuthKey.test(key))
+			return { problem: `${displayName(key)} is not translated: the balancer does not ask for client certificates` };
 		if (key === "minversion" && !/^VersionTLS1[01]$/i.test(value))
 			return { problem: "minVersion is not translated: the balancer also accepts TLS 1.2" };
 
 		if (key === "ciphersuites") {
 			if (value === "") continue;
-			if (ciphersOf(settings).length === 0)
+			if (allowedCiphers(settings).length === 0)
 				return {
 					problem: "cipherSuites is not translated: it lists no ECDHE cipher that the balancer supports for TLS 1.2",
 				};
-			if (commonCiphers(setUp).length === 0)
+			if (commonCiphers(setup).length === 0)
 				return {
 					problem:
 						"cipherSuites is not translated: the balancer uses a single cipher list, but the TLS options have no cipher in common",
@@ -32,7 +32,7 @@ export function tlsOptionsSet(name: string, settings: Settings, setUp: SetUp, le
 			continue;
 		}
 
-		leftOut.push(`TLS options ${shownName(name)}: ${shownName(key)} is not translated`);
+		leftOut.push(`TLS options ${displayName(name)}: ${displayName(key)} is not translated`);
 	}
 	return {};
 }

@@ -1,36 +1,36 @@
 /** Helpers for reading parsed Traefik files, whose keys are case-insensitive. */
 import { DiscoError } from "../../../../lib/errors.ts";
-import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
 import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
 
 /** Matches the maps that enable a feature even when they are empty. */
 const switches =
 	/(?:^|\.)(?:tls|compress|contenttype|sticky|cookie|http3|docker|swarm|\w+challenge|plugin\..*|encodedcharacters)$/;
 
-export const invalid = (text: string) => new DiscoError("IMPORT_INVALID", text);
+export const invalidImport = (text: string) => new DiscoError("IMPORT_INVALID", text);
 
 export function isMap(tree: unknown): tree is Readonly<Record<string, unknown>> {
 	return typeof tree === "object" && tree !== null && !Array.isArray(tree) && !(tree instanceof Date);
 }
 
-export function entriesOf(tree: unknown): readonly (readonly [key: string, value: unknown])[] {
+export function mapEntries(tree: unknown): readonly (readonly [key: string, value: unknown])[] {
 	return isMap(tree) ? Object.entries(tree) : [];
 }
 
 /** Returns the value at a path of lowercase keys. Error: `IMPORT_INVALID`. */
-export function childOf(tree: unknown, ...path: readonly string[]): unknown {
+export function valueAtPath(tree: unknown, ...path: readonly string[]): unknown {
 	return path.reduce((parent, name) => {
-		const [first, second] = entriesOf(parent).filter(([key]) => key.toLowerCase() === name);
-		if (second !== undefined) throw twice(name);
+		const [first, second] = mapEntries(parent).filter(([key]) => key.toLowerCase() === name);
+		if (second !== undefined) throw duplicateKeyError(name);
 		return first?.[1];
 	}, tree);
 }
 
 /** Flattens a tree into the equivalent labels. Error: `IMPORT_INVALID`. */
-export function settingsOf(tree: unknown): Settings {
+export function flattenSettings(tree: unknown): Settings {
 	const settings = new Map<string, string>();
 	const set = (key: string, value: string) => {
-		if (settings.has(key)) throw twice(key);
+		if (settings.has(key)) throw duplicateKeyError(key);
 		settings.set(key, value.trim());
 	};
 
@@ -43,12 +43,12 @@ export function settingsOf(tree: unknown): Settings {
 		else if (switches.test(key)) set(key, "true");
 	};
 
-	for (const [key, value] of entriesOf(tree)) add(key.toLowerCase(), value);
+	for (const [key, value] of mapEntries(tree)) add(key.toLowerCase(), value);
 	return settings;
 }
 
 /** Groups the settings `PREFIX.NAME.KEY` by name. */
-export function groupsOf(settings: Settings, prefix: string): ReadonlyMap<string, Settings> {
+export function groupSettings(settings: Settings, prefix: string): ReadonlyMap<string, Settings> {
 	const groups = new Map<string, Map<string, string>>();
 	for (const [key, value] of settings) {
 		if (!key.startsWith(`${prefix}.`)) continue;
@@ -59,12 +59,12 @@ export function groupsOf(settings: Settings, prefix: string): ReadonlyMap<string
 }
 
 /** Returns whether a feature is enabled, either by its key or by any key below it. */
-export function isOn(settings: Settings, name: string): boolean {
+export function isEnabled(settings: Settings, name: string): boolean {
 	return [...settings].some(([key, value]) =>
 		key === name ? value.toLowerCase() !== "false" : key.startsWith(`${name}.`),
 	);
 }
 
-function twice(key: string): DiscoError {
-	return invalid(`${shownName(key)} is set twice, with different capitalization; remove one`);
+function duplicateKeyError(key: string): DiscoError {
+	return invalidImport(`${displayName(key)} is set twice, with different capitalization; remove one`);
 }

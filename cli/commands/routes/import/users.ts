@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { routeKeys } from "../../../../lib/routes/index.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
-import { listOf } from "../../../../registrator/mapping/labels/translation.ts";
+import { splitList } from "../../../../registrator/mapping/labels/translation.ts";
 import { parseUsers } from "../../../../template/balancer/index.ts";
 import type { Middleware } from "./middlewares.ts";
 
@@ -10,11 +10,11 @@ export type ReadFile = (path: string) => Promise<Uint8Array>;
 /**
  * Returns one `name:hash` line for each user that the balancer can authenticate. Other users are reported in `leftOut`.
  */
-export async function usersOf({ name, settings }: Middleware, readFile: ReadFile, leftOut: string[]): Promise<string> {
+export async function readBasicAuthUsers({ name, settings }: Middleware, readFile: ReadFile, leftOut: string[]): Promise<string> {
 	const report = (text: string) =>
 		leftOut.push(`users of ${name}: ${text}; store them with "disco kv put ${routeKeys.users}${name} -"`);
 
-	const lines = [...listOf(settings.get("basicauth.users"))];
+	const lines = [...splitList(settings.get("basicauth.users"))];
 	const path = settings.get("basicauth.usersfile");
 	try {
 		if (path) lines.unshift(decodeText(await readFile(path), path));

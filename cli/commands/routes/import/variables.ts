@@ -1,12 +1,12 @@
-import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
 import { parseDefaultRule } from "../../../../registrator/mapping/labels/traefik-default-rule.ts";
 import { plainEntryPoint, secureEntryPoint } from "../../../../registrator/mapping/labels/traefik-router.ts";
-import { listOf, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import { splitList, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import { TemplateError } from "../../../../template/gotmpl/index.ts";
-import { entryPointsOf } from "./entry-points.ts";
-import { readsOnlyV3 } from "./rule-syntax.ts";
-import type { SetUp } from "./set-up.ts";
-import { groupsOf, isOn } from "./tree.ts";
+import { readEntryPoints } from "./entry-points.ts";
+import { usesV3RuleSyntax } from "./rule-syntax.ts";
+import type { TraefikSetup } from "./set-up.ts";
+import { groupSettings, isEnabled } from "./tree.ts";
 
 const credentials = new Map([
 	["cloudflare", "CF_DNS_API_TOKEN, or CF_API_EMAIL and CF_API_KEY"],
@@ -18,9 +18,9 @@ const credentials = new Map([
  * Translates a static configuration into the balancer's environment variables, leaving out secrets. Settings that
  * cannot be translated are added to `leftOut`.
  */
-export function balancerVariables(all: Settings, setUp: SetUp, leftOut: string[]) {
-	const served = entryPointsOf(setUp).flatMap(({ role, settings }) => (role === undefined ? [] : [settings]));
-	const acme = resolverOf(all, leftOut);
+export function balancerVariables(all: Settings, setup: TraefikSetup, leftOut: string[]) {
+	const served = readEntryPoints(setup).flatMap(({ role, settings }) => (role === undefined ? [] : [settings]));
+	const acme = pickResolver(all, leftOut);
 
 	const provider = acme.get("acme.dnschallenge.provider")?.toLowerCase() ?? "";
 	const secrets = credentials.get(provider);
@@ -28,42 +28,42 @@ export function balancerVariables(all: Settings, setUp: SetUp, leftOut: string[]
 		leftOut.push(`the credentials for ${provider}: copy ${secrets} from Traefik to the balancer`);
 	else if (provider !== "")
 		leftOut.push(
-			`the DNS provider ${shownName(provider)}: the balancer only supports ${[...credentials.keys()].join(", ")}; use DISCO_ACME_DNS_COMMAND`,
+			`the DNS provider ${displayName(provider)}: the balancer only supports ${[...credentials.keys()].join(", ")}; use DISCO_ACME_DNS_COMMAND`,
 		);
 
 	if (acme.has("acme.eab.kid")) leftOut.push("the secret eab.hmacEncoded: set DISCO_ACME_EAB_HMAC to it");
-	if (isOn(acme, "acme.tlschallenge"))
+	if (isEnabled(acme, "acme.tlschallenge"))
 		leftOut.push("tlsChallenge: the balancer uses the HTTP-01 challenge on port 80, which must be open");
 
-	const proxies = joined(served.flatMap((each) => listOf(each.get("forwardedheaders.trustedips"))));
+	const proxies = joinUnique(served.flatMap((each) => splitList(each.get("forwardedheaders.trustedips"))));
 	if (proxies !== "")
 		leftOut.push(
 			"forwardedHeaders.trustedIPs: behind these proxies, allow lists and rate limits use the address in X-Forwarded-For, while Traefik used the proxy's; omit DISCO_TRUSTED_PROXIES to keep Traefik's behavior",
 		);
 
 	return {
-		DISCO_LABELS: isOn(all, "providers.docker") ? "traefik" : "",
-		DISCO_TRAEFIK_DEFAULT_RULE: defaultRuleOf(all, leftOut),
-		DISCO_TRAEFIK_RULE_SYNTAX: readsOnlyV3(setUp) ? "v3" : "",
-		DISCO_TRAEFIK_ENTRY_POINTS: joined(
-			entryPointsOf(setUp).flatMap(({ name, role }) =>
+		DISCO_LABELS: isEnabled(all, "providers.docker") ? "traefik" : "",
+		DISCO_TRAEFIK_DEFAULT_RULE: readDefaultRule(all, leftOut),
+		DISCO_TRAEFIK_RULE_SYNTAX: usesV3RuleSyntax(setup) ? "v3" : "",
+		DISCO_TRAEFIK_ENTRY_POINTS: joinUnique(
+			readEntryPoints(setup).flatMap(({ name, role }) =>
 				role === undefined || plainEntryPoint.test(name) || secureEntryPoint.test(name) ? [] : `${name}=${role}`,
 			),
 		),
-		DISCO_BALANCER_BIND: joined(boundAddresses(served, setUp)),
+		DISCO_BALANCER_BIND: joinUnique(boundAddresses(served, setup)),
 		DISCO_ACME_EMAIL: acme.get("acme.email"),
 		DISCO_ACME_DIRECTORY: acme.get("acme.caserver")?.replace(/\/\/[^/]*@/, "//"),
 		DISCO_ACME_PROFILE: acme.get("acme.profile"),
 		DISCO_ACME_EAB_KID: acme.get("acme.eab.kid"),
 		DISCO_DNS_PROVIDER: secrets && provider,
-		DISCO_ACME_WILDCARDS: provider && joined(wildcardDomains(all, setUp)),
+		DISCO_ACME_WILDCARDS: provider && joinUnique(wildcardDomains(all, setup)),
 		DISCO_TRUSTED_PROXIES: proxies,
-		DISCO_HTTP3: served.some((each) => isOn(each, "http3")) ? "true" : "",
+		DISCO_HTTP3: served.some((each) => isEnabled(each, "http3")) ? "true" : "",
 	};
 }
 
 /** Returns the default rule if the registrator can parse it. */
-function defaultRuleOf(all: Settings, leftOut: string[]): string | undefined {
+function readDefaultRule(all: Settings, leftOut: string[]): string | undefined {
 	const text = all.get("providers.docker.defaultrule") ?? "";
 	try {
 		return parseDefaultRule(text) && text;
@@ -74,7 +74,7 @@ function defaultRuleOf(all: Settings, leftOut: string[]): string | undefined {
 	}
 }
 
-function joined(items: readonly string[]): string {
+function joinUnique(items: readonly string[]): string {
 	return [...new Set(items)].join(",");
 }
 
@@ -82,26 +82,26 @@ function joined(items: readonly string[]): string {
  * Picks one certificate resolver, because the balancer uses a single CA. Prefers production over staging, and then the
  * DNS-01 challenge.
  */
-function resolverOf(all: Settings, leftOut: string[]): Settings {
+function pickResolver(all: Settings, leftOut: string[]): Settings {
 	const rank = (each: Settings) =>
-		(!isOn(each, "acme") ? 4 : 0) +
+		(!isEnabled(each, "acme") ? 4 : 0) +
 		(each.get("acme.caserver")?.includes("staging") ? 2 : 0) +
-		(isOn(each, "acme.dnschallenge") ? 0 : 1);
+		(isEnabled(each, "acme.dnschallenge") ? 0 : 1);
 
-	const [first, ...others] = [...groupsOf(all, "certificatesresolvers")].sort(([, a], [, b]) => rank(a) - rank(b));
+	const [first, ...others] = [...groupSettings(all, "certificatesresolvers")].sort(([, a], [, b]) => rank(a) - rank(b));
 	for (const [name] of others)
-		leftOut.push(`certificate resolver ${shownName(name)}: the balancer supports only one resolver`);
+		leftOut.push(`certificate resolver ${displayName(name)}: the balancer supports only one resolver`);
 	return first?.[1] ?? new Map();
 }
 
-function wildcardDomains(all: Settings, { routers, containers }: SetUp): readonly string[] {
+function wildcardDomains(all: Settings, { routers, containers }: TraefikSetup): readonly string[] {
 	return [all, ...routers.values(), ...containers.map(({ labels }) => Object.entries(labels))]
-		.flatMap((pairs) => [...pairs].flatMap(([key, value]) => (/tls\.domains/i.test(key) ? listOf(value) : [])))
+		.flatMap((pairs) => [...pairs].flatMap(([key, value]) => (/tls\.domains/i.test(key) ? splitList(value) : [])))
 		.flatMap((name) => (name.startsWith("*.") ? name.slice(2) : []));
 }
 
 /** Returns the specific addresses that Traefik or Docker bound the entry points to. */
-function boundAddresses(entryPoints: readonly Settings[], { traefik }: SetUp): readonly string[] {
+function boundAddresses(entryPoints: readonly Settings[], { traefik }: TraefikSetup): readonly string[] {
 	return entryPoints
 		.flatMap((settings) => {
 			const [, host = "", port] = /^\[?(.*?)\]?:(\d+)(?:\/tcp)?$/.exec(settings.get("address") ?? "") ?? [];

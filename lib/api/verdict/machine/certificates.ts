@@ -8,12 +8,12 @@ export interface CertificateFact {
 	readonly notBeforeMs: number;
 	readonly notAfterMs: number;
 	/** Whether a server presents it to other agents. */
-	readonly isOfServer?: boolean;
+	readonly isServerCertificate?: boolean;
 }
 
 /** Parses the first certificate in PEM data. Throws if there is no certificate. */
-export function certificateFact(source: string, pem: string | Buffer): CertificateFact {
-	return factOf(source, new X509Certificate(pem));
+export function parseCertificateFact(source: string, pem: string | Buffer): CertificateFact {
+	return toFact(source, new X509Certificate(pem));
 }
 
 const handshakeMsMax = 2_000;
@@ -22,13 +22,13 @@ const handshakeMsMax = 2_000;
  * On the server port, a client without a certificate sends this byte before the TLS handshake. With the usual TLS byte,
  * the server would log a rejected connection.
  */
-const tlsMark = 7;
+const anonymousTlsMarker = 7;
 
 /**
  * Reads the certificate that a TLS port presents. `isServerPort` is true for the RPC port, where a marker byte precedes
  * the handshake. Returns undefined if the port is unreachable or does not use TLS.
  */
-export function servedCertificate(
+export function readServedCertificate(
 	host: string,
 	port: number,
 	{ source, isServerPort }: { readonly source: string; readonly isServerPort: boolean },
@@ -43,12 +43,12 @@ export function servedCertificate(
 		socket.on("error", giveUp);
 
 		socket.once("connect", () => {
-			if (isServerPort) socket.write(Uint8Array.of(tlsMark));
+			if (isServerPort) socket.write(Uint8Array.of(anonymousTlsMarker));
 
 			// Accept untrusted certificates, because only their dates are read.
 			const secure = connectTls({ socket, rejectUnauthorized: false }, () => {
 				const certificate = secure.getPeerX509Certificate();
-				resolve(certificate && { ...factOf(source, certificate), isOfServer: isServerPort });
+				resolve(certificate && { ...toFact(source, certificate), isServerCertificate: isServerPort });
 				// Close gracefully, because the server logs a failure unless it receives the end of the handshake.
 				secure.resume().end();
 			});
@@ -57,6 +57,6 @@ export function servedCertificate(
 	});
 }
 
-function factOf(source: string, { validFrom, validTo }: X509Certificate): CertificateFact {
+function toFact(source: string, { validFrom, validTo }: X509Certificate): CertificateFact {
 	return { source, notBeforeMs: Date.parse(validFrom), notAfterMs: Date.parse(validTo) };
 }

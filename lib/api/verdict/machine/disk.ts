@@ -11,7 +11,7 @@ export interface DiskFact {
 	readonly mode: number;
 }
 
-export async function diskOf(dir: string): Promise<DiskFact | undefined> {
+export async function inspectDisk(dir: string): Promise<DiskFact | undefined> {
 	try {
 		const { bavail, bsize, files, ffree } = await statfs(dir);
 		const { mode } = await stat(dir);

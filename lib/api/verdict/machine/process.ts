@@ -14,20 +14,20 @@ export interface ProcessFact {
  * Inspects the process that has locked a data directory. Returns undefined if the agent runs on another machine or has
  * no data directory.
  */
-export async function processOf(dataDir: string): Promise<ProcessFact | undefined> {
+export async function inspectProcess(dataDir: string): Promise<ProcessFact | undefined> {
 	try {
 		const holder = parseFirstJson(await readFile(join(dataDir, "lock"), "utf8"));
 		if (!isObject(holder) || holder.get("host") !== hostname()) return undefined;
 
 		const pid = Number(holder.get("pid"));
 		const limits = await readFile(`/proc/${pid}/limits`, "utf8");
-		const [, soft] = /^Max open files\s+(\d+|unlimited)/m.exec(limits) ?? [];
-		if (soft === undefined) return undefined;
+		const [, softLimit] = /^Max open files\s+(\d+|unlimited)/m.exec(limits) ?? [];
+		if (softLimit === undefined) return undefined;
 
 		return {
 			pid,
 			openFiles: (await readdir(`/proc/${pid}/fd`)).length,
-			openFilesMax: soft === "unlimited" ? Number.POSITIVE_INFINITY : Number(soft),
+			openFilesMax: softLimit === "unlimited" ? Number.POSITIVE_INFINITY : Number(softLimit),
 		};
 	} catch {
 		// The process belongs to another machine or user, or the system has no /proc.

@@ -1,9 +1,9 @@
 import type { Facts } from "../facts.ts";
-import { type Found, failure, warning } from "../found.ts";
+import { type Finding, failure, warning } from "../found.ts";
 import { isLoopback, isPublic, isWildcard } from "./addresses.ts";
 
 /** Rules about access without a token. */
-export const accessRules: readonly ((facts: Facts) => readonly Found[])[] = [
+export const accessRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	(facts) =>
 		facts.remoteScripts && isOpen(facts)
 			? [
@@ -27,12 +27,12 @@ export const accessRules: readonly ((facts: Facts) => readonly Found[])[] = [
 			: [],
 
 	(facts) => {
-		const reached = publicAddresses(facts);
-		return reached.length > 0 && isOpen(facts)
+		const exposed = publicAddresses(facts);
+		return exposed.length > 0 && isOpen(facts)
 			? [
 					warning(
 						"api-open",
-						`the HTTP API listens on the public address ${reached[0]}, and ACLs do not deny by default: unless a firewall protects it, anyone can change services and keys`,
+						`the HTTP API listens on the public address ${exposed[0]}, and ACLs do not deny by default: unless a firewall protects it, anyone can change services and keys`,
 						'set client_addr = "127.0.0.1", or allow writes only from your networks: http_config { allow_write_http_from = ["10.0.0.0/8"] }',
 					),
 				]

@@ -6,17 +6,17 @@ import { BlockList, isIP, isIPv6 } from "node:net";
  */
 export function isLoopback(address: string): boolean {
 	if (address.startsWith("unix://")) return true;
-	const host = hostOf(address);
+	const host = parseHost(address);
 	return isIPv6(host) ? host === "::1" : host.startsWith("127.") || host === "localhost";
 }
 
 /** Returns whether the address stands for every address of the machine. */
 export function isWildcard(address: string): boolean {
-	return ["0.0.0.0", "::"].includes(hostOf(address));
+	return ["0.0.0.0", "::"].includes(parseHost(address));
 }
 
 /** Private, shared and link-local networks (RFC 1918, 6598, 3927, 4193, 4291). */
-const inner = new BlockList();
+const privateNetworks = new BlockList();
 for (const [network, prefix] of [
 	["10.0.0.0", 8],
 	["172.16.0.0", 12],
@@ -26,21 +26,21 @@ for (const [network, prefix] of [
 	["127.0.0.0", 8],
 	["198.18.0.0", 15],
 ] as const)
-	inner.addSubnet(network, prefix, "ipv4");
+	privateNetworks.addSubnet(network, prefix, "ipv4");
 for (const [network, prefix] of [
 	["fc00::", 7],
 	["fe80::", 10],
 	["::1", 128],
 ] as const)
-	inner.addSubnet(network, prefix, "ipv6");
+	privateNetworks.addSubnet(network, prefix, "ipv6");
 
 /** Returns whether the address may be reachable from the internet. */
 export function isPublic(address: string): boolean {
-	const host = hostOf(address);
+	const host = parseHost(address);
 	const version = isIP(host);
-	return version !== 0 && !isWildcard(host) && !inner.check(host, version === 6 ? "ipv6" : "ipv4");
+	return version !== 0 && !isWildcard(host) && !privateNetworks.check(host, version === 6 ? "ipv6" : "ipv4");
 }
 
-function hostOf(address: string): string {
+function parseHost(address: string): string {
 	return /^[a-z]+:\/\/\[?(.*?)\]?:\d+$/.exec(address)?.[1] ?? address;
 }

@@ -1,17 +1,17 @@
-import { aliveIncarnations, incarnationName, incarnationOf, type TaggedMember } from "../../incarnation.ts";
+import { aliveServersByIncarnation, describeIncarnation, readIncarnation, type TaggedMember } from "../../incarnation.ts";
 import { backupStateOf, isFromFuture, type VerdictOverview } from "../../index.ts";
-import { duration } from "../duration.ts";
+import { describeDuration } from "../duration.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Found, failure, warning } from "../found.ts";
+import { about, type Finding, failure, warning } from "../found.ts";
 
-type Pool = Pick<Facts, "node" | "members" | "leader">;
+type PoolFacts = Pick<Facts, "node" | "members" | "leader">;
 
 /**
  * A backup counts as old after two intervals plus this grace period, which allows for the time it takes to save one.
  */
 const graceMs = 60_000;
 
-function aliveMembers({ members }: Pool) {
+function aliveMembers({ members }: PoolFacts) {
 	return members.filter(({ Status }) => Status === 1);
 }
 
@@ -19,18 +19,18 @@ function aliveMembers({ members }: Pool) {
  * Returns the incarnation that the queried agent uses. If the token cannot see that agent, another member's incarnation
  * is used instead.
  */
-export function ownIncarnation({ members, node }: Omit<Pool, "leader">): number {
-	return incarnationOf((members.find(({ Name }) => Name === node) ?? members[0])?.Tags ?? {});
+export function ownIncarnation({ members, node }: Omit<PoolFacts, "leader">): number {
+	return readIncarnation((members.find(({ Name }) => Name === node) ?? members[0])?.Tags ?? {});
 }
 
 /**
  * Returns the live servers that make backups, newest backup first. Other servers are ignored, because their files may
  * be lost.
  */
-function backupsOf(facts: Pool, nowMs: number) {
+function listBackupServers(facts: PoolFacts, nowMs: number) {
 	const own = ownIncarnation(facts);
 	return aliveMembers(facts)
-		.filter(({ Tags }) => incarnationOf(Tags) === own)
+		.filter(({ Tags }) => readIncarnation(Tags) === own)
 		.flatMap(({ Name: name, Addr: host, Tags: tags }) => {
 			const state = backupStateOf(tags);
 			if (state === undefined) return [];
@@ -41,8 +41,8 @@ function backupsOf(facts: Pool, nowMs: number) {
 		.toSorted((a, b) => b.newestMs - a.newestMs);
 }
 
-export function backupOverview(facts: Pool, nowMs: number): Pick<VerdictOverview, "MakesBackups" | "Backup"> {
-	const [newest] = backupsOf(facts, nowMs);
+export function backupOverview(facts: PoolFacts, nowMs: number): Pick<VerdictOverview, "MakesBackups" | "Backup"> {
+	const [newest] = listBackupServers(facts, nowMs);
 	if (newest === undefined || newest.newestMs === 0) return { MakesBackups: newest !== undefined, Backup: null };
 
 	const ageSeconds = Math.max(0, Math.round((nowMs - newest.newestMs) / 1000));
@@ -52,8 +52,8 @@ export function backupOverview(facts: Pool, nowMs: number): Pick<VerdictOverview
 	};
 }
 
-function backups(facts: Pool, nowMs: number): readonly Found[] {
-	const servers = backupsOf(facts, nowMs);
+function backupProblems(facts: PoolFacts, nowMs: number): readonly Finding[] {
+	const servers = listBackupServers(facts, nowMs);
 	const [newest] = servers;
 	if (newest === undefined) return [];
 
@@ -79,7 +79,7 @@ function backups(facts: Pool, nowMs: number): readonly Found[] {
 			: ageMs > 2 * (leader ?? newest).intervalMs + graceMs;
 	if (!isOld) return found;
 
-	const text = newest.newestMs === 0 ? "no server has a backup" : `the newest backup is ${duration(ageMs)} old`;
+	const text = newest.newestMs === 0 ? "no server has a backup" : `the newest backup is ${describeDuration(ageMs)} old`;
 	const advice =
 		leader === undefined
 			? "only the leader saves backups; set backup { enabled = true } on every server"
@@ -87,29 +87,29 @@ function backups(facts: Pool, nowMs: number): readonly Found[] {
 	return [...found, warning("backup-old", text, advice)];
 }
 
-function twoIncarnations(facts: Pool): readonly Found[] {
+function twoIncarnations(facts: PoolFacts): readonly Finding[] {
 	const members = aliveMembers(facts).map(
 		({ Name: name, Tags: tags }): TaggedMember => ({ name, status: "alive", tags }),
 	);
-	const alive = aliveIncarnations(members);
+	const alive = aliveServersByIncarnation(members);
 	const own = ownIncarnation(facts);
 	if ([...alive.keys()].every((each) => each === own)) return [];
 
-	const clientsOf = (incarnation: number) =>
-		members.filter(({ tags }) => tags["role"] !== "consul" && incarnationOf(tags) === incarnation).length;
+	const countClients = (incarnation: number) =>
+		members.filter(({ tags }) => tags["role"] !== "consul" && readIncarnation(tags) === incarnation).length;
 	const groups = [...alive]
 		.toSorted(([a], [b]) => a - b)
 		.map(
-			([each, names]) => `${incarnationName(each)} (servers: ${names.join(", ")}; client agents: ${clientsOf(each)})`,
+			([each, names]) => `${describeIncarnation(each)} (servers: ${names.join(", ")}; client agents: ${countClients(each)})`,
 		);
 
 	return [
 		failure(
 			"two-incarnations",
-			`this cluster has servers with different data, because a backup was restored. Running: ${groups.join(" and ")}. This agent uses only ${incarnationName(own)}`,
+			`this cluster has servers with different data, because a backup was restored. Running: ${groups.join(" and ")}. This agent uses only ${describeIncarnation(own)}`,
 			"save a snapshot of each incarnation, and stop the servers of the one that you do not want.\nClient agents move to a restored cluster when their own servers are gone, unless both ran side by side for two minutes; they never move back. Those that do not move have to join again (docs/operate/lost-machine.md#two-incarnations)",
 		),
 	];
 }
 
-export const backupRules = [twoIncarnations, backups] as const;
+export const backupRules = [twoIncarnations, backupProblems] as const;

@@ -1,8 +1,8 @@
 import { conditionTags, freeBytesMin, stateWarningPercent } from "../../index.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Found, failure, warning } from "../found.ts";
+import { about, type Finding, failure, warning } from "../found.ts";
 
-const alive = 1;
+const aliveStatus = 1;
 
 export const diskAdvice =
 	"remove other files (old logs, images) or enlarge the disk. Do not remove files of the data directory";
@@ -10,15 +10,15 @@ const memoryAdvice =
 	"delete keys or services, or restart the servers one at a time with more memory (docs/operate/capacity.md)";
 
 /** Rules about the failures and memory usage that servers announce through gossip, where every agent can see them. */
-export const conditionRules: readonly ((facts: Facts) => readonly Found[])[] = [
+export const conditionRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	(facts) =>
-		livingServers(facts).flatMap(({ Name, Tags }) => {
-			const found = faultOf(Name, Tags[conditionTags.fault], facts);
+		aliveServers(facts).flatMap(({ Name, Tags }) => {
+			const found = describeServerFailure(Name, Tags[conditionTags.fault], facts);
 			return found === undefined ? [] : { ...found, ...about("node", Name) };
 		}),
 
 	(facts) => {
-		const servers = livingServers(facts);
+		const servers = aliveServers(facts);
 		const percent = Math.max(0, ...servers.map(({ Tags }) => Number(Tags[conditionTags.state]) || 0));
 		if (percent < stateWarningPercent) return [];
 
@@ -37,22 +37,22 @@ export const conditionRules: readonly ((facts: Facts) => readonly Found[])[] = [
 	},
 ];
 
-function livingServers({ members }: Pick<Facts, "members">): Facts["members"] {
-	return members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === alive);
+function aliveServers({ members }: Pick<Facts, "members">): Facts["members"] {
+	return members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus);
 }
 
 /** Returns whether a server announces that its disk is full or nearly full. */
 export function announcesFullDisk(facts: Pick<Facts, "members">, name: string): boolean {
-	return livingServers(facts).some(
+	return aliveServers(facts).some(
 		({ Name, Tags }) => Name === name && Tags[conditionTags.fault]?.startsWith("disk-") === true,
 	);
 }
 
-function faultOf(
+function describeServerFailure(
 	name: string,
 	fault: string | undefined,
 	{ node, etcd, isLogStopped, leader }: Facts,
-): Found | undefined {
+): Finding | undefined {
 	if (fault === undefined) return undefined;
 
 	if (fault === "disk-full")
@@ -68,14 +68,14 @@ function faultOf(
 	const isReportedElsewhere = fault === "log-failed" ? isLogStopped && leader === "" : etcd !== undefined;
 	if (name === node && isReportedElsewhere) return undefined;
 
-	const details = `run disco doctor on ${name} and check its log`;
+	const advice = `run disco doctor on ${name} and check its log`;
 	if (fault === "etcd-full")
-		return failure("etcd-no-space", `server ${name} cannot write: etcd is out of space`, details);
+		return failure("etcd-no-space", `server ${name} cannot write: etcd is out of space`, advice);
 	if (fault === "etcd-unreachable")
 		return failure(
 			"etcd-unreachable",
 			`server ${name} cannot write: etcd is not responding or is rejecting its requests`,
-			details,
+			advice,
 		);
 	return failure(
 		"server-stopped",

@@ -1,11 +1,11 @@
 import { deploymentKey } from "../../../catalog/deployments.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Found, warning } from "../found.ts";
+import { about, type Finding, warning } from "../found.ts";
 import { shellWord } from "../shell-word.ts";
 
 const namesMax = 5;
 
-export function unfinishedDeployments({ deployments }: Facts): readonly Found[] {
+export function unfinishedDeployments({ deployments }: Facts): readonly Finding[] {
 	return [...(deployments ?? [])].flatMap(([project, { Author, Since, Pending }]) => {
 		const pending = Object.keys(Pending);
 		if (pending.length === 0) return [];

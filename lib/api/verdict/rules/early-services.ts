@@ -11,8 +11,8 @@ export function findEarlyServices({ unhealthy, routes }: Facts): ReadonlySet<str
 	const starting = checks.filter(([, own]) => own.every(isStartingCheck)).map(([name]) => name);
 	if (starting.length === 0) return new Set();
 
-	const routesOf = groupBy(routes, ({ Service }) => Service.toLowerCase());
+	const routesByService = groupBy(routes, ({ Service }) => Service.toLowerCase());
 	const isServed = (name: string) =>
-		routesOf.get(name.toLowerCase())?.every(({ State, Ready }) => State === "ok" && Ready > 0);
+		routesByService.get(name.toLowerCase())?.every(({ State, Ready }) => State === "ok" && Ready > 0);
 	return new Set(starting.filter(isServed));
 }

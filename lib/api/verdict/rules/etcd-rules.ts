@@ -1,15 +1,15 @@
 import type { EtcdFact, Facts } from "../facts.ts";
-import { type Found, failure, warning } from "../found.ts";
+import { type Finding, failure, warning } from "../found.ts";
 
 /** Three quarters of etcd's default quota. */
 const databaseBytesMax = 1.5 * 1024 ** 3;
 
 /** Rules for servers that keep their log in etcd (`-engine`). */
-export const etcdRules: readonly ((facts: Facts) => readonly Found[])[] = [
+export const etcdRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	({ etcd, leader }) => {
 		if (etcd === undefined || (etcd.isReachable && !etcd.hasNoSpace)) return [];
-		if (!etcd.isReachable) return leader === "" ? [] : [etcdFault(etcd, "writes will fail soon")];
-		return leader === "" ? [] : [etcdFault(etcd, "nothing can be written")];
+		if (!etcd.isReachable) return leader === "" ? [] : [etcdFailure(etcd, "writes will fail soon")];
+		return leader === "" ? [] : [etcdFailure(etcd, "nothing can be written")];
 	},
 
 	({ etcd }) =>
@@ -25,8 +25,8 @@ export const etcdRules: readonly ((facts: Facts) => readonly Found[])[] = [
 ];
 
 /** Returns the problem to report when a cluster on etcd has no leader. */
-export function noLeaderOnEtcd({ etcd }: Pick<Facts, "etcd">): Found {
-	if (etcd !== undefined && (!etcd.isReachable || etcd.hasNoSpace)) return etcdFault(etcd, "no leader can be elected");
+export function noLeaderOnEtcd({ etcd }: Pick<Facts, "etcd">): Finding {
+	if (etcd !== undefined && (!etcd.isReachable || etcd.hasNoSpace)) return etcdFailure(etcd, "no leader can be elected");
 
 	return failure(
 		"no-leader",
@@ -35,7 +35,7 @@ export function noLeaderOnEtcd({ etcd }: Pick<Facts, "etcd">): Found {
 	);
 }
 
-function etcdFault(etcd: EtcdFact, consequence: string): Found {
+function etcdFailure(etcd: EtcdFact, consequence: string): Finding {
 	if (etcd.isRefused)
 		return failure(
 			"etcd-refused",

@@ -1,17 +1,17 @@
 import type { ProblemCode, Verdict, VerdictOverview } from "../../problems.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Found, failure, problemsPerCodeMax, warning } from "../found.ts";
-import { hasCounts, isOfUser, rowsOf, type ServiceCounts, type ServiceRow, stateOf } from "../service-rows.ts";
+import { about, type Finding, failure, problemsPerCodeMax, warning } from "../found.ts";
+import { hasCounts, isUserService, buildServiceRows, type ServiceCounts, type ServiceRow, classifyService } from "../service-rows.ts";
 import { servicesCommand } from "../services-command.ts";
 
-const codes = {
+const codeByState = {
 	DOWN: "service-down",
 	degraded: "service-degraded",
 	maint: "service-maintenance",
 } as const satisfies Record<string, ProblemCode>;
 
-interface Health {
-	readonly found: readonly Found[];
+interface HealthFindings {
+	readonly found: readonly Finding[];
 	/**
 	 * Counts the problems that exceed the limit. They are never built, which keeps the rule fast even with 100,000
 	 * failing services.
@@ -21,43 +21,43 @@ interface Health {
 }
 
 /** Returns one problem for each service that is not healthy, including those that were lost with a server. */
-export function healthProblems({ summaries, lostServers }: Pick<Facts, "summaries" | "lostServers">): Health {
+export function healthProblems({ summaries, lostServers }: Pick<Facts, "summaries" | "lostServers">): HealthFindings {
 	if (summaries === undefined || !hasCounts(summaries)) return { found: [], leftOut: {}, share: null };
 
 	const lost = "error" in lostServers ? [] : lostServers;
-	const reduced = new Set(lost.flatMap(({ Services }) => Services));
+	const servicesOnLostServers = new Set(lost.flatMap(({ Services }) => Services));
 
 	const counts = { DOWN: 0, degraded: 0, maint: 0, healthy: 0 };
 	const leftOut: Partial<Record<ProblemCode, number>> = {};
 	const listed: ServiceCounts[] = [];
 	let unlistedCount = 0;
-	for (const summary of summaries.filter(isOfUser)) {
-		const state = stateOf(summary);
-		if (reduced.has(summary.Name) || (++counts[state] <= problemsPerCodeMax && state !== "healthy")) {
+	for (const summary of summaries.filter(isUserService)) {
+		const state = classifyService(summary);
+		if (servicesOnLostServers.has(summary.Name) || (++counts[state] <= problemsPerCodeMax && state !== "healthy")) {
 			listed.push(summary);
 		} else {
 			unlistedCount++;
-			if (state !== "healthy") leftOut[codes[state]] = counts[state] - problemsPerCodeMax;
+			if (state !== "healthy") leftOut[codeByState[state]] = counts[state] - problemsPerCodeMax;
 		}
 	}
 
-	const rows = rowsOf(listed, lost);
+	const rows = buildServiceRows(listed, lost);
 	return {
-		found: rows.flatMap(problemOf),
+		found: rows.flatMap(serviceProblem),
 		leftOut,
 		share: { Ready: counts.healthy, Total: rows.length + unlistedCount },
 	};
 }
 
-function problemOf(row: ServiceRow): readonly Found[] {
+function serviceProblem(row: ServiceRow): readonly Finding[] {
 	const { name, state, servingCount, instanceCount, changedMs, cause, isOnlyReduced } = row;
 	if (state === "healthy") return [];
 
-	const words = { DOWN: "is down", degraded: "is degraded", maint: "has instances in maintenance" }[state];
+	const phrase = { DOWN: "is down", degraded: "is degraded", maint: "has instances in maintenance" }[state];
 	return [
 		(state === "DOWN" ? failure : warning)(
-			codes[state],
-			`service ${name} ${words}${cause === "" ? "" : `: ${cause}`}`,
+			codeByState[state],
+			`service ${name} ${phrase}${cause === "" ? "" : `: ${cause}`}`,
 			servicesCommand(name),
 			{
 				...about("service", name),

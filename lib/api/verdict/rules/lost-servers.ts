@@ -1,6 +1,6 @@
 import type { LostServer } from "../../index.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Found, failure, joinHint, warning } from "../found.ts";
+import { about, type Finding, failure, joinHint, warning } from "../found.ts";
 import { shellWord } from "../shell-word.ts";
 
 const namesMax = 10;
@@ -10,7 +10,7 @@ const unknownAdvice = "try again; if ACLs are enabled, use a token with operator
  * Reports a failed request for the servers or their health, because the other rules then see no servers at all. Without
  * a leader, `no-leader` reports the cause instead.
  */
-export function unknownServers({ serversError, servers, lostServers: lost, leader }: Facts): readonly Found[] {
+export function unknownServers({ serversError, servers, lostServers: lost, leader }: Facts): readonly Finding[] {
 	if (leader === "") return [];
 
 	if (serversError === undefined) {
@@ -30,7 +30,7 @@ export function unknownServers({ serversError, servers, lostServers: lost, leade
  * Reports the failed servers that autopilot removed. In all other facts, these servers and their services appear never
  * to have existed.
  */
-export function lostServers({ lostServers: all, isOnEtcd, serversError, leader }: Facts): readonly Found[] {
+export function lostServers({ lostServers: all, isOnEtcd, serversError, leader }: Facts): readonly Finding[] {
 	if ("error" in all) {
 		// `unknownServers` already gives the same advice. Without a leader, `no-leader` reports the cause.
 		if (serversError !== undefined || leader === "") return [];
@@ -41,19 +41,19 @@ export function lostServers({ lostServers: all, isOnEtcd, serversError, leader }
 	return all.map((lost) =>
 		(lost.Instances === 0 ? warning : failure)(
 			"server-lost",
-			`server ${lost.Name} failed, and was removed at ${lost.Removed.slice(0, 19).replace("T", " ")} UTC${instancesText(lost)}`,
+			`server ${lost.Name} failed, and was removed at ${lost.Removed.slice(0, 19).replace("T", " ")} UTC${describeLostInstances(lost)}`,
 			`start it again${isOnEtcd ? "" : " with its data directory"}. If it is permanently gone: add a new server (${joinHint}), ` +
 				`${lost.Instances === 0 ? "" : "start its services elsewhere, "}then run disco force-leave ${shellWord(lost.Name)}`,
 			{
 				...about("node", lost.Name),
 				Since: lost.Removed,
-				Reason: `Stopped responding and was removed${instancesText(lost)}`,
+				Reason: `Stopped responding and was removed${describeLostInstances(lost)}`,
 			},
 		),
 	);
 }
 
-function instancesText({ Instances: count, Services: services }: LostServer): string {
+function describeLostInstances({ Instances: count, Services: services }: LostServer): string {
 	if (count === 0) return "";
 	const names = `${services.slice(0, namesMax).join(", ")}${services.length > namesMax ? " and others" : ""}`;
 	return ` with ${count} service ${count === 1 ? "instance" : "instances"}${names === "" ? "" : ` (${names})`}`;

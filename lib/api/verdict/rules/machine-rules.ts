@@ -1,6 +1,6 @@
 import { freeBytesMin } from "../../index.ts";
 import type { Facts } from "../facts.ts";
-import { type Found, failure, warning } from "../found.ts";
+import { type Finding, failure, warning } from "../found.ts";
 import type { CertificateFact } from "../machine/certificates.ts";
 import { shellWord } from "../shell-word.ts";
 import { announcesFullDisk, diskAdvice } from "./condition-rules.ts";
@@ -13,10 +13,10 @@ const freeFilesMin = 1_000;
 const openFilesMin = 4_096;
 const openFilesShareMax = 0.8;
 export const certificateLeftMsMin = 14 * 24 * 3_600_000;
-const renewal = "create a new certificate (disco tls cert create), replace the old one with it, and run disco reload";
+const renewalAdvice = "create a new certificate (disco tls cert create), replace the old one with it, and run disco reload";
 
 /** Rules about the agent's machine, its DNS and certificates. */
-export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly Found[])[] = [
+export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
 	({ notifyFailures = [] }) => notifyFailures.map((text) => warning("notify-failed", text, "disco notify test")),
 
 	({ dns, node, domain, leader, deniesByDefault, revision }) => {
@@ -82,13 +82,13 @@ export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly F
 			: [];
 	},
 
-	({ certificates }, nowMs) => certificates.flatMap((certificate) => certificateProblems(certificate, renewal, nowMs)),
+	({ certificates }, nowMs) => certificates.flatMap((certificate) => certificateProblems(certificate, renewalAdvice, nowMs)),
 ];
 
-function diskProblems({ disk, members, node }: Facts): readonly Found[] {
+function diskProblems({ disk, members, node }: Facts): readonly Finding[] {
 	if (disk === undefined) return [];
 	const { dir, isWritable, mode } = disk;
-	const problems: Found[] = [];
+	const problems: Finding[] = [];
 
 	const room = describeLowSpace(disk);
 	if (room !== undefined && !announcesFullDisk({ members }, node))
@@ -118,24 +118,24 @@ function describeLowSpace({ freeBytes, freeFiles }: NonNullable<Facts["disk"]>):
 /** Reports a certificate that has expired, is not valid yet, or expires soon. */
 export function certificateProblems(
 	{ source, notBeforeMs, notAfterMs }: CertificateFact,
-	renew: string,
+	renewAdvice: string,
 	nowMs: number,
-): readonly Found[] {
+): readonly Finding[] {
 	if (notAfterMs <= nowMs) {
 		const since = { Since: new Date(notAfterMs).toISOString() };
-		return [failure("certificate-expired", `${source} expired on ${date(notAfterMs)}`, renew, since)];
+		return [failure("certificate-expired", `${source} expired on ${formatDate(notAfterMs)}`, renewAdvice, since)];
 	}
 
 	if (notBeforeMs > nowMs)
 		return [
-			failure("certificate-early", `${source} is not valid before ${date(notBeforeMs)}`, "check this machine's clock"),
+			failure("certificate-early", `${source} is not valid before ${formatDate(notBeforeMs)}`, "check this machine's clock"),
 		];
 
 	return notAfterMs - nowMs < certificateLeftMsMin
-		? [warning("certificate-expires", `${source} is valid only until ${date(notAfterMs)}`, renew)]
+		? [warning("certificate-expires", `${source} is valid only until ${formatDate(notAfterMs)}`, renewAdvice)]
 		: [];
 }
 
-function date(ms: number): string {
+function formatDate(ms: number): string {
 	return new Date(ms).toISOString().slice(0, 10);
 }

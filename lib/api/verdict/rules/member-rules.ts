@@ -1,18 +1,18 @@
 import { formatDuration } from "../../../duration.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Found, failure, joinHint, warning } from "../found.ts";
+import { about, type Finding, failure, joinHint, warning } from "../found.ts";
 import { shellWord } from "../shell-word.ts";
 import { isLoopback } from "./addresses.ts";
-import { joinCause, quorumOf } from "./server-rules.ts";
-import { buildOf, upgradeAdvice } from "./versions.ts";
+import { actionableJoinFailure, requiredServerCount } from "./server-rules.ts";
+import { readBuildVersion, upgradeAdvice } from "./versions.ts";
 
-const alive = 1;
-const failed = 4;
+const aliveStatus = 1;
+const failedStatus = 4;
 /** A larger clock skew interferes with TTLs and certificates, and makes logs hard to compare. */
 const clockDifferenceMsMax = 2_000;
 
 /** Rules about the pool of agents. */
-export const memberRules: readonly ((facts: Facts) => readonly Found[])[] = [
+export const memberRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	failedMembers,
 
 	// An agent that joined or restarted later is unaware of members that failed earlier, so find them by their checks.
@@ -24,7 +24,7 @@ export const memberRules: readonly ((facts: Facts) => readonly Found[])[] = [
 	},
 
 	(facts) => {
-		const cause = joinCause(facts);
+		const cause = actionableJoinFailure(facts);
 		if (cause === undefined) return [];
 		const text = `this agent cannot join the agents in its configuration: ${lastReason(cause.text)}`;
 		return [failure(cause.code, text, cause.advice, about("node", facts.node))];
@@ -44,12 +44,12 @@ export const memberRules: readonly ((facts: Facts) => readonly Found[])[] = [
 
 	({ members }) => {
 		const builds = [
-			...new Set(members.filter(({ Status }) => Status === alive).map(({ Tags }) => buildOf(Tags))),
+			...new Set(members.filter(({ Status }) => Status === aliveStatus).map(({ Tags }) => readBuildVersion(Tags))),
 		].filter((build) => build !== "");
 
 		// Consul agents may remain in the pool, so their versions are compared only with each other.
-		const ofDisco = builds.filter((build) => build.startsWith("disco "));
-		return ofDisco.length > 1 || builds.length - ofDisco.length > 1
+		const discoBuilds = builds.filter((build) => build.startsWith("disco "));
+		return discoBuilds.length > 1 || builds.length - discoBuilds.length > 1
 			? [
 					warning(
 						"version-differs",
@@ -60,13 +60,13 @@ export const memberRules: readonly ((facts: Facts) => readonly Found[])[] = [
 			: [];
 	},
 
-	sharedNames,
+	duplicateNames,
 
 	({ members }) => {
 		const byId = new Map<string, string[]>();
 		for (const { Name, Addr, Port, Status, Tags } of members) {
 			const id = Tags["id"] ?? "";
-			if (Status === alive && id !== "") byId.set(id, [...(byId.get(id) ?? []), `${Name} at ${Addr}:${Port}`]);
+			if (Status === aliveStatus && id !== "") byId.set(id, [...(byId.get(id) ?? []), `${Name} at ${Addr}:${Port}`]);
 		}
 
 		return [...byId.values()]
@@ -81,7 +81,7 @@ export const memberRules: readonly ((facts: Facts) => readonly Found[])[] = [
 	},
 
 	({ advertiseAddress, isDev, members }) =>
-		!isDev && isLoopback(advertiseAddress) && members.some(({ Addr, Status }) => Status === alive && !isLoopback(Addr))
+		!isDev && isLoopback(advertiseAddress) && members.some(({ Addr, Status }) => Status === aliveStatus && !isLoopback(Addr))
 			? [
 					failure(
 						"advertise-loopback",
@@ -124,7 +124,7 @@ function lastReason(text: string): string {
 	);
 }
 
-function failedAgent(name: string): Found {
+function failedAgent(name: string): Finding {
 	const advice = `start it again. If it is permanently gone: disco force-leave ${shellWord(name)}`;
 	return failure("member-failed", `agent ${name} does not respond to the other agents`, advice, about("node", name));
 }
@@ -133,23 +133,23 @@ function failedAgent(name: string): Found {
  * Reports a failed server that gossip has forgotten. It keeps its vote in Raft, but `force-leave` can no longer find
  * it.
  */
-function forgottenServer(name: string): Found {
+function forgottenServer(name: string): Finding {
 	const advice = `start it again with its data directory. If it is permanently gone: disco cluster remove ${shellWord(name)}, or in an open cluster disco operator raft remove-peer`;
 	return failure("server-failed", `server ${name} does not respond to the other agents`, advice, about("node", name));
 }
 
-function failedMembers(facts: Facts): readonly Found[] {
+function failedMembers(facts: Facts): readonly Finding[] {
 	const { members, leader, servers, isOnEtcd } = facts;
 	const voters = servers.filter(({ isVoter }) => isVoter);
-	const hasMajority = leader !== "" || voters.filter(({ isAlive }) => isAlive).length >= quorumOf(voters.length, facts);
+	const hasQuorum = leader !== "" || voters.filter(({ isAlive }) => isAlive).length >= requiredServerCount(voters.length, facts);
 
 	return members
-		.filter(({ Status }) => Status === failed)
+		.filter(({ Status }) => Status === failedStatus)
 		.flatMap(({ Name, Tags }) => {
 			if (Tags["role"] !== "consul") return [failedAgent(Name)];
 
 			// Without a quorum, `no-leader` lists the lost servers and the next step. Removing them would make things worse.
-			if (!hasMajority) return [];
+			if (!hasQuorum) return [];
 
 			const restart =
 				upgradeAdvice(Tags["id"] ?? "", members) ?? `start it again${isOnEtcd ? "" : " with its data directory"}`;
@@ -166,10 +166,10 @@ function failedMembers(facts: Facts): readonly Found[] {
 }
 
 /** Finds agents with the same name. Names are compared case-insensitively, as in the catalog and DNS. */
-function sharedNames({ members, nameConflicts }: Facts): readonly Found[] {
+function duplicateNames({ members, nameConflicts }: Facts): readonly Finding[] {
 	const byName = new Map<string, string[]>();
 	for (const { Name, Addr, Port, Status } of members) {
-		if (Status !== alive) continue;
+		if (Status !== aliveStatus) continue;
 		const key = Name.toLowerCase();
 		byName.set(key, [...(byName.get(key) ?? []), `${Name} at ${Addr}:${Port}`]);
 	}
@@ -180,10 +180,10 @@ function sharedNames({ members, nameConflicts }: Facts): readonly Found[] {
 		return `${name} at ${addresses.join(" and ")}`;
 	});
 
-	return [...shared, ...claimed].map((who) =>
+	return [...shared, ...claimed].map((agents) =>
 		failure(
 			"name-double",
-			`two agents have the same name: ${who}; only one of them is in the catalog`,
+			`two agents have the same name: ${agents}; only one of them is in the catalog`,
 			"give each agent a unique name (-node)",
 		),
 	);

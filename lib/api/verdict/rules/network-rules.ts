@@ -1,16 +1,16 @@
 import { unconnectedKeys } from "../../../catalog/unconnected-network.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Found, failure } from "../found.ts";
+import { about, type Finding, failure } from "../found.ts";
 import { shellWord } from "../shell-word.ts";
 
 /** Rules about Docker's networks. */
-export const networkRules: readonly ((facts: Pick<Facts, "services">) => readonly Found[])[] = [unconnectedNetworks];
+export const networkRules: readonly ((facts: Pick<Facts, "services">) => readonly Finding[])[] = [unconnectedNetworks];
 
 /**
  * Returns one problem for each network that the registrator has marked as unconnected, because one command fixes all of
  * its services.
  */
-function unconnectedNetworks({ services }: Pick<Facts, "services">): readonly Found[] {
+function unconnectedNetworks({ services }: Pick<Facts, "services">): readonly Finding[] {
 	const byCommand = new Map<string, { readonly network: string; readonly names: Set<string> }>();
 	for (const { Service, Meta } of services) {
 		const network = Meta?.[unconnectedKeys.network];

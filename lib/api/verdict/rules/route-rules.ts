@@ -1,7 +1,7 @@
 import { isCrashCode } from "../../consumers.ts";
 import type { MergedRoute } from "../../routes.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Found, failure, warning } from "../found.ts";
+import { about, type Finding, failure, warning } from "../found.ts";
 import { shellWord } from "../shell-word.ts";
 import { certificateProblems } from "./machine-rules.ts";
 import { isToolStarting } from "./tool-rules.ts";
@@ -9,13 +9,13 @@ import { isToolStarting } from "./tool-rules.ts";
 const namesMax = 5;
 
 /** Rules about the routes that the balancers report, and about those that they should report. */
-export const routeRules: readonly ((facts: Facts, nowMs: number) => readonly Found[])[] = [
+export const routeRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
 	unreportedRoutes,
 	routeProblems,
-	({ routes }, nowMs) => routes.flatMap((route) => routeCertificate(route, nowMs)),
+	({ routes }, nowMs) => routes.flatMap((route) => routeCertificateProblems(route, nowMs)),
 ];
 
-function routeProblems({ routes, balancers }: Facts, nowMs: number): readonly Found[] {
+function routeProblems({ routes, balancers }: Facts, nowMs: number): readonly Finding[] {
 	const served = new Set(
 		routes.flatMap(({ Address, State }) => (State === "ok" || State === "degraded" ? Address : [])),
 	);
@@ -32,19 +32,19 @@ function routeProblems({ routes, balancers }: Facts, nowMs: number): readonly Fo
 function routeProblem(
 	{ Address, Service, Project = "-", State, Ready, Total, Problems, Cause, Since }: MergedRoute,
 	isServed: boolean,
-): Found {
+): Finding {
 	const [reason = "it is not working"] = Problems;
 	const project = Project === "-" ? "" : ` in project ${Project}`;
 	const route = `${Address === "" ? "a route" : `route ${Address}`} of service ${Service}${project}`;
 	const advice = `disco routes${Address === "" ? "" : ` ${shellWord(Address)}`}`;
 
 	// `disco status` shows only the address and `Reason`, and several projects can have one address.
-	const whose = project && ` (service ${Service}${project})`;
+	const ownerNote = project && ` (service ${Service}${project})`;
 	const isVacant = Cause === "no-instance" && Total === 0;
 	const hint = isVacant ? `; if this is intentional, run disco routes remove ${shellWord(Address)}` : "";
 	const more = {
 		...about("route", Address),
-		Reason: reason + whose + hint,
+		Reason: reason + ownerNote + hint,
 		Instances: { Ready, Total },
 		...(Since && { Since }),
 	};
@@ -64,7 +64,7 @@ function routeProblem(
  * Reports expired certificates, and certificate files that expire soon. The balancer renews other certificates itself,
  * and reports any failure to do so.
  */
-function routeCertificate({ Address, State, Certificate }: MergedRoute, nowMs: number): readonly Found[] {
+function routeCertificateProblems({ Address, State, Certificate }: MergedRoute, nowMs: number): readonly Finding[] {
 	if (Certificate === undefined || State === "down" || State === "refused") return [];
 
 	// Balancers up to 0.5.0 report a route with an expired certificate as merely degraded.
@@ -82,7 +82,7 @@ function routeCertificate({ Address, State, Certificate }: MergedRoute, nowMs: n
 }
 
 /** Finds services whose labels declare routes that no balancer reports. */
-function unreportedRoutes(facts: Facts, nowMs: number): readonly Found[] {
+function unreportedRoutes(facts: Facts, nowMs: number): readonly Finding[] {
 	const { summaries = [], balancers, routes, knowsAllTools, startedAgoMs } = facts;
 	if (!knowsAllTools || balancers.some(({ Ready, RoutesLeftOut = 0 }) => !Ready || RoutesLeftOut > 0)) return [];
 

@@ -1,6 +1,6 @@
-import { incarnationOf } from "../../incarnation.ts";
+import { readIncarnation } from "../../incarnation.ts";
 import type { Facts, ServerFact } from "../facts.ts";
-import { about, type Found, failure, joinHint, warning } from "../found.ts";
+import { about, type Finding, failure, joinHint, warning } from "../found.ts";
 import { shellWord } from "../shell-word.ts";
 import { ownIncarnation } from "./backup-rules.ts";
 import { noLeaderOnEtcd } from "./etcd-rules.ts";
@@ -13,7 +13,7 @@ const leaderChangesMax = 4;
 const electionMsMax = 15_000;
 
 /** Returns how many servers must be alive to elect a leader: a majority, or just one if their log is in etcd. */
-export function quorumOf(voterCount: number, { isOnEtcd }: Pick<Facts, "isOnEtcd">): number {
+export function requiredServerCount(voterCount: number, { isOnEtcd }: Pick<Facts, "isOnEtcd">): number {
 	return isOnEtcd ? 1 : Math.floor(voterCount / 2) + 1;
 }
 
@@ -21,16 +21,16 @@ export function quorumOf(voterCount: number, { isOnEtcd }: Pick<Facts, "isOnEtcd
  * Returns why this agent could not join other agents, if an operator has to act. Peers that are not running yet are
  * normal for a server, and harmless for an agent that has found a leader.
  */
-export function joinCause({ joinFailure, leader, isServer }: Facts): Facts["joinFailure"] {
-	const mayPass = joinFailure?.code === "join-unreachable" || joinFailure?.code === "join-failed";
-	return mayPass && (isServer || leader !== "") ? undefined : joinFailure;
+export function actionableJoinFailure({ joinFailure, leader, isServer }: Facts): Facts["joinFailure"] {
+	const mayBeTemporary = joinFailure?.code === "join-unreachable" || joinFailure?.code === "join-failed";
+	return mayBeTemporary && (isServer || leader !== "") ? undefined : joinFailure;
 }
 
 /**
  * Rules about the servers and their replicated log. Data is at risk here, so the advice always begins with the step
  * that loses nothing.
  */
-export const serverRules: readonly ((facts: Facts, nowMs: number) => readonly Found[])[] = [
+export const serverRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
 	noLeader,
 	unknownServers,
 	lostServers,
@@ -51,10 +51,10 @@ export const serverRules: readonly ((facts: Facts, nowMs: number) => readonly Fo
 			: [],
 ];
 
-function noLeader(facts: Facts, nowMs: number): readonly Found[] {
+function noLeader(facts: Facts, nowMs: number): readonly Finding[] {
 	// A failed join is reported separately, with its cause. On a copied data directory, the steps below would start a
 	// second cluster.
-	if (facts.leader !== "" || joinCause(facts) !== undefined) return [];
+	if (facts.leader !== "" || actionableJoinFailure(facts) !== undefined) return [];
 
 	// The other servers only seem to be lost, and a recovery would split the cluster.
 	if (facts.isAddressGone)
@@ -77,10 +77,10 @@ function noLeader(facts: Facts, nowMs: number): readonly Found[] {
 
 	const voters = facts.servers.filter(({ isVoter }) => isVoter);
 	const lost = voters.filter(({ isAlive }) => !isAlive);
-	const needed = quorumOf(voters.length, facts);
+	const needed = requiredServerCount(voters.length, facts);
 	const text = "there is no leader, so nothing can be written";
 
-	if (facts.certificates.some(({ isOfServer, notAfterMs }) => isOfServer === true && notAfterMs <= nowMs)) {
+	if (facts.certificates.some(({ isServerCertificate, notAfterMs }) => isServerCertificate === true && notAfterMs <= nowMs)) {
 		return [
 			failure(
 				"no-leader",
@@ -93,7 +93,7 @@ function noLeader(facts: Facts, nowMs: number): readonly Found[] {
 	if (facts.node === "")
 		return [failure("no-leader", text, "run disco status on a server, with a token that can read that agent")];
 	if (voters.length === 0)
-		return [failure("no-leader", `${text}: ${withoutServers(facts)}`, adviceWithoutServers(facts))];
+		return [failure("no-leader", `${text}: ${explainMissingServers(facts)}`, missingServersAdvice(facts))];
 
 	if (voters.length - lost.length >= needed) {
 		if (facts.startedAgoMs < electionMsMax)
@@ -108,7 +108,7 @@ function noLeader(facts: Facts, nowMs: number): readonly Found[] {
 			failure(
 				"no-leader",
 				`${text}, although ${voters.length - lost.length} of ${voters.length} servers are alive`,
-				`an election takes a few seconds, so try again. If the problem persists, check that the servers can reach each other on ${ports(voters)} (TCP), and check their logs`,
+				`an election takes a few seconds, so try again. If the problem persists, check that the servers can reach each other on ${formatPorts(voters)} (TCP), and check their logs`,
 			),
 		];
 	}
@@ -116,7 +116,7 @@ function noLeader(facts: Facts, nowMs: number): readonly Found[] {
 	return [
 		failure(
 			"no-leader",
-			`${text}: ${lost.length} of ${voters.length} servers ${isOrAre(lost)} lost (${names(lost)}), and ${needed} must be alive`,
+			`${text}: ${lost.length} of ${voters.length} servers ${isOrAre(lost)} lost (${formatNames(lost)}), and ${needed} must be alive`,
 			recoveryAdvice(facts, voters),
 		),
 	];
@@ -130,7 +130,7 @@ export function recoveryAdvice(
 	const survivors = facts.servers.filter(({ isAlive }) => isAlive);
 	const lost = voters.filter(({ isAlive }) => !isAlive);
 	const replaced = lost.filter(({ isReplaced }) => isReplaced);
-	const holders = survivors.length === 0 ? "all servers" : names(survivors);
+	const holders = survivors.length === 0 ? "all servers" : formatNames(survivors);
 
 	// Step 1 brings the lost servers back.
 	const theirData = lost.length === 1 ? "its data directory" : "their data directories";
@@ -138,7 +138,7 @@ export function recoveryAdvice(
 	const withoutData =
 		replaced.length === 0
 			? ""
-			: ` ${names(replaced)} ${areRunning} previous data. The other servers must return before the cluster can continue, because they may be the only ones with the newest writes.`;
+			: ` ${formatNames(replaced)} ${areRunning} previous data. The other servers must return before the cluster can continue, because they may be the only ones with the newest writes.`;
 
 	// Step 2 continues with the survivors alone.
 	const theyAre = lost.length === 1 ? "it is" : "they are";
@@ -148,20 +148,20 @@ export function recoveryAdvice(
 	const onEach = survivors.length > 1 ? " on each of them" : "";
 	const recover =
 		survivors.length === 1
-			? `stop ${names(survivors)}, and run disco cluster recover${force} on its machine with the same options. Or write this to ${path}, and start it again`
+			? `stop ${formatNames(survivors)}, and run disco cluster recover${force} on its machine with the same options. Or write this to ${path}, and start it again`
 			: `stop the remaining servers, write this to ${path}${onEach}, and start them again`;
 	const peers = survivors.map(({ id, address, isVoter }) => ({ id, address, non_voter: !isVoter }));
 
 	return [
 		`keep the data directories of ${holders}: they may have the only copy of the data. Do not use force-leave, remove-peer or -bootstrap.`,
-		`1. Start ${names(lost)} again with ${theirData}. If that works, you are done.${withoutData}`,
+		`1. Start ${formatNames(lost)} again with ${theirData}. If that works, you are done.${withoutData}`,
 		`2. Only if ${theyAre} permanently lost: ${recover}:`,
 		`   ${JSON.stringify(peers)}`,
 		`3. Then add new servers (${joinHint}).`,
 	].join("\n");
 }
 
-function withoutServers({ isServer, members, nodeId }: Facts): string {
+function explainMissingServers({ isServer, members, nodeId }: Facts): string {
 	if (!isServer) {
 		const known = members.some(({ Tags, Status }) => Tags["role"] === "consul" && Status === 1);
 		return known ? "the servers are not responding" : "this agent has not found any servers";
@@ -175,7 +175,7 @@ function withoutServers({ isServer, members, nodeId }: Facts): string {
 		: "this server does not belong to a cluster yet";
 }
 
-function adviceWithoutServers({ isServer, members }: Facts): string {
+function missingServersAdvice({ isServer, members }: Facts): string {
 	if (isServer && members.some(({ Tags }) => Number(Tags["expect"] ?? 0) > 1))
 		return "start the missing servers with the same -bootstrap-expect, and use -retry-join so that they find each other";
 	const join =
@@ -187,13 +187,13 @@ function adviceWithoutServers({ isServer, members }: Facts): string {
  * Warns if the next failure would stop all writes. A single server is assumed to be intentional, but two or four are
  * usually a mistake, and a lost server must be replaced in time.
  */
-function noSpareServer(facts: Facts): readonly Found[] {
+function noSpareServer(facts: Facts): readonly Finding[] {
 	const { leader, servers, members, isOnEtcd } = facts;
 	const voters = servers.filter(({ isVoter }) => isVoter);
 	if (leader === "" || voters.length === 0) return [];
 
 	const alive = voters.filter(({ isAlive }) => isAlive).length;
-	const spare = alive - quorumOf(voters.length, facts);
+	const spare = alive - requiredServerCount(voters.length, facts);
 	const lost = [
 		...voters.filter(({ isAlive }) => !isAlive).map(({ name }) => name),
 		...members
@@ -230,7 +230,7 @@ function noSpareServer(facts: Facts): readonly Found[] {
 		: [];
 }
 
-function unhealthyServers({ servers, members, leader }: Facts): readonly Found[] {
+function unhealthyServers({ servers, members, leader }: Facts): readonly Finding[] {
 	if (leader === "") return [];
 
 	return servers
@@ -249,7 +249,7 @@ function unhealthyServers({ servers, members, leader }: Facts): readonly Found[]
  * Finds servers that are in the gossip pool but not in the Raft configuration. Usually, two servers were both started
  * with `-bootstrap`.
  */
-function separateServers({ servers, members, leader, node }: Facts): readonly Found[] {
+function separateServers({ servers, members, leader, node }: Facts): readonly Finding[] {
 	if (leader === "" || servers.length === 0) return [];
 
 	const known = new Set(servers.map(({ id }) => id));
@@ -257,7 +257,7 @@ function separateServers({ servers, members, leader, node }: Facts): readonly Fo
 	const own = ownIncarnation({ members, node });
 
 	return members
-		.filter(({ Tags }) => incarnationOf(Tags) === own)
+		.filter(({ Tags }) => readIncarnation(Tags) === own)
 		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === 1 && !known.has(Tags["id"] ?? ""))
 		.map(({ Name, Tags }) =>
 			failure(
@@ -266,7 +266,7 @@ function separateServers({ servers, members, leader, node }: Facts): readonly Fo
 				// The queried server may be the new one, and the other server may have all the data, so the advice does not say
 				// which to keep.
 				[
-					`find out which data you want to keep: compare disco catalog services and disco kv get -keys on ${Name} and on ${names(servers)}.`,
+					`find out which data you want to keep: compare disco catalog services and disco kv get -keys on ${Name} and on ${formatNames(servers)}.`,
 					"1. Save both: run disco snapshot save on each.",
 					"2. Stop the server whose data you do not need, and move its data directory aside. Do not delete it.",
 					"3. Start that server without -bootstrap and with -retry-join.",
@@ -280,11 +280,11 @@ function isOrAre({ length }: readonly unknown[]): string {
 	return length === 1 ? "is" : "are";
 }
 
-function names(servers: readonly ServerFact[]): string {
+function formatNames(servers: readonly ServerFact[]): string {
 	return servers.map(({ name, address }) => name || address).join(", ");
 }
 
-function ports(servers: readonly ServerFact[]): string {
+function formatPorts(servers: readonly ServerFact[]): string {
 	const all = [...new Set(servers.map(({ address }) => address.replace(/^.*:/, "")))];
 	return `port ${all.join(", ")}`;
 }

@@ -1,7 +1,7 @@
 import { shortInstanceName } from "../../../catalog/instance-name.ts";
 import { isMaintenanceCheck, type ProblemCode } from "../../index.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Found, failure, warning } from "../found.ts";
+import { about, type Finding, failure, warning } from "../found.ts";
 import { hideSecrets } from "../hide-secrets.ts";
 import { hasCounts } from "../service-rows.ts";
 import { shellWord } from "../shell-word.ts";
@@ -10,7 +10,7 @@ import { isLoopback } from "./addresses.ts";
 type Check = Facts["unhealthy"][number];
 
 /** Rules about the checks, services and nodes in the catalog. */
-export const serviceRules: readonly ((facts: Facts) => readonly Found[])[] = [
+export const serviceRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	({ unhealthy, summaries }) => {
 		// If the summaries include instance counts, each unhealthy service is already reported, so its checks are only
 		// details.
@@ -38,7 +38,7 @@ export const serviceRules: readonly ((facts: Facts) => readonly Found[])[] = [
 
 	({ services }) =>
 		services
-			.filter(({ Service }) => !isLabel(Service) && !Service.split(".").every(isLabel))
+			.filter(({ Service }) => !isDnsLabel(Service) && !Service.split(".").every(isDnsLabel))
 			.map(({ Service, ID }) =>
 				warning(
 					"name-not-dns",
@@ -49,7 +49,7 @@ export const serviceRules: readonly ((facts: Facts) => readonly Found[])[] = [
 			),
 
 	({ node }) =>
-		node === "" || isLabel(node)
+		node === "" || isDnsLabel(node)
 			? []
 			: [
 					warning(
@@ -61,10 +61,10 @@ export const serviceRules: readonly ((facts: Facts) => readonly Found[])[] = [
 				],
 
 	({ nodes, node, services }) => {
-		const here = new Set(services.map(({ ID }) => ID));
-		const own = nodes.find((each) => each.node === node)?.services ?? [];
-		return own
-			.filter(({ id, name }) => !here.has(id) && name !== "consul")
+		const localIds = new Set(services.map(({ ID }) => ID));
+		const catalogServices = nodes.find((each) => each.node === node)?.services ?? [];
+		return catalogServices
+			.filter(({ id, name }) => !localIds.has(id) && name !== "consul")
 			.map(({ id }) =>
 				warning(
 					"service-orphaned",
@@ -86,7 +86,7 @@ export const serviceRules: readonly ((facts: Facts) => readonly Found[])[] = [
 			),
 
 	({ nodes }) =>
-		doubles(nodes.map(({ node, address }) => [address, node])).map(([address, names]) =>
+		findDuplicates(nodes.map(({ node, address }) => [address, node])).map(([address, names]) =>
 			warning(
 				"node-address-double",
 				`nodes ${names.join(", ")} have the same address ${address}`,
@@ -95,7 +95,7 @@ export const serviceRules: readonly ((facts: Facts) => readonly Found[])[] = [
 		),
 
 	({ nodes }) =>
-		doubles(
+		findDuplicates(
 			nodes.flatMap((each) =>
 				each.services
 					.filter(({ port }) => port > 0)
@@ -130,30 +130,30 @@ const causes: readonly (readonly [RegExp, ProblemCode | undefined, string])[] = 
 	[/^HTTP \w+ \S+ 5\d\d|: 5\d\d /i, undefined, "the program itself returned an error: check its log"],
 ];
 
-function checkProblems(check: Check): readonly Found[] {
+function checkProblems(check: Check): readonly Finding[] {
 	const { CheckID, Name, Status, ServiceID, Node } = check;
 	// This check mirrors gossip, which the member rules already cover.
 	if (CheckID === "serfHealth") return [];
 
 	const isService = ServiceID !== "";
-	const who = isService ? describeInstance(check) : `node ${Node}`;
+	const subject = isService ? describeInstance(check) : `node ${Node}`;
 	if (isMaintenanceCheck(CheckID)) {
 		const disable = isService ? `disco maint -disable -service ${shellWord(ServiceID)}` : "disco maint -disable";
 		return [
 			warning(
 				"maintenance",
-				`${who} is in maintenance: ${lastLine(check)}`,
+				`${subject} is in maintenance: ${lastLine(check)}`,
 				`when the work is done, run ${disable} on ${Node}`,
 			),
 		];
 	}
 
 	const isCritical = Status === "critical";
-	const make = isCritical ? failure : warning;
-	const effect = isCritical ? `${who} receives no traffic` : `${who} is in the warning state`;
+	const createProblem = isCritical ? failure : warning;
+	const effect = isCritical ? `${subject} receives no traffic` : `${subject} is in the warning state`;
 	if (isCritical && check.Output.startsWith("TTL expired")) {
 		return [
-			make(
+			createProblem(
 				"ttl-expired",
 				`${effect}: check ${JSON.stringify(Name || CheckID)} was not updated before its TTL expired`,
 				"inspect the program that should update the check, or remove the check",
@@ -163,8 +163,8 @@ function checkProblems(check: Check): readonly Found[] {
 
 	const [, code, advice = "look at the program's log, and run the check manually"] =
 		causes.find(([pattern]) => pattern.test(check.Output)) ?? [];
-	const general = `${isService ? "service" : "node"}-${isCritical ? "critical" : "warning"}` as const;
-	return [make(code ?? general, `${effect}: check ${JSON.stringify(Name || CheckID)}: ${lastLine(check)}`, advice)];
+	const fallbackCode = `${isService ? "service" : "node"}-${isCritical ? "critical" : "warning"}` as const;
+	return [createProblem(code ?? fallbackCode, `${effect}: check ${JSON.stringify(Name || CheckID)}: ${lastLine(check)}`, advice)];
 }
 
 function describeInstance({ ServiceName, ServiceID, Node }: Check): string {
@@ -185,12 +185,12 @@ function lastLine({ Output, Notes }: Check): string {
  * Returns whether a name is a valid host name label (RFC 1123): up to 63 letters, digits and hyphens, with no hyphen at
  * either end.
  */
-function isLabel(name: string): boolean {
+function isDnsLabel(name: string): boolean {
 	return /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/i.test(name);
 }
 
 /** Returns the keys that occur more than once, each with all its values. */
-function doubles(pairs: readonly (readonly [string, string])[]): readonly (readonly [string, readonly string[]])[] {
+function findDuplicates(pairs: readonly (readonly [string, string])[]): readonly (readonly [string, readonly string[]])[] {
 	const groups = new Map<string, string[]>();
 	for (const [key, value] of pairs) {
 		const group = groups.get(key);

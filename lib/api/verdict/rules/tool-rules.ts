@@ -1,7 +1,7 @@
 import { isCrashCode, type Tool } from "../../consumers.ts";
 import type { Problem, ProblemCode } from "../../problems.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Found, failure, warning } from "../found.ts";
+import { about, type Finding, failure, warning } from "../found.ts";
 
 /** A tool that is not ready counts as starting for this long. */
 const startMsMax = 10_000;
@@ -31,7 +31,7 @@ const severities = new Map<ProblemCode, Problem["Severity"]>([
 ]);
 
 /** Rules about what the tools announce. */
-export const toolRules: readonly ((facts: Facts, nowMs: number) => readonly Found[])[] = [
+export const toolRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
 	({ tools, balancers }, nowMs) =>
 		[...balancers, ...tools.filter(({ Routes }) => Routes === undefined)].flatMap((tool) => toolProblems(tool, nowMs)),
 ];
@@ -41,26 +41,26 @@ export function isToolStarting({ StartedAt }: Tool, nowMs: number): boolean {
 	return Math.abs(nowMs - Date.parse(StartedAt)) < startMsMax;
 }
 
-function toolProblems(tool: Tool, nowMs: number): readonly Found[] {
+function toolProblems(tool: Tool, nowMs: number): readonly Finding[] {
 	const { Name, Host, Ready, Summary, Files, Problems = [] } = tool;
 	const isBalancer = tool.Routes !== undefined;
-	const who = `${isBalancer ? "the balancer" : Name} on ${Host}`;
+	const toolName = `${isBalancer ? "the balancer" : Name} on ${Host}`;
 	const subject = about("tool", `${Name} on ${Host}`);
-	const look = `check the log of ${who}`;
+	const defaultAdvice = `check the log of ${toolName}`;
 
 	if (Problems.length > 0) {
-		return Problems.map(({ Code, Text, Advice = look, Container }) => {
+		return Problems.map(({ Code, Text, Advice = defaultAdvice, Container }) => {
 			if (isCrashCode(Code) && Container !== undefined)
 				return warning(Code, `on ${Host}, ${Text}`, Advice, {
 					...about("tool", `${Container} on ${Host}`),
 					Reason: Text,
 				});
 
-			const more = { ...subject, Reason: Text };
+			const details = { ...subject, Reason: Text };
 			const [code, severity] = [...severities].find(([known]) => known === Code) ?? [];
 			if (code === undefined)
-				return failure(isBalancer ? "balancer-problem" : "tool-problem", `${who}: ${Text} (${Code})`, Advice, more);
-			return (severity === "failure" ? failure : warning)(code, `${who}: ${Text}`, Advice, more);
+				return failure(isBalancer ? "balancer-problem" : "tool-problem", `${toolName}: ${Text} (${Code})`, Advice, details);
+			return (severity === "failure" ? failure : warning)(code, `${toolName}: ${Text}`, Advice, details);
 		});
 	}
 
@@ -70,12 +70,12 @@ function toolProblems(tool: Tool, nowMs: number): readonly Found[] {
 	const reason = Ready
 		? `${outdated.length} of its ${Files.length} files failed to render or are missing current data`
 		: Summary;
-	const more = { ...subject, Reason: reason };
-	if (isToolStarting(tool, nowMs)) return [warning("starting", `${who} is starting: ${reason}`, look, more)];
-	const text = `${who} is not ready: ${reason}`;
+	const details = { ...subject, Reason: reason };
+	if (isToolStarting(tool, nowMs)) return [warning("starting", `${toolName} is starting: ${reason}`, defaultAdvice, details)];
+	const text = `${toolName} is not ready: ${reason}`;
 	return [
 		isBalancer && !Ready
-			? failure("balancer-not-ready", text, look, more)
-			: warning("tool-not-ready", text, look, more),
+			? failure("balancer-not-ready", text, defaultAdvice, details)
+			: warning("tool-not-ready", text, defaultAdvice, details),
 	];
 }

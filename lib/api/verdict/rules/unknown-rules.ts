@@ -1,11 +1,11 @@
 import type { Facts } from "../facts.ts";
-import { type Found, warning } from "../found.ts";
+import { type Finding, warning } from "../found.ts";
 
 /** Running tools report within this time after their agent starts or a new leader is elected. */
 const reportMsMax = 3_000;
 
 /** Rules about data that is missing or incomplete. Without them, missing data would look like a healthy cluster. */
-export const unknownRules: readonly ((facts: Facts) => readonly Found[])[] = [
+export const unknownRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	// Without a leader, `no-leader` reports the cause.
 	({ unanswered, leader }) =>
 		leader === ""

@@ -4,7 +4,7 @@ import type { MemberFact } from "../facts.ts";
  * Returns a member's version from its `build` tag. In that tag, disco's own version follows the API version; Consul
  * agents have only the API version.
  */
-export function buildOf(tags: Readonly<Record<string, string>>): string {
+export function readBuildVersion(tags: Readonly<Record<string, string>>): string {
 	const [api = "", own = ""] = (tags["build"] ?? "").split(":");
 	return /^\d/.test(own) ? `disco ${own}` : api;
 }
@@ -19,18 +19,18 @@ export function upgradeAdvice(id: string, members: readonly MemberFact[]): strin
 
 	const [newest] = members
 		.filter(({ Tags }) => Tags["role"] === "consul")
-		.sort((a, b) => dataFormatOf(b.Tags) - dataFormatOf(a.Tags));
-	if (newest === undefined || dataFormatOf(newest.Tags) === dataFormatOf(member.Tags)) return undefined;
+		.sort((a, b) => readDataFormat(b.Tags) - readDataFormat(a.Tags));
+	if (newest === undefined || readDataFormat(newest.Tags) === readDataFormat(member.Tags)) return undefined;
 
-	return `install ${buildOf(newest.Tags)} on it and start it with its data directory: its older version may be unable to read the data that newer versions have written; if so, its log says that`;
+	return `install ${readBuildVersion(newest.Tags)} on it and start it with its data directory: its older version may be unable to read the data that newer versions have written; if so, its log says that`;
 }
 
 /**
  * Returns the newest data format that a server supports (docs/internals/raft.md). Version 0.1.0 does not identify
  * itself as disco, and formats up to 3 were not announced.
  */
-function dataFormatOf(tags: Readonly<Record<string, string>>): number {
+function readDataFormat(tags: Readonly<Record<string, string>>): number {
 	const announced = Number(tags["disco_data"]);
 	if (announced > 0) return announced;
-	return buildOf(tags).startsWith("disco ") ? 3 : 1;
+	return readBuildVersion(tags).startsWith("disco ") ? 3 : 1;
 }

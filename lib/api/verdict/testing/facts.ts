@@ -3,9 +3,9 @@ import type { Facts, ServerFact } from "../facts.ts";
 
 export function member(
 	name: string,
-	change: { status?: number; address?: string; tags?: Record<string, string> } = {},
+	overrides: { status?: number; address?: string; tags?: Record<string, string> } = {},
 ): AgentMember {
-	const { status = 1, address = "10.0.0.1", tags = {} } = change;
+	const { status = 1, address = "10.0.0.1", tags = {} } = overrides;
 	return {
 		Name: name,
 		Addr: address,
@@ -16,7 +16,7 @@ export function member(
 }
 
 /** Builds the facts for a healthy server. Pass `isAlive: false` for a failed one. */
-export function server(name: string, change: Partial<ServerFact> = {}): ServerFact {
+export function server(name: string, overrides: Partial<ServerFact> = {}): ServerFact {
 	const address = `${name}:8300`;
 	return {
 		id: name,
@@ -27,7 +27,7 @@ export function server(name: string, change: Partial<ServerFact> = {}): ServerFa
 		isReplaced: false,
 		isHealthy: true,
 		behindCount: 0,
-		...change,
+		...overrides,
 	};
 }
 

@@ -6,11 +6,11 @@ import { ProviderVariables, secretBytes } from "../../dns/variables.ts";
  * are not set.
  */
 export function accountBinding(
-	all: ProviderVariables["all"],
+	environment: ProviderVariables["all"],
 	url: string | undefined,
 	jwk: object,
 ): object | undefined {
-	const variables = new ProviderVariables(all);
+	const variables = new ProviderVariables(environment);
 	const [kid, secret] = [variables.get("DISCO_ACME_EAB_KID"), variables.get("DISCO_ACME_EAB_HMAC")];
 	if (kid === undefined && secret === undefined) return undefined;
 	if (kid === undefined || secret === undefined) throw new Error("set both DISCO_ACME_EAB_KID and DISCO_ACME_EAB_HMAC");

@@ -1,5 +1,5 @@
 import { createHash, createPublicKey, generateKeyPairSync, type KeyObject } from "node:crypto";
-import { type JsonObject, listOf, textOf } from "../../../../lib/json/json-object.ts";
+import { type JsonObject, asList, asString } from "../../../../lib/json/json-object.ts";
 import { privateKeyText } from "../pair.ts";
 import type { Secret } from "../secret.ts";
 import type { KeyKind } from "../shared-key.ts";
@@ -9,9 +9,9 @@ import { storeKeys } from "../store-keys.ts";
 export const accountKind: KeyKind = {
 	key: storeKeys.account,
 	create() {
-		const key = newKey();
+		const key = generateEcKey();
 		const publicPart = createHash("sha256")
-			.update(JSON.stringify(jwkOf(key)))
+			.update(JSON.stringify(publicJwk(key)))
 			.digest("base64url");
 		return { publicPart, privateKey: privateKeyText(key) };
 	},
@@ -19,15 +19,15 @@ export const accountKind: KeyKind = {
 
 /** Returns the keys that rotations have replaced, newest first. */
 export function retiredAccountKeys(account: JsonObject | undefined, secret: Pick<Secret, "open">): readonly string[] {
-	return listOf(account?.["retired"]).flatMap((sealed) => secret.open(textOf(sealed), storeKeys.account) ?? []);
+	return asList(account?.["retired"]).flatMap((sealed) => secret.open(asString(sealed), storeKeys.account) ?? []);
 }
 
-export function newKey(): KeyObject {
+export function generateEcKey(): KeyObject {
 	return generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
 }
 
 /** Returns the public key as a JWK, with its fields in the order that the thumbprint requires. */
-export function jwkOf(key: KeyObject): object {
+export function publicJwk(key: KeyObject): object {
 	// Take the curve point from the end of the DER form, because Node 20 can deadlock when it exports a new key as JWK.
 	const point = createPublicKey(key).export({ type: "spki", format: "der" }).subarray(-64);
 	return { crv: "P-256", kty: "EC", x: point.toString("base64url", 0, 32), y: point.toString("base64url", 32) };

@@ -61,11 +61,11 @@ export class AcmeError extends DiscoError {
 	constructor(
 		scope: FailureScope,
 		message: string,
-		more: { readonly type?: string | undefined; readonly retryAtMs?: number | undefined } = {},
+		details: { readonly type?: string | undefined; readonly retryAtMs?: number | undefined } = {},
 	) {
 		super("ACME_FAILED", showInvisible(message.replace(/\s+/g, " ").slice(0, messageLengthMax)));
 		this.scope = scope;
-		this.type = more.type;
-		this.retryAtMs = more.retryAtMs;
+		this.type = details.type;
+		this.retryAtMs = details.retryAtMs;
 	}
 }

@@ -1,9 +1,9 @@
 import type { Clock } from "../../../../lib/env/index.ts";
-import { numberOf, textOf } from "../../../../lib/json/json-object.ts";
+import { asNumber, asString } from "../../../../lib/json/json-object.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
 import type { DnsRecord } from "../../dns/message.ts";
 import { DnsError, isWithin } from "../../dns/provider.ts";
-import { hashOf } from "../copies.ts";
+import { shortHash } from "../copies.ts";
 import { dayMs, hourMs } from "../order-limits.ts";
 import type { Secret } from "../secret.ts";
 import type { Records } from "../store.ts";
@@ -22,7 +22,7 @@ interface Dependencies {
 }
 
 const retryMsMin = 10_000;
-const triedMsMax = 7 * dayMs;
+const removalRetryMsMax = 7 * dayMs;
 
 /**
  * Writes a note about each TXT record to the KV store before adding the record. After a crash, any balancer can use the
@@ -45,7 +45,7 @@ export class ChallengeRecords {
 
 		try {
 			for (const value of values) {
-				const key = storeKeys.challenges + hashOf(`${name} ${value}`);
+				const key = storeKeys.challenges + shortHash(`${name} ${value}`);
 				used.set(key, value);
 				this.#inUse.add(key);
 				// Wait for any sweep of this key, because a resumed order needs the very value that is being removed.
@@ -70,7 +70,7 @@ export class ChallengeRecords {
 	async withCopies(name: string, copies: readonly DnsRecord[], work: () => Promise<void>): Promise<void> {
 		const { records, secret, clock } = this.#deps;
 		const text = JSON.stringify(copies);
-		const key = storeKeys.challenges + hashOf(text);
+		const key = storeKeys.challenges + shortHash(text);
 
 		this.#inUse.add(key);
 		try {
@@ -93,15 +93,15 @@ export class ChallengeRecords {
 
 		const failure = areNeeded
 			? new DnsError("the challenge's TXT record still exists")
-			: await failureOf(this.#deps.removeCopies(name, copies));
-		await this.#note(key, failure);
+			: await catchDnsError(this.#deps.removeCopies(name, copies));
+		await this.#recordRemoval(key, failure);
 	}
 
 	/** Returns when the record that a key tracks should be removed. */
 	removalMs(key: string): number {
 		return this.#inUse.has(key)
 			? Number.POSITIVE_INFINITY
-			: (numberOf(this.#deps.records.get(key)?.["removeAtMs"]) ?? 0);
+			: (asNumber(this.#deps.records.get(key)?.["removeAtMs"]) ?? 0);
 	}
 
 	/** Removes a record that was left behind. */
@@ -116,9 +116,9 @@ export class ChallengeRecords {
 		await records.update([key], () => undefined);
 		if (this.removalMs(key) > clock.nowMs()) return;
 
-		const [name = "", zone, value = ""] = ["name", "zone", "value"].map((field) => textOf(records.get(key)?.[field]));
+		const [name = "", zone, value = ""] = ["name", "zone", "value"].map((field) => asString(records.get(key)?.[field]));
 
-		const sealed = textOf(records.get(key)?.["copies"]);
+		const sealed = asString(records.get(key)?.["copies"]);
 		const copies = sealed && this.#deps.secret.open(sealed, key);
 		if (copies) return this.#releaseCopies(key, name, JSON.parse(copies));
 		if (sealed)
@@ -127,7 +127,7 @@ export class ChallengeRecords {
 		// Operators can write these keys too, so remove the value only if it looks like a challenge.
 		const isChallenge = /^\w[\w.-]*$/.test(name) && /^[\w-]{43}$/.test(value);
 		const remove = async () => (await this.#deps.placeOf(name, zone)).remove(value);
-		await this.#note(key, isChallenge ? await failureOf(remove()) : undefined);
+		await this.#recordRemoval(key, isChallenge ? await catchDnsError(remove()) : undefined);
 	}
 
 	/**
@@ -135,36 +135,36 @@ export class ChallengeRecords {
 	 */
 	async #release(place: ChallengePlace, used: ReadonlyMap<string, string>): Promise<void> {
 		const failures = new Map<string, DnsError | undefined>();
-		for (const [key, value] of used) failures.set(key, await failureOf(place.remove(value)));
-		for (const [key, failure] of failures) await this.#note(key, failure);
+		for (const [key, value] of used) failures.set(key, await catchDnsError(place.remove(value)));
+		for (const [key, failure] of failures) await this.#recordRemoval(key, failure);
 	}
 
 	/** Deletes the note after a successful removal. After a failure, schedules a retry unless the note is too old. */
-	async #note(key: string, failure: DnsError | undefined): Promise<void> {
+	async #recordRemoval(key: string, failure: DnsError | undefined): Promise<void> {
 		const { records, clock, log } = this.#deps;
 		const note = records.get(key);
 		if (note === undefined) return;
 
 		const nowMs = clock.nowMs();
-		const ageMs = nowMs - (numberOf(note["addedMs"]) ?? 0);
-		const isKept = failure !== undefined && ageMs < triedMsMax;
+		const ageMs = nowMs - (asNumber(note["addedMs"]) ?? 0);
+		const willRetry = failure !== undefined && ageMs < removalRetryMsMax;
 
 		if (failure !== undefined) {
 			const [what, which] =
 				note["copies"] === undefined
-					? ["a TXT record of", `the value ${textOf(note["value"])}`]
+					? ["a TXT record of", `the value ${asString(note["value"])}`]
 					: ["the wildcard copies for", "them"];
-			const next = isKept ? "will retry later" : `remove ${which} manually`;
-			log.warn(`failed to remove ${what} ${textOf(note["name"])}: ${failure.message}; ${next}`);
+			const next = willRetry ? "will retry later" : `remove ${which} manually`;
+			log.warn(`failed to remove ${what} ${asString(note["name"])}: ${failure.message}; ${next}`);
 		}
 
 		const backoffMs = Math.min(Math.max(ageMs, retryMsMin), hourMs);
 		const removeAtMs = Math.max(failure?.retryAtMs ?? 0, nowMs + backoffMs);
-		await records.update([key], () => records.get(key) && { [key]: isKept ? { ...note, removeAtMs } : undefined });
+		await records.update([key], () => records.get(key) && { [key]: willRetry ? { ...note, removeAtMs } : undefined });
 	}
 }
 
-async function failureOf(work: Promise<void>): Promise<DnsError | undefined> {
+async function catchDnsError(work: Promise<void>): Promise<DnsError | undefined> {
 	try {
 		await work;
 		return undefined;

@@ -27,7 +27,7 @@ interface Dependencies extends Omit<ZoneDependencies, "provider"> {
 type HttpCheck = (host: string) => Promise<string | undefined>;
 
 /** Publishes TXT records. `rejection` is set if the wildcard could not be copied, so the records may hide it. */
-type Publish = (refusal?: DnsError) => Promise<void>;
+type Publish = (rejection?: DnsError) => Promise<void>;
 
 const lookupsMax = 8;
 const trialValidMs = 10 * minuteMs;
@@ -50,9 +50,9 @@ export class DnsChallenges {
 		this.#deps = deps;
 		this.records = new ChallengeRecords({
 			...deps,
-			placeOf: (name, zone) => this.#notedPlace(name, zone),
+			placeOf: (name, zone) => this.#trackedPlace(name, zone),
 			removeCopies: async (name, copies) => {
-				const { zone, provider } = await this.#zoneOf(name);
+				const { zone, provider } = await this.#requireZone(name);
 				await removeCopies(copies, zone, provider);
 			},
 		});
@@ -91,7 +91,7 @@ export class DnsChallenges {
 			}
 		}
 
-		const place = usable(found);
+		const place = requirePlace(found);
 		if (place.zone === undefined && !command?.isForAll) return "dns-01";
 
 		const values = [hash("sha256", `disco's trial for ${subject}`, "base64url")];
@@ -102,8 +102,8 @@ export class DnsChallenges {
 		};
 
 		let challenge: Challenge = "dns-01";
-		await this.#keepingWildcard(place, async (refusal) => {
-			if (refusal !== undefined) {
+		await this.#preservingWildcard(place, async (rejection) => {
+			if (rejection !== undefined) {
 				// The CA may be unable to reach what this machine can reach, so HTTP gets only one attempt.
 				const mayUseHttp = !hasFailed && !hasWildcard(subject) && (await checkHttp(subject)) === undefined;
 				if (mayUseHttp) challenge = "http-01";
@@ -112,7 +112,7 @@ export class DnsChallenges {
 					? "will use the HTTP-01 challenge"
 					: "may not resolve while its certificate is ordered";
 				log.warn(
-					`${subject} ${effect}, because the wildcard record above it cannot be copied: ${refusal.message}; give the host its own record`,
+					`${subject} ${effect}, because the wildcard record above it cannot be copied: ${rejection.message}; give the host its own record`,
 				);
 			}
 			if (challenge === "dns-01") await this.records.during(place, values, trial);
@@ -131,38 +131,38 @@ export class DnsChallenges {
 		const found = await this.#find(subject, signal);
 		// The options or the zones have changed since the order began.
 		if (typeof found === "string") throw new AcmeError("host", found);
-		const place = usable(found);
+		const place = requirePlace(found);
 
 		const work = async () => {
 			await (waitMs === undefined ? place.wait(values, { isTrial: false, signal }) : pause(waitMs, clock, signal));
 			signal.throwIfAborted();
 			await validate();
 		};
-		await this.#keepingWildcard(place, () => this.records.during(place, values, work));
+		await this.#preservingWildcard(place, () => this.records.during(place, values, work));
 	}
 
 	/**
 	 * Runs `publish`. If its records would hide a wildcard from some hosts, those hosts get copies of the wildcard in the
 	 * meantime. Error: `AcmeError`.
 	 */
-	async #keepingWildcard({ name, zone }: ChallengePlace, publish: Publish): Promise<void> {
+	async #preservingWildcard({ name, zone }: ChallengePlace, publish: Publish): Promise<void> {
 		try {
 			const branch = zone && namesBetween(name, zone).at(-1);
 			if (branch === undefined) return await publish();
 
-			const turns = this.#branches.get(branch) ?? new InOrder();
-			this.#branches.set(branch, turns);
-			const isPublished = await turns.run(() => this.#publishIfHiding(name, publish));
+			const queue = this.#branches.get(branch) ?? new InOrder();
+			this.#branches.set(branch, queue);
+			const isPublished = await queue.run(() => this.#publishIfHiding(name, publish));
 			if (!isPublished) await publish();
 		} catch (error) {
-			throw error instanceof DnsError ? postponed(error) : error;
+			throw error instanceof DnsError ? toPendingError(error) : error;
 		}
 	}
 
 	/** Publishes with wildcard copies. Returns false without publishing if a record at this name hides no wildcard. */
 	async #publishIfHiding(name: string, publish: Publish): Promise<boolean> {
-		const { zone, provider } = await this.#zoneOf(name);
-		const changes = await planCopies(name, zone, provider).catch(asRefusal);
+		const { zone, provider } = await this.#requireZone(name);
+		const changes = await planCopies(name, zone, provider).catch(asRejection);
 		if (changes instanceof DnsError) {
 			await publish(changes);
 			return true;
@@ -171,8 +171,8 @@ export class DnsChallenges {
 
 		const copies = changes.flatMap(({ add }) => add);
 		await this.records.withCopies(name, copies, async () => {
-			const refusal = await provider.changeHosts(zone, changes).then(() => undefined, asRefusal);
-			await publish(refusal);
+			const rejection = await provider.changeHosts(zone, changes).then(() => undefined, asRejection);
+			await publish(rejection);
 		});
 		return true;
 	}
@@ -197,14 +197,14 @@ export class DnsChallenges {
 		}
 	}
 
-	async #notedPlace(name: string, zoneName: string | undefined): Promise<ChallengePlace> {
+	async #trackedPlace(name: string, zoneName: string | undefined): Promise<ChallengePlace> {
 		const { command } = this.#deps;
 		if (zoneName === undefined && command !== undefined) return command.placeOf(name);
-		const { zone, provider } = await this.#zoneOf(name);
+		const { zone, provider } = await this.#requireZone(name);
 		return zonePlace(zone, name, { ...this.#deps, provider });
 	}
 
-	async #zoneOf(name: string): Promise<{ readonly zone: Zone; readonly provider: DnsProvider & HostProvider }> {
+	async #requireZone(name: string): Promise<{ readonly zone: Zone; readonly provider: DnsProvider & HostProvider }> {
 		const { provider } = this.#deps;
 		const zone = await provider?.findZone(name);
 		if (provider === undefined || zone === undefined)
@@ -213,10 +213,10 @@ export class DnsChallenges {
 	}
 }
 
-function usable(found: ChallengePlace | string | DnsError): ChallengePlace {
+function requirePlace(found: ChallengePlace | string | DnsError): ChallengePlace {
 	if (typeof found === "string")
 		throw new AcmeError("host", `${found}; check the domain name and which zones the credentials can access`);
-	if (found instanceof DnsError) throw postponed(found);
+	if (found instanceof DnsError) throw toPendingError(found);
 	return found;
 }
 
@@ -224,12 +224,12 @@ function usable(found: ChallengePlace | string | DnsError): ChallengePlace {
  * Wraps a provider failure in an error that keeps the order open, so that the failure does not cost an additional
  * order.
  */
-function postponed(error: DnsError): AcmeError {
+function toPendingError(error: DnsError): AcmeError {
 	return new AcmeError("pending", error.message, error);
 }
 
 /** Returns the error if the provider rejected the request. Rethrows it if the provider is merely unavailable. */
-function asRefusal(error: unknown): DnsError {
+function asRejection(error: unknown): DnsError {
 	if (error instanceof DnsError && error.retryAtMs === undefined) return error;
 	throw error;
 }

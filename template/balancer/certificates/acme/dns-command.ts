@@ -25,15 +25,15 @@ export function commandPlace(name: string, options: DnsCommandOptions): Challeng
 	return {
 		name,
 		zone: undefined,
-		add: (value) => run(options, ["present", `${name}.`, value]),
-		remove: (value) => run(options, ["cleanup", `${name}.`, value]),
+		add: (value) => runDnsCommand(options, ["present", `${name}.`, value]),
+		remove: (value) => runDnsCommand(options, ["cleanup", `${name}.`, value]),
 		async wait(values, { isTrial, signal }) {
 			if (!isTrial) await waitUntilVisible(options, `${name}.`, values, signal);
 		},
 	};
 }
 
-async function run({ command, environment, log }: DnsCommandOptions, args: readonly string[]): Promise<void> {
+async function runDnsCommand({ command, environment, log }: DnsCommandOptions, args: readonly string[]): Promise<void> {
 	const isProgram = !/\s/.test(command) || existsSync(command);
 	const argv = isProgram ? [command, ...args] : ["sh", "-c", `${command.trim()} "$@"`, "sh", ...args];
 

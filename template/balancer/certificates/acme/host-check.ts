@@ -1,7 +1,7 @@
 import { isIPv6 } from "node:net";
 import { type Clock, pause, type Random } from "../../../../lib/env/index.ts";
 import { exchange } from "../../../../lib/fetch/exchange.ts";
-import { type AddressSources, addressesOf } from "../../dns/host-addresses.ts";
+import { type AddressSources, resolveHostAddresses } from "../../dns/host-addresses.ts";
 import { hostCheckPrefix } from "../http-tokens.ts";
 
 export interface HostCheckOptions extends AddressSources {
@@ -15,7 +15,7 @@ const timeoutMs = 5_000;
 const servedMsMax = 20_000;
 const pollMs = 500;
 /** How long to give balancers that we cannot reach to load a token. */
-const blindMs = 3_000;
+const unconfirmedWaitMs = 3_000;
 /**
  * Link-local addresses are never contacted. Anyone who sets a label chooses the host, and must not be able to make a
  * balancer call a cloud metadata service.
@@ -28,15 +28,15 @@ const linkLocal = /^(?:(?:::ffff:)?169\.254\.|fe[89ab].:|fd00:ec2:)/i;
  * this machine may lack IPv6.
  */
 export async function checkHost(host: string, options: HostCheckOptions): Promise<string | undefined> {
-	const addresses = await addressesOf(host, options);
+	const addresses = await resolveHostAddresses(host, options);
 	if (typeof addresses === "string") return addresses;
 
 	const token = hostCheckPrefix + Buffer.from(options.random.bytes(16)).toString("hex");
-	const responses = await Promise.all(addresses.map((address) => ask(host, address, token, options)));
+	const responses = await Promise.all(addresses.map((address) => requestChallenge(host, address, token, options)));
 
-	const strangers = addresses.filter((_, index) => responses[index] === "other");
-	if (strangers.length === 0 && responses.includes("balancer")) return undefined;
-	return `resolves to ${(strangers.length > 0 ? strangers : addresses).join(" and ")}, where no balancer responds`;
+	const foreignAddresses = addresses.filter((_, index) => responses[index] === "other");
+	if (foreignAddresses.length === 0 && responses.includes("balancer")) return undefined;
+	return `resolves to ${(foreignAddresses.length > 0 ? foreignAddresses : addresses).join(" and ")}, where no balancer responds`;
 }
 
 /**
@@ -45,21 +45,21 @@ export async function checkHost(host: string, options: HostCheckOptions): Promis
  */
 export async function awaitToken(host: string, token: string, clock: Clock, options: HostCheckOptions): Promise<void> {
 	const startMs = clock.monotonicMs();
-	const found = await addressesOf(host, options);
+	const found = await resolveHostAddresses(host, options);
 	const addresses = typeof found === "string" ? [] : found;
 
 	while (!options.signal.aborted && clock.monotonicMs() < startMs + servedMsMax) {
 		// Pause first, because several balancers can be behind one address.
 		await pause(pollMs, clock, options.signal);
-		const responses = await Promise.all(addresses.map((address) => ask(host, address, token, options)));
+		const responses = await Promise.all(addresses.map((address) => requestChallenge(host, address, token, options)));
 		if (responses.includes("other")) continue;
 
 		const isConfirmed = responses.length > 0 && !responses.includes("silent");
-		if (isConfirmed || clock.monotonicMs() >= startMs + blindMs) return;
+		if (isConfirmed || clock.monotonicMs() >= startMs + unconfirmedWaitMs) return;
 	}
 }
 
-async function ask(host: string, address: string, token: string, { port, thumbprint, signal }: HostCheckOptions) {
+async function requestChallenge(host: string, address: string, token: string, { port, thumbprint, signal }: HostCheckOptions) {
 	if (linkLocal.test(address)) return "silent";
 
 	const url = new URL(

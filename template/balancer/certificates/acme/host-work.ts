@@ -1,9 +1,9 @@
 import type { Clock, Random } from "../../../../lib/env/index.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
-import { hashOf } from "../copies.ts";
+import { shortHash } from "../copies.ts";
 import type { OrderState } from "../order-limits.ts";
-import { type HostRecord, hostRecordOf, limitsOf, type StoredCertificate } from "../order-records.ts";
-import { timeText } from "../pair.ts";
+import { type HostRecord, parseHostRecord, parseOrderLimits, type StoredCertificate } from "../order-records.ts";
+import { formatUtcTime } from "../pair.ts";
 import type { Secret } from "../secret.ts";
 import type { Changes, Records } from "../store.ts";
 import { storeKeys } from "../store-keys.ts";
@@ -11,7 +11,7 @@ import { AcmeError, type Ca, type Challenge, type IssuedCertificate, type Starte
 import {
 	afterCertificate,
 	afterCheck,
-	afterFailedAsk,
+	afterFailedWindowRequest,
 	afterFailure,
 	afterOutage,
 	afterWindow,
@@ -31,7 +31,7 @@ export interface WorkDependencies {
 }
 
 /** The operations available to a balancer while it holds the ordering lock. */
-export interface Term {
+export interface LockTerm {
 	readonly authority: Ca;
 	/** Returns why requests for the host do not reach a balancer, or undefined if they do. */
 	check(host: string): Promise<string | undefined>;
@@ -53,7 +53,7 @@ export class HostWork {
 	/**
 	 * DNS provider failures are kept only in memory, so that a restart with corrected credentials retries immediately.
 	 */
-	#unprepared = { failures: 0, untilMs: 0 };
+	#providerBackoff = { failures: 0, untilMs: 0 };
 
 	constructor(host: string, deps: WorkDependencies) {
 		this.#host = host;
@@ -64,15 +64,15 @@ export class HostWork {
 
 	/** No order starts before this time, because the DNS provider has failed. */
 	get pausedUntilMs(): number {
-		return this.#unprepared.untilMs;
+		return this.#providerBackoff.untilMs;
 	}
 
 	state(): OrderState {
 		const { records } = this.#deps;
 		return {
 			host: this.#host,
-			record: hostRecordOf(records.get(this.#key)),
-			limits: limitsOf(records.get(this.#limitsKey)),
+			record: parseHostRecord(records.get(this.#key)),
+			limits: parseOrderLimits(records.get(this.#limitsKey)),
 		};
 	}
 
@@ -81,19 +81,19 @@ export class HostWork {
 		if (checkProblem === problem && (problem === undefined || dnsProblem === undefined)) return;
 
 		if (problem !== undefined) this.#deps.log.warn(`${this.#host} ${problem}`);
-		await this.#change((state, nowMs) =>
+		await this.#updateState((state, nowMs) =>
 			nowMs < (state.record.certificate?.renewAtMs ?? 0)
 				? undefined
 				: { ...state, record: afterCheck(state.record, problem, nowMs) },
 		);
 	}
 
-	async order(term: Term, isChecked: boolean, isDue: () => boolean): Promise<void> {
+	async order(term: LockTerm, isChecked: boolean, isDue: () => boolean): Promise<void> {
 		const challenge = await this.#prepare(term);
 		if (challenge === undefined) return;
 
 		let before: HostRecord = {};
-		const isCounted = await this.#change((state, nowMs) => {
+		const isCounted = await this.#updateState((state, nowMs) => {
 			before = state.record;
 			return isDue() ? beforeOrder(state, isChecked, nowMs) : undefined;
 		});
@@ -102,7 +102,7 @@ export class HostWork {
 		await this.#finish(term, before, async () => {
 			const started = await term.authority.order(this.#host, before.certificate?.renewalId);
 			const sealedKey = this.#deps.secret.seal(started.privateKey, this.#key);
-			await this.#change((state, nowMs) => ({
+			await this.#updateState((state, nowMs) => ({
 				...state,
 				record: {
 					...state.record,
@@ -113,8 +113,8 @@ export class HostWork {
 		});
 	}
 
-	async resume(term: Term, isDue: () => boolean): Promise<void> {
-		await this.#change(() => undefined);
+	async resume(term: LockTerm, isDue: () => boolean): Promise<void> {
+		await this.#updateState(() => undefined);
 		const { record } = this.state();
 		const { order } = record;
 		if (order === undefined || !isDue()) return;
@@ -127,30 +127,30 @@ export class HostWork {
 	}
 
 	/** Asks the CA when the certificate should be renewed, and stores the result. */
-	async ask(term: Term, isDue: () => boolean): Promise<void> {
-		await this.#change(() => undefined);
+	async ask(term: LockTerm, isDue: () => boolean): Promise<void> {
+		await this.#updateState(() => undefined);
 		const { certificate } = this.state().record;
 		if (certificate === undefined || !isDue()) return;
 
 		// An operator may request a renewal in the meantime, and the CA's window must not postpone it.
-		const changed = ({ record }: OrderState, next: StoredCertificate) =>
+		const withCertificateIfUnchanged = ({ record }: OrderState, next: StoredCertificate) =>
 			record.certificate?.id === next.id && record.certificate.renewAtMs === certificate.renewAtMs
 				? { ...record, certificate: next }
 				: record;
 
 		try {
 			const window = await term.authority.renewalWindow(certificate.renewalId ?? "");
-			await this.#change((state, nowMs) => ({
+			await this.#updateState((state, nowMs) => ({
 				...state,
-				record: changed(state, afterWindow(certificate, window, this.#deps.random, nowMs)),
+				record: withCertificateIfUnchanged(state, afterWindow(certificate, window, this.#deps.random, nowMs)),
 				limits: withoutOutage(state.limits, nowMs),
 			}));
 		} catch (error) {
 			if (!(error instanceof AcmeError) || term.signal.aborted) throw error;
 			this.#deps.log.warn(`failed to get renewal information for ${this.#host}: ${error.message}`);
-			await this.#change((state, nowMs) => ({
+			await this.#updateState((state, nowMs) => ({
 				...state,
-				record: changed(state, afterFailedAsk(certificate, error, nowMs)),
+				record: withCertificateIfUnchanged(state, afterFailedWindowRequest(certificate, error, nowMs)),
 				limits: error.scope === "authority" ? afterOutage(state.limits, error, nowMs) : state.limits,
 			}));
 		}
@@ -161,59 +161,59 @@ export class HostWork {
 		const key = storeKeys.certificate(this.#host, this.#deps.authority);
 		const change = (state: OrderState, nowMs: number) => ({
 			...state,
-			record: afterCertificate(state.record, hashOf(issued.pem), issued, nowMs),
+			record: afterCertificate(state.record, shortHash(issued.pem), issued, nowMs),
 			limits: withoutOutage(state.limits, nowMs),
 		});
 
-		return this.#change((state, nowMs) => (isDue() ? change(state, nowMs) : undefined), {
+		return this.#updateState((state, nowMs) => (isDue() ? change(state, nowMs) : undefined), {
 			[key]: this.#deps.secret.seal(issued.pem, key),
 		});
 	}
 
 	/** Chooses the challenge. Returns undefined if no order should be sent. */
-	async #prepare(term: Term): Promise<Challenge | undefined> {
+	async #prepare(term: LockTerm): Promise<Challenge | undefined> {
 		const { clock, log } = this.#deps;
 		try {
 			const challenge = await term.prepare(this.#host, this.state().record.failures !== undefined);
-			this.#unprepared = { failures: 0, untilMs: 0 };
+			this.#providerBackoff = { failures: 0, untilMs: 0 };
 			return challenge;
 		} catch (error) {
 			if (!(error instanceof AcmeError) || term.signal.aborted) throw error;
 
-			const { failures } = this.#unprepared;
-			const isNews = this.state().record.dnsProblem !== error.message;
-			this.#unprepared = { failures: failures + 1, untilMs: providerRetryMs(failures, error, clock.nowMs()) };
+			const { failures } = this.#providerBackoff;
+			const isNewProblem = this.state().record.dnsProblem !== error.message;
+			this.#providerBackoff = { failures: failures + 1, untilMs: providerRetryMs(failures, error, clock.nowMs()) };
 
-			if (isNews || failures === 0) log.warn(`cannot order a certificate for ${this.#host}: ${error.message}`);
-			if (isNews) await this.#change((state) => ({ ...state, record: { ...state.record, dnsProblem: error.message } }));
+			if (isNewProblem || failures === 0) log.warn(`cannot order a certificate for ${this.#host}: ${error.message}`);
+			if (isNewProblem) await this.#updateState((state) => ({ ...state, record: { ...state.record, dnsProblem: error.message } }));
 			return undefined;
 		}
 	}
 
 	/** Stores a token with the open order, where every balancer picks it up. */
 	async #serve(token: string): Promise<void> {
-		await this.#change((state) => {
+		await this.#updateState((state) => {
 			const { order } = state.record;
 			return order && { ...state, record: { ...state.record, order: { ...order, tokens: [token] } } };
 		});
 	}
 
-	async #finish(term: Term, before: HostRecord, start: () => Promise<StartedOrder>): Promise<void> {
+	async #finish(term: LockTerm, before: HostRecord, start: () => Promise<StartedOrder>): Promise<void> {
 		const { log } = this.#deps;
 		try {
 			const issued = await term.authority.finish(this.#host, await start(), (token) => this.#serve(token));
 			await this.store(issued);
-			log.info(`got a certificate for ${this.#host}, which is valid until ${timeText(issued.notAfterMs)}`);
+			log.info(`got a certificate for ${this.#host}, which is valid until ${formatUtcTime(issued.notAfterMs)}`);
 		} catch (error) {
 			if (!(error instanceof AcmeError) || term.signal.aborted) throw error;
 			log.warn(`failed to get a certificate for ${this.#host}: ${error.message}`);
-			await this.#change((state, nowMs) =>
+			await this.#updateState((state, nowMs) =>
 				state.record.certificate?.id === before.certificate?.id ? afterFailure(state, error, before, nowMs) : undefined,
 			);
 		}
 	}
 
-	#change(change: (state: OrderState, nowMs: number) => OrderState | undefined, more: Changes = {}): Promise<boolean> {
+	#updateState(change: (state: OrderState, nowMs: number) => OrderState | undefined, extraChanges: Changes = {}): Promise<boolean> {
 		const { records, clock } = this.#deps;
 		return records.update([this.#key, this.#limitsKey], () => {
 			const state = this.state();
@@ -221,7 +221,7 @@ export class HostWork {
 			if (next === undefined) return undefined;
 
 			const isSame = JSON.stringify(next.limits) === JSON.stringify(state.limits);
-			return { ...more, [this.#key]: next.record, ...(isSame ? {} : { [this.#limitsKey]: next.limits }) };
+			return { ...extraChanges, [this.#key]: next.record, ...(isSame ? {} : { [this.#limitsKey]: next.limits }) };
 		});
 	}
 }

@@ -1,17 +1,17 @@
 import { createPrivateKey } from "node:crypto";
 import { errorMessage } from "../../../../lib/errors.ts";
 import { renewalId } from "../../../../lib/x509/index.ts";
-import { checkedPem, namesOf } from "../pair.ts";
+import { checkedPem, certificateNames } from "../pair.ts";
 import { parsePemFile } from "../pem-file.ts";
 import { namesIn } from "../subjects.ts";
 import { AcmeError, type IssuedCertificate } from "./ca.ts";
 
 /** Parses a chain and its key, and checks that a balancer can serve the host with them. */
-export function readIssued(host: string, text: string): IssuedCertificate {
+export function parseIssuedCertificate(host: string, text: string): IssuedCertificate {
 	try {
 		const { certificates } = parsePemFile(Buffer.from(text));
 		const [leaf] = certificates;
-		if (leaf === undefined || !namesIn(host).every((name) => namesOf(leaf).includes(name)))
+		if (leaf === undefined || !namesIn(host).every((name) => certificateNames(leaf).includes(name)))
 			throw new Error(`it is not a certificate for ${host}`);
 
 		return {

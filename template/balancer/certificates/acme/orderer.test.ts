@@ -4,7 +4,7 @@ import { type JsonObject, parseObject } from "../../../../lib/json/json-object.t
 import { silentLogger } from "../../../../lib/log/index.ts";
 import { dayMs, hourMs, minuteMs, registeredDomain } from "../order-limits.ts";
 import { orderProblem } from "../order-problem.ts";
-import { hostRecordOf, limitsOf } from "../order-records.ts";
+import { parseHostRecord, parseOrderLimits } from "../order-records.ts";
 import { Secret } from "../secret.ts";
 import type { Records } from "../store.ts";
 import { storeKeys } from "../store-keys.ts";
@@ -15,7 +15,7 @@ const shop = "shop.example.com";
 const wrong = "resolves to 203.0.113.9, where no balancer responds";
 
 /** Simulates the agent, DNS and a CA for one balancer, which can be restarted. */
-class Dependencies {
+class SimulatedWorld {
 	readonly clock = new FakeClock();
 	readonly startMs = this.clock.nowMs();
 	readonly hosts: Set<string>;
@@ -52,8 +52,8 @@ class Dependencies {
 		const get = (key: string) => this.values.get(key);
 		return {
 			host,
-			record: hostRecordOf(get(storeKeys.host(host, "ca"))),
-			limits: limitsOf(get(storeKeys.limits("ca"))),
+			record: parseHostRecord(get(storeKeys.host(host, "ca"))),
+			limits: parseOrderLimits(get(storeKeys.limits("ca"))),
 		};
 	}
 
@@ -143,7 +143,7 @@ function failing(...args: ConstructorParameters<typeof AcmeError>): () => never 
 }
 
 test("orders once, releases the lock, and renews after two thirds of the lifetime", async () => {
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	await world.run(minuteMs);
 	expect([world.problem(), world.isLocked]).toEqual([undefined, false]);
 	await world.restart();
@@ -153,7 +153,7 @@ test("orders once, releases the lock, and renews after two thirds of the lifetim
 });
 
 test("orders without a successful check after 1, 10 and 100 minutes and then daily, also across restarts", async () => {
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	world.check = () => wrong;
 	world.onFinish = failing("host", "connection refused");
 	await world.run(5_000);
@@ -167,7 +167,7 @@ test("orders without a successful check after 1, 10 and 100 minutes and then dai
 });
 
 test.each([0.1, 1.1, 10.1, 101])("orders within 30 seconds if DNS is corrected after %d minutes", async (minutes) => {
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	world.check = () => wrong;
 	world.onFinish = failing("host", "connection refused");
 	await world.run(minutes * minuteMs);
@@ -178,14 +178,14 @@ test.each([0.1, 1.1, 10.1, 101])("orders within 30 seconds if DNS is corrected a
 });
 
 test("a network that cannot reach its own address gets and renews its certificate", async () => {
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	world.check = () => wrong;
 	await world.run(61 * dayMs);
 	expect([world.orderTimes(minuteMs), world.problem()]).toEqual([[1, 60 * 1_440 + 2], undefined]);
 });
 
 test("a refused renewal keeps the certificate, and is repeated at most four times in an hour and finally daily", async () => {
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	await world.run(minuteMs);
 	const { certificate } = world.state().record;
 	world.onFinish = failing("host", "CAA forbids it");
@@ -201,7 +201,7 @@ test("a refused renewal keeps the certificate, and is repeated at most four time
 });
 
 test("a check that comes and goes does not lead to more than four failures in an hour", async () => {
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	world.check = () => (world.orders.length < 2 ? wrong : undefined);
 	world.onFinish = failing("host", "refused");
 	await world.run(5 * hourMs);
@@ -212,7 +212,7 @@ test("a check that comes and goes does not lead to more than four failures in an
 
 test("many new hosts stay within the limit of orders, also across restarts, and renewals come first", async () => {
 	const count = process.env["DISCO_EXPLORE"] === undefined ? 300 : 1_000;
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	world.lifetimeMs = 15 * minuteMs;
 	await world.run(0);
 	world.lifetimeMs = 90 * dayMs;
@@ -228,7 +228,7 @@ test("many new hosts stay within the limit of orders, also across restarts, and 
 });
 
 test("one domain gets 50 certificates, and then one every 202 minutes", async () => {
-	const world = new Dependencies([
+	const world = new SimulatedWorld([
 		...Array.from({ length: 60 }, (_, index) => `h${index}.example.co.uk`),
 		"other.co.uk",
 	]);
@@ -243,7 +243,7 @@ test("one domain gets 50 certificates, and then one every 202 minutes", async ()
 });
 
 test("hosts with wrong records do not delay a right one", async () => {
-	const world = new Dependencies(Array.from({ length: 300 }, (_, index) => `site${index}.com`));
+	const world = new SimulatedWorld(Array.from({ length: 300 }, (_, index) => `site${index}.com`));
 	world.check = (host) => (host === shop ? undefined : wrong);
 	world.onFinish = (host) => (host === shop ? undefined : failing("host", "refused")());
 	await world.run(2 * minuteMs);
@@ -253,7 +253,7 @@ test("hosts with wrong records do not delay a right one", async () => {
 });
 
 test("a CA that is down is retried with one backoff for all hosts", async () => {
-	const world = new Dependencies(Array.from({ length: 40 }, (_, index) => `site${index}.com`));
+	const world = new SimulatedWorld(Array.from({ length: 40 }, (_, index) => `site${index}.com`));
 	world.onOrder = failing("authority", "cannot reach the CA");
 	await world.run(20 * minuteMs);
 	await world.restart();
@@ -271,7 +271,7 @@ test.each([
 	["domain", [10, 300, 502]],
 	["host", [10, 10, 300]],
 ] as const)("obeys a Retry-After that concerns the %s", async (scope, minutes) => {
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	world.onOrder = failing(scope, "too many", { retryAtMs: world.startMs + 300 * minuteMs });
 	await world.run(10 * minuteMs);
 	world.onOrder = () => {};
@@ -282,7 +282,7 @@ test.each([
 });
 
 test("an interrupted or slow order is continued instead of repeated", async () => {
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	world.onFinish = (_host, signal) =>
 		new Promise((_resolve, reject) =>
 			signal.addEventListener("abort", () => reject(new AcmeError("authority", "aborted"))),
@@ -298,7 +298,7 @@ test("an interrupted or slow order is continued instead of repeated", async () =
 });
 
 test("follows the CA's renewal window, even if it changes later", async () => {
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	const between = (from: number, to: number) => ({
 		startMs: world.startMs + from * dayMs,
 		endMs: world.startMs + to * dayMs,
@@ -320,7 +320,7 @@ test("follows the CA's renewal window, even if it changes later", async () => {
 });
 
 test("removes the records of an unwanted host after its certificate has expired, and ignores damaged records", async () => {
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	world.values.set(storeKeys.host(shop, "ca"), { certificate: 7, retryAtMs: "soon", failedMs: {} });
 	await world.run(minuteMs);
 	world.hosts.clear();
@@ -331,7 +331,7 @@ test("removes the records of an unwanted host after its certificate has expired,
 });
 
 test("a DNS provider that fails costs no order and no certificate, and is tried immediately after a restart", async () => {
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	world.lifetimeMs = 3 * hourMs;
 	await world.run(minuteMs);
 	const before = world.state();
@@ -355,7 +355,7 @@ test("takes registered domains from the Public Suffix List", () => {
 });
 
 test("resumes an order that the CA does not find for ten minutes, and then places another", async () => {
-	const world = new Dependencies([shop]);
+	const world = new SimulatedWorld([shop]);
 	world.onFinish = () => {
 		throw new AcmeError("pending", "not found", { type: "notFound" });
 	};

@@ -3,11 +3,11 @@ import { pause } from "../../../../lib/env/index.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
 import type { OrderedCertificate } from "../copies.ts";
 import { hourMs, minuteMs } from "../order-limits.ts";
-import { hostRecordOf, isNewerThan } from "../order-records.ts";
+import { parseHostRecord, isNewerThan } from "../order-records.ts";
 import { storeKeys } from "../store-keys.ts";
 import type { ChallengeRecords } from "./challenge-records.ts";
-import { HostWork, type Term, type WorkDependencies } from "./host-work.ts";
-import { readIssued } from "./issued.ts";
+import { HostWork, type LockTerm, type WorkDependencies } from "./host-work.ts";
+import { parseIssuedCertificate } from "./issued.ts";
 import { type LastCheck, nextStep, removalMs, type Step, unreportedChecks } from "./schedule.ts";
 
 export interface OrdererDependencies extends WorkDependencies {
@@ -18,7 +18,7 @@ export interface OrdererDependencies extends WorkDependencies {
 	/** Waits for the lock. Returns undefined if the signal is aborted first. */
 	lock(signal: AbortSignal): Promise<{ readonly lost: AbortSignal; release(): Promise<void> } | undefined>;
 	/** Makes sure that the account is stored, and connects to the CA. */
-	begin(signal: AbortSignal): Promise<Term>;
+	begin(signal: AbortSignal): Promise<LockTerm>;
 	/** Returns whether the account that `begin` used is still stored. */
 	hasAccount(): boolean;
 	/** Called after `problem` has changed. */
@@ -115,7 +115,7 @@ export class Orderer {
 	async #withLock(): Promise<void> {
 		const { signal } = this.#closing;
 		// Waiting for the lock can take a long time, so clear the previous problem, which may no longer apply.
-		const cleared = this.#deps.clock.after(retryMs, () => this.#report(undefined));
+		const clearProblemTimer = this.#deps.clock.after(retryMs, () => this.#report(undefined));
 
 		try {
 			const lock = await this.#deps.lock(signal);
@@ -127,19 +127,19 @@ export class Orderer {
 			for (const each of [signal, lock.lost]) each.addEventListener("abort", end);
 
 			try {
-				if (!signal.aborted) await this.#lead(await this.#deps.begin(ended.signal), ended);
+				if (!signal.aborted) await this.#runTasks(await this.#deps.begin(ended.signal), ended);
 			} finally {
 				end();
 				signal.removeEventListener("abort", end);
 				await lock.release();
 			}
 		} finally {
-			cleared.cancel();
+			clearProblemTimer.cancel();
 		}
 	}
 
 	/** Runs due tasks while this balancer holds the lock. Returns once it is idle or the account is no longer stored. */
-	async #lead(term: Term, ended: AbortController): Promise<void> {
+	async #runTasks(term: LockTerm, ended: AbortController): Promise<void> {
 		const { clock } = this.#deps;
 		const jobs = new Map<string, Promise<void>>();
 		const counts = { checks: 0, requests: 0 };
@@ -149,11 +149,11 @@ export class Orderer {
 			const tasks = this.#tasks().filter(({ name }) => !jobs.has(name));
 			if (jobs.size === 0 && (earliest(tasks) > nowMs + idleMsMax || !this.#deps.hasAccount())) return;
 
-			for (const task of this.#ranked(tasks.filter(({ atMs }) => atMs <= nowMs))) {
+			for (const task of this.#sortByPriority(tasks.filter(({ atMs }) => atMs <= nowMs))) {
 				const lane = task.kind === "check" ? "checks" : "requests";
 				if (counts[lane] >= (lane === "checks" ? checksMax : requestsMax) || !this.#deps.hasAccount()) continue;
 				counts[lane]++;
-				const job = this.#carryOut(task, term).catch((error: unknown) => ended.abort(error));
+				const job = this.#runTask(task, term).catch((error: unknown) => ended.abort(error));
 				jobs.set(
 					task.name,
 					job.finally(() => {
@@ -191,7 +191,7 @@ export class Orderer {
 		return entry;
 	}
 
-	#taskOf(host: string): Task {
+	#nextTask(host: string): Task {
 		const { clock, authority } = this.#deps;
 		const { work, check } = this.#entry(host);
 		const state = work.state();
@@ -209,37 +209,37 @@ export class Orderer {
 	#tasks(): Task[] {
 		const { hosts, records, authority, challenges } = this.#deps;
 		for (const host of this.#hosts.keys()) if (!hosts.has(host)) this.#hosts.delete(host);
-		const tasks = [...hosts].map((host) => this.#taskOf(host));
+		const tasks = [...hosts].map((host) => this.#nextTask(host));
 
 		for (const key of records.keys()) {
 			if (key.startsWith(storeKeys.challenges))
 				tasks.push({ kind: "sweep", atMs: challenges.removalMs(key), name: key });
 			if (!key.startsWith(storeKeys.hosts)) continue;
-			const [host = "", owner] = key.slice(storeKeys.hosts.length).split("/");
-			if (owner !== authority || !hosts.has(host))
-				tasks.push({ kind: "remove", atMs: removalMs(hostRecordOf(records.get(key))), name: key });
+			const [host = "", caHash] = key.slice(storeKeys.hosts.length).split("/");
+			if (caHash !== authority || !hosts.has(host))
+				tasks.push({ kind: "remove", atMs: removalMs(parseHostRecord(records.get(key))), name: key });
 		}
 
 		return tasks;
 	}
 
-	#ranked(tasks: readonly Task[]): readonly Task[] {
-		const rankOf = ({ kind, name }: Task) =>
+	#sortByPriority(tasks: readonly Task[]): readonly Task[] {
+		const computeRank = ({ kind, name }: Task) =>
 			kind === "order" && this.#entry(name).work.state().record.certificate !== undefined ? renewalRank : ranks[kind];
-		const ranked = tasks.map((task) => ({ task, rank: rankOf(task) }));
+		const ranked = tasks.map((task) => ({ task, rank: computeRank(task) }));
 		return ranked
 			.sort((one, other) => one.rank - other.rank || one.task.atMs - other.task.atMs)
 			.map(({ task }) => task);
 	}
 
-	async #carryOut({ kind, name }: Task, term: Term): Promise<void> {
+	async #runTask({ kind, name }: Task, term: LockTerm): Promise<void> {
 		const { clock } = this.#deps;
 		if (kind === "remove") return this.#remove(name);
 		if (kind === "sweep") return this.#deps.challenges.sweep(name);
 
 		const entry = this.#entry(name);
 		const isDue = () => {
-			const task = this.#taskOf(name);
+			const task = this.#nextTask(name);
 			return task.kind === kind && task.atMs <= clock.nowMs() && !term.signal.aborted;
 		};
 
@@ -264,7 +264,7 @@ export class Orderer {
 			case "ask":
 				return entry.work.ask(term, isDue);
 			case "restore":
-				await entry.work.store(readIssued(name, this.#deps.copyOf(name)?.pem ?? ""), isDue);
+				await entry.work.store(parseIssuedCertificate(name, this.#deps.copyOf(name)?.pem ?? ""), isDue);
 		}
 	}
 
@@ -272,7 +272,7 @@ export class Orderer {
 		const { records, clock } = this.#deps;
 		const [host = "", ca = ""] = key.slice(storeKeys.hosts.length).split("/");
 		const changes = { [key]: undefined, [storeKeys.certificate(host, ca)]: undefined };
-		const isDue = () => records.get(key) !== undefined && removalMs(hostRecordOf(records.get(key))) <= clock.nowMs();
+		const isDue = () => records.get(key) !== undefined && removalMs(parseHostRecord(records.get(key))) <= clock.nowMs();
 		await records.update([key], () => (isDue() ? changes : undefined));
 	}
 }

@@ -12,7 +12,7 @@ import { keyId, renewalId } from "../../../../lib/x509/index.ts";
 import { testCa } from "../../../../lib/x509/testing/test-ca.ts";
 import { accountKind } from "./account-key.ts";
 import { checkHost } from "./host-check.ts";
-import { readIssued } from "./issued.ts";
+import { parseIssuedCertificate } from "./issued.ts";
 import { AcmeCa, type ProtocolOptions } from "./protocol.ts";
 
 // These tests cover the responses that Debian's Pebble never sends. The tests that use Pebble are in test/routes.
@@ -181,7 +181,7 @@ test("reads the renewal window of a certificate, and refuses an empty one", asyn
 	const id = [keyId(new X509Certificate(issuer.cert).publicKey), Buffer.from(leaf.serialNumber, "hex")]
 		.map((part) => part.toString("base64url"))
 		.join(".");
-	expect([renewalId(leaf.raw), readIssued(shop, key + cert).renewalId]).toEqual([id, id]);
+	expect([renewalId(leaf.raw), parseIssuedCertificate(shop, key + cert).renewalId]).toEqual([id, id]);
 	const [start, end] = ["2026-02-01T00:00:00Z", "2026-02-03T00:00:00Z"];
 	reply = (path) => [
 		200,
@@ -199,8 +199,8 @@ test("reads the renewal window of a certificate, and refuses an empty one", asyn
 test("refuses a certificate for another host or key", () => {
 	const issuer = testCa("Issuer");
 	const [one, other] = [issuer.issue([shop]), issuer.issue(["other.example.com"])];
-	expect(() => readIssued(shop, other.key + other.cert)).toThrow(`it is not a certificate for ${shop}`);
-	expect(() => readIssued(shop, other.key + one.cert)).toThrow("its private key does not match");
+	expect(() => parseIssuedCertificate(shop, other.key + other.cert)).toThrow(`it is not a certificate for ${shop}`);
+	expect(() => parseIssuedCertificate(shop, other.key + one.cert)).toThrow("its private key does not match");
 });
 
 describe("the check before an order", () => {

@@ -1,13 +1,13 @@
 import { createHash, createPrivateKey } from "node:crypto";
 import { Backoff } from "../../../../lib/async/backoff.ts";
 import { pause } from "../../../../lib/env/index.ts";
-import { type JsonObject, listOf, objectOf, textOf } from "../../../../lib/json/json-object.ts";
+import { type JsonObject, asList, asObject, asString } from "../../../../lib/json/json-object.ts";
 import { createSigningRequest } from "../../../../lib/x509/index.ts";
 import { minuteMs, registeredDomain } from "../order-limits.ts";
 import { isToken } from "../order-records.ts";
 import { privateKeyText } from "../pair.ts";
 import { hasWildcard, namesIn } from "../subjects.ts";
-import { newKey } from "./account-key.ts";
+import { generateEcKey } from "./account-key.ts";
 import {
 	AcmeError,
 	type Ca,
@@ -17,7 +17,7 @@ import {
 	type ServeToken,
 	type StartedOrder,
 } from "./ca.ts";
-import { readIssued } from "./issued.ts";
+import { parseIssuedCertificate } from "./issued.ts";
 import { type AcmeReply, AcmeSession, problemText, type SessionOptions } from "./session.ts";
 
 export interface ProtocolOptions extends SessionOptions {
@@ -51,22 +51,22 @@ export class AcmeCa implements Ca {
 
 	async order(host: string, replaces: string | undefined): Promise<StartedOrder> {
 		const session = this.#session;
-		const named =
+		const replacement =
 			replaces !== undefined && (await session.resource("renewalInfo")) !== undefined ? { replaces } : undefined;
 
 		try {
 			const identifiers = namesIn(host).map((value) => ({ type: "dns", value }));
-			const payload = { identifiers, profile: await this.#profile(), ...named };
+			const payload = { identifiers, profile: await this.#profile(), ...replacement };
 			const { headers } = await session.post(await session.resource("newOrder"), payload);
 			if (headers.location === undefined) throw new AcmeError("host", "the CA's response has no URL for the order");
-			return { url: headers.location, privateKey: privateKeyText(newKey()) };
+			return { url: headers.location, privateKey: privateKeyText(generateEcKey()) };
 		} catch (error) {
 			if (!(error instanceof AcmeError)) throw error;
 			// Retry without `replaces`: the certificate may belong to a previous account, or another order may already be
 			// replacing it.
-			if (named !== undefined && error.scope === "host" && error.retryAtMs === undefined)
+			if (replacement !== undefined && error.scope === "host" && error.retryAtMs === undefined)
 				return this.order(host, undefined);
-			throw narrowed(error, host);
+			throw narrowRateLimit(error, host);
 		}
 	}
 
@@ -77,7 +77,7 @@ export class AcmeCa implements Ca {
 	): Promise<IssuedCertificate> {
 		let order = await this.#post(url);
 		if (order.json["status"] === "pending" || order.json["status"] === "invalid") {
-			const urls = listOf(order.json["authorizations"]).slice(0, namesIn(host).length);
+			const urls = asList(order.json["authorizations"]).slice(0, namesIn(host).length);
 			await this.#authorize(host, urls, challenge ?? (hasWildcard(host) ? "dns-01" : "http-01"), serve);
 			order = await this.#waitWhile(["pending"], url, await this.#post(url));
 		}
@@ -86,14 +86,14 @@ export class AcmeCa implements Ca {
 			const request = createSigningRequest({ dnsNames: namesIn(host) }, createPrivateKey(privateKey));
 			const csr = Buffer.from(request.replace(/-----.*-----/g, ""), "base64").toString("base64url");
 			order = await this.#post(order.json["finalize"], { csr }).catch((error: unknown) => {
-				throw error instanceof AcmeError ? narrowed(error, host) : error;
+				throw error instanceof AcmeError ? narrowRateLimit(error, host) : error;
 			});
 		}
 
 		// A lagging replica of the CA can still report a status from before finalization.
 		const { json } = await this.#waitWhile(["pending", "ready", "processing"], url, order);
 		if (json["status"] !== "valid") throw new AcmeError("host", `the order has failed: ${problemText(json["error"])}`);
-		return readIssued(host, `${privateKey}${(await this.#post(json["certificate"])).text}`);
+		return parseIssuedCertificate(host, `${privateKey}${(await this.#post(json["certificate"])).text}`);
 	}
 
 	async renewalWindow(renewalId: string): Promise<RenewalWindow | undefined> {
@@ -101,7 +101,7 @@ export class AcmeCa implements Ca {
 		if (base === undefined) return undefined;
 
 		const { json, retryAtMs } = await this.#session.get(`${base.replace(/\/$/, "")}/${renewalId}`);
-		const time = (field: string) => Date.parse(textOf(objectOf(json["suggestedWindow"])[field]) ?? "");
+		const time = (field: string) => Date.parse(asString(asObject(json["suggestedWindow"])[field]) ?? "");
 		const [startMs, endMs] = [time("start"), time("end")];
 		if (!(startMs < endMs)) throw new AcmeError("host", "the CA's renewal information is not valid", { retryAtMs });
 		return { startMs, endMs, retryAtMs };
@@ -114,7 +114,7 @@ export class AcmeCa implements Ca {
 	async #profile(): Promise<string | undefined> {
 		const { profile } = this.#options;
 		if (profile === undefined) return undefined;
-		const offered = Object.keys(objectOf((await this.#session.meta())["profiles"]));
+		const offered = Object.keys(asObject((await this.#session.meta())["profiles"]));
 		if (offered.includes(profile)) return profile;
 		throw new AcmeError(
 			"authority",
@@ -129,20 +129,20 @@ export class AcmeCa implements Ca {
 		serve: ServeToken | undefined,
 	): Promise<void> {
 		const { thumbprint, withRecords, awaitToken } = this.#options;
-		const challengeOf = ({ json }: AcmeReply) =>
-			listOf(json["challenges"])
-				.map(objectOf)
+		const findChallenge = ({ json }: AcmeReply) =>
+			asList(json["challenges"])
+				.map(asObject)
 				.find((each) => each["type"] === type);
 
 		const requireValid = (reply: AcmeReply) => {
 			if (reply.json["status"] === "valid") return;
-			throw new AcmeError("host", `the CA could not validate the host: ${problemText(challengeOf(reply)?.["error"])}`);
+			throw new AcmeError("host", `the CA could not validate the host: ${problemText(findChallenge(reply)?.["error"])}`);
 		};
 
 		const pending: { readonly url: unknown; readonly reply: AcmeReply; readonly challenge: JsonObject }[] = [];
 		for (const url of urls) {
 			const reply = await this.#post(url);
-			const challenge = challengeOf(reply);
+			const challenge = findChallenge(reply);
 			if (reply.json["status"] !== "pending") requireValid(reply);
 			else if (challenge === undefined) throw new AcmeError("host", `the CA does not offer the ${type} challenge`);
 			else pending.push({ url, reply, challenge });
@@ -214,10 +214,10 @@ export class AcmeCa implements Ca {
  * Narrows a rate-limit error to the host or domain that it mentions, so that it does not delay others. Let's Encrypt
  * identifies them only in the message text.
  */
-function narrowed(error: AcmeError, host: string): AcmeError {
+function narrowRateLimit(error: AcmeError, host: string): AcmeError {
 	if (error.type !== "rateLimited") return error;
-	const isAbout = (name: string) => error.message.split(/[^\w.*-]+/).includes(name);
-	if (namesIn(host).some(isAbout) || /exact set/.test(error.message))
+	const mentions = (name: string) => error.message.split(/[^\w.*-]+/).includes(name);
+	if (namesIn(host).some(mentions) || /exact set/.test(error.message))
 		return new AcmeError("host", error.message, error);
-	return isAbout(registeredDomain(host)) ? new AcmeError("domain", error.message, error) : error;
+	return mentions(registeredDomain(host)) ? new AcmeError("domain", error.message, error) : error;
 }

@@ -44,7 +44,7 @@ const openOrderMsMax = dayMs;
 const notFoundMsMax = 10 * minuteMs;
 
 /** Returns the pause at `index`, or the last one if `index` is beyond the end. */
-function nth(pausesMs: readonly number[], index = 0): number {
+function pauseAt(pausesMs: readonly number[], index = 0): number {
 	return pausesMs[Math.min(index, pausesMs.length - 1)] ?? 0;
 }
 
@@ -65,7 +65,7 @@ export function nextStep(state: OrderState, check: LastCheck | undefined, nowMs:
 		return { kind: isCheckStillValid ? "order" : "check", atMs: dueMs };
 	}
 
-	const checkMs = Math.max(dueMs, check.atMs + nth(checkPausesMs, check.failures - 1));
+	const checkMs = Math.max(dueMs, check.atMs + pauseAt(checkPausesMs, check.failures - 1));
 	const uncheckedMs = Math.max(dueMs, uncheckedAtMs ?? Number.POSITIVE_INFINITY, allowedAtMs(state, false));
 	return uncheckedMs < checkMs ? { kind: "unchecked", atMs: uncheckedMs } : { kind: "check", atMs: checkMs };
 }
@@ -86,21 +86,21 @@ export function afterCheck(record: HostRecord, problem: string | undefined, nowM
 		...record,
 		checkProblem: problem,
 		dnsProblem: undefined,
-		uncheckedAtMs: record.uncheckedAtMs ?? nowMs + nth(uncheckedPausesMs),
+		uncheckedAtMs: record.uncheckedAtMs ?? nowMs + pauseAt(uncheckedPausesMs),
 	};
 }
 
 /** Returns when to retry the DNS provider. `failures` is the number of earlier consecutive failures. */
 export function providerRetryMs(failures: number, { retryAtMs = 0 }: AcmeError, nowMs: number): number {
-	return Math.max(retryAtMs, nowMs + nth(providerPausesMs, failures));
+	return Math.max(retryAtMs, nowMs + pauseAt(providerPausesMs, failures));
 }
 
 /** Counts an order as failed before it is sent, so that the limits hold even if the balancer is killed. */
 export function beforeOrder(state: OrderState, isChecked: boolean, nowMs: number): OrderState {
 	const { failures = 0, uncheckedOrders = 0, failedMs = [] } = state.record;
 	const pause = isChecked
-		? { failures: failures + 1, retryAtMs: nowMs + nth(failurePausesMs, failures) }
-		: { uncheckedOrders: uncheckedOrders + 1, uncheckedAtMs: nowMs + nth(uncheckedPausesMs, uncheckedOrders + 1) };
+		? { failures: failures + 1, retryAtMs: nowMs + pauseAt(failurePausesMs, failures) }
+		: { uncheckedOrders: uncheckedOrders + 1, uncheckedAtMs: nowMs + pauseAt(uncheckedPausesMs, uncheckedOrders + 1) };
 
 	const record = {
 		...state.record,
@@ -149,7 +149,7 @@ export function afterOutage(limits: Limits, { message, retryAtMs = 0 }: AcmeErro
 	const pause =
 		pausedUntilMs > nowMs
 			? { pauses, untilMs: pausedUntilMs }
-			: { pauses: pauses + 1, untilMs: nowMs + nth(outagePausesMs, pauses) };
+			: { pauses: pauses + 1, untilMs: nowMs + pauseAt(outagePausesMs, pauses) };
 	return { ...limits, problem: message, pauses: pause.pauses, pausedUntilMs: Math.max(pause.untilMs, retryAtMs) };
 }
 
@@ -203,7 +203,7 @@ export function afterWindow(
 	};
 }
 
-export function afterFailedAsk(
+export function afterFailedWindowRequest(
 	certificate: StoredCertificate,
 	{ retryAtMs = 0 }: AcmeError,
 	nowMs: number,

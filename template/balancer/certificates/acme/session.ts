@@ -1,13 +1,13 @@
 import { createPrivateKey, type KeyObject, sign } from "node:crypto";
 import type { Clock } from "../../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { exchange, type Reply, retryAtMsOf } from "../../../../lib/fetch/exchange.ts";
-import { type JsonObject, objectOf, parseObject, textOf } from "../../../../lib/json/json-object.ts";
+import { exchange, type Reply, parseRetryAfter } from "../../../../lib/fetch/exchange.ts";
+import { type JsonObject, asObject, parseObject, asString } from "../../../../lib/json/json-object.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
 import { certificatesIn } from "../../../../lib/tls/pem.ts";
 import { dayMs } from "../order-limits.ts";
 import { accountBinding } from "./account-binding.ts";
-import { jwkOf } from "./account-key.ts";
+import { publicJwk } from "./account-key.ts";
 import { AcmeError } from "./ca.ts";
 
 export interface SessionOptions {
@@ -65,18 +65,18 @@ export class AcmeSession {
 
 	/** Returns the URL of a resource in the ACME directory, or undefined if the CA does not offer it. */
 	async resource(name: string): Promise<string | undefined> {
-		return textOf((await this.#readDirectory())[name]);
+		return asString((await this.#readDirectory())[name]);
 	}
 
 	/** Returns the CA's metadata from the ACME directory. */
 	async meta(): Promise<JsonObject> {
-		return objectOf((await this.#readDirectory())["meta"]);
+		return asObject((await this.#readDirectory())["meta"]);
 	}
 
 	#readDirectory(): Promise<JsonObject> {
 		this.#directory ??= this.#forAllHosts(async () => {
 			const { json } = await this.get(this.#options.directory);
-			if (textOf(json["newOrder"]) === undefined)
+			if (asString(json["newOrder"]) === undefined)
 				throw new Error("-acme-directory is not the URL of an ACME directory");
 			return json;
 		});
@@ -84,13 +84,13 @@ export class AcmeSession {
 	}
 
 	async get(url: string): Promise<AcmeReply> {
-		return this.#accepted(await this.#send("GET", url));
+		return this.#requireSuccess(await this.#send("GET", url));
 	}
 
 	/** Sends a signed request. Without a payload, it just reads the resource (POST-as-GET). */
 	async post(url: unknown, payload?: object): Promise<AcmeReply> {
 		this.#account ??= this.#forAllHosts(() => this.#register());
-		return this.#signed(url, { kid: await this.#account }, payload);
+		return this.#sendSigned(url, { kid: await this.#account }, payload);
 	}
 
 	/** Creates the account, or looks it up if the CA already knows the key. */
@@ -99,10 +99,10 @@ export class AcmeSession {
 		const url = await this.resource("newAccount");
 		for (const retired of this.#options.retiredKeys ?? []) await this.#retire(createPrivateKey(retired));
 
-		const jwk = jwkOf(this.#key);
+		const jwk = publicJwk(this.#key);
 		const externalAccountBinding = accountBinding(variables, url, jwk);
 		const send = (fields: object) =>
-			this.#signed(url, { jwk }, { termsOfServiceAgreed: true, externalAccountBinding, ...fields });
+			this.#sendSigned(url, { jwk }, { termsOfServiceAgreed: true, externalAccountBinding, ...fields });
 
 		const { headers } = await send({ contact: [`mailto:${email}`] }).catch((error: unknown) => {
 			if (error instanceof AcmeError && error.type === "externalAccountRequired")
@@ -128,12 +128,12 @@ export class AcmeSession {
 
 		try {
 			const url = await this.resource("keyChange");
-			const change = signJws(this.#key, { jwk: jwkOf(this.#key), url }, { account: kid, oldKey: jwkOf(previous) });
-			await this.#signed(url, { kid }, change, previous);
+			const change = signJws(this.#key, { jwk: publicJwk(this.#key), url }, { account: kid, oldKey: publicJwk(previous) });
+			await this.#sendSigned(url, { kid }, change, previous);
 			log.info("replaced the key of the ACME account");
 		} catch (error) {
 			if (!(error instanceof AcmeError) || (error.scope !== "host" && error.type !== "notImplemented")) throw error;
-			await this.#signed(kid, { kid }, { status: "deactivated" }, previous);
+			await this.#sendSigned(kid, { kid }, { status: "deactivated" }, previous);
 			log.warn(`deactivated the previous ACME account, because its key cannot be replaced: ${error.message}`);
 		}
 	}
@@ -142,7 +142,7 @@ export class AcmeSession {
 	async #findAccount(key: KeyObject): Promise<string | undefined> {
 		try {
 			const url = await this.resource("newAccount");
-			const { headers, json } = await this.#signed(url, { jwk: jwkOf(key) }, { onlyReturnExisting: true }, key);
+			const { headers, json } = await this.#sendSigned(url, { jwk: publicJwk(key) }, { onlyReturnExisting: true }, key);
 			return json["status"] === "deactivated" ? undefined : headers.location;
 		} catch (error) {
 			if (error instanceof AcmeError && (error.type === "accountDoesNotExist" || error.scope === "host"))
@@ -156,7 +156,7 @@ export class AcmeSession {
 		try {
 			return await work();
 		} catch (error) {
-			this.#forget();
+			this.#clearCache();
 			throw new AcmeError("authority", errorMessage(error), error instanceof AcmeError ? error : {});
 		}
 	}
@@ -165,38 +165,38 @@ export class AcmeSession {
 	 * Clears the cached directory and account, because a CA that has failed may come back with different URLs or without
 	 * the account.
 	 */
-	#forget(): void {
+	#clearCache(): void {
 		this.#directory = undefined;
 		this.#account = undefined;
 	}
 
-	async #signed(url: unknown, identity: object, payload: object | undefined, key = this.#key): Promise<AcmeReply> {
+	async #sendSigned(url: unknown, identity: object, payload: object | undefined, key = this.#key): Promise<AcmeReply> {
 		let nonce = this.#nonces.pop();
 
 		for (let attempt = 1; ; attempt++) {
-			nonce ??= nonceOf(
-				await this.#forAllHosts(async () => this.#accepted(await this.#send("HEAD", await this.resource("newNonce")))),
+			nonce ??= replayNonce(
+				await this.#forAllHosts(async () => this.#requireSuccess(await this.#send("HEAD", await this.resource("newNonce")))),
 			);
 			const reply = await this.#send("POST", url, JSON.stringify(signJws(key, { nonce, url, ...identity }, payload)));
 
-			nonce = nonceOf(reply);
-			if (typeOf(reply.json) === "badNonce" && attempt < nonceAttemptsMax) continue;
+			nonce = replayNonce(reply);
+			if (parseProblemType(reply.json) === "badNonce" && attempt < nonceAttemptsMax) continue;
 			if (nonce !== undefined && this.#nonces.length < noncesMax) this.#nonces.push(nonce);
-			return this.#accepted(reply);
+			return this.#requireSuccess(reply);
 		}
 	}
 
-	#accepted(reply: AcmeReply): AcmeReply {
+	#requireSuccess(reply: AcmeReply): AcmeReply {
 		const { status, json, retryAtMs } = reply;
 		if (status >= 200 && status < 300) return reply;
 
-		const type = typeOf(json);
-		const isGeneral = status >= 500 || status === 429 || type === "rateLimited" || accountProblems.has(type);
-		if (isGeneral) this.#forget();
+		const type = parseProblemType(json);
+		const affectsAllHosts = status >= 500 || status === 429 || type === "rateLimited" || accountProblems.has(type);
+		if (affectsAllHosts) this.#clearCache();
 
 		const message = `the CA returned ${status}${type === undefined ? "" : `: ${problemText(json)}`}`;
-		throw new AcmeError(isGeneral ? "authority" : "host", message, {
-			type: status === 404 && !isGeneral ? "notFound" : type,
+		throw new AcmeError(affectsAllHosts ? "authority" : "host", message, {
+			type: status === 404 && !affectsAllHosts ? "notFound" : type,
 			retryAtMs,
 		});
 	}
@@ -209,24 +209,24 @@ export class AcmeSession {
 		}
 
 		const headers = body === undefined ? {} : { "content-type": "application/jose+json" };
-		const ca = this.#trusted();
+		const ca = this.#readTrustedCertificates();
 
 		try {
 			const reply = await exchange(url, { method, headers, body, ca, variables, signal, timeoutMs, bytesMax });
 			return {
 				...reply,
 				json: parseObject(reply.text),
-				retryAtMs: retryAtMsOf(reply, clock.nowMs(), retryAfterMsMax),
+				retryAtMs: parseRetryAfter(reply, clock.nowMs(), retryAfterMsMax),
 			};
 		} catch (error) {
-			this.#forget();
+			this.#clearCache();
 			const code = errorCode(error) ?? "";
 			const advice = /SELF_SIGNED|UNABLE_TO_/.test(code) ? "; set -acme-ca-file" : "";
 			throw new AcmeError("authority", `cannot reach the CA at ${url.host}: ${errorMessage(error) || code}${advice}`);
 		}
 	}
 
-	#trusted(): readonly string[] {
+	#readTrustedCertificates(): readonly string[] {
 		const { caFile } = this.#options;
 		if (caFile === undefined) return [];
 		try {
@@ -250,14 +250,14 @@ function signJws(key: KeyObject, header: object, content: object | undefined): o
 
 /** Returns the text of a problem document (RFC 8555 §6.7). */
 export function problemText(problem: unknown): string {
-	const fields = objectOf(problem);
-	return textOf(fields["detail"]) ?? typeOf(fields) ?? "no reason given";
+	const fields = asObject(problem);
+	return asString(fields["detail"]) ?? parseProblemType(fields) ?? "no reason given";
 }
 
-function typeOf(problem: JsonObject): string | undefined {
-	return /^urn:.*:(\w+)$/.exec(textOf(problem["type"]) ?? "")?.[1];
+function parseProblemType(problem: JsonObject): string | undefined {
+	return /^urn:.*:(\w+)$/.exec(asString(problem["type"]) ?? "")?.[1];
 }
 
-function nonceOf({ headers }: Reply): string | undefined {
-	return textOf(headers["replay-nonce"]);
+function replayNonce({ headers }: Reply): string | undefined {
+	return asString(headers["replay-nonce"]);
 }

@@ -1,10 +1,10 @@
 import dns from "node:dns";
 import { acquireLock } from "../../../../client/index.ts";
-import { withoutSecretsOf } from "../../../../lib/routes/secret-variables.ts";
+import { withoutProviderSecrets } from "../../../../lib/routes/secret-variables.ts";
 import { openProvider } from "../../dns/providers.ts";
 import { ProviderVariables } from "../../dns/variables.ts";
 import type { Copies, OrderedCertificate } from "../copies.ts";
-import { type KeySharing, sharedKey } from "../shared-key.ts";
+import { type KeySharing, ensureSharedKey } from "../shared-key.ts";
 import { storeKeys } from "../store-keys.ts";
 import type { CertificateDependencies, CertificateSettings } from "../types.ts";
 import { accountKind, retiredAccountKeys } from "./account-key.ts";
@@ -40,7 +40,7 @@ export function startOrderer({ settings, sharing, runtime, copies, authority, ho
 	// Unlike the default resolver, this one can be cancelled.
 	const resolver = new dns.promises.Resolver({ timeout: 2_000, tries: 2 });
 	resolver.setServers(dns.getServers());
-	const challenges = dnsChallengesOf({ settings, sharing, runtime }, resolver);
+	const challenges = createDnsChallenges({ settings, sharing, runtime }, resolver);
 
 	let thumbprint = "";
 	return new Orderer({
@@ -58,12 +58,12 @@ export function startOrderer({ settings, sharing, runtime, copies, authority, ho
 			acquireLock({ ...lock, signal, tell: () => log.debug("another balancer is ordering certificates") }),
 		hasAccount: () => records.get(storeKeys.account)?.["publicPart"] === thumbprint,
 		async begin(signal) {
-			const { publicPart, privateKey } = await sharedKey(accountKind, sharing);
+			const { publicPart, privateKey } = await ensureSharedKey(accountKind, sharing);
 			thumbprint = publicPart;
 			signal.addEventListener("abort", () => resolver.cancel(), { once: true });
 
-			const checking = { resolver, hostsFile, port: settings.httpPort, thumbprint, random, signal };
-			const checkHttp = (host: string) => checkHost(host, checking);
+			const checkOptions = { resolver, hostsFile, port: settings.httpPort, thumbprint, random, signal };
+			const checkHttp = (host: string) => checkHost(host, checkOptions);
 
 			return {
 				signal,
@@ -78,7 +78,7 @@ export function startOrderer({ settings, sharing, runtime, copies, authority, ho
 					log,
 					signal,
 					retiredKeys: retiredAccountKeys(records.get(storeKeys.account), secret),
-					awaitToken: (host, token) => awaitToken(host, token, clock, checking),
+					awaitToken: (host, token) => awaitToken(host, token, clock, checkOptions),
 					withRecords: (...args) => challenges.during(...args, signal),
 				}),
 			};
@@ -86,14 +86,14 @@ export function startOrderer({ settings, sharing, runtime, copies, authority, ho
 	});
 }
 
-function dnsChallengesOf(
+function createDnsChallenges(
 	{ settings, sharing, runtime }: Pick<OrderingDependencies, "settings" | "sharing" | "runtime">,
 	resolver: dns.promises.Resolver,
 ): DnsChallenges {
 	const { dnsProvider: name, dnsCommand: command, dnsWaitMs: waitMs } = settings;
 	const common = { resolver, hostsFile, clock: runtime.clock, log: runtime.log };
 	const variables = new ProviderVariables(process.env);
-	const environment = withoutSecretsOf([name], process.env);
+	const environment = withoutProviderSecrets([name], process.env);
 	const isForAll = name === "command";
 
 	return new DnsChallenges({

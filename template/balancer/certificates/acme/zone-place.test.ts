@@ -39,7 +39,7 @@ test.each<[string, readonly Server[], number, number | RegExp]>([
 	const provider: DnsProvider = {
 		findZone: async () => zone,
 		list: async () => [],
-		add: async () => ({ hasSpread: async () => seconds() >= spreadSeconds }),
+		add: async () => ({ hasPropagated: async () => seconds() >= spreadSeconds }),
 		remove: async () => {},
 	};
 	const place = zonePlace(zone, name, {

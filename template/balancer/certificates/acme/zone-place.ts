@@ -31,10 +31,10 @@ export async function findPlace(first: string, deps: ZoneDependencies): Promise<
 	let name = first;
 	for (let count = 0; count <= aliasesMax; count++) {
 		const zone = await deps.provider.findZone(name);
-		const own = zone && (await ownAlias(zone, name, deps.provider));
+		const own = zone && (await lookUpAliasInZone(zone, name, deps.provider));
 		if (zone !== undefined && own !== undefined && own.alias === undefined) return zonePlace(zone, name, deps);
 
-		const { alias, note = "" } = own ?? (await foreignAlias(name, deps));
+		const { alias, note = "" } = own ?? (await resolveExternalAlias(name, deps));
 		if (alias === undefined) {
 			const subject = name === first ? name : `${first} is an alias of ${name}, which`;
 			return `${subject} is not in any of the DNS provider's zones${note}`;
@@ -54,7 +54,7 @@ interface Alias {
  * Looks up a name's CNAME on the zone's own servers, because home resolvers often answer for the domain themselves.
  * Returns undefined if the name is delegated.
  */
-async function ownAlias(zone: Zone, name: string, provider: DnsProvider): Promise<Alias | undefined> {
+async function lookUpAliasInZone(zone: Zone, name: string, provider: DnsProvider): Promise<Alias | undefined> {
 	const [{ reply } = {}] = (await askServers(zone, name, "CNAME")).replies;
 	if (reply === undefined) return { alias: (await provider.list(zone, name, "CNAME"))[0] };
 	if (isDelegation(reply, zone)) return undefined;
@@ -68,7 +68,7 @@ async function ownAlias(zone: Zone, name: string, provider: DnsProvider): Promis
 	return { alias: replies.some((each) => valuesIn(each.reply, sibling, "CNAME").includes(alias)) ? undefined : alias };
 }
 
-async function foreignAlias(name: string, { resolver }: ZoneDependencies): Promise<Alias> {
+async function resolveExternalAlias(name: string, { resolver }: ZoneDependencies): Promise<Alias> {
 	try {
 		return { alias: (await resolver.resolveCname(name)).map(plainName)[0] };
 	} catch (error) {
@@ -80,35 +80,35 @@ async function foreignAlias(name: string, { resolver }: ZoneDependencies): Promi
 
 /** Publishes TXT records through the provider that hosts the zone. */
 export function zonePlace(zone: Zone, name: string, { provider, clock, log }: ZoneDependencies): ChallengePlace {
-	let last: Change | undefined;
+	let lastChange: Change | undefined;
 	return {
 		name,
 		zone: zone.name,
 		async add(value) {
-			last = await provider.add(zone, { name, type: "TXT", value });
+			lastChange = await provider.add(zone, { name, type: "TXT", value });
 		},
 		remove: (value) => provider.remove(zone, { name, type: "TXT", value }),
 		async wait(values, { isTrial, signal }) {
 			const startMs = clock.monotonicMs();
 			// A server that was missing the values stays in this set even if it stops responding.
-			const lacking = new Set<string>();
+			const laggingServers = new Set<string>();
 			const backoff = new Backoff({ firstMs: 250, maxMs: 3_000 });
 			for (;;) {
 				const { replies, failures } = await askServers(zone, name, "TXT");
 				for (const { server, reply } of replies) {
-					if (values.every((value) => valuesIn(reply, name, "TXT").includes(value))) lacking.delete(server);
-					else lacking.add(server);
+					if (values.every((value) => valuesIn(reply, name, "TXT").includes(value))) laggingServers.delete(server);
+					else laggingServers.add(server);
 				}
 
-				if (lacking.size === 0 && isTrial) return;
+				if (laggingServers.size === 0 && isTrial) return;
 				const waitedMs = clock.monotonicMs() - startMs;
-				const blindMs = replies.length === 0 ? allSilentMs : Math.min(failures.length, 1) * someSilentMs;
-				if (lacking.size === 0 && waitedMs >= blindMs && (await last?.hasSpread())) {
+				const silentServerWaitMs = replies.length === 0 ? allSilentMs : Math.min(failures.length, 1) * someSilentMs;
+				if (laggingServers.size === 0 && waitedMs >= silentServerWaitMs && (await lastChange?.hasPropagated())) {
 					if (failures.length > 0) log.warn(`could not query every name server for ${name}: ${failures.join("; ")}`);
 					return;
 				}
 
-				if (waitedMs >= visibleMsMax) throw notVisible(name, lacking);
+				if (waitedMs >= visibleMsMax) throw notPropagatedError(name, laggingServers);
 				await backoff.wait(clock, signal);
 				signal.throwIfAborted();
 			}
@@ -116,8 +116,8 @@ export function zonePlace(zone: Zone, name: string, { provider, clock, log }: Zo
 	};
 }
 
-function notVisible(name: string, lacking: ReadonlySet<string>): DnsError {
-	const where = [...lacking].join(" and ") || "all locations of the DNS provider";
+function notPropagatedError(name: string, laggingServers: ReadonlySet<string>): DnsError {
+	const where = [...laggingServers].join(" and ") || "all locations of the DNS provider";
 	return new DnsError(
 		`the TXT record of ${name} has not reached ${where} within ${visibleMsMax / 1_000} s; check the zone's name servers, or set -dns-wait`,
 	);

@@ -15,7 +15,7 @@ export type ProbeState = Pick<
 	"last" | "failures" | "hasFailedTwice" | "sinceMs" | "endedMs" | "failedMs"
 >;
 
-const responses = ({ last, failures }: ProbeState) => last !== undefined && failures === 0;
+const responds = ({ last, failures }: ProbeState) => last !== undefined && failures === 0;
 const works = ({ last }: ProbeState) => last?.State === "works";
 
 /**
@@ -34,7 +34,7 @@ export function compareProbes(
 	const isAhead = ({ failedMs, sinceMs }: ProbeState) =>
 		failedMs < own.sinceMs - flakyMs || ownStartMs > sinceMs + recoveryMs;
 	const better = siblings.filter(
-		(each) => responses(each) && each.endedMs >= own.sinceMs && isSteady(each) && isAhead(each),
+		(each) => responds(each) && each.endedMs >= own.sinceMs && isSteady(each) && isAhead(each),
 	);
 
 	const best = better.find(works) ?? better[0];
@@ -48,7 +48,7 @@ export function compareProbes(
  * Returns whether the probes allow an ejected instance back: `no` keeps it out, `now` readmits it immediately, and
  * `later` leaves the decision to the counts and the ejection time.
  */
-export function mayReturn(own: ProbeState | undefined, siblings: readonly ProbeState[]): "no" | "now" | "later" {
+export function decideReadmission(own: ProbeState | undefined, siblings: readonly ProbeState[]): "no" | "now" | "later" {
 	if (own === undefined) return "later";
 	if (siblings.length > 0 && siblings.every(({ hasFailedTwice }) => hasFailedTwice))
 		return own.failures === 0 ? "now" : "later";

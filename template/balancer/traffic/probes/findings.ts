@@ -41,13 +41,13 @@ export function probeFindings<Instance extends Probed>(
 		return { state: "fails", text: describe(failing).text, sinceMs };
 	}
 
-	const answering = instances.filter(({ probes }) => probes.last !== undefined && probes.failures === 0);
-	if (answering.length === 0) return { state: "unknown" };
+	const responding = instances.filter(({ probes }) => probes.last !== undefined && probes.failures === 0);
+	if (responding.length === 0) return { state: "unknown" };
 
 	const inUse = failing.filter((instance) => !isEjected(instance));
 	return {
-		state: answering.some(({ probes }) => probes.last?.State === "works") ? "works" : "responds",
-		sinceMs: earliestMs(answering),
+		state: responding.some(({ probes }) => probes.last?.State === "works") ? "works" : "responds",
+		sinceMs: earliestMs(responding),
 		failing: inUse.length === 0 ? undefined : describe(inUse),
 	};
 }

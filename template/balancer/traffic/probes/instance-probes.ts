@@ -10,7 +10,7 @@ import type { ProbeResult } from "./result.ts";
 const pauseMsMax = { comparison: 0, "new symptom": 5_000, "known symptom": 60_000 };
 const firstPauseMs = 1_000;
 /** The backoff is reset after this long without a probe. */
-const calmMs = 120_000;
+const backoffResetMs = 120_000;
 /** Once a probe has taken this long, the siblings are probed too, so that their timeouts overlap. */
 const slowMs = 1_000;
 
@@ -20,7 +20,7 @@ interface Dependencies {
 	readonly clock: Clock;
 	readonly send: (reason: ProbeReason) => Promise<ProbeResult | undefined>;
 	/** Called when a probe is slow, or when its result differs from the previous one. */
-	readonly onDoubt: (suspicion: Suspicion) => void;
+	readonly onAnomaly: (suspicion: Suspicion) => void;
 	readonly onResult: () => void;
 }
 
@@ -61,7 +61,7 @@ export class InstanceProbes {
 			return;
 		}
 
-		if (nowMs - this.endedMs > calmMs) this.#probes = 0;
+		if (nowMs - this.endedMs > backoffResetMs) this.#probes = 0;
 		const pauseMs = backoffMs({ firstMs: firstPauseMs, maxMs: pauseMsMax[suspicion] }, this.#probes);
 		this.#schedule(this.endedMs + pauseMs);
 	}
@@ -83,9 +83,9 @@ export class InstanceProbes {
 	}
 
 	async #probe(): Promise<void> {
-		const { clock, send, onDoubt, onResult } = this.#dependencies;
+		const { clock, send, onAnomaly, onResult } = this.#dependencies;
 		const startMs = clock.monotonicMs();
-		const slowTimer = clock.after(slowMs, () => this.failures === 0 && onDoubt("new symptom"));
+		const slowTimer = clock.after(slowMs, () => this.failures === 0 && onAnomaly("new symptom"));
 		this.#next = undefined;
 		this.#running = { suspicion: undefined, slowTimer };
 
@@ -106,7 +106,7 @@ export class InstanceProbes {
 
 		if (this.failures > 0) this.#schedule(this.endedMs + this.#retryMs());
 		else if (suspicion !== undefined) this.suspect(suspicion);
-		if (hasChanged) onDoubt("comparison");
+		if (hasChanged) onAnomaly("comparison");
 		onResult();
 	}
 

@@ -22,7 +22,7 @@ export interface ProbeTarget {
 	request(): ProbeRequest | undefined;
 }
 
-interface Waiting {
+interface QueuedProbe {
 	readonly target: ProbeTarget;
 	readonly result: Promise<ProbeResult | undefined>;
 	readonly resolve: (result: Promise<ProbeResult | undefined> | undefined) => void;
@@ -32,7 +32,7 @@ interface Queue {
 	readonly reason: ProbeReason;
 	freeSlots: number;
 	/** Keyed by target, so that the queue holds at most one entry per instance and route. */
-	readonly waiting: Map<string, Waiting>;
+	readonly waiting: Map<string, QueuedProbe>;
 }
 
 /** Sends the probes of one balancer: one at a time per target, and a limited number overall. */
@@ -55,10 +55,10 @@ export class Prober {
 	/** Resolves with the result of a probe that starts after this call; undefined if none could be sent. */
 	probe(target: ProbeTarget, reason: ProbeReason): Promise<ProbeResult | undefined> {
 		const { waiting } = this.#queues[reason];
-		const entry = waiting.get(target.key) ?? newWaiting(target);
+		const entry = waiting.get(target.key) ?? newQueuedProbe(target);
 		waiting.set(target.key, entry);
 
-		this.#startWaiting();
+		this.#startQueued();
 		return entry.result;
 	}
 
@@ -71,7 +71,7 @@ export class Prober {
 		for (const running of this.#running) running.abort();
 	}
 
-	#startWaiting(): void {
+	#startQueued(): void {
 		for (const queue of Object.values(this.#queues)) {
 			for (const [key, entry] of queue.waiting) {
 				if (queue.freeSlots === 0) break;
@@ -91,15 +91,15 @@ export class Prober {
 
 		// Anyone with read access to the API can request deployment probes, so their target also stays blocked until the
 		// slot is free.
-		const targetRests = queue.reason === "deployment";
-		if (!targetRests) this.#busyTargets.delete(key);
+		const holdsTarget = queue.reason === "deployment";
+		if (!holdsTarget) this.#busyTargets.delete(key);
 
 		this.#clock.after(Math.max(0, slotMsMin - (result?.DurationMs ?? slotMsMin)), () => {
 			queue.freeSlots++;
-			if (targetRests) this.#busyTargets.delete(key);
-			this.#startWaiting();
+			if (holdsTarget) this.#busyTargets.delete(key);
+			this.#startQueued();
 		});
-		this.#startWaiting();
+		this.#startQueued();
 		return result;
 	}
 
@@ -125,10 +125,10 @@ export class Prober {
 
 const timedOut = Symbol("timed out");
 
-function newWaiting(target: ProbeTarget): Waiting {
-	let resolve: Waiting["resolve"] = () => {};
-	const result = new Promise<ProbeResult | undefined>((given) => {
-		resolve = given;
+function newQueuedProbe(target: ProbeTarget): QueuedProbe {
+	let resolve: QueuedProbe["resolve"] = () => {};
+	const result = new Promise<ProbeResult | undefined>((resolveResult) => {
+		resolve = resolveResult;
 	});
 	return { target, result, resolve };
 }

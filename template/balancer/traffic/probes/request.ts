@@ -1,5 +1,5 @@
-import { instancesOf } from "../../../haproxy/index.ts";
-import { asReached, linkServerName } from "../../link/servers.ts";
+import { selectInstances } from "../../../haproxy/index.ts";
+import { withLinkAddress, linkServerName } from "../../link/servers.ts";
 import type { RouteOptions } from "../../options/list.ts";
 import { withoutQuery } from "../../options/probe.ts";
 import type { Claim } from "../../routes/labels.ts";
@@ -25,7 +25,7 @@ export interface ProbeRequest {
 	readonly headers: Readonly<Record<string, string>>;
 	readonly timeoutMs: number;
 	/** The path as a visitor would type it. */
-	readonly shownPath: string;
+	readonly displayPath: string;
 }
 
 /** Returns whether an instance receives HTTP requests for the route and allows probes. */
@@ -41,11 +41,11 @@ export function isProbed({ address }: Route, { problem, redirectTo }: Claim, opt
  */
 export function probeRequest(route: Route, claim: Claim, options: RouteOptions): ProbeRequest | undefined {
 	const { instance } = claim;
-	const [endpoint] = instancesOf([asReached(instance)]).instances;
+	const [endpoint] = selectInstances([withLinkAddress(instance)]).instances;
 	if (endpoint === undefined || !isProbed(route, claim, options)) return undefined;
 
-	const visited = probedPath(route, options);
-	const { path, prefix } = rewritePath(visited, route.address.path, options);
+	const visitorPath = probedPath(route, options);
+	const { path, prefix } = rewritePath(visitorPath, route.address.path, options);
 
 	const headers = visitorHeaders(route);
 	if (prefix !== "") headers.set("x-forwarded-prefix", prefix);
@@ -60,10 +60,10 @@ export function probeRequest(route: Route, claim: Claim, options: RouteOptions):
 		port: endpoint.port,
 		protocol,
 		...(instance.Link?.way === "linked" && { linkName: linkServerName(instance, protocol, instance.Link.name) }),
-		path: path + visited.slice(withoutQuery(visited).length),
+		path: path + visitorPath.slice(withoutQuery(visitorPath).length),
 		headers: Object.fromEntries(headers),
 		timeoutMs: Math.min(probeTimeoutMs, 1_000 * (options.timeout ?? Infinity)),
-		shownPath: withoutQuery(visited),
+		displayPath: withoutQuery(visitorPath),
 	};
 }
 
@@ -89,8 +89,8 @@ function visitorHeaders({ address }: Route): Map<string, string> {
 }
 
 /** Applies the rules of rewrite.ctmpl and strip.ctmpl, in that order. The result has no query string. */
-function rewritePath(visited: string, routePath: string, { rewrite, strip = [] }: RouteOptions) {
-	let path = withoutQuery(visited);
+function rewritePath(visitorPath: string, routePath: string, { rewrite, strip = [] }: RouteOptions) {
+	let path = withoutQuery(visitorPath);
 	let prefix = "";
 
 	const isBelow = (base: string) => `${path}/`.toLowerCase().startsWith(`${base}/`.toLowerCase());

@@ -24,30 +24,30 @@ const linkFailures: Readonly<Record<number, string>> = {
 	902: "the connection was closed without a response",
 };
 
-export function responseOutcome({ shownPath, linkName }: ProbeRequest, response: ProbeResponse): Outcome {
+export function responseOutcome({ displayPath, linkName }: ProbeRequest, response: ProbeResponse): Outcome {
 	const linkFailure = linkName === undefined ? undefined : linkFailures[response.status ?? 0];
-	if (linkFailure !== undefined) return { State: "fails", Text: `GET ${shownPath} fails: ${linkFailure}` };
+	if (linkFailure !== undefined) return { State: "fails", Text: `GET ${displayPath} fails: ${linkFailure}` };
 
 	const { isGrpc } = response;
 	const status = linkName !== undefined && response.status === 925 ? 425 : response.status;
-	if (status === undefined) return { State: "responds", Text: `GET ${shownPath} is refused with a stream reset` };
+	if (status === undefined) return { State: "responds", Text: `GET ${displayPath} is refused with a stream reset` };
 
-	const described = { Status: status, Text: `GET ${shownPath} returns ${status}` };
+	const described = { Status: status, Text: `GET ${displayPath} returns ${status}` };
 	// A 501 means that the server does not implement GET at all, which is plausible for a webhook receiver.
 	if (status >= 500 && status !== 501) return { State: "fails", ...described };
 	if (status >= 400) return { State: "responds", ...described };
 
 	// A gRPC server rejects a GET with HTTP status 200, whether or not its calls work.
-	if (isGrpc) return { State: "responds", Status: status, Text: `GET ${shownPath} returns a gRPC status` };
+	if (isGrpc) return { State: "responds", Status: status, Text: `GET ${displayPath} returns a gRPC status` };
 	return { State: "works", ...described };
 }
 
-export function timeoutOutcome({ shownPath, timeoutMs }: ProbeRequest): Outcome {
-	return { State: "fails", Text: `GET ${shownPath} gets no response within ${timeoutMs / 1_000} s` };
+export function timeoutOutcome({ displayPath, timeoutMs }: ProbeRequest): Outcome {
+	return { State: "fails", Text: `GET ${displayPath} gets no response within ${timeoutMs / 1_000} s` };
 }
 
-export function errorOutcome({ shownPath }: ProbeRequest, error: unknown): Outcome {
-	return { State: "fails", Text: `GET ${shownPath} fails: ${describeError(error)}` };
+export function errorOutcome({ displayPath }: ProbeRequest, error: unknown): Outcome {
+	return { State: "fails", Text: `GET ${displayPath} fails: ${describeError(error)}` };
 }
 
 function describeError(error: unknown): string {

@@ -59,7 +59,7 @@ export class RouteProbes {
 		return new InstanceProbes({
 			clock: this.#clock,
 			send: (reason) => this.#prober.probe(target, reason),
-			onDoubt: (suspicion) => this.suspectAll(suspicion, id),
+			onAnomaly: (suspicion) => this.suspectAll(suspicion, id),
 			onResult: this.#onResult,
 		});
 	}

@@ -25,7 +25,7 @@ async function probe(server: Server, protocol: ProbeRequest["protocol"]): Promis
 		port,
 		protocol,
 		path: "/",
-		shownPath: "/",
+		displayPath: "/",
 		headers: { host: "a.test" },
 		timeoutMs: 10_000,
 	};

@@ -76,7 +76,7 @@ function openTls({ address: host, port, protocol, headers }: ProbeRequest) {
 
 function getHttp1(socket: Socket, { path, headers }: ProbeRequest): Promise<ProbeResponse> {
 	// Some small servers only recognize header names with their usual capitalization.
-	const spelled = Object.entries(headers).map(([name, value]) => [
+	const capitalized = Object.entries(headers).map(([name, value]) => [
 		name.replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase()),
 		value,
 	]);
@@ -84,7 +84,7 @@ function getHttp1(socket: Socket, { path, headers }: ProbeRequest): Promise<Prob
 	const parser = { insecureHTTPParser: true, maxHeaderSize: headerBytesMax };
 
 	return new Promise((resolve, reject) => {
-		httpRequest({ createConnection: () => socket, path, headers: Object.fromEntries(spelled), ...parser })
+		httpRequest({ createConnection: () => socket, path, headers: Object.fromEntries(capitalized), ...parser })
 			.on("response", (response) => resolve({ status: response.statusCode, isGrpc: "grpc-status" in response.headers }))
 			.on("error", reject)
 			.on("close", () => reject(new Error("the connection was closed without a response")))

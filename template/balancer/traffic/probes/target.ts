@@ -16,7 +16,7 @@ export function probeTarget(
 	{ key }: Route,
 	{ instance }: Claim,
 	currentRoute: CurrentRoute,
-	optionsOf: (route: Route, claim: Claim) => RouteOptions,
+	selectOptions: (route: Route, claim: Claim) => RouteOptions,
 ): ProbeTarget {
 	const isSame = ({ instance: other }: Claim) => other.ID === instance.ID && other.Node === instance.Node;
 
@@ -25,7 +25,7 @@ export function probeTarget(
 		request() {
 			const route = currentRoute(key);
 			const claim = route?.claims.find(isSame);
-			return route && claim && probeRequest(route, claim, optionsOf(route, claim));
+			return route && claim && probeRequest(route, claim, selectOptions(route, claim));
 		},
 	};
 }

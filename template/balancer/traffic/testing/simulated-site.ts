@@ -4,7 +4,7 @@ import type { Counters } from "../../../haproxy/index.ts";
 import { takesRequests } from "../../../haproxy/index.ts";
 import type { RouteOptions } from "../../options/list.ts";
 import { emptyContext } from "../../options/option.ts";
-import { backendOf } from "../../proxy/backends.ts";
+import { buildBackend } from "../../proxy/backends.ts";
 import type { Claim } from "../../routes/labels.ts";
 import type { Route } from "../../routes/types.ts";
 import { Prober } from "../probes/prober.ts";
@@ -29,7 +29,7 @@ export type Application = (path: string, replica: number) => Reply;
 type Row = { -readonly [Name in keyof Counters]: Counters[Name] };
 
 const readingMs = 3_000;
-const patienceMs = 60_000;
+const clientTimeoutMs = 60_000;
 
 /**
  * Simulates one route with its `RouteWatch` and a model of HAProxy: round robin, counters and log lines. Ejections
@@ -117,13 +117,13 @@ export class SimulatedSite {
 		const end = (durationMs: number, symptom: Symptom | undefined) => {
 			if (symptom !== undefined) this.#log({ client, path, server: name, durationMs }, symptom);
 		};
-		const durationMs = Math.min(this.application(path, port - 1).ms ?? 10, patienceMs);
+		const durationMs = Math.min(this.application(path, port - 1).ms ?? 10, clientTimeoutMs);
 
 		this.clock.after(durationMs, () => {
 			// The application is called again, so that open requests fail too if it has broken in the meantime.
 			const reply = this.application(path, port - 1);
-			if (durationMs < patienceMs && reply.ms !== Infinity) end(durationMs, respond(rows, reply, durationMs));
-			else this.clock.after(patienceMs - durationMs, () => end(patienceMs, abandon(rows)));
+			if (durationMs < clientTimeoutMs && reply.ms !== Infinity) end(durationMs, respond(rows, reply, durationMs));
+			else this.clock.after(clientTimeoutMs - durationMs, () => end(clientTimeoutMs, abandon(rows)));
 		});
 	}
 
@@ -175,7 +175,7 @@ export class SimulatedSite {
 	};
 
 	#served() {
-		return { route: this.#route, backend: backendOf(this.#route, emptyContext, this.#watch?.ejected) };
+		return { route: this.#route, backend: buildBackend(this.#route, emptyContext, this.#watch?.ejected) };
 	}
 
 	#row(server: string | undefined): Row {

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { withoutPause } from "../../../../../lib/async/steps.ts";
-import { findMistake, type Syntax } from "./index.ts";
+import { findSyntaxError, type Syntax } from "./index.ts";
 
 it.each<[Syntax, string, string | undefined]>([
 	["json", '{"a": [1, 2.5e3, null], "ü": "\\u00fc"}\n', undefined],
@@ -64,7 +64,7 @@ a = 1\r
 	["toml", "[a", "1:2 incomplete"],
 	["toml", `a = ${"[".repeat(500)}`, "1:105 document contains excessively nested"],
 ])("%s %j: %s", (syntax, text, expected) => {
-	const mistake = withoutPause(findMistake(text, syntax));
+	const mistake = withoutPause(findSyntaxError(text, syntax));
 	const shown = mistake && `${mistake.line}:${mistake.column} ${mistake.reason}`;
 	if (expected === undefined) expect(shown).toBeUndefined();
 	else expect(shown?.slice(0, expected.length)).toBe(expected);

@@ -2,13 +2,13 @@ import { parse as parseToml, TomlError } from "smol-toml";
 import type { Steps } from "../../../../../lib/async/steps.ts";
 import { DiscoError } from "../../../../../lib/errors.ts";
 import { readHcl } from "../../../../../lib/hcl/index.ts";
-import { jsonMistake } from "../../../../../lib/json/index.ts";
+import { findJsonSyntaxError } from "../../../../../lib/json/index.ts";
 import { readYamlDocuments, YamlError } from "../../../../../lib/yaml/index.ts";
 
 export const syntaxes = ["json", "yaml", "hcl", "toml"] as const;
 export type Syntax = (typeof syntaxes)[number];
 
-export interface Mistake {
+export interface SyntaxProblem {
 	/** Lines and columns start at 1. `column` counts characters. */
 	readonly line: number;
 	readonly column: number;
@@ -19,23 +19,23 @@ export interface Mistake {
  * Returns the first syntax error in a text, or undefined if the text is valid. Only HCL is slow enough to be parsed in
  * steps.
  */
-export function* findMistake(text: string, syntax: Syntax): Steps<Mistake | undefined> {
+export function* findSyntaxError(text: string, syntax: Syntax): Steps<SyntaxProblem | undefined> {
 	switch (syntax) {
 		case "json": {
-			const mistake = jsonMistake(text);
-			return mistake && { ...placeOf(text, mistake.offset), reason: mistake.reason };
+			const problem = findJsonSyntaxError(text);
+			return problem && { ...locateOffset(text, problem.offset), reason: problem.reason };
 		}
 		case "yaml":
-			return thrownBy(text, () => readYamlDocuments(text));
+			return tryParse(text, () => readYamlDocuments(text));
 		case "hcl":
 			try {
 				yield* readHcl(text, file);
 				return undefined;
 			} catch (error) {
-				return mistakeOf(text, error);
+				return toSyntaxProblem(text, error);
 			}
 		case "toml":
-			return thrownBy(text, () => parseToml(text, { maxDepth: 100, integersAsBigInt: "asNeeded" }));
+			return tryParse(text, () => parseToml(text, { maxDepth: 100, integersAsBigInt: "asNeeded" }));
 	}
 }
 
@@ -43,18 +43,18 @@ export function* findMistake(text: string, syntax: Syntax): Steps<Mistake | unde
 const file = "text";
 const position = new RegExp(`^${file}:(\\d+):(\\d+): `);
 
-function thrownBy(text: string, parse: () => unknown): Mistake | undefined {
+function tryParse(text: string, parse: () => unknown): SyntaxProblem | undefined {
 	try {
 		parse();
 		return undefined;
 	} catch (error) {
-		return mistakeOf(text, error);
+		return toSyntaxProblem(text, error);
 	}
 }
 
-function mistakeOf(text: string, error: unknown): Mistake {
-	if (error instanceof YamlError) return { ...placeOf(text, error.offset), reason: error.reason };
-	if (error instanceof TomlError) return tomlMistake(text, error);
+function toSyntaxProblem(text: string, error: unknown): SyntaxProblem {
+	if (error instanceof YamlError) return { ...locateOffset(text, error.offset), reason: error.reason };
+	if (error instanceof TomlError) return tomlProblem(text, error);
 	if (!(error instanceof DiscoError)) throw error;
 
 	const [start = "", line = 1, column = 1] = position.exec(error.message) ?? [];
@@ -65,13 +65,13 @@ function mistakeOf(text: string, error: unknown): Mistake {
  * Converts an error of the TOML package, which counts columns in UTF-16 units and appends an excerpt of the text to its
  * message.
  */
-function tomlMistake(text: string, { line, column, message }: TomlError): Mistake {
+function tomlProblem(text: string, { line, column, message }: TomlError): SyntaxProblem {
 	const before = (text.split("\n")[line - 1] ?? "").slice(0, column - 1);
 	const [reason = ""] = message.replace(/^Invalid TOML document: /, "").split("\n");
 	return { line, column: [...before].length + 1, reason };
 }
 
-function placeOf(text: string, offset: number): Pick<Mistake, "line" | "column"> {
+function locateOffset(text: string, offset: number): Pick<SyntaxProblem, "line" | "column"> {
 	const lines = text.slice(0, offset).split(/\r\n?|\n/);
 	return { line: lines.length, column: [...(lines.at(-1) ?? "")].length + 1 };
 }

@@ -5,7 +5,7 @@ import type { AclEndpoints } from "../../../../endpoints/index.ts";
 import type { AclAuthMethodContent, AclAuthMethodRecord } from "../../../../state/index.ts";
 import { aclInvalid } from "../errors.ts";
 import type { AclFamily } from "../family.ts";
-import { written } from "../policies.ts";
+import { requireWritten } from "../policies.ts";
 import { expiryMsMax, expiryMsMin } from "../tokens.ts";
 import { type JwtConfig, jwtConfig } from "./jwt-config.ts";
 import { type KeySource, keySource } from "./key-source.ts";
@@ -20,13 +20,13 @@ export interface Validator {
 export function createValidators(clock: Clock): (method: AclAuthMethodRecord) => Validator {
 	const cache = new WeakMap<AclAuthMethodRecord, Validator>();
 	return (method) => {
-		const found = cache.get(method) ?? validatorOf(method, clock);
+		const found = cache.get(method) ?? createValidator(method, clock);
 		cache.set(method, found);
 		return found;
 	};
 }
 
-function validatorOf(method: AclAuthMethodContent, clock: Clock): Validator {
+function createValidator(method: AclAuthMethodContent, clock: Clock): Validator {
 	const config = jwtConfig(method.config);
 	return { config, keys: keySource(config.source, clock) };
 }
@@ -57,14 +57,14 @@ export function authMethodEndpoints({
 				throw aclInvalid("Invalid Auth Method: TokenLocality should be one of 'local' or 'global'");
 			}
 
-			const { config, keys } = validatorOf(authMethod, clock);
+			const { config, keys } = createValidator(authMethod, clock);
 			const field = config.source.kind === "jwks" ? "JWKSURL" : "OIDCDiscoveryURL";
 			await keys.check().catch((error: unknown) => {
 				throw aclInvalid(`Invalid Auth Method: error checking ${field}: ${errorMessage(error)}`);
 			});
 
 			await change(options, { kind: "auth-method-set", authMethod });
-			return written(tables().authMethods.get(authMethod.name).value, "auth method");
+			return requireWritten(tables().authMethods.get(authMethod.name).value, "auth method");
 		},
 
 		async deleteAuthMethod(name, options) {

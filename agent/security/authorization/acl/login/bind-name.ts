@@ -8,7 +8,7 @@ export type BindType = (typeof bindTypes)[number];
  * Replaces `${value.NAME}` in a rule's name with the claim's value, in lower case because identity names cannot contain
  * capitals. `$${` is an escaped `${`. Fails with `ACL_INVALID` for an unknown variable or a missing `}`.
  */
-export function filledName(template: string, values: ReadonlyMap<string, string>): string {
+export function interpolateBindName(template: string, values: ReadonlyMap<string, string>): string {
 	let filled = "";
 	let at = 0;
 

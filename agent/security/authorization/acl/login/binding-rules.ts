@@ -4,18 +4,18 @@ import type { AclEndpoints } from "../../../../endpoints/index.ts";
 import type { AclAuthMethodRecord, AclBindingRuleContent } from "../../../../state/index.ts";
 import { aclInvalid } from "../errors.ts";
 import type { AclFamily } from "../family.ts";
-import { isUuid, requireKey } from "../ids.ts";
-import { written } from "../policies.ts";
+import { isUuid, requireValidAclId } from "../ids.ts";
+import { requireWritten } from "../policies.ts";
 import type { Validator } from "./auth-methods.ts";
-import { type BindType, bindTypes, filledName, isBindName } from "./bind-name.ts";
+import { type BindType, bindTypes, interpolateBindName, isBindName } from "./bind-name.ts";
 
 /** Returns the endpoints for binding rules. */
 export function bindingRuleEndpoints(
 	{ server, tables, change, random, settings }: AclFamily,
-	validatorOf: (method: AclAuthMethodRecord) => Validator,
+	getValidator: (method: AclAuthMethodRecord) => Validator,
 ): Pick<AclEndpoints, "bindingRule" | "bindingRules" | "setBindingRule" | "deleteBindingRule"> {
 	/** Fills in the ID of a new rule, or the auth method of an existing one. */
-	function completed(rule: AclBindingRuleContent): AclBindingRuleContent {
+	function completeRule(rule: AclBindingRuleContent): AclBindingRuleContent {
 		if (rule.id === "") return { ...rule, id: uuid(random) };
 
 		if (!isUuid(rule.id)) throw aclInvalid("Binding Rule ID invalid UUID");
@@ -44,13 +44,13 @@ export function bindingRuleEndpoints(
 		const type = bindTypes.find((each) => each === bindType);
 		if (type === undefined) throw aclInvalid(`Invalid Binding Rule: unknown BindType ${JSON.stringify(bindType)}`);
 
-		const names = [...validatorOf(method).config.claimMappings.values()];
+		const names = [...getValidator(method).config.claimMappings.values()];
 		requireNames(type, rule, new Map(names.map((name) => [name, "fake"])));
 	}
 
 	return {
 		async bindingRule(id, options) {
-			requireKey(id, "binding rule");
+			requireValidAclId(id, "binding rule");
 			return server.read(options, (watchSet) => tables().bindingRules.get(id, watchSet));
 		},
 
@@ -62,14 +62,14 @@ export function bindingRuleEndpoints(
 			),
 
 		async setBindingRule(given, options) {
-			const bindingRule = completed(given);
+			const bindingRule = completeRule(given);
 			requireValid(bindingRule);
 			await change(options, { kind: "binding-rule-set", bindingRule });
-			return written(tables().bindingRules.get(bindingRule.id).value, "binding rule");
+			return requireWritten(tables().bindingRules.get(bindingRule.id).value, "binding rule");
 		},
 
 		async deleteBindingRule(id, options) {
-			requireKey(id, "binding rule");
+			requireValidAclId(id, "binding rule");
 			if (tables().bindingRules.get(id).value !== undefined) {
 				await change(options, { kind: "binding-rule-delete", id });
 			}
@@ -81,8 +81,8 @@ export function bindingRuleEndpoints(
 function requireNames(type: BindType, rule: AclBindingRuleContent, values: ReadonlyMap<string, string>): void {
 	let isValid: boolean;
 	try {
-		isValid = isBindName(type, filledName(rule.bindName, values));
-		filledName(rule.bindVariable, values);
+		isValid = isBindName(type, interpolateBindName(rule.bindName, values));
+		interpolateBindName(rule.bindVariable, values);
 	} catch (error) {
 		throw aclInvalid(`Invalid Binding Rule: invalid BindName: ${errorMessage(error)}`);
 	}

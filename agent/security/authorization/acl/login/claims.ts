@@ -25,7 +25,7 @@ export function mappedClaims(
 	for (const [claim, name] of claimMappings) {
 		const value = claimAt(claims, claim);
 		if (value === undefined || value === null) continue;
-		const text = textOf(value);
+		const text = scalarToString(value);
 		if (text === undefined) throw aclInvalid(`error converting claim '${claim}' to string from unknown type`);
 		values.set(name, text);
 	}
@@ -33,23 +33,23 @@ export function mappedClaims(
 	const lists = new Map<string, readonly string[]>();
 	for (const [claim, name] of listClaimMappings) {
 		const value = claimAt(claims, claim);
-		if (value !== undefined && value !== null) lists.set(name, listOf(claim, value));
+		if (value !== undefined && value !== null) lists.set(name, toStringList(claim, value));
 	}
 
 	return { values, lists };
 }
 
-function listOf(claim: string, value: unknown): readonly string[] {
-	const shown = JSON.stringify(claim);
-	if (!Array.isArray(value) && textOf(value) === undefined) {
-		throw aclInvalid(`${shown} list claim could not be converted to string list`);
+function toStringList(claim: string, value: unknown): readonly string[] {
+	const quoted = JSON.stringify(claim);
+	if (!Array.isArray(value) && scalarToString(value) === undefined) {
+		throw aclInvalid(`${quoted} list claim could not be converted to string list`);
 	}
 
 	const elements: readonly unknown[] = Array.isArray(value) ? value : [value];
 	return elements
 		.map((each) => {
-			const text = textOf(each);
-			if (text === undefined) throw aclInvalid(`value in ${shown} list claim could not be parsed as string`);
+			const text = scalarToString(each);
+			if (text === undefined) throw aclInvalid(`value in ${quoted} list claim could not be parsed as string`);
 			return text;
 		})
 		.filter((each) => each !== "");
@@ -57,7 +57,7 @@ function listOf(claim: string, value: unknown): readonly string[] {
 
 /** Returns a claim by its name or, if that begins with `/`, by a JSON pointer (RFC 6901). */
 function claimAt(claims: JwtClaims, claim: string): unknown {
-	const keys = claim.startsWith("/") ? claim.slice(1).split("/").map(unescaped) : [claim];
+	const keys = claim.startsWith("/") ? claim.slice(1).split("/").map(unescapePointerKey) : [claim];
 	let found: unknown = claims;
 	for (const key of keys) {
 		if (typeof found !== "object" || found === null || !Object.hasOwn(found, key)) return undefined;
@@ -66,12 +66,12 @@ function claimAt(claims: JwtClaims, claim: string): unknown {
 	return found;
 }
 
-function unescaped(key: string): string {
+function unescapePointerKey(key: string): string {
 	return key.replaceAll("~1", "/").replaceAll("~0", "~");
 }
 
 /** Converts a scalar to a string. Numbers are truncated to integers, as in Consul. */
-function textOf(value: unknown): string | undefined {
+function scalarToString(value: unknown): string | undefined {
 	if (typeof value === "string") return value;
 	if (typeof value === "number") return BigInt(Math.trunc(value)).toString();
 	return typeof value === "boolean" ? String(value) : undefined;

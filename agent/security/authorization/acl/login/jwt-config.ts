@@ -47,28 +47,28 @@ const fields = [
 	"ClockSkewLeeway",
 ] as const;
 
-type Given = Readonly<Partial<Record<(typeof fields)[number], unknown>>>;
+type RawConfig = Readonly<Partial<Record<(typeof fields)[number], unknown>>>;
 
 const algorithms = ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512"];
 
 /** Parses the settings of an auth method. Fails with `ACL_INVALID` and Consul's messages. */
 export function jwtConfig(config: Readonly<Record<string, unknown>>): JwtConfig {
-	const given = givenIn(config);
-	const supported = textsOf(given, "JWTSupportedAlgs");
-	const source = sourceOf(given);
-	const wrong = supported.find((each) => !algorithms.includes(each));
-	if (wrong !== undefined) throw invalid(`Invalid supported algorithm: ${wrong}`);
+	const raw = pickFields(config);
+	const supported = readStringList(raw, "JWTSupportedAlgs");
+	const source = parseKeySource(raw);
+	const unsupported = supported.find((each) => !algorithms.includes(each));
+	if (unsupported !== undefined) throw invalid(`Invalid supported algorithm: ${unsupported}`);
 
 	return {
 		source,
 		algorithms: supported,
-		boundAudiences: textsOf(given, "BoundAudiences"),
-		boundIssuer: textOf(given, "BoundIssuer"),
-		claimMappings: mappingsOf(given, "ClaimMappings"),
-		listClaimMappings: mappingsOf(given, "ListClaimMappings"),
-		expirationLeewayMs: leewayOf(given, "ExpirationLeeway", claimLeewayMsDefault),
-		notBeforeLeewayMs: leewayOf(given, "NotBeforeLeeway", claimLeewayMsDefault),
-		clockSkewMs: leewayOf(given, "ClockSkewLeeway", clockSkewMsDefault),
+		boundAudiences: readStringList(raw, "BoundAudiences"),
+		boundIssuer: readString(raw, "BoundIssuer"),
+		claimMappings: readMappings(raw, "ClaimMappings"),
+		listClaimMappings: readMappings(raw, "ListClaimMappings"),
+		expirationLeewayMs: readLeewayMs(raw, "ExpirationLeeway", claimLeewayMsDefault),
+		notBeforeLeewayMs: readLeewayMs(raw, "NotBeforeLeeway", claimLeewayMsDefault),
+		clockSkewMs: readLeewayMs(raw, "ClockSkewLeeway", clockSkewMsDefault),
 	};
 }
 
@@ -76,9 +76,9 @@ export function jwtConfig(config: Readonly<Record<string, unknown>>): JwtConfig 
  * Matches the field names case-insensitively. If a field appears in several spellings, the extra ones are rejected as
  * invalid keys, as in Consul.
  */
-function givenIn(config: Readonly<Record<string, unknown>>): Given {
+function pickFields(config: Readonly<Record<string, unknown>>): RawConfig {
 	const unused = new Set(Object.keys(config));
-	const given = fields.flatMap((field) => {
+	const raw = fields.flatMap((field) => {
 		const name = unused.has(field) ? field : [...unused].find((each) => each.toLowerCase() === field.toLowerCase());
 		if (name === undefined) return [];
 		unused.delete(name);
@@ -86,7 +86,7 @@ function givenIn(config: Readonly<Record<string, unknown>>): Given {
 	});
 
 	if (unused.size > 0) throw undecodable(`'' has invalid keys: ${[...unused].sort().join(", ")}`);
-	return Object.fromEntries(given);
+	return Object.fromEntries(raw);
 }
 
 function invalid(text: string) {
@@ -97,15 +97,15 @@ function undecodable(text: string) {
 	return invalid(`error decoding config: 1 error(s) decoding:\n\n* ${text}`);
 }
 
-function sourceOf(given: Given): JwtConfig["source"] {
-	const keys = textsOf(given, "JWTValidationPubKeys");
-	const jwksUrl = textOf(given, "JWKSURL");
-	const discoveryUrl = textOf(given, "OIDCDiscoveryURL");
+function parseKeySource(raw: RawConfig): JwtConfig["source"] {
+	const keys = readStringList(raw, "JWTValidationPubKeys");
+	const jwksUrl = readString(raw, "JWKSURL");
+	const discoveryUrl = readString(raw, "OIDCDiscoveryURL");
 	if ([keys.length > 0, jwksUrl !== "", discoveryUrl !== ""].filter(Boolean).length !== 1) {
 		throw invalid(`exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`);
 	}
 
-	const [jwksCertificate, discoveryCertificate] = [textOf(given, "JWKSCACert"), textOf(given, "OIDCDiscoveryCACert")];
+	const [jwksCertificate, discoveryCertificate] = [readString(raw, "JWKSCACert"), readString(raw, "OIDCDiscoveryCACert")];
 	if (jwksCertificate !== "" && jwksUrl === "") {
 		throw invalid("'JWKSCACert' should not be set unless 'JWKSURL' is set");
 	}
@@ -115,27 +115,27 @@ function sourceOf(given: Given): JwtConfig["source"] {
 
 	if (jwksUrl !== "") return { kind: "jwks", url: jwksUrl, caCertificate: jwksCertificate };
 	if (discoveryUrl !== "") return { kind: "discovery", url: discoveryUrl, caCertificate: discoveryCertificate };
-	return { kind: "configured", keys: keys.map(publicKeyOf) };
+	return { kind: "configured", keys: keys.map(parsePublicKey) };
 }
 
 /** Parses a PEM-encoded public key or certificate. */
-function publicKeyOf(pem: string, at: number): KeyObject {
+function parsePublicKey(pem: string, at: number): KeyObject {
 	const text = "data does not contain any valid RSA, ECDSA, or ED25519 public keys";
-	const fault = invalid(`error parsing public key JWTValidationPubKeys[${at}]: ${text}`);
+	const parseError = invalid(`error parsing public key JWTValidationPubKeys[${at}]: ${text}`);
 
 	// `createPublicKey` would also accept a private key, which must not be in a configuration that others may read.
-	if (!/-----BEGIN (?:RSA )?(?:PUBLIC KEY|CERTIFICATE)-----/.test(pem)) throw fault;
+	if (!/-----BEGIN (?:RSA )?(?:PUBLIC KEY|CERTIFICATE)-----/.test(pem)) throw parseError;
 	try {
 		const key = createPublicKey(pem);
 		if (["rsa", "ec", "ed25519"].includes(key.asymmetricKeyType ?? "")) return key;
 	} catch {
 		// Fall through to `parseError`, which identifies the key.
 	}
-	throw fault;
+	throw parseError;
 }
 
-function textOf(given: Given, name: keyof Given): string {
-	const value = given[name] ?? "";
+function readString(raw: RawConfig, name: keyof RawConfig): string {
+	const value = raw[name] ?? "";
 	if (typeof value !== "string") throw undecodable(`'${name}' expected type 'string', got another type`);
 	return value;
 }
@@ -143,8 +143,8 @@ function textOf(given: Given, name: keyof Given): string {
 /**
  * Reads a list of strings. A single string counts as a one-element list, and null in a list counts as an empty string.
  */
-function textsOf(given: Given, name: keyof Given): readonly string[] {
-	const value = given[name] ?? [];
+function readStringList(raw: RawConfig, name: keyof RawConfig): readonly string[] {
+	const value = raw[name] ?? [];
 	let list: readonly unknown[];
 	if (Array.isArray(value)) list = value.map((each) => each ?? "");
 	else list = isZero(value) ? [] : [value];
@@ -155,8 +155,8 @@ function textsOf(given: Given, name: keyof Given): readonly string[] {
 	return list;
 }
 
-function mappingsOf(given: Given, name: keyof Given): ReadonlyMap<string, string> {
-	const value = given[name] ?? {};
+function readMappings(raw: RawConfig, name: keyof RawConfig): ReadonlyMap<string, string> {
+	const value = raw[name] ?? {};
 	const mappings =
 		typeof value === "object"
 			? Object.entries(value).map(([claim, key]): [string, unknown] => [claim, key ?? ""])
@@ -176,8 +176,8 @@ function mappingsOf(given: Given, name: keyof Given): ReadonlyMap<string, string
 /**
  * Reads a duration given as a string or in nanoseconds. 0 selects the default, and a negative value means no leeway.
  */
-function leewayOf(given: Given, name: keyof Given, defaultMs: number): number {
-	const value = given[name] ?? 0;
+function readLeewayMs(raw: RawConfig, name: keyof RawConfig, defaultMs: number): number {
+	const value = raw[name] ?? 0;
 	const leewayMs = typeof value === "number" ? value / 1e6 : tryParseDurationMs(String(value));
 	if (leewayMs === undefined) throw undecodable(`'${name}' is not a duration; use a value such as 10s or 1m30s`);
 	return leewayMs === 0 ? defaultMs : Math.max(0, leewayMs);

@@ -27,8 +27,8 @@ export function parseJwt(token: string): ParsedJwt {
 		throw aclInvalid("error parsing token: square/go-jose: compact JWS format must have three parts");
 	}
 
-	const header = objectIn(head);
-	const claims = objectIn(body);
+	const header = decodeJsonObject(head);
+	const claims = decodeJsonObject(body);
 	// Reject critical extensions, because they change the token's meaning in ways that we do not know.
 	if (header === undefined || claims === undefined || "crit" in header) {
 		throw aclInvalid("error parsing token: its header or claims cannot be read");
@@ -44,7 +44,7 @@ export function parseJwt(token: string): ParsedJwt {
 	};
 }
 
-function objectIn(part: string): JwtClaims | undefined {
+function decodeJsonObject(part: string): JwtClaims | undefined {
 	try {
 		const value: unknown = JSON.parse(Buffer.from(part, "base64url").toString("utf8"));
 		return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as JwtClaims) : undefined;
@@ -97,32 +97,32 @@ export function requireValidClaims(
 	}: JwtConfig & { readonly issuer: string; readonly nowMs: number; readonly allowsAnyAudience: boolean },
 ): void {
 	// OpenID Connect requires `exp` (Core 1.0, section 2).
-	if (config.source.kind === "discovery" && !claims["exp"]) throw wrongClaims("token has no expiration time (exp)");
-	const times = timesOf(claims, config);
-	if (issuer !== "" && claims["iss"] !== issuer) throw wrongClaims("invalid issuer claim (iss)");
+	if (config.source.kind === "discovery" && !claims["exp"]) throw invalidClaims("token has no expiration time (exp)");
+	const times = readTimestamps(claims, config);
+	if (issuer !== "" && claims["iss"] !== issuer) throw invalidClaims("invalid issuer claim (iss)");
 
 	const skew = config.clockSkewMs;
-	if (nowMs + skew < times.notBeforeMs) throw wrongClaims("token not valid yet (nbf)");
-	if (nowMs - skew > times.expiresMs) throw wrongClaims("token is expired (exp)");
-	if (nowMs + skew < times.issuedMs) throw wrongClaims("token issued in the future (iat)");
+	if (nowMs + skew < times.notBeforeMs) throw invalidClaims("token not valid yet (nbf)");
+	if (nowMs - skew > times.expiresMs) throw invalidClaims("token is expired (exp)");
+	if (nowMs + skew < times.issuedMs) throw invalidClaims("token issued in the future (iat)");
 
 	if (config.allowsAnyAudience && config.boundAudiences.length === 0) return;
 	requireAudience(claims["aud"], config.boundAudiences);
 }
 
-function wrongClaims(text: string) {
+function invalidClaims(text: string) {
 	return aclInvalid(`error validating claims: square/go-jose/jwt: validation failed, ${text}`);
 }
 
 /** Returns a token's timestamps. If it has no start or expiry time, the configured leeways limit its lifetime. */
-function timesOf(claims: JwtClaims, config: Pick<JwtConfig, "expirationLeewayMs" | "notBeforeLeewayMs">) {
-	const msOf = (name: string) => {
+function readTimestamps(claims: JwtClaims, config: Pick<JwtConfig, "expirationLeewayMs" | "notBeforeLeewayMs">) {
+	const claimMs = (name: string) => {
 		const seconds = claims[name] ?? 0;
 		if (typeof seconds === "number" && Number.isFinite(seconds)) return seconds * 1000;
 		throw aclInvalid("no known key successfully validated the token signature");
 	};
 
-	const [issuedMs, expiryMs, startMs] = [msOf("iat"), msOf("exp"), msOf("nbf")];
+	const [issuedMs, expiryMs, startMs] = [claimMs("iat"), claimMs("exp"), claimMs("nbf")];
 	if (issuedMs === 0 && expiryMs === 0 && startMs === 0) {
 		throw aclInvalid("no issue time, notbefore, or expiration time encoded in token");
 	}

@@ -21,7 +21,7 @@ interface FetchedKeys {
 }
 
 /** Keys are fetched again after this time, so that revoked keys stop working. */
-const keptMs = 5 * 60_000;
+const cacheMs = 5 * 60_000;
 /** Minimum pause between fetches, so that invalid tokens and outages do not cause a request for every login. */
 const refetchMs = 10_000;
 /** While the provider is unavailable, cached keys are used up to this age. */
@@ -51,10 +51,10 @@ export function keySource(source: JwtConfig["source"], clock: Clock): KeySource 
 				);
 			};
 
-			const usual = await remote.current();
-			if (await isSignedBy(usual)) return true;
+			const current = await remote.current();
+			if (await isSignedBy(current)) return true;
 			const newest = await remote.newest();
-			return newest !== usual && isSignedBy(newest);
+			return newest !== current && isSignedBy(newest);
 		},
 		// The provider's discovery document must name this issuer.
 		issuer: source.kind === "discovery" ? source.url : "",
@@ -66,7 +66,7 @@ export function keySource(source: JwtConfig["source"], clock: Clock): KeySource 
 class RemoteKeys {
 	readonly #fetch: () => Promise<FetchedKeys>;
 	readonly #clock: Clock;
-	#good: FetchedKeys | undefined;
+	#cached: FetchedKeys | undefined;
 	/** The latest fetch, which may have failed. `endMs` is undefined while it runs. */
 	#latest: { readonly keys: Promise<FetchedKeys>; readonly endMs?: number } | undefined;
 
@@ -77,16 +77,16 @@ class RemoteKeys {
 
 	/** Returns the keys for a login. Fails only if the provider is unavailable and no usable keys are cached. */
 	async current(): Promise<FetchedKeys> {
-		const good = this.#good;
-		const ageMs = this.#clock.monotonicMs() - (good?.atMs ?? 0);
-		if (good === undefined || ageMs >= outageMsMax) return this.newest();
-		if (ageMs < keptMs) return good;
+		const cached = this.#cached;
+		const ageMs = this.#clock.monotonicMs() - (cached?.atMs ?? 0);
+		if (cached === undefined || ageMs >= outageMsMax) return this.newest();
+		if (ageMs < cacheMs) return cached;
 
 		return new Promise((resolve) => {
-			const timer = this.#clock.after(refreshWaitMs, () => resolve(good));
+			const timer = this.#clock.after(refreshWaitMs, () => resolve(cached));
 			// If the fetch fails, use the cached keys. Only tokens signed with other keys see the error.
 			void this.newest()
-				.catch(() => good)
+				.catch(() => cached)
 				.then(resolve)
 				.finally(() => timer.cancel());
 		});
@@ -99,7 +99,7 @@ class RemoteKeys {
 
 		const keys = this.#fetch()
 			.then((fetched) => {
-				this.#good = fetched;
+				this.#cached = fetched;
 				return fetched;
 			})
 			.finally(() => {
@@ -114,7 +114,7 @@ type Remote = Exclude<JwtConfig["source"], { kind: "configured" }>;
 
 async function fetchKeys({ kind, url, caCertificate }: Remote, clock: Clock): Promise<FetchedKeys> {
 	const atMs = clock.monotonicMs();
-	if (kind === "jwks") return { keys: keysIn(await fetchJson(url, caCertificate)), atMs };
+	if (kind === "jwks") return { keys: parseKeySet(await fetchJson(url, caCertificate)), atMs };
 
 	const document = await fetchJson(`${url.replace(/\/$/, "")}/.well-known/openid-configuration`, caCertificate);
 	const { issuer, jwks_uri: keysUrl } = (document ?? {}) as { readonly issuer?: unknown; readonly jwks_uri?: unknown };
@@ -125,10 +125,10 @@ async function fetchKeys({ kind, url, caCertificate }: Remote, clock: Clock): Pr
 		);
 	}
 
-	return { keys: keysIn(await fetchJson(keysUrl, caCertificate)), atMs };
+	return { keys: parseKeySet(await fetchJson(keysUrl, caCertificate)), atMs };
 }
 
-function keysIn(document: unknown): FetchedKeys["keys"] {
+function parseKeySet(document: unknown): FetchedKeys["keys"] {
 	const { keys } = (document ?? {}) as { readonly keys?: unknown };
 	if (!Array.isArray(keys)) throw new DiscoError("KEYS_INVALID", "the response is not a JSON Web Key Set");
 	return keys.slice(0, keysMax).flatMap((key: JsonWebKey) => {

@@ -6,7 +6,7 @@ import { aclInvalid, aclNotFound } from "../errors.ts";
 import type { AclFamily } from "../family.ts";
 import type { TokenWriter } from "../tokens.ts";
 import type { Validator } from "./auth-methods.ts";
-import { type BindType, filledName, isBindName } from "./bind-name.ts";
+import { type BindType, interpolateBindName, isBindName } from "./bind-name.ts";
 import { type Claims, mappedClaims } from "./claims.ts";
 import { parseJwt, requireValidClaims } from "./jwt.ts";
 
@@ -19,7 +19,7 @@ interface Bindings extends Omit<AclGrants, "policies"> {
 /** Returns the endpoints that exchange a credential for a token, and that delete such a token again. */
 export function loginEndpoints(
 	family: AclFamily,
-	validatorOf: (method: AclAuthMethodRecord) => Validator,
+	getValidator: (method: AclAuthMethodRecord) => Validator,
 	writer: TokenWriter,
 ): Pick<AclEndpoints, "login" | "logout"> {
 	const { tables, change } = family;
@@ -29,9 +29,9 @@ export function loginEndpoints(
 			const method = tables().authMethods.get(name).value;
 			if (method === undefined) throw aclNotFound(`: auth method ${JSON.stringify(name)} not found`);
 
-			const validator = validatorOf(method);
-			const claims = await verifiedClaims(bearerToken, validator, family);
-			const grants = bindingsOf(family, method, withEmptyValues(claims, validator));
+			const validator = getValidator(method);
+			const claims = await verifyClaims(bearerToken, validator, family);
+			const grants = resolveBindings(family, method, withEmptyValues(claims, validator));
 			if (Object.values(grants).every((each) => each.length === 0)) {
 				throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 			}
@@ -41,7 +41,7 @@ export function loginEndpoints(
 				accessorId: "",
 				secretId: "",
 				name: "",
-				description: descriptionOf(meta),
+				description: describeLoginToken(meta),
 				local: method.tokenLocality !== "global",
 				...(method.maxTokenTtlMs === 0 ? {} : { expiresAfterMs: method.maxTokenTtlMs }),
 			};
@@ -60,17 +60,17 @@ export function loginEndpoints(
 }
 
 /** Verifies a JSON Web Token and returns the claims listed in the auth method's mappings. */
-async function verifiedClaims(
+async function verifyClaims(
 	token: string,
 	{ config, keys }: Validator,
 	{ clock, settings }: AclFamily,
 ): Promise<Claims> {
 	const parsed = parseJwt(token);
-	const isKnown = config.algorithms.length === 0 || config.algorithms.includes(parsed.algorithm);
+	const isAllowedAlgorithm = config.algorithms.length === 0 || config.algorithms.includes(parsed.algorithm);
 	const isVerified = await keys.verifies(parsed).catch((error: unknown) => {
 		throw aclInvalid(`error verifying token: fetching keys ${errorMessage(error)}`);
 	});
-	if (!isKnown || !isVerified) throw aclInvalid("no known key successfully validated the token signature");
+	if (!isAllowedAlgorithm || !isVerified) throw aclInvalid("no known key successfully validated the token signature");
 
 	requireValidClaims(parsed.claims, {
 		...config,
@@ -88,14 +88,14 @@ function withEmptyValues(claims: Claims, { config }: Validator): Claims & { read
 }
 
 /** Applies the auth method's binding rules to the claims, and returns what the matching rules grant. */
-function bindingsOf(
+function resolveBindings(
 	{ tables, settings, datacenter }: AclFamily,
 	method: AclAuthMethodRecord,
 	claims: Claims & { readonly names: Claims["values"] },
 ): Bindings {
 	const rules = tables().bindingRules.ofMethod(method.name).value;
 	const matching = rules.filter(({ selector }) => selector === "" || settings.selectorFilter(selector)(claims));
-	const bound = matching.map((rule) => ({ type: rule.bindType, name: boundName(rule, claims.names), rule }));
+	const bound = matching.map((rule) => ({ type: rule.bindType, name: computeBindName(rule, claims.names), rule }));
 
 	const named = (type: BindType) => bound.filter((each) => each.type === type).map(({ name }) => name);
 	// Roles and policies that do not exist grant nothing.
@@ -113,19 +113,19 @@ function bindingsOf(
 		templatedPolicies: bound
 			.filter(({ type }) => type === "templated-policy")
 			.map(({ name: template, rule }) => {
-				return { template, name: filledName(rule.bindVariable, claims.names), datacenters: [] };
+				return { template, name: interpolateBindName(rule.bindVariable, claims.names), datacenters: [] };
 			}),
 	};
 }
 
-function boundName({ bindType, bindName }: AclBindingRuleRecord, values: Claims["values"]): string {
-	const name = filledName(bindName, values);
+function computeBindName({ bindType, bindName }: AclBindingRuleRecord, values: Claims["values"]): string {
+	const name = interpolateBindName(bindName, values);
 	if (isBindName(bindType as BindType, name)) return name;
 	const type = JSON.stringify(bindType);
 	throw aclInvalid(`computed ${type} bind name for bind target is invalid: ${JSON.stringify(name)}`);
 }
 
-function descriptionOf(meta: Readonly<Record<string, string>>): string {
+function describeLoginToken(meta: Readonly<Record<string, string>>): string {
 	const entries = Object.entries(meta).sort(([a], [b]) => compareUtf8(a, b));
 	const text = "token created via login";
 	return entries.length === 0 ? text : `${text}: ${encodeJson(new Map(entries))}`;

@@ -20,16 +20,16 @@ export type CopiedIndexes = ReadonlyMap<string, number>;
  * replication are examined. `recordOf` converts a record to the form in which it is stored here. Pass the returned
  * `indexes` to the next comparison, once the changes have been written.
  */
-export function* difference<Value extends Indexed, There extends Indexed>(
-	here: readonly Value[],
-	there: readonly There[],
+export function* diffRecords<Value extends Indexed, Remote extends Indexed>(
+	local: readonly Value[],
+	remote: readonly Remote[],
 	{
 		idOf,
 		recordOf,
 		copied,
 	}: {
-		readonly idOf: (record: Value | There) => string;
-		readonly recordOf: (record: There) => Value;
+		readonly idOf: (record: Value | Remote) => string;
+		readonly recordOf: (record: Remote) => Value;
 		readonly copied: CopiedIndexes;
 	},
 ): Steps<{
@@ -37,27 +37,27 @@ export function* difference<Value extends Indexed, There extends Indexed>(
 	readonly deleted: readonly Value[];
 	readonly indexes: CopiedIndexes;
 }> {
-	const others = new Map<string, Value>();
-	const addOther = (record: Value) => {
-		others.set(idOf(record), record);
+	const unmatched = new Map<string, Value>();
+	const addUnmatched = (record: Value) => {
+		unmatched.set(idOf(record), record);
 	};
-	yield* forEachInSteps(here, addOther);
+	yield* forEachInSteps(local, addUnmatched);
 
 	const indexes = new Map<string, number>();
 	const changed: Omit<Value, keyof Indexed>[] = [];
-	const compare = (found: There) => {
+	const compare = (found: Remote) => {
 		const id = idOf(found);
-		const present = others.get(id);
-		others.delete(id);
+		const existing = unmatched.get(id);
+		unmatched.delete(id);
 		indexes.set(id, found.modifyIndex);
 
-		if (present !== undefined && copied.get(id) === found.modifyIndex) return;
+		if (existing !== undefined && copied.get(id) === found.modifyIndex) return;
 		const record = recordOf(found);
-		if (present === undefined || contentText(present) !== contentText(record)) changed.push(contentOf(record));
+		if (existing === undefined || contentText(existing) !== contentText(record)) changed.push(withoutIndexes(record));
 	};
-	yield* forEachInSteps(there, compare);
+	yield* forEachInSteps(remote, compare);
 
-	return { changed, deleted: [...others.values()], indexes };
+	return { changed, deleted: [...unmatched.values()], indexes };
 }
 
 /**
@@ -65,11 +65,11 @@ export function* difference<Value extends Indexed, There extends Indexed>(
  * renamed too, so they can be deleted and written again.
  */
 export function renamedHolders<Value extends { readonly id: string; readonly name: string }>(
-	here: readonly Value[],
+	local: readonly Value[],
 	changed: readonly { readonly id: string; readonly name: string }[],
 ): readonly Value[] {
 	const owners = new Map(changed.map(({ id, name }) => [name.toLowerCase(), id]));
-	return here.filter(({ id, name }) => (owners.get(name.toLowerCase()) ?? id) !== id);
+	return local.filter(({ id, name }) => (owners.get(name.toLowerCase()) ?? id) !== id);
 }
 
 /**
@@ -85,26 +85,26 @@ export function* changeBatches<Item>(
 
 	for (const item of items) {
 		const change = changeOf(item);
-		const ownLength = JSON.stringify(change).length;
-		if (batch.length === batchCountMax || (batch.length > 0 && length + ownLength > batchLengthMax)) {
+		const changeLength = JSON.stringify(change).length;
+		if (batch.length === batchCountMax || (batch.length > 0 && length + changeLength > batchLengthMax)) {
 			yield batch;
 			batch = [];
 			length = 0;
 		}
 
 		batch.push(change);
-		length += ownLength;
+		length += changeLength;
 	}
 
 	if (batch.length > 0) yield batch;
 }
 
-function contentOf<Value extends Indexed>(record: Value): Omit<Value, keyof Indexed> {
+function withoutIndexes<Value extends Indexed>(record: Value): Omit<Value, keyof Indexed> {
 	const { createIndex: _, modifyIndex: __, ...content } = record;
 	return content;
 }
 
 /** Serializes a record's content with its fields sorted, so that records from different sources can be compared. */
 function contentText(record: Indexed): string {
-	return JSON.stringify(Object.entries(contentOf(record)).sort(([a], [b]) => (a < b ? -1 : 1)));
+	return JSON.stringify(Object.entries(withoutIndexes(record)).sort(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -12,15 +12,15 @@ const unknownMax = 4_096;
  * Returns a function that looks up a token by its secret in the primary datacenter, and resolves with undefined if
  * there is no such token. Concurrent calls with the same secret share one request.
  */
-export function globalTokens(
+export function createGlobalTokenLookup(
 	primary: PrimaryDatacenter,
 	{ clock }: Pick<AclFamily, "clock">,
 ): (secret: string) => Promise<AclExpandedToken | undefined> {
 	/** When each secret was found to be unknown, by its hash, oldest first. */
 	const unknown = new BoundedMap<string, number>({ entriesMax: unknownMax });
-	const asking = new Map<string, Promise<AclExpandedToken | undefined>>();
+	const inFlight = new Map<string, Promise<AclExpandedToken | undefined>>();
 
-	async function ask(secret: string, key: string): Promise<AclExpandedToken | undefined> {
+	async function lookUp(secret: string, key: string): Promise<AclExpandedToken | undefined> {
 		const read = { datacenter: primary.name, consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 		const { value } = await primary.endpoints().expandedToken(undefined, { ...read, token: secret });
 		if (value !== undefined) return value;
@@ -34,8 +34,8 @@ export function globalTokens(
 		if (sinceMs !== undefined && clock.monotonicMs() - sinceMs < unknownMs) return undefined;
 		unknown.delete(key);
 
-		const result = asking.get(key) ?? ask(secret, key).finally(() => asking.delete(key));
-		asking.set(key, result);
+		const result = inFlight.get(key) ?? lookUp(secret, key).finally(() => inFlight.delete(key));
+		inFlight.set(key, result);
 		return result;
 	};
 }

@@ -2,46 +2,46 @@ import type { AclEndpoints, ReadOptions } from "../../../../endpoints/index.ts";
 import { anonymousToken } from "../../../policy/index.ts";
 import { aclInvalid } from "../errors.ts";
 import type { AclFamily, PrimaryDatacenter } from "../family.ts";
-import { globalTokens } from "./global-tokens.ts";
+import { createGlobalTokenLookup } from "./global-tokens.ts";
 
 /**
  * Adapts the ACL endpoints for a server in a secondary datacenter. It writes local tokens and login settings itself,
  * and forwards all other changes to the primary datacenter, from which they are replicated back.
  */
-export function withPrimary(own: AclEndpoints, primary: PrimaryDatacenter, family: AclFamily): AclEndpoints {
+export function withPrimary(local: AclEndpoints, primary: PrimaryDatacenter, family: AclFamily): AclEndpoints {
 	const { tables } = family;
-	const there = () => primary.endpoints();
-	const at = <Options extends object>(options: Options) => ({ ...options, datacenter: primary.name });
+	const remote = () => primary.endpoints();
+	const inPrimary = <Options extends object>(options: Options) => ({ ...options, datacenter: primary.name });
 	const isLocal = (accessorId: string) => tables().tokens.get(accessorId).value?.local === true;
 
 	return {
-		...own,
-		...(primary.copiesTokens ? {} : uncopiedTokens(own, primary, family)),
-		bootstrap: (secretId, options) => there().bootstrap(secretId, at(options)),
-		setPolicy: (policy, options) => there().setPolicy(policy, at(options)),
-		deletePolicy: (id, options) => there().deletePolicy(id, at(options)),
-		setRole: (role, options) => there().setRole(role, at(options)),
-		deleteRole: (id, options) => there().deleteRole(id, at(options)),
+		...local,
+		...(primary.copiesTokens ? {} : unreplicatedTokenReads(local, primary, family)),
+		bootstrap: (secretId, options) => remote().bootstrap(secretId, inPrimary(options)),
+		setPolicy: (policy, options) => remote().setPolicy(policy, inPrimary(options)),
+		deletePolicy: (id, options) => remote().deletePolicy(id, inPrimary(options)),
+		setRole: (role, options) => remote().setRole(role, inPrimary(options)),
+		deleteRole: (id, options) => remote().deleteRole(id, inPrimary(options)),
 		setToken: (token, isNew, options) =>
-			token.local ? own.setToken(token, isNew, options) : there().setToken(token, isNew, at(options)),
+			token.local ? local.setToken(token, isNew, options) : remote().setToken(token, isNew, inPrimary(options)),
 		cloneToken: (accessorId, description, options) =>
 			isLocal(accessorId)
-				? own.cloneToken(accessorId, description, options)
-				: there().cloneToken(accessorId, description, at(options)),
+				? local.cloneToken(accessorId, description, options)
+				: remote().cloneToken(accessorId, description, inPrimary(options)),
 		deleteToken: (accessorId, options) =>
-			isLocal(accessorId) ? own.deleteToken(accessorId, options) : there().deleteToken(accessorId, at(options)),
+			isLocal(accessorId) ? local.deleteToken(accessorId, options) : remote().deleteToken(accessorId, inPrimary(options)),
 
 		async setAuthMethod(method, options) {
 			if (method.tokenLocality === "global") {
 				throw aclInvalid("Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter");
 			}
-			return own.setAuthMethod(method, options);
+			return local.setAuthMethod(method, options);
 		},
 
 		async logout(options) {
 			const token = tables().tokens.withSecret(options.token).value;
 			const isGlobal = token === undefined ? !primary.copiesTokens : !token.local;
-			return isGlobal ? there().logout(at(options)) : own.logout(options);
+			return isGlobal ? remote().logout(inPrimary(options)) : local.logout(options);
 		},
 	};
 }
@@ -50,36 +50,36 @@ export function withPrimary(own: AclEndpoints, primary: PrimaryDatacenter, famil
  * Returns the methods that read a single token when tokens are not replicated. They look up global tokens in the
  * primary datacenter.
  */
-function uncopiedTokens(
-	own: AclEndpoints,
+function unreplicatedTokenReads(
+	local: AclEndpoints,
 	primary: PrimaryDatacenter,
 	family: AclFamily,
 ): Pick<AclEndpoints, "token" | "ownToken" | "expandedToken"> {
 	const { defaultPolicy, downPolicy } = family.settings;
-	const globalToken = globalTokens(primary, family);
+	const globalToken = createGlobalTokenLookup(primary, family);
 	// Index values are not comparable between datacenters.
-	const at = (options: ReadOptions) => ({ ...options, datacenter: primary.name, minIndex: 0 });
+	const inPrimary = (options: ReadOptions) => ({ ...options, datacenter: primary.name, minIndex: 0 });
 
 	return {
 		async token(accessorId, options) {
-			const result = await own.token(accessorId, options);
+			const result = await local.token(accessorId, options);
 			if (result.value !== undefined) return result;
-			return { ...result, value: (await primary.endpoints().token(accessorId, at(options))).value };
+			return { ...result, value: (await primary.endpoints().token(accessorId, inPrimary(options))).value };
 		},
 
 		async ownToken(options) {
-			const result = await own.ownToken(options);
+			const result = await local.ownToken(options);
 			return result.value === undefined ? { ...result, value: (await globalToken(options.token))?.token } : result;
 		},
 
 		async expandedToken(accessorId, options) {
-			const result = await own.expandedToken(accessorId, options);
+			const result = await local.expandedToken(accessorId, options);
 			if (result.value !== undefined) return result;
 
 			const value =
 				accessorId === undefined
 					? await globalToken(options.token || anonymousToken.secretId)
-					: (await primary.endpoints().expandedToken(accessorId, at(options))).value;
+					: (await primary.endpoints().expandedToken(accessorId, inPrimary(options))).value;
 			return { ...result, value: value && { ...value, defaultPolicy, downPolicy } };
 		},
 	};

@@ -6,7 +6,7 @@ import type { AclEndpoints } from "../../../../endpoints/acl-endpoints.ts";
 import { anonymousToken, globalManagement } from "../../../policy/index.ts";
 import type { PrimaryDatacenter } from "../family.ts";
 import { policy, role, startAclServer, token } from "../testing/acl-server.ts";
-import { difference } from "./difference.ts";
+import { diffRecords } from "./difference.ts";
 
 /** Starts a server in the primary datacenter `dc1`, and one in `dc2` that replicates from it. */
 async function startDatacenters(fields: Partial<PrimaryDatacenter> = {}) {
@@ -26,7 +26,7 @@ it("compares long lists in steps", () => {
 	const records = Array.from({ length: 5_000 }, (_, at) => ({ id: `${at}`, createIndex: 1, modifyIndex: at }));
 	const compared = { idOf: ({ id }: { readonly id: string }) => id, recordOf: (each: (typeof records)[0]) => each };
 	const there = records.slice(1);
-	const steps = () => difference(records.slice(0, -1), there, { ...compared, copied: new Map() });
+	const steps = () => diffRecords(records.slice(0, -1), there, { ...compared, copied: new Map() });
 	const { changed, deleted, indexes } = withoutPause(steps());
 	expect([changed, deleted, indexes.size]).toEqual([[{ id: "4999" }], [records[0]], 4_999]);
 	expect([...steps()].length).toBeGreaterThan(4);

@@ -13,7 +13,7 @@ import type {
 } from "../../../../endpoints/index.ts";
 import type { AclChange, AclPolicyRecord, AclRoleRecord, AclTokenRecord } from "../../../../state/index.ts";
 import type { AclFamily, PrimaryDatacenter } from "../family.ts";
-import { type CopiedIndexes, changeBatches, difference, renamedHolders } from "./difference.ts";
+import { type CopiedIndexes, changeBatches, diffRecords, renamedHolders } from "./difference.ts";
 
 type Kind = "policies" | "roles" | "tokens";
 
@@ -35,10 +35,10 @@ export function startReplication(
 	leadership: Leadership | undefined,
 ): Replication {
 	const { clock, logger } = family;
-	const leads = () => leadership?.leads() ?? true;
+	const isLeader = () => leadership?.leads() ?? true;
 	const kinds: readonly Kind[] = primary.copiesTokens ? ["policies", "roles", "tokens"] : ["policies", "roles"];
 	let status = idleStatus(primary);
-	let ending: AbortController | undefined;
+	let cancellation: AbortController | undefined;
 
 	/** Replicates one kind of record in a loop, waiting for the next change after each round. */
 	async function follow(kind: Kind, { signal }: AbortController): Promise<void> {
@@ -47,7 +47,7 @@ export function startReplication(
 		let failures = 0;
 		let logged = "";
 
-		while (!signal.aborted && leads()) {
+		while (!signal.aborted && isLeader()) {
 			try {
 				const options = { ...local, datacenter: primary.name, token: primary.token(), signal };
 				const read: ReadOptions = { ...options, consistency: "stale", minIndex: index, maxWaitMs: waitMs };
@@ -80,10 +80,10 @@ export function startReplication(
 	}
 
 	function begin(): void {
-		ending?.abort();
-		ending = new AbortController();
-		status = { ...idleStatus(primary), running: leads() };
-		if (leads()) for (const kind of kinds) void follow(kind, ending);
+		cancellation?.abort();
+		cancellation = new AbortController();
+		status = { ...idleStatus(primary), running: isLeader() };
+		if (isLeader()) for (const kind of kinds) void follow(kind, cancellation);
 	}
 
 	leadership?.observe(begin);
@@ -140,14 +140,14 @@ const copies: Readonly<Record<Kind, Copy>> = {
 			complete.push(found);
 		}
 
-		const here = known.list().value;
+		const existing = known.list().value;
 		const recordOf = (policy: AclPolicyRecord) => policy;
 		const { changed, deleted, indexes } = await inSlices(
-			difference(here, complete, { idOf, recordOf, copied }),
+			diffRecords(existing, complete, { idOf, recordOf, copied }),
 			family.clock,
 		);
 
-		const outdated = [...deleted, ...renamedHolders(here, changed)];
+		const outdated = [...deleted, ...renamedHolders(existing, changed)];
 		await write(family, outdated, ({ id }) => ({ kind: "policy-delete", id }));
 		await write(family, changed, (policy) => ({ kind: "policy-set", policy }));
 		return { index, indexes };
@@ -155,14 +155,14 @@ const copies: Readonly<Record<Kind, Copy>> = {
 
 	async roles(family, from, read, copied) {
 		const { index, value } = await from.roles({}, read);
-		const here = family.tables().roles.list().value;
+		const existing = family.tables().roles.list().value;
 		const recordOf = (role: AclRole): AclRoleRecord => ({ ...role, policies: role.policies.map(idOf) });
 		const { changed, deleted, indexes } = await inSlices(
-			difference(here, value, { idOf, recordOf, copied }),
+			diffRecords(existing, value, { idOf, recordOf, copied }),
 			family.clock,
 		);
 
-		const outdated = [...deleted, ...renamedHolders(here, changed)];
+		const outdated = [...deleted, ...renamedHolders(existing, changed)];
 		await write(family, outdated, ({ id }) => ({ kind: "role-delete", id }));
 		await write(family, changed, (role) => ({ kind: "role-set", role }));
 		return { index, indexes };
@@ -173,7 +173,7 @@ const copies: Readonly<Record<Kind, Copy>> = {
 		const { tokens } = family.tables();
 		const known = tokens.list().value.filter(({ local: isLocal }) => !isLocal);
 		const compared = { idOf: accessorIdOf, recordOf, copied };
-		const { changed, deleted, indexes } = await inSlices(difference(known, result.value, compared), family.clock);
+		const { changed, deleted, indexes } = await inSlices(diffRecords(known, result.value, compared), family.clock);
 
 		await write(family, deleted, ({ accessorId }) => ({ kind: "token-delete", accessorId }));
 		await write(family, changed, (token) => {
@@ -195,8 +195,8 @@ function recordOf(token: AclToken): AclTokenRecord {
 			"the token secrets are hidden; the replication token needs acl:write in the primary datacenter",
 		);
 	}
-	const idsOf = (links: AclToken["policies"]) => links.map(({ id }) => id);
-	return { ...token, policies: idsOf(token.policies), roles: idsOf(token.roles) };
+	const linkIds = (links: AclToken["policies"]) => links.map(({ id }) => id);
+	return { ...token, policies: linkIds(token.policies), roles: linkIds(token.roles) };
 }
 
 /** Writes one change for each record. Callers delete first, so that a name is free before another record takes it. */

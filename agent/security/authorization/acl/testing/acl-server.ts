@@ -22,7 +22,7 @@ export function token(fields: Partial<AclTokenInput> = {}): AclTokenInput {
 	return { ...texts, policies: [], roles: [], local: false, ...noIdentities, ...fields };
 }
 
-const lonelyPool: ServerPool = {
+const emptyPool: ServerPool = {
 	servers: () => [],
 	changeIndex: () => 0,
 	health: () => [],
@@ -60,7 +60,7 @@ export async function startAclServer(
 	const server = await startServer({
 		...options,
 		fakeClock: clock,
-		serverPool: { ...lonelyPool, ...pool },
+		serverPool: { ...emptyPool, ...pool },
 		acl: aclTestSettings({ resetFile, ...settings }),
 	});
 	await clock.advanceAsync(0);

@@ -3,12 +3,12 @@ import type { ReadOptions } from "../../../../endpoints/options.ts";
 import { checkContent, queryService, registration, serviceContent } from "../../../../state/testing/records.ts";
 
 type Methods<Family extends keyof Endpoints> = Required<NonNullable<Endpoints[Family]>>;
-type Asked<Method> = Method extends (...asked: infer Parameters) => unknown ? Parameters : never;
+type Arguments<Method> = Method extends (...args: infer Parameters) => unknown ? Parameters : never;
 
 /** Sample arguments for each method, or the reason why the method is not called. */
 type Samples = {
 	readonly [Family in Exclude<keyof Endpoints, "acl">]-?: {
-		readonly [Name in keyof Methods<Family>]: Asked<Methods<Family>[Name]> | string;
+		readonly [Name in keyof Methods<Family>]: Arguments<Methods<Family>[Name]> | string;
 	};
 };
 

@@ -1,7 +1,7 @@
 import type { KvChanges } from "../../../../../lib/api/index.ts";
-import { folderOf, isFolder, lastPartOf } from "../../../api/key-names.ts";
+import { parentFolder, isFolder, baseName } from "../../../api/key-names.ts";
 import {
-	author,
+	getAuthor,
 	copyKeys,
 	deleteKey,
 	deleteKeys,
@@ -17,25 +17,25 @@ import {
 	writeKey,
 	writtenKeysMax,
 } from "../../../api/keys.ts";
-import { type Action, askFor } from "../../../components/action.tsx";
+import { type Action, confirmAction } from "../../../components/action.tsx";
 import { Diff } from "../../../components/diff.tsx";
 import { notify } from "../../../components/notices.tsx";
 import { UsedBy } from "../../../components/used-by.tsx";
-import { open } from "../../../router.ts";
+import { navigate } from "../../../router.ts";
 import { settings } from "../../../settings.ts";
 import { linkToKey } from "../link.ts";
-import { shownText } from "../text.ts";
+import { displayText } from "../text.ts";
 import { refreshTree } from "../tree.tsx";
 
 /** If an action affects more keys than this, the user must type the folder's name to confirm. */
 const keysWithoutTypingMax = 100;
 /** Maximum number of names that a dialog lists. */
-const namesShown = 5;
+const listedNamesMax = 5;
 const readMaxMs = 10_000;
 /** Maximum size of a file that the page reads. The agent's own default limits are lower. */
 const fileBytesMax = 16 * 1024 ** 2;
 
-const note = { label: "Note" };
+const noteField = { label: "Note" };
 
 /**
  * Asks for the author name that is stored with the change. If ACLs are enabled, the token's description is used
@@ -48,7 +48,7 @@ export function Author() {
 			Your name
 			<input
 				autocomplete="name"
-				defaultValue={author()}
+				defaultValue={getAuthor()}
 				onInput={({ currentTarget }) => setAuthor(currentTarget.value)}
 			/>
 		</label>
@@ -67,7 +67,7 @@ export async function reportWrite(text: string, { key, bytes, index }: NewValue)
 		() => null,
 	);
 
-	const isOurs = value !== null && value.index !== index && shownText(value.bytes) === shownText(bytes);
+	const isOurs = value !== null && value.index !== index && displayText(value.bytes) === displayText(bytes);
 	notify(text, isOurs ? () => undo(value.index) : undefined);
 }
 
@@ -84,27 +84,27 @@ function reportChanges({ Index: index, New: created, Changed: changed, Deleted: 
 		["overwritten", changed],
 		["deleted", deleted],
 	] as const;
-	const texts = done.filter(([, names]) => names.length > 0).map(([verb, names]) => `${countOf(names)} ${verb}`);
+	const texts = done.filter(([, names]) => names.length > 0).map(([verb, names]) => `${countKeys(names)} ${verb}`);
 
 	const canUndo = index !== 0 && deleted.length <= writtenKeysMax;
 	notify(`${texts.join(", ") || "Nothing changed"}.`, canUndo ? () => undo(index) : undefined);
 }
 
-function countOf({ length: count }: readonly string[]): string {
+function countKeys({ length: count }: readonly string[]): string {
 	return count === 1 ? "1 key" : `${count.toLocaleString()} keys`;
 }
 
 /** Writes a value, unless the key has changed since the page read it. */
 async function replace(value: NewValue, reason: string): Promise<void> {
-	if (!(await writeKey(value, reason))) throw changedMeanwhile();
+	if (!(await writeKey(value, reason))) throw conflictError();
 }
 
-function changedMeanwhile(): Error {
+function conflictError(): Error {
 	return new Error("Nothing was written, because someone else changed the key. Close this dialog to see their value.");
 }
 
 export function askForNewKey(folder: string): void {
-	askFor({
+	confirmAction({
 		title: "New key",
 		effect: <p>A name that ends with a slash creates an empty folder.</p>,
 		field: { label: "Name", initial: folder },
@@ -116,14 +116,14 @@ export function askForNewKey(folder: string): void {
 				if (!(await writeKey(value, ""))) throw new Error("This folder already exists.");
 				refreshTree();
 			}
-			open(linkToKey(name));
+			navigate(linkToKey(name));
 		},
 	});
 }
 
 export function askForCopy(from: string, isMove: boolean): void {
 	const verb = isMove ? "Move" : "Copy";
-	askFor({
+	confirmAction({
 		title: `${verb} ${from}`,
 		effect: (
 			<p>
@@ -134,13 +134,13 @@ export function askForCopy(from: string, isMove: boolean): void {
 		field: { label: "New name", initial: from },
 		verb: "Continue",
 		run: async (typed) => {
-			const to = newNameOf(from, typed);
+			const to = resolveNewName(from, typed);
 			if (to === from || typed === "") throw new Error("Type another name.");
 
 			const copy = (dry: boolean, overwrite: boolean) => copyKeys(from, to, { move: isMove, dry, overwrite });
-			confirm({ title: `${verb} ${from} to ${to}`, verb, effect: "" }, await copy(true, true), async (overwrite) => {
+			confirmChanges({ title: `${verb} ${from} to ${to}`, verb, effect: "" }, await copy(true, true), async (overwrite) => {
 				const changes = await copy(false, overwrite);
-				open(linkToKey(to));
+				navigate(linkToKey(to));
 				return changes;
 			});
 		},
@@ -148,24 +148,24 @@ export function askForCopy(from: string, isMove: boolean): void {
 }
 
 /** Returns the full new name of a key or folder. A key that moves into another folder keeps its last segment. */
-function newNameOf(from: string, typed: string): string {
+function resolveNewName(from: string, typed: string): string {
 	if (isFolder(from) === isFolder(typed)) return typed;
-	return isFolder(from) ? `${typed}/` : typed + lastPartOf(from);
+	return isFolder(from) ? `${typed}/` : typed + baseName(from);
 }
 
 /** Shows a preview of the changes, and applies them once the user confirms. */
-function confirm(
+function confirmChanges(
 	{ title, verb, typed, effect }: Omit<Action, "run">,
 	preview: KvChanges,
 	run: (overwrite: boolean) => Promise<KvChanges>,
 ): void {
-	askFor({
+	confirmAction({
 		title,
 		verb,
 		typed,
 		effect: (
 			<>
-				<ul>{effectsOf(preview)}</ul>
+				<ul>{listEffects(preview)}</ul>
 				{effect}
 				<Author />
 			</>
@@ -174,7 +174,7 @@ function confirm(
 	});
 }
 
-function effectsOf({ New: created, Changed: changed, Equal: equal, Deleted: deleted }: KvChanges) {
+function listEffects({ New: created, Changed: changed, Equal: equal, Deleted: deleted }: KvChanges) {
 	const effects = [
 		["Creates", created],
 		["Overwrites", changed],
@@ -185,11 +185,11 @@ function effectsOf({ New: created, Changed: changed, Equal: equal, Deleted: dele
 		.filter(([, names]) => names.length > 0)
 		.map(([verb, names]) => (
 			<li key={verb}>
-				{verb} {countOf(names)}
+				{verb} {countKeys(names)}
 				<span class="quiet">
 					{" "}
-					{names.slice(0, namesShown).join(", ")}
-					{names.length > namesShown && " …"}
+					{names.slice(0, listedNamesMax).join(", ")}
+					{names.length > listedNamesMax && " …"}
 				</span>
 			</li>
 		));
@@ -210,7 +210,7 @@ export async function askToDelete(names: readonly string[]): Promise<void> {
 					them in a file.
 				</p>
 			)}
-			{names.slice(0, namesShown).map((name) => (
+			{names.slice(0, listedNamesMax).map((name) => (
 				<section key={name}>
 					<h3>Used by {names.length > 1 && name}</h3>
 					<UsedBy of={isFolder(name) ? { prefix: name } : { key: name }} />
@@ -219,23 +219,23 @@ export async function askToDelete(names: readonly string[]): Promise<void> {
 		</>
 	);
 
-	confirm({ title, verb: "Delete", typed, effect }, preview, () => deleteKeys(names, {}));
+	confirmChanges({ title, verb: "Delete", typed, effect }, preview, () => deleteKeys(names, {}));
 }
 
 export function askToRestore(revision: Revision, current: KeyValue | null, restored: () => void): void {
 	const { Key: key, bytes, flags } = revision;
 	const value = { key, bytes, flags, index: current?.index ?? 0 };
 
-	askFor({
+	confirmAction({
 		title: `Restore an earlier value of ${key}`,
 		effect: (
 			<>
-				<Diff before={shownText(current?.bytes ?? new Uint8Array())} after={shownText(bytes)} />
+				<Diff before={displayText(current?.bytes ?? new Uint8Array())} after={displayText(bytes)} />
 				<Author />
 			</>
 		),
 		verb: "Restore",
-		field: note,
+		field: noteField,
 		run: async (reason) => {
 			await replace(value, reason);
 			restored();
@@ -252,17 +252,17 @@ export async function askToUndo({ key, index, createdAt, bytes }: KeyValue): Pro
 
 	const wasMissing = before === undefined || before.Deleted;
 	const reason = "Undo of the last change";
-	askFor({
+	confirmAction({
 		title: `Undo the last change to ${key}`,
 		effect: wasMissing ? (
 			<p>Deletes the key, because it did not exist before.</p>
 		) : (
-			<Diff before={shownText(bytes)} after={shownText(before.bytes)} />
+			<Diff before={displayText(bytes)} after={displayText(before.bytes)} />
 		),
 		verb: "Undo",
 		run: async () => {
 			if (!wasMissing) await replace({ key, bytes: before.bytes, flags: before.flags, index }, reason);
-			else if (!(await deleteKey({ key, index }, reason))) throw changedMeanwhile();
+			else if (!(await deleteKey({ key, index }, reason))) throw conflictError();
 			refreshTree();
 			notify(`The last change to ${key} was undone.`);
 		},
@@ -279,19 +279,19 @@ export async function askForFile(key: string, current: KeyValue | null): Promise
 		index: current?.index ?? 0,
 	};
 
-	askFor({
+	confirmAction({
 		title: `Upload ${file.name}`,
 		effect: (
 			<>
 				<p>
 					Writes {file.size.toLocaleString()} bytes to {key}.
 				</p>
-				<Diff before={shownText(current?.bytes ?? new Uint8Array())} after={shownText(value.bytes)} />
+				<Diff before={displayText(current?.bytes ?? new Uint8Array())} after={displayText(value.bytes)} />
 				<Author />
 			</>
 		),
 		verb: "Save",
-		field: note,
+		field: noteField,
 		run: async (reason) => {
 			await replace(value, reason);
 			await reportWrite(`${key} was saved.`, value);
@@ -304,14 +304,14 @@ export async function askForImport(folder: string): Promise<void> {
 	const file = await pickFile();
 	const exported = await file.text();
 
-	askFor({
+	confirmAction({
 		title: `Import ${file.name}`,
 		effect: <p>You can review the changes before anything is written.</p>,
 		field: { label: "Key prefix", initial: hasFolder(exported, folder) ? "" : folder },
 		verb: "Continue",
 		run: async (prefix) => {
 			const preview = await importKeys(prefix, exported, { dry: true, overwrite: true });
-			confirm({ title: `Import keys from ${file.name}`, verb: "Import", effect: "" }, preview, (overwrite) =>
+			confirmChanges({ title: `Import keys from ${file.name}`, verb: "Import", effect: "" }, preview, (overwrite) =>
 				importKeys(prefix, exported, { overwrite }),
 			);
 		},
@@ -343,13 +343,13 @@ function pickFile(): Promise<File> {
 }
 
 export function downloadValue({ key, bytes }: KeyValue): void {
-	download(lastPartOf(key), bytes);
+	download(baseName(key), bytes);
 }
 
 /** Downloads keys, and folders with everything below them, as a file for `askForImport` and `disco kv import`. */
 export async function downloadKeys(names: readonly string[]): Promise<void> {
 	const [first = ""] = names;
-	const name = names.length === 1 ? first : folderOf(first);
+	const name = names.length === 1 ? first : parentFolder(first);
 	const { text, isComplete } = await exportKeys(names);
 	download(`${name.replace(/\/$/, "").replaceAll("/", "-") || "keys"}.json`, text);
 	if (!isComplete) notify("The file is incomplete, because this token cannot read some of the keys.");

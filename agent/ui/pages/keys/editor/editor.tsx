@@ -1,17 +1,17 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { checkSyntax, type KeyValue, writeKey } from "../../../api/keys.ts";
-import { messageOf } from "../../../api/request.ts";
-import { askFor } from "../../../components/action.tsx";
+import { describeError } from "../../../api/request.ts";
+import { confirmAction } from "../../../components/action.tsx";
 import { Diff } from "../../../components/diff.tsx";
 import { notify } from "../../../components/notices.tsx";
 import { linkToKey } from "../link.ts";
-import { shownText, textOf } from "../text.ts";
+import { displayText, decodeUtf8 } from "../text.ts";
 import { Author, reportWrite } from "./editor-actions.tsx";
 import { formatJson } from "./format-json.ts";
 import { merge } from "./merge.ts";
 import { openTextEditor, type TextEditor } from "./text-editor.ts";
-import { type Language, languageOf, languages } from "./tokens.ts";
+import { type Language, detectLanguage, languages } from "./tokens.ts";
 
 export interface EditKeyProps {
 	readonly name: string;
@@ -42,49 +42,49 @@ addEventListener("beforeunload", (event) => {
 export function EditKey({ name, current, close }: EditKeyProps) {
 	const url = linkToKey(name);
 	const draft = useSignal<Draft>(
-		drafts.get(url) ?? { base: current, text: decoded(current), flags: current?.flags ?? "0" },
+		drafts.get(url) ?? { base: current, text: decodeValue(current), flags: current?.flags ?? "0" },
 	);
-	const language = useSignal<Language>(languageOf(name, draft.peek().text));
-	const holder = useRef<HTMLDivElement>(null);
+	const language = useSignal<Language>(detectLanguage(name, draft.peek().text));
+	const container = useRef<HTMLDivElement>(null);
 	const editor = useRef<TextEditor>(undefined);
 	/** Advice after a merge, or an error message. */
 	const hint = useSignal("");
-	const finder = useRef<HTMLInputElement>(null);
+	const searchField = useRef<HTMLInputElement>(null);
 
 	const { base, text } = draft.value;
-	const isNewer = !isSame(base, current);
+	const hasConflict = !isSame(base, current);
 
 	const change = (next: Partial<Draft>) => {
 		draft.value = { ...draft.peek(), ...next };
-		if (draft.value.text === decoded(draft.value.base)) drafts.delete(url);
+		if (draft.value.text === decodeValue(draft.value.base)) drafts.delete(url);
 		else drafts.set(url, draft.value);
 	};
 
-	const end = () => {
+	const finish = () => {
 		drafts.delete(url);
 		close();
 	};
 
 	const save = () => {
-		askToSave({ name, latest: () => draft.peek(), language: language.peek(), saved: end }).catch((error: unknown) => {
-			notify(`Nothing was saved: ${messageOf(error)}`);
+		askToSave({ name, latest: () => draft.peek(), language: language.peek(), saved: finish }).catch((error: unknown) => {
+			notify(`Nothing was saved: ${describeError(error)}`);
 		});
 	};
 
 	useEffect(() => {
 		// Locking changes a key's index but not its value. The write needs the new index.
-		if (!isNewer && base?.index !== current?.index) change({ base: current });
+		if (!hasConflict && base?.index !== current?.index) change({ base: current });
 	}, [current]);
 
 	useEffect(() => {
-		if (holder.current === null) return;
+		if (container.current === null) return;
 
-		const opened = openTextEditor(holder.current, {
+		const opened = openTextEditor(container.current, {
 			text,
 			label: `Value of ${name}`,
 			language: language.peek(),
 			save,
-			search: () => finder.current?.focus(),
+			search: () => searchField.current?.focus(),
 			changed: (next) => change({ text: next }),
 		});
 
@@ -106,13 +106,13 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 			hint.value = "";
 			editor.current?.replace(formatJson(text, editor.current.lineBreak));
 		} catch (error) {
-			hint.value = `Cannot format invalid JSON: ${messageOf(error)}`;
+			hint.value = `Cannot format invalid JSON: ${describeError(error)}`;
 		}
 	};
 
 	const find = (event: Event) => {
 		event.preventDefault();
-		const words = finder.current?.value ?? "";
+		const words = searchField.current?.value ?? "";
 		const isFound = words === "" || editor.current?.findNext(words);
 		hint.value = isFound ? "" : `The value does not contain “${words}”.`;
 	};
@@ -123,18 +123,18 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 
 	return (
 		<>
-			{isNewer && <Newer base={base} current={current} mine={text} rebase={rebase} />}
+			{hasConflict && <ConflictNotice base={base} current={current} mine={text} rebase={rebase} />}
 			{hint.value !== "" && (
 				<p class="notice" role="status">
 					{hint.value}
 				</p>
 			)}
-			<div ref={holder} />
+			<div ref={container} />
 			<div class="actions">
-				<button type="button" class="primary" aria-keyshortcuts="Control+S" disabled={isNewer} onClick={save}>
+				<button type="button" class="primary" aria-keyshortcuts="Control+S" disabled={hasConflict} onClick={save}>
 					Save…
 				</button>
-				<button type="button" onClick={end}>
+				<button type="button" onClick={finish}>
 					Discard
 				</button>
 				<label class="select">
@@ -158,7 +158,7 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 				)}
 				<form onSubmit={find}>
 					<input
-						ref={finder}
+						ref={searchField}
 						type="search"
 						aria-label="Find in the value"
 						placeholder="Find  (Ctrl F)"
@@ -171,16 +171,16 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 	);
 }
 
-function decoded(value: KeyValue | null): string {
+function decodeValue(value: KeyValue | null): string {
 	return new TextDecoder("utf-8", { ignoreBOM: true }).decode(value?.bytes);
 }
 
 /** Compares contents as well as indexes, because locking changes a key's index but not its value. */
 function isSame(a: KeyValue | null, b: KeyValue | null): boolean {
-	return a?.index === b?.index || (a !== null && b !== null && a.flags === b.flags && decoded(a) === decoded(b));
+	return a?.index === b?.index || (a !== null && b !== null && a.flags === b.flags && decodeValue(a) === decodeValue(b));
 }
 
-interface NewerProps {
+interface ConflictNoticeProps {
 	readonly base: KeyValue | null;
 	readonly current: KeyValue | null;
 	readonly mine: string;
@@ -192,12 +192,12 @@ interface NewerProps {
 }
 
 /** Shown when someone else saved the key while it was being edited. */
-function Newer({ base, current, mine, rebase }: NewerProps) {
-	const theirs = current === null ? "" : shownText(current.bytes);
-	const isText = current !== null && textOf(current.bytes) !== undefined;
+function ConflictNotice({ base, current, mine, rebase }: ConflictNoticeProps) {
+	const theirs = current === null ? "" : displayText(current.bytes);
+	const isText = current !== null && decodeUtf8(current.bytes) !== undefined;
 
 	const mergeBoth = () => {
-		const merged = merge(decoded(base), mine, theirs);
+		const merged = merge(decodeValue(base), mine, theirs);
 		const advice =
 			merged === undefined
 				? "Both of you changed the same text. Pick a version for each difference, then save."
@@ -212,7 +212,7 @@ function Newer({ base, current, mine, rebase }: NewerProps) {
 					? "Someone deleted this key while you were editing."
 					: "Someone saved this change while you were editing:"}
 			</p>
-			{current !== null && <Diff before={decoded(base)} after={theirs} />}
+			{current !== null && <Diff before={decodeValue(base)} after={theirs} />}
 			<p class="actions">
 				{isText && (
 					<>
@@ -232,7 +232,7 @@ function Newer({ base, current, mine, rebase }: NewerProps) {
 	);
 }
 
-interface Saving {
+interface SaveOptions {
 	readonly name: string;
 	/** Returns the draft, including everything that has been typed so far. */
 	readonly latest: () => Draft;
@@ -241,16 +241,16 @@ interface Saving {
 }
 
 /** Shows the changed lines and any syntax errors, and writes the text once the user confirms. */
-async function askToSave({ name, latest, language, saved }: Saving): Promise<void> {
+async function askToSave({ name, latest, language, saved }: SaveOptions): Promise<void> {
 	let text: string;
-	let mistakes: Awaited<ReturnType<typeof mistakesIn>>;
+	let checkResult: Awaited<ReturnType<typeof findSyntaxErrors>>;
 	// Check again if the user kept typing during the check.
 	do {
 		text = latest().text;
-		mistakes = await mistakesIn(text, language);
+		checkResult = await findSyntaxErrors(text, language);
 	} while (text !== latest().text);
 
-	const { errors, failure } = mistakes;
+	const { errors, failure } = checkResult;
 	const save = async (note: string) => {
 		const { base, flags } = latest();
 		const value = { key: name, bytes: new TextEncoder().encode(text), flags, index: base?.index ?? 0 };
@@ -262,7 +262,7 @@ async function askToSave({ name, latest, language, saved }: Saving): Promise<voi
 		}
 	};
 
-	askFor({
+	confirmAction({
 		title: `Save ${name}`,
 		effect: (
 			<>
@@ -278,7 +278,7 @@ async function askToSave({ name, latest, language, saved }: Saving): Promise<voi
 					</div>
 				)}
 				{failure !== "" && <p class="notice">The text was not checked: {failure}</p>}
-				<Diff before={decoded(latest().base)} after={text} />
+				<Diff before={decodeValue(latest().base)} after={text} />
 				<Author />
 			</>
 		),
@@ -288,11 +288,11 @@ async function askToSave({ name, latest, language, saved }: Saving): Promise<voi
 	});
 }
 
-async function mistakesIn(text: string, language: Language) {
+async function findSyntaxErrors(text: string, language: Language) {
 	if (language === "text" || language === "properties") return { errors: [], failure: "" };
 	try {
 		return { errors: await checkSyntax(text, language), failure: "" };
 	} catch (error) {
-		return { errors: [], failure: messageOf(error) };
+		return { errors: [], failure: describeError(error) };
 	}
 }

@@ -1,7 +1,7 @@
-import { compare, type Hunk } from "../../../components/compare.ts";
+import { diffLists, type Hunk } from "../../../components/compare.ts";
 
 /** Splits a text into words, numbers and individual other characters, so that changes within one line can be merged. */
-function piecesOf(text: string): readonly string[] {
+function splitPieces(text: string): readonly string[] {
 	return text.match(/[\p{L}\p{N}_]+|./gsu) ?? [];
 }
 
@@ -10,13 +10,13 @@ function piecesOf(text: string): readonly string[] {
  * parts.
  */
 export function merge(base: string, mine: string, theirs: string): string | undefined {
-	const pieces = piecesOf(base);
-	const myPieces = piecesOf(mine);
-	const theirPieces = piecesOf(theirs);
+	const pieces = splitPieces(base);
+	const myPieces = splitPieces(mine);
+	const theirPieces = splitPieces(theirs);
 
 	const changes = [
-		...compare(pieces, myPieces).map((hunk) => ({ ...hunk, text: textOf(myPieces, hunk) })),
-		...compare(pieces, theirPieces).map((hunk) => ({ ...hunk, text: textOf(theirPieces, hunk) })),
+		...diffLists(pieces, myPieces).map((hunk) => ({ ...hunk, text: insertedText(myPieces, hunk) })),
+		...diffLists(pieces, theirPieces).map((hunk) => ({ ...hunk, text: insertedText(theirPieces, hunk) })),
 	].toSorted((a, b) => a.from - b.from || a.to - b.to);
 
 	const merged: string[] = [];
@@ -36,6 +36,6 @@ export function merge(base: string, mine: string, theirs: string): string | unde
 	return [...merged, ...pieces.slice(position)].join("");
 }
 
-function textOf(pieces: readonly string[], { newFrom, newTo }: Hunk): string {
+function insertedText(pieces: readonly string[], { newFrom, newTo }: Hunk): string {
 	return pieces.slice(newFrom, newTo).join("");
 }

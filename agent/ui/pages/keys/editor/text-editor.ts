@@ -12,7 +12,7 @@ import {
 	ViewPlugin,
 	type ViewUpdate,
 } from "@codemirror/view";
-import { type Language, tokensOf } from "./tokens.ts";
+import { type Language, tokenize } from "./tokens.ts";
 
 interface TextEditorOptions {
 	readonly text: string;
@@ -43,7 +43,7 @@ export interface TextEditor {
 }
 
 /** Longer texts get no syntax highlighting. */
-const colouredLengthMax = 100_000;
+const highlightLengthMax = 100_000;
 
 /**
  * Opens an editor inside `parent`. It needs a shadow root, because the Content Security Policy forbids its style
@@ -52,9 +52,9 @@ const colouredLengthMax = 100_000;
 export function openTextEditor(parent: HTMLElement, options: TextEditorOptions): TextEditor {
 	const { text, label, language, changed, save, search } = options;
 	const root = parent.shadowRoot ?? parent.attachShadow({ mode: "open" });
-	const colours = new Compartment();
+	const highlighting = new Compartment();
 	const comparison = new Compartment();
-	const lineBreak = lineBreakOf(text);
+	const lineBreak = detectLineBreak(text);
 
 	const view = new EditorView({
 		root,
@@ -72,10 +72,10 @@ export function openTextEditor(parent: HTMLElement, options: TextEditorOptions):
 				lineNumbers(),
 				highlightSpecialChars(),
 				history(),
-				keymap.of([command("Mod-s", save), command("Mod-f", search), ...historyKeymap, ...standardKeymap]),
+				keymap.of([keyBinding("Mod-s", save), keyBinding("Mod-f", search), ...historyKeymap, ...standardKeymap]),
 				theme,
 				EditorView.decorations.of(markSelection),
-				colours.of(coloursOf(language)),
+				highlighting.of(highlightExtension(language)),
 				comparison.of([]),
 			],
 		}),
@@ -109,7 +109,7 @@ export function openTextEditor(parent: HTMLElement, options: TextEditorOptions):
 			view.dispatch({ selection: { anchor: from, head: from + wanted.length }, scrollIntoView: true });
 			return true;
 		},
-		setLanguage: (next) => view.dispatch({ effects: colours.reconfigure(coloursOf(next)) }),
+		setLanguage: (next) => view.dispatch({ effects: highlighting.reconfigure(highlightExtension(next)) }),
 		focus: () => view.focus(),
 		close: () => view.destroy(),
 	};
@@ -125,7 +125,7 @@ function markSelection(view: EditorView): DecorationSet {
 	return Decoration.set(Decoration.mark({ class: "found" }).range(from, to));
 }
 
-function command(key: string, act: () => void): KeyBinding {
+function keyBinding(key: string, act: () => void): KeyBinding {
 	return {
 		key,
 		preventDefault: true,
@@ -147,15 +147,15 @@ function mergeControls(kind: "accept" | "reject", run: (event: MouseEvent) => vo
 /**
  * Returns the line break that a text uses. If it mixes several kinds, the others remain as characters within the lines.
  */
-function lineBreakOf(text: string): string {
+function detectLineBreak(text: string): string {
 	return /\r\n/.test(text) && !/(?<!\r)\n|\r(?!\n)/.test(text) ? "\r\n" : "\n";
 }
 
 /** Returns an extension that highlights the visible lines. */
-function coloursOf(language: Language): Extension {
+function highlightExtension(language: Language): Extension {
 	if (language === "text") return [];
 
-	const decorate = (view: EditorView) => decorationsOf(view, language);
+	const decorate = (view: EditorView) => buildDecorations(view, language);
 	return ViewPlugin.define(
 		(view) => ({
 			decorations: decorate(view),
@@ -167,13 +167,13 @@ function coloursOf(language: Language): Extension {
 	);
 }
 
-function decorationsOf({ state, visibleRanges }: EditorView, language: Language): DecorationSet {
+function buildDecorations({ state, visibleRanges }: EditorView, language: Language): DecorationSet {
 	const builder = new RangeSetBuilder<Decoration>();
-	if (state.doc.length > colouredLengthMax) return Decoration.none;
+	if (state.doc.length > highlightLengthMax) return Decoration.none;
 
 	for (const { from, to } of visibleRanges) {
 		for (const { start, text } of linesBetween(state.doc, from, to)) {
-			for (const token of tokensOf(text, language)) {
+			for (const token of tokenize(text, language)) {
 				builder.add(start + token.from, start + token.to, Decoration.mark({ class: token.kind }));
 			}
 		}

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { languageOf, tokensOf } from "./tokens.ts";
+import { detectLanguage, tokenize } from "./tokens.ts";
 
 it.each([
 	["json", '"port": 80, "on": true', ['key "port"', "number 80", 'key "on"', "word true"]],
@@ -11,7 +11,7 @@ it.each([
 	["properties", "db.url = x", ["key db.url"]],
 	["text", "a = 1", []],
 ] as const)("colours %s: %s", (language, line, expected) => {
-	expect(tokensOf(line, language).map(({ from, to, kind }) => `${kind} ${line.slice(from, to)}`)).toEqual(expected);
+	expect(tokenize(line, language).map(({ from, to, kind }) => `${kind} ${line.slice(from, to)}`)).toEqual(expected);
 });
 
 it.each([
@@ -21,5 +21,5 @@ it.each([
 	["v1.2", "http://x", "text"],
 	["a.JSON", "", "json"],
 ])("%s with %s is %s", (key, value, language) => {
-	expect(languageOf(key, value)).toBe(language);
+	expect(detectLanguage(key, value)).toBe(language);
 });

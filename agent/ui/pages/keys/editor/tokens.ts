@@ -30,7 +30,7 @@ const patterns: Readonly<Record<Language, RegExp | undefined>> = {
 };
 
 /** Returns the parts of a line that are highlighted. */
-export function tokensOf(line: string, language: Language): readonly Token[] {
+export function tokenize(line: string, language: Language): readonly Token[] {
 	const tokens: Token[] = [];
 	for (const { index, 0: found, groups = {} } of line.matchAll(patterns[language] ?? /$^/g)) {
 		const kind = Object.keys(groups).find((name) => groups[name] !== undefined);
@@ -55,7 +55,7 @@ const extensions: Readonly<Record<string, Language>> = {
 };
 
 /** Guesses the language of a value from the extension of its key, or else from its content. */
-export function languageOf(key: string, value: string): Language {
+export function detectLanguage(key: string, value: string): Language {
 	const byName = extensions[/\.(\w+)$/.exec(key)?.[1]?.toLowerCase() ?? ""];
 	if (byName !== undefined) return byName;
 	if (/^\s*[{[]/.test(value)) return "json";
