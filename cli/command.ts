@@ -4,7 +4,7 @@ import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/
 import { clientFlags } from "./input/connection-flags.ts";
 import { type LiteralArguments, parseCommandLine } from "./input/late-options.ts";
 import { messageWithAdvice } from "./output/error-advice.ts";
-import { suggestCommand } from "./output/meant-command.ts";
+import { suggestCommand } from "./output/suggest-command.ts";
 import { outputWidth, wrapText } from "./output/wrap.ts";
 
 /** The parts of the process that a command may use. */

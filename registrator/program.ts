@@ -5,7 +5,7 @@ import { createLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { startTelemetry } from "../lib/telemetry/start.ts";
 import { version } from "../lib/version.ts";
-import { createDryRunBackend } from "./backends/dry.ts";
+import { createDryRunBackend } from "./backends/dry-run.ts";
 import { openBackend } from "./backends/open.ts";
 import { isOff } from "./mapping/metadata.ts";
 import { type ForcedTags, createServiceSource } from "./mapping/service-source.ts";

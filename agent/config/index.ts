@@ -10,7 +10,7 @@ export type { GossipConfig } from "./gossip.ts";
 export type { HttpSettings } from "./http.ts";
 export type { CheckDefinition, Fragment, ServiceDefinition } from "./keys.ts";
 export { defaultHistoryRules } from "./kv-history.ts";
-export { loadAgentConfigInWorker } from "./load-aside.ts";
+export { loadAgentConfigInWorker } from "./load-in-worker.ts";
 export type { HostFacts } from "./load-config.ts";
 export { configPaths, loadAgentConfig, validateFragments } from "./load-config.ts";
 export type { AuditFileConfig, JoinConfig, ListenConfig, RuntimeConfig, TelemetryConfig } from "./runtime-config.ts";

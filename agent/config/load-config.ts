@@ -28,7 +28,7 @@ import { logConfig } from "./log.ts";
 import { mergeFragments } from "./merge.ts";
 import { datacenterName, nodeId, nodeLocality, nodeName } from "./node.ts";
 import { withoutOlderKeys } from "./older-keys.ts";
-import { securityWarnings } from "./openness.ts";
+import { securityWarnings } from "./security-warnings.ts";
 import { roleConfig } from "./role.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 import { withShortFormsExpanded } from "./short-forms.ts";

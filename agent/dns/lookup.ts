@@ -22,7 +22,7 @@ import {
 import { drawAll, drawWeighted } from "./draw.ts";
 import type { ReportLeftOut } from "./left-out.ts";
 import { type NameQuery, parseName, type ZoneName, matchZone } from "./name.ts";
-import { otherServiceNames, type ServiceCandidate, unicodeName } from "./other-readings.ts";
+import { otherServiceNames, type ServiceCandidate, unicodeName } from "./alternative-names.ts";
 import type { PreparedQueries } from "./prepared-queries.ts";
 import { type DnsRecord, isEncodableName, recordType } from "./records.ts";
 

@@ -18,7 +18,7 @@ import type {
 import { ByteReader, ByteWriter } from "./bytes.ts";
 import { newerDataError } from "./newer-data.ts";
 import { completeSession } from "./snapshot-records.ts";
-import { decodeTxnOperations, encodeTxnOperations } from "./txn-form.ts";
+import { decodeTxnOperations, encodeTxnOperations } from "./txn-encoding.ts";
 
 /**
  * The data format version that this build can read and write (docs/internals/raft.md). Servers announce it in gossip,

@@ -12,7 +12,7 @@ import {
 	type TxnOperation,
 } from "../state/index.ts";
 import type { Command } from "./command.ts";
-import { decodeSnapshot } from "./snapshot-form.ts";
+import { decodeSnapshot } from "./snapshot-encoding.ts";
 
 /**
  * An existing check's output does not count as growth up to this length, which is the default output limit plus room

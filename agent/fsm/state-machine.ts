@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { KeptEnrollment, StateStore, TxnOutcome } from "../state/index.ts";
 import { type Command, decodeCommand } from "./command.ts";
 import { removeLostServers } from "./lost-servers.ts";
-import { decodeSnapshot, encodeSnapshot } from "./snapshot-form.ts";
+import { decodeSnapshot, encodeSnapshot } from "./snapshot-encoding.ts";
 
 /**
  * The result of a command. An `error` is the same on every server, and means that the command changed nothing. `value`

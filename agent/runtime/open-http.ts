@@ -10,7 +10,7 @@ import type { LocalAgent } from "../local/index.ts";
 import type { ServerPermissions } from "../security/authorization/index.ts";
 import { allowAll } from "../security/policy/index.ts";
 import type { AgentContext } from "./agent-context.ts";
-import type { AgentShutdown } from "./agent-end.ts";
+import type { AgentShutdown } from "./agent-shutdown.ts";
 import { openAudit } from "./audit/index.ts";
 import { aliveServers, serversInDatacenter } from "./cluster/index.ts";
 import { containerHttpAddresses } from "./container-listeners.ts";

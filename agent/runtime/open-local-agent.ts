@@ -14,7 +14,7 @@ import type { AgentContext } from "./agent-context.ts";
 import { waitAtMost } from "./closers.ts";
 import { consulRecords } from "./consul-records.ts";
 import { applyDefinitions } from "./definitions.ts";
-import { startCheckHandover, withInheritedStatuses } from "./handed-checks.ts";
+import { startCheckHandover, withInheritedStatuses } from "./check-handover.ts";
 import { consulService, nodeIdentity, serfHealth } from "./node-entry.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 

@@ -16,7 +16,7 @@ import { guardMemory, watchCapacity } from "./capacity/index.ts";
 import { waitAtMost } from "./closers.ts";
 import { aliveServers, type Cluster, type CommonClock, createCommonClock, openCluster } from "./cluster/index.ts";
 import { addManagementToken, followCa, followRemovals, foundCluster } from "./credentials/index.ts";
-import { handLeadershipToSigner } from "./credentials/stages/leave-leadership.ts";
+import { handLeadershipToSigner } from "./credentials/stages/hand-leadership-to-signer.ts";
 import { openDatacenters } from "./datacenters.ts";
 import { checkExternalServices } from "./external-checks.ts";
 import { applyHistoryRules } from "./history-rules.ts";

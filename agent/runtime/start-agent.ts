@@ -11,7 +11,7 @@ import { withoutOtherIncarnations } from "../security/identity/index.ts";
 import { type ActiveConfig, createActiveConfig } from "./active-config.ts";
 import { createActionRunner } from "./agent-actions.ts";
 import type { AgentContext } from "./agent-context.ts";
-import { createAgentShutdown } from "./agent-end.ts";
+import { createAgentShutdown } from "./agent-shutdown.ts";
 import { startBackups } from "./backups/index.ts";
 import { type Closer, closeAll } from "./closers.ts";
 import { aliveServers, serversInDatacenter } from "./cluster/index.ts";

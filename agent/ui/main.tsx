@@ -1,7 +1,7 @@
 import { computed } from "@preact/signals";
 import { render } from "preact";
 import { followLogin, loginRequest } from "./api/login.ts";
-import { followVersion } from "./api/newer.ts";
+import { followVersion } from "./api/version-check.ts";
 import { liveServices, StatusLoader } from "./api/situation.ts";
 import { isAnonymous, loginGeneration } from "./api/token.ts";
 import { DialogHost } from "./components/dialog.tsx";

@@ -3,7 +3,7 @@ import { nodeClock } from "../../lib/node/clock.ts";
 import { startScript } from "../../lib/process/start-script.ts";
 import { SupervisedProgram } from "../../lib/process/supervisor.ts";
 import { processTurns } from "../../lib/process/turns.ts";
-import { jobStopSpec, waitOrStop } from "./end-child.ts";
+import { jobStopSpec, waitOrStop } from "./stop-child.ts";
 
 /**
  * A command as a list of words. With `shell`, the words are joined with spaces and passed to `$SHELL -c` (default:

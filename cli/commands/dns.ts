@@ -10,7 +10,7 @@ import { clientFlags, withClient } from "../input/client-flags.ts";
 import { columns, oneLine } from "../output/columns.ts";
 import { describeMissingService } from "../output/unknown-service.ts";
 import { outputWidth, wrapText } from "../output/wrap.ts";
-import { fallbackOnFailure } from "./unanswered.ts";
+import { fallbackOnFailure } from "./fallback-on-failure.ts";
 
 /**
  * Queries the agent's DNS server as a client would, and explains for each instance why it is or is not in the answer.

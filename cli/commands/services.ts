@@ -11,7 +11,7 @@ import {
 } from "../command.ts";
 import { clientFlags, serverFlags } from "../input/client-flags.ts";
 import { formatFlags, wantsJson } from "../output/format.ts";
-import { suggestCommand } from "../output/meant-command.ts";
+import { suggestCommand } from "../output/suggest-command.ts";
 
 const commands: Readonly<Record<string, CommandEntry>> = {
 	deregister: {

@@ -4,7 +4,7 @@ import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { columns } from "../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { describeMissingService } from "../output/unknown-service.ts";
-import { fallbackOnFailure } from "./unanswered.ts";
+import { fallbackOnFailure } from "./fallback-on-failure.ts";
 
 const stepTexts: Readonly<Record<TraceStepName, string>> = {
 	event: "inspected the container",

@@ -2,7 +2,7 @@ import { backoffMs, withJitter } from "../async/backoff.ts";
 import type { Timer } from "../env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
-import type { FailureLog } from "./causes.ts";
+import type { FailureLog } from "./failure-log.ts";
 import { type FetchDependencies, type Fetched, fetchSecret } from "./fetch.ts";
 import { type Grant, type Lease, LeaseKeeper } from "./lease.ts";
 import type { SecretRequest } from "./request.ts";

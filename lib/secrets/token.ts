@@ -4,7 +4,7 @@ import type { Clock, Timer } from "../env/index.ts";
 import { DiscoError, errorCode } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import { type Api, hasStatus } from "./api.ts";
-import type { FailureLog } from "./causes.ts";
+import type { FailureLog } from "./failure-log.ts";
 import { type Grant, isGone, LeaseKeeper, createLease } from "./lease.ts";
 import { type Auth, Login, readCredential, parseVaultToken, unwrap } from "./login.ts";
 import type { VaultSettings } from "./settings.ts";

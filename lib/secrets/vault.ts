@@ -2,7 +2,7 @@ import type { Clock, Random, Timer } from "../env/index.ts";
 import { errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import { type Api, hasStatus, vaultApi } from "./api.ts";
-import { FailureLog } from "./causes.ts";
+import { FailureLog } from "./failure-log.ts";
 import { type Connection, type ConnectionSettings, openConnection } from "./connection.ts";
 import { type Fetched, fetchedCertificate } from "./fetch.ts";
 import { KeptSecret, type SecretDependencies, type SecretListener } from "./kept-secret.ts";

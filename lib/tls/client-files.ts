@@ -1,7 +1,7 @@
 import type { AgentOptions } from "node:https";
 import { DiscoError, errorMessage } from "../errors.ts";
 import { clientTls } from "./client.ts";
-import { findKeyProblem, type PemFile } from "./key-fault.ts";
+import { findKeyProblem, type PemFile } from "./key-problem.ts";
 import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
 import { systemCaCerts } from "./system-ca-certs.ts";
 

@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { DiscoError, errorMessage } from "../errors.ts";
 import type { InterfaceTls } from "./interface-tls.ts";
-import { findKeyProblem } from "./key-fault.ts";
+import { findKeyProblem } from "./key-problem.ts";
 import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
 import { trustAnchors } from "./trust-anchors.ts";
 

@@ -6,4 +6,4 @@ export { type ClientPems, clientCaCerts, clientTls } from "./client.ts";
 export { type ConnectTlsOptions, connectTls } from "./connect.ts";
 export { contextOptions, openKeyWarnings, readTlsFiles, serverOptions, type TlsFiles } from "./files.ts";
 export { type InterfaceTls, type TlsVersion, tlsSuites } from "./interface-tls.ts";
-export { findKeyProblem } from "./key-fault.ts";
+export { findKeyProblem } from "./key-problem.ts";

@@ -4,7 +4,7 @@ import { containerKey, healthCheckPrefix, unconfirmedPrefix } from "../../lib/ca
 import type { WantedService } from "../mapping/registration.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
 import type { Backend } from "./backend.ts";
-import { withOneRetry } from "./retried-once.ts";
+import { withOneRetry } from "./retry-once.ts";
 
 /** The prefix of the maintenance reason that marks a service as draining. */
 const drainingReasonPrefix = "draining until ";

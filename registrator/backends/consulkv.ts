@@ -4,7 +4,7 @@ import { hostAndPort } from "../mapping/addresses.ts";
 import type { WantedService } from "../mapping/registration.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
 import type { Backend } from "./backend.ts";
-import { withOneRetry } from "./retried-once.ts";
+import { withOneRetry } from "./retry-once.ts";
 
 /**
  * Creates a backend that stores each service as a key `PREFIX/NAME/ID` with the value `address:port`. It supports no

@@ -11,7 +11,7 @@ import type { Backend } from "./backend.ts";
 import { createConsulBackend } from "./consul.ts";
 import { createConsulKvBackend } from "./consulkv.ts";
 import { createEtcdBackend, createSkyDnsBackend } from "./etcd.ts";
-import { createAutoEtcdKeys } from "./etcd-either.ts";
+import { createAutoEtcdKeys } from "./etcd-auto-keys.ts";
 import { createEtcdV2Keys } from "./etcd-keys.ts";
 import { createEtcdV3Keys } from "./etcd-v3-keys.ts";
 import { createZooKeeperBackend } from "./zookeeper.ts";

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import type Dockerode from "dockerode";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { clientCaCerts } from "../../lib/tls/client.ts";
-import { findKeyProblem, type PemFile } from "../../lib/tls/key-fault.ts";
+import { findKeyProblem, type PemFile } from "../../lib/tls/key-problem.ts";
 import { certificateBlocks, readPemText } from "../../lib/tls/pem.ts";
 import type { DockerAddress } from "./address.ts";
 

@@ -1,5 +1,5 @@
 import { DiscoError, errorCode } from "../../lib/errors.ts";
-import { runOneShotThread } from "../../lib/node/one-answer-thread.ts";
+import { runOneShotThread } from "../../lib/node/one-shot-thread.ts";
 import type { ComposeOutcome, ComposeRequest, SerializedError } from "./compose-outcome.ts";
 import type { Declaration } from "./declaration.ts";
 import { readText, fileVersion } from "./read-file.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { createDryRunBackend } from "../backends/dry.ts";
+import { createDryRunBackend } from "../backends/dry-run.ts";
 import { createServiceSource } from "../mapping/service-source.ts";
 import { entryOf, registration } from "../reconcile/testing/registrations.ts";
 import { createStatus } from "../report/status.ts";

@@ -7,7 +7,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
-import { parseInfo, parseServers } from "./answers.ts";
+import { parseInfo, parseServers } from "./parse-replies.ts";
 import { followInstances } from "./catalog.ts";
 import { detectFeatures } from "./features.ts";
 import { type AppliedChange, PublishedBackend, type ServerLines } from "./published-backend.ts";

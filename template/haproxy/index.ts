@@ -3,7 +3,7 @@
  * (docs/reference/load-balancing.md).
  */
 
-export { parseServers } from "./answers.ts";
+export { parseServers } from "./parse-replies.ts";
 export { RuntimeCertificates } from "./certificate-list.ts";
 export {
 	backendCountersCommand,

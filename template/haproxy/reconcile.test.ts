@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { isSuccessReply, parseServers } from "./answers.ts";
+import { isSuccessReply, parseServers } from "./parse-replies.ts";
 import { formatStepCommand, plan } from "./reconcile.ts";
 import { type RunningServer, type Server, takesRequests } from "./server.ts";
 import { createModel, type ModelServer } from "./testing/runtime-model.ts";

@@ -3,7 +3,7 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyConfig } from "../config/index.ts";
 import { isFileReady } from "./config-file.ts";
-import { createReloadPolicy } from "./reloads.ts";
+import { createReloadPolicy } from "./reload-policy.ts";
 
 /** Reloads HAProxy when the running process is missing something that is in its configuration file. */
 export interface Reloader {

@@ -1,6 +1,6 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { type ProcessInfo, parseBackends, parseInfo, parseServers } from "./answers.ts";
+import { type ProcessInfo, parseBackends, parseInfo, parseServers } from "./parse-replies.ts";
 import { type Features, detectFeatures } from "./features.ts";
 import type { RunningServer } from "./server.ts";
 

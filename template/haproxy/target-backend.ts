@@ -1,5 +1,5 @@
 import type { Logger } from "../../lib/log/index.ts";
-import { isSuccessReply } from "./answers.ts";
+import { isSuccessReply } from "./parse-replies.ts";
 import { formatStepCommand, type Goal, plan, type Step, stepServerName } from "./reconcile.ts";
 import type { RunningProcess } from "./running-process.ts";
 import type { RunningServer } from "./server.ts";

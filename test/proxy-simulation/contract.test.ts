@@ -9,7 +9,7 @@ import { HaproxyClient, HaproxyMaster, ignoreNoReply, nodeHaproxyClient } from "
 import { nodeClock } from "../../lib/node/index.ts";
 import { haproxyCommand } from "../../template/balancer/proxy/built-in.ts";
 import { routePaths } from "../../template/balancer/proxy/files.ts";
-import { parseBackends, parseInfo } from "../../template/haproxy/answers.ts";
+import { parseBackends, parseInfo } from "../../template/haproxy/parse-replies.ts";
 import {
 	countersCommand,
 	mapText,

@@ -14,7 +14,7 @@ import {
 	type QuickRequest,
 	withEscapedUrl,
 } from "./quick-request.ts";
-import { isVital, overloadHead, overloadText } from "./refusals.ts";
+import { isVital, overloadHead, overloadText } from "./overload.ts";
 
 /** Maximum amount of data to buffer while a request is being handled. Beyond this, reading is paused. */
 const pendingBytesMax = 64 * 1024;

@@ -1,4 +1,4 @@
-import { problemsPerCodeMax } from "../../../lib/api/verdict/found.ts";
+import { problemsPerCodeMax } from "../../../lib/api/verdict/finding.ts";
 import { firstOfEachCode } from "../../../lib/api/verdict/verdict.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { allowAll, anonymousToken } from "../../security/policy/index.ts";

@@ -7,12 +7,12 @@ import { type Authorizer, allowAll, type TokenPermissions } from "../../security
 import { authorize } from "../handler/authorize.ts";
 import { failureReply } from "../handler/failures.ts";
 import type { HttpConfig, HttpServerOptions } from "../handler/options.ts";
-import { visitorAddress, checkVisitor } from "../handler/outside.ts";
+import { visitorAddress, checkVisitor } from "../handler/visitors.ts";
 import { parseQueryString, type Query } from "../handler/query-string.ts";
 import { empty, plainText, type Reply } from "../handler/reply.ts";
 import type { Restrictions } from "../handler/restrictions.ts";
 import type { ApiRequest, Context, Method, Operation, ReadLimits, Route } from "../handler/route.ts";
-import { recordWatch } from "../handler/watched.ts";
+import { recordWatch } from "../handler/record-watch.ts";
 import { rejectNamespaces } from "../routes/enterprise.ts";
 import type { EncodedResponses } from "../wire/encode-body.ts";
 import { eventStream } from "../wire/event-stream.ts";

@@ -18,7 +18,7 @@ import { explainForAgents } from "./explain-for-agents.ts";
 import { createDispatcher, createListener, createQuickTake, quickRoutes } from "./listener.ts";
 import { createOpenRequests } from "./open-requests.ts";
 import { attachQuickConnections } from "./quick-server.ts";
-import { rejectMalformed } from "./refuse-broken.ts";
+import { rejectMalformed } from "./reject-malformed.ts";
 import { createSecureServer, replaceTls } from "./secure-server.ts";
 import { resolveTimeLimits } from "./time-limits.ts";
 import { WaitForTurn } from "./wait-for-turn.ts";

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { FairQueue, QueuedRequest } from "../../util/fair-queue/index.ts";
-import { isVital, overloadHead, overloadText } from "../quick/refusals.ts";
+import { isVital, overloadHead, overloadText } from "../quick/overload.ts";
 
 /** Size that a request counts for in the queue, not including its body. */
 const headBytes = 2 * 1024;

@@ -1,7 +1,7 @@
 import type { Clock, Network, Random } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { checkedByServers, type Endpoints, type GuardedEndpoints, type GuardedEvents } from "../../endpoints/index.ts";
-import { createClientCaller } from "./choice.ts";
+import { createClientCaller } from "./client-caller.ts";
 import { waitForLocalAclWrites } from "./families/acl-stored.ts";
 import { type EncodedEvent, broadcastEventViaServer } from "./families/event.ts";
 import { requestAclExplanation } from "./families/explain.ts";

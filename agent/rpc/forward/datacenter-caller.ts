@@ -2,7 +2,7 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { type Caller, withWait } from "./caller.ts";
-import { computeCallTimeoutMs } from "./choice.ts";
+import { computeCallTimeoutMs } from "./client-caller.ts";
 import { type DatacenterRouter, datacenterUnreachable } from "./datacenter-router.ts";
 import { isUnreachable, isSafeToRetry, remainingWaitMs } from "./hold.ts";
 import { createReplyCache } from "./reply-cache.ts";

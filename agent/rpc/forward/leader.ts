@@ -1,7 +1,7 @@
 import { afterAbout, type Clock, type Timer } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Caller } from "./caller.ts";
-import { computeCallTimeoutMs } from "./choice.ts";
+import { computeCallTimeoutMs } from "./client-caller.ts";
 import { createReplyCache } from "./reply-cache.ts";
 import type { ServerConnections } from "./servers.ts";
 

@@ -16,7 +16,7 @@ import { keyringServed } from "./families/keyring.ts";
 import { kvServed } from "./families/kv.ts";
 import { operatorServed } from "./families/operator.ts";
 import { queryServed } from "./families/query.ts";
-import { unsupportedMethods } from "./families/refused-methods.ts";
+import { unsupportedMethods } from "./families/unsupported-methods.ts";
 import { sessionServed } from "./families/session.ts";
 import { statusServed } from "./families/status.ts";
 import { timelineServed } from "./families/timeline.ts";

@@ -3,7 +3,7 @@ const vitalMethods =
 	/^(?:Session\.Renew|Catalog\.(?:Register|Deregister)|Status\.\w+|ACL\.(?:TokenRead|PolicyResolve|RoleResolve))$/;
 
 /**
- * Returns whether a call is so important that a busy server should not reject it. Like `agent/http/quick/refusals.ts`,
+ * Returns whether a call is so important that a busy server should not reject it. Like `agent/http/quick/overload.ts`,
  * this includes the requests that Consul's clients use to watch and release their locks, because those usually arrive
  * through a client agent.
  */

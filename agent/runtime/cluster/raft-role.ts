@@ -16,7 +16,7 @@ import { createRaftServerPool } from "./raft-server-pool.ts";
 import type { ServerMember } from "./server-member.ts";
 import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
 import { reportCopiedServers, serversById } from "./servers-by-id.ts";
-import { waitForLeader } from "./until-led.ts";
+import { waitForLeader } from "./wait-for-leader.ts";
 
 /** The timeout for asking another server whether it has a log. */
 const peersTimeoutMs = 5_000;

@@ -9,7 +9,7 @@ export { addManagementToken, foundCluster } from "./found-cluster.ts";
 export { cacheHashes } from "./hash-cache.ts";
 export { keepIdentity } from "./keep-identity.ts";
 export { keepIncarnation } from "./keep-incarnation.ts";
-export { recordRegistrationUses } from "./note-registrations.ts";
+export { recordRegistrationUses } from "./record-registration-uses.ts";
 export { primaryPermissions } from "./primary-permissions.ts";
 export { withRecoveryToken, withServerRecoveryToken } from "./recovery-token.ts";
 export { removedIds } from "./removed-elsewhere.ts";

@@ -1,5 +1,5 @@
 import { balancerCodes, type Problem, type ProblemCode, unknownCodes, type Verdict } from "../../../lib/api/index.ts";
-import { problemsPerCodeMax } from "../../../lib/api/verdict/found.ts";
+import { problemsPerCodeMax } from "../../../lib/api/verdict/finding.ts";
 import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
 import { oneLine } from "../../../lib/api/verdict/one-line.ts";
 import { hasLeader, mayHideRoutes } from "../../../lib/api/verdict/unknown-facts.ts";

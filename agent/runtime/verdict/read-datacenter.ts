@@ -1,7 +1,7 @@
 import { isMaintenanceCheck, type ProblemCode } from "../../../lib/api/index.ts";
 import { serverFacts } from "../../../lib/api/verdict/agent-facts.ts";
 import type { CheckFact, Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
-import { problemsPerCodeMax } from "../../../lib/api/verdict/found.ts";
+import { problemsPerCodeMax } from "../../../lib/api/verdict/finding.ts";
 import { inSlices } from "../../../lib/async/in-slices.ts";
 import { forEachInSteps, type Steps } from "../../../lib/async/steps.ts";
 import {

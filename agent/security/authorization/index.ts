@@ -1,6 +1,6 @@
 /** Tokens, policies, roles and logins, and the guard that applies them to the endpoints. */
 
-export { createRemoteDnsToken, remoteTokenMapper } from "./acl/dns-elsewhere.ts";
+export { createRemoteDnsToken, remoteTokenMapper } from "./acl/remote-dns-token.ts";
 export { generatedPolicies } from "./acl/expanded.ts";
 export type { AclSettings, ResetFile } from "./acl/family.ts";
 export { withPolicyHashes } from "./acl/hashed-policies.ts";

@@ -6,9 +6,9 @@ import type { ServerPermissions } from "../../security/authorization/guard/found
 import { guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
 import { createServerPermissions } from "../../security/authorization/guard/server-permissions.ts";
 import { type TargetServer, type ClientWorld, Client, notLeaderError } from "./clients.ts";
-import type { Workload, StartedServer } from "./guests.ts";
-import { toCanonicalJson } from "./judge-stores.ts";
-import { type Period, PermissionHistory } from "./right-history.ts";
+import type { Workload, StartedServer } from "./workloads.ts";
+import { toCanonicalJson } from "./compare-stores.ts";
+import { type Period, PermissionHistory } from "./permission-history.ts";
 
 const managementToken = "11111111-1111-4111-8111-111111111111";
 const adminWrites = { datacenter: "", token: managementToken };

@@ -1,4 +1,4 @@
-import { changeAtLeader, isCatchingUp } from "./change-members.ts";
+import { changeAtLeader, isCatchingUp } from "./raft-configuration.ts";
 import type { Cluster } from "./cluster.ts";
 import type { SimulatedServer } from "./server.ts";
 

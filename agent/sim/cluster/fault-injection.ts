@@ -1,4 +1,4 @@
-import { changeAtLeader } from "./change-members.ts";
+import { changeAtLeader } from "./raft-configuration.ts";
 import type { Cluster } from "./cluster.ts";
 import { damageFile, fillDisks, loseData, replaceDisk } from "./disk-faults.ts";
 import type { SimulatedServer } from "./server.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { seedsTimeoutMs } from "../timeout.ts";
-import { changeAtLeader, mustStay } from "./change-members.ts";
+import { changeAtLeader, mustStay } from "./raft-configuration.ts";
 import type { Cluster } from "./cluster.ts";
 import { runCluster } from "./run.ts";
 

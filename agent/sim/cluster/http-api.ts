@@ -7,7 +7,7 @@ import { createDispatcher, createQuickTake } from "../../http/server/listener.ts
 import { createOpenRequests } from "../../http/server/open-requests.ts";
 import type { ServerPermissions } from "../../security/authorization/guard/found-permissions.ts";
 import type { ClientWorld } from "./clients.ts";
-import type { StartedServer } from "./guests.ts";
+import type { StartedServer } from "./workloads.ts";
 import { type HttpResponse, SimulatedSocket } from "./simulated-socket.ts";
 
 /** Bugs that a test can plant in the caches, to check that the simulation finds them. */

@@ -1,7 +1,7 @@
-import { changeAtLeader, restoreConfiguration } from "./change-members.ts";
+import { changeAtLeader, restoreConfiguration } from "./raft-configuration.ts";
 import type { Cluster } from "./cluster.ts";
 import { clearFaults } from "./fault-injection.ts";
-import type { Workload } from "./guests.ts";
+import type { Workload } from "./workloads.ts";
 import { waitForLeader } from "./schedules.ts";
 
 /** With fewer voters than this, servers are only added, never removed. */

@@ -4,7 +4,7 @@ import { encodeCommand, StateQuota, measureSnapshot, createStateMachine } from "
 import { seedsTimeoutMs } from "../timeout.ts";
 import { Client, write } from "./clients.ts";
 import type { Cluster } from "./cluster.ts";
-import type { Workload } from "./guests.ts";
+import type { Workload } from "./workloads.ts";
 import { runCluster } from "./run.ts";
 
 /** With seeds 8 and 243, writes reach a new leader before it has applied the entries of its predecessor. */

@@ -1,4 +1,4 @@
-import { pickRaftWorkloads } from "./guests-of-seed.ts";
+import { pickRaftWorkloads } from "./seed-workloads.ts";
 import { type RunResult, runCluster } from "./run.ts";
 
 /**

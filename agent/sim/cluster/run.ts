@@ -1,10 +1,10 @@
-import { restoreConfiguration } from "./change-members.ts";
+import { restoreConfiguration } from "./raft-configuration.ts";
 import { Client, KeyHistories, runKeyClient, readKey } from "./clients.ts";
 import { Cluster } from "./cluster.ts";
 import { replaceDisk } from "./disk-faults.ts";
 import { clearFaults, injectFaults } from "./fault-injection.ts";
-import type { WorkloadFactory } from "./guests.ts";
-import { checkStoresEqual } from "./judge-stores.ts";
+import type { WorkloadFactory } from "./workloads.ts";
+import { checkStoresEqual } from "./compare-stores.ts";
 import { isLinearizable } from "./linearizability.ts";
 import { LockHistory, runLockClient } from "./lock-clients.ts";
 import { registerNode } from "./register-node.ts";

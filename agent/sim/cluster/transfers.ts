@@ -1,7 +1,7 @@
 import { withoutPause } from "../../../lib/async/steps.ts";
 import type { StateStore, TxnOperation } from "../../state/index.ts";
 import { type ClientWorld, Client, write } from "./clients.ts";
-import type { Workload } from "./guests.ts";
+import type { Workload } from "./workloads.ts";
 
 const dir = "transfers/";
 const accounts = ["a", "b", "c", "d"].map((name) => dir + name);

@@ -3,7 +3,7 @@ import type { Clock, Disk, Random } from "../../../lib/env/index.ts";
 import { between, FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import type { Peer, RaftTransport, Rules, Timings } from "../../raft/index.ts";
 import { type NetworkFaults, SimulatedWeather } from "../weather.ts";
-import type { Workload } from "./guests.ts";
+import type { Workload } from "./workloads.ts";
 import { Invariants } from "./invariants.ts";
 
 /** Bugs that a test can plant in the code, to check that the simulation finds them. */

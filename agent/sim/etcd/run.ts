@@ -1,7 +1,7 @@
 import type { EtcdClient } from "../../etcd/index.ts";
 import { Client, KeyHistories, runKeyClient, readKey } from "../cluster/clients.ts";
-import type { WorkloadFactory } from "../cluster/guests.ts";
-import { checkStoresEqual } from "../cluster/judge-stores.ts";
+import type { WorkloadFactory } from "../cluster/workloads.ts";
+import { checkStoresEqual } from "../cluster/compare-stores.ts";
 import { isLinearizable } from "../cluster/linearizability.ts";
 import { LockHistory, runLockClient } from "../cluster/lock-clients.ts";
 import { registerNode } from "../cluster/register-node.ts";

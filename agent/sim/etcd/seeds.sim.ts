@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { pickEtcdWorkloads } from "../cluster/guests-of-seed.ts";
+import { pickEtcdWorkloads } from "../cluster/seed-workloads.ts";
 import { seedsTimeoutMs } from "../timeout.ts";
 import { lostBatches } from "./lost-batches.ts";
 import { runOnEtcd } from "./run.ts";

@@ -7,7 +7,7 @@ import { type CommandResult, decodeCommand, createStateMachine } from "../../fsm
 import type { Peer, StateMachine } from "../../raft/index.ts";
 import { StateStore } from "../../state/index.ts";
 import type { TargetServer, Endpoints } from "../cluster/clients.ts";
-import { openEndpoints } from "../cluster/guests.ts";
+import { openEndpoints } from "../cluster/workloads.ts";
 import { Machine } from "../machine.ts";
 import type { EtcdWorld } from "./world.ts";
 

@@ -1,7 +1,7 @@
 import { compositeKey, foldCase } from "../byte-order.ts";
 import { deepFreeze } from "../freeze.ts";
 import type { Journal } from "../journal.ts";
-import { ListCache } from "../last-lists.ts";
+import { ListCache } from "../list-cache.ts";
 import { OrderedMap } from "../ordered-map.ts";
 import { RecentChanges } from "../recent-changes.ts";
 import type { CheckRecord, NodeRecord, ServiceRecord } from "../records.ts";

@@ -2,7 +2,7 @@ import { type Steps, sharedSteps } from "../../../lib/async/steps.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { byteOrderKey } from "../byte-order.ts";
 import type { DeletedTree } from "../deleted-tree.ts";
-import { ListCache } from "../last-lists.ts";
+import { ListCache } from "../list-cache.ts";
 import type { OrderedMap } from "../ordered-map.ts";
 import { PrefixMap } from "../prefix-map.ts";
 import type { KvRecord, QueryResult } from "../records.ts";

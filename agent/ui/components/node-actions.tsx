@@ -1,7 +1,7 @@
 import { type BriefNodeSummary, type NodeSummary, nodeMaintenanceId } from "../../../lib/api/index.ts";
 import { agentStatus, runForEach, type Instance, setMaintenance, removeNode } from "../api/agents.ts";
 import { describeError } from "../api/request.ts";
-import { refusalFor } from "../api/rights.ts";
+import { refusalFor } from "../api/permissions.ts";
 import { settings } from "../settings.ts";
 import { serversService } from "../situation.ts";
 import { pluralize } from "../words.ts";

@@ -3,7 +3,7 @@ import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../../lib/api/in
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { agentStatus, deregister, drain, runForEach, type Instance, setMaintenance, readInstances } from "../api/agents.ts";
 import { describeError } from "../api/request.ts";
-import { refusalFor } from "../api/rights.ts";
+import { refusalFor } from "../api/permissions.ts";
 import { confirmAction } from "./action.tsx";
 import { Button } from "./button.tsx";
 import { notify } from "./notices.tsx";

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { isOutdated } from "../api/newer.ts";
+import { isOutdated } from "../api/version-check.ts";
 import { Icon, Logo } from "../components/icon.tsx";
 import { linkTo } from "../router.ts";
 import { Alarm } from "./alarm.tsx";

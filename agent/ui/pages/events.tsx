@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { UserEvent } from "../../../lib/api/index.ts";
 import { useLive } from "../api/live.ts";
-import { refusalFor } from "../api/rights.ts";
+import { refusalFor } from "../api/permissions.ts";
 import { fireEvent, readUserEvents } from "../api/user-events.ts";
 import { Button } from "../components/button.tsx";
 import { SearchField } from "../components/choices.tsx";

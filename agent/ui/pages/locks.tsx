@@ -2,7 +2,7 @@ import { useSignal } from "@preact/signals";
 import type { SessionLocks } from "../../../lib/api/index.ts";
 import { useLive } from "../api/live.ts";
 import { readLocks, releaseLock, restoreLock } from "../api/locks.ts";
-import { refusalFor } from "../api/rights.ts";
+import { refusalFor } from "../api/permissions.ts";
 import { isAnonymous } from "../api/token.ts";
 import { confirmAction } from "../components/action.tsx";
 import { Button } from "../components/button.tsx";

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { type Parse, ReceiveBuffer } from "./received.ts";
+import { type Parse, ReceiveBuffer } from "./receive-buffer.ts";
 
 /** Reads a byte stream regardless of its chunk boundaries: either a number of bytes, or one value with a parser. */
 export class Incoming {

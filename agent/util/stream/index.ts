@@ -1,2 +1,2 @@
 export { Incoming } from "./incoming.ts";
-export { type Parse, ReceiveBuffer } from "./received.ts";
+export { type Parse, ReceiveBuffer } from "./receive-buffer.ts";

@@ -7,7 +7,7 @@ import { serverFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
 import { readSecretArgument } from "../../input/secret-argument.ts";
 import { requireOption, aclNotFoundError } from "./find.ts";
-import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./shown.ts";
+import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./print.ts";
 
 const configBytesMax = 1024 * 1024;
 

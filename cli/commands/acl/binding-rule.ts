@@ -4,7 +4,7 @@ import { commandGroup, requireArguments, simpleCommand } from "../../command.ts"
 import { serverFlags, withClient } from "../../input/client-flags.ts";
 import { resolveBindingRuleId, requireOption, aclNotFoundError } from "./find.ts";
 import { templateVariables } from "./grants-options.ts";
-import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./shown.ts";
+import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./print.ts";
 
 const bindTypes = ["service", "node", "role", "policy", "templated-policy"] as const;
 

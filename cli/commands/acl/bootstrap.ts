@@ -8,7 +8,7 @@ import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { readSecretArgument } from "../../input/secret-argument.ts";
 import { describeFileError } from "../../output/file-reason.ts";
 import { formatFlags } from "../../output/format.ts";
-import { printAclObject } from "./shown.ts";
+import { printAclObject } from "./print.ts";
 import { tokenForm } from "./token-text.ts";
 
 /**

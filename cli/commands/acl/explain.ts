@@ -5,7 +5,7 @@ import { simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { outputWidth } from "../../output/wrap.ts";
-import { explanationText } from "./explained.ts";
+import { explanationText } from "./explanation-text.ts";
 import { resolveAccessorId } from "./find.ts";
 import { hasDashesOnlyInNames, parseNeeds } from "./needs.ts";
 import { loadPolicyOptions, policyFlags } from "./policies.ts";

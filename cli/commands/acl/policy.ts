@@ -5,7 +5,7 @@ import { type CommandIo, commandGroup, isCompatible, requireArguments, simpleCom
 import { serverFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
 import { readOrFail, resolvePolicyId, requireOption } from "./find.ts";
-import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./shown.ts";
+import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./print.ts";
 
 const rulesBytesMax = 1024 * 1024;
 

@@ -6,7 +6,7 @@ import { requireOption, resolveRoleId, aclNotFoundError } from "./find.ts";
 import { grantsFlags, resolveGrants, requireGrants } from "./grants-options.ts";
 import { grantsText } from "./grants-text.ts";
 import { mergeGrants } from "./merge-grants.ts";
-import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./shown.ts";
+import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./print.ts";
 
 const descriptionFlag = { kind: "string", usage: "Description", placeholder: "text" } as const;
 

@@ -5,7 +5,7 @@ import { withClient } from "../../input/client-flags.ts";
 import { requireOption, aclNotFoundError } from "./find.ts";
 import { templateVariables } from "./grants-options.ts";
 import { policyForm } from "./policy.ts";
-import { fieldLines, printAclObject, aclOutputFlags } from "./shown.ts";
+import { fieldLines, printAclObject, aclOutputFlags } from "./print.ts";
 import { readTemplatedPolicies } from "./templated-policy-file.ts";
 
 const nameFlag = { name: { kind: "string", usage: "Name of the templated policy", placeholder: "name" } } as const;

@@ -2,7 +2,7 @@ import { nodeIdentityRules, policyTemplates, serviceIdentityRules } from "../../
 import type { AclPolicy, AclRole, AclToken } from "../../../client/index.ts";
 import { datacentersText, grantsText } from "./grants-text.ts";
 import { policyForm } from "./policy.ts";
-import { fieldLines, formatGoTime, indented, metaFields } from "./shown.ts";
+import { fieldLines, formatGoTime, indented, metaFields } from "./print.ts";
 
 const labelWidth = 18;
 

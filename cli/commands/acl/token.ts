@@ -7,7 +7,7 @@ import { readSecretArgument } from "../../input/secret-argument.ts";
 import { resolveAccessorId, readOrFail, requireOption } from "./find.ts";
 import { requireGrants } from "./grants-options.ts";
 import { updateGrants, type GrantKind } from "./merge-grants.ts";
-import { printAclObject, aclOutputFlags } from "./shown.ts";
+import { printAclObject, aclOutputFlags } from "./print.ts";
 import { appendedGrants, appendFlags, tokenGrantsFlags, resolveTokenGrants } from "./token-grants.ts";
 import { expandedTokenForm, tokenForm, tokensForm } from "./token-text.ts";
 

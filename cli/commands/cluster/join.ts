@@ -20,7 +20,7 @@ import { joinRunningAgent } from "./join-running-agent.ts";
 import { machineLines } from "./machine-lines.ts";
 import { portsNote, secondServerNote } from "./network-notes.ts";
 import { completeDatacenter, newDatacenter } from "./new-datacenter.ts";
-import { saveReadOnlyProfile } from "./reading-profile.ts";
+import { saveReadOnlyProfile } from "./read-only-profile.ts";
 
 const ownFlags = {
 	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the agent" },

@@ -11,7 +11,7 @@ import { readDataArgument } from "../../input/data-argument.ts";
 import { columns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { writeProfile } from "../profile.ts";
-import { describeRecentDenials } from "./present-refusals.ts";
+import { describeRecentDenials } from "./recent-denials.ts";
 
 /** How long the command waits for agents that move to the new stage automatically. */
 const movingMsMax = 60_000;

@@ -1,5 +1,5 @@
 import type { Command, CommandEntry, CommandIo } from "../../command.ts";
-import { fallbackOnFailure } from "../unanswered.ts";
+import { fallbackOnFailure } from "../fallback-on-failure.ts";
 import { bashReplacements, splitLine } from "./bash-line.ts";
 import { findCompletions, type LookUp } from "./candidates.ts";
 

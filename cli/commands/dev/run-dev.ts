@@ -16,7 +16,7 @@ import { createInstances, hostInUrl, type Instances } from "./instances.ts";
 import { createJournal, type Journal } from "./journal.ts";
 import type { DevOptions } from "./options.ts";
 import { createProxy, type DevProxy } from "./proxy.ts";
-import { waitForProxy } from "./responses.ts";
+import { waitForProxy } from "./wait-for-proxy.ts";
 
 type Closer = () => Promise<void> | void;
 

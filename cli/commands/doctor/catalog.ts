@@ -3,7 +3,7 @@ import type { AgentCheck, ProblemCode, Tool } from "../../../lib/api/index.ts";
 import type { Facts, FailedRequest } from "../../../lib/api/verdict/facts.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { findBalancers, mergeRoutes } from "../../../lib/routes/index.ts";
-import { fallbackOnFailure } from "../unanswered.ts";
+import { fallbackOnFailure } from "../fallback-on-failure.ts";
 
 /** Collects the things that could not be read, so that they are reported as unknown. */
 export class Gaps {

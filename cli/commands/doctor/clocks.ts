@@ -1,7 +1,7 @@
 import { type AgentSelf, type Client, createClient } from "../../../client/index.ts";
 import type { AgentMember } from "../../../lib/api/index.ts";
 import type { ClockFact } from "../../../lib/api/verdict/facts.ts";
-import { mapConcurrently } from "./in-turns.ts";
+import { mapConcurrently } from "./map-concurrently.ts";
 
 const responseMsMax = 1_000;
 /** Limits the number of servers whose clocks are read. Reading more would not help. */

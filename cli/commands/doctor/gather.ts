@@ -15,11 +15,11 @@ import { buildVerdict, verdictWithoutFacts } from "../../../lib/api/verdict/verd
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { describeFileError } from "../../output/file-reason.ts";
-import { fallbackOnFailure } from "../unanswered.ts";
-import { queryDns } from "./ask-dns.ts";
+import { fallbackOnFailure } from "../fallback-on-failure.ts";
+import { queryDns } from "./query-dns.ts";
 import { Gaps, readCatalog } from "./catalog.ts";
 import { clockAhead, readServerClocks } from "./clocks.ts";
-import { mapConcurrently } from "./in-turns.ts";
+import { mapConcurrently } from "./map-concurrently.ts";
 import { isOpen } from "./is-open.ts";
 import { gatherKeyrings, readLostServers, readServers } from "./servers.ts";
 import { findPortConflict } from "./taken-port.ts";

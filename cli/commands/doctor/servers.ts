@@ -2,7 +2,7 @@ import type { Client } from "../../../client/index.ts";
 import type { AgentMember, AutopilotState, LostServer } from "../../../lib/api/index.ts";
 import { serverFacts } from "../../../lib/api/verdict/agent-facts.ts";
 import type { KeyringFact, ServerFact } from "../../../lib/api/verdict/facts.ts";
-import { fallbackOnFailure } from "../unanswered.ts";
+import { fallbackOnFailure } from "../fallback-on-failure.ts";
 
 /**
  * Reads the Raft servers. Without a leader, the queried server responds from its own log, which shows whether the

@@ -9,7 +9,7 @@ import { clientFlags, serverFlags, withClient } from "../../input/client-flags.t
 import { describeFileError } from "../../output/file-reason.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { isPrintedJson, parsePrinted } from "./printed.ts";
-import { previewValue } from "./shown.ts";
+import { previewValue } from "./preview.ts";
 
 const exitCodeDifferent = 1;
 

@@ -5,7 +5,7 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { fittedColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { previewValue } from "./shown.ts";
+import { previewValue } from "./preview.ts";
 
 export const kvLog = simpleCommand({
 	usage: "[options] KEY",

@@ -1,7 +1,7 @@
 import type { RaftServer } from "../../../lib/api/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { Migration } from "./move.ts";
+import type { Migration } from "./migration.ts";
 import { parseHost, parsePort } from "./side.ts";
 
 const pollMs = 50;

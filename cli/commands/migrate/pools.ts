@@ -1,6 +1,6 @@
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { Migration } from "./move.ts";
+import type { Migration } from "./migration.ts";
 import { parseHost, type Side } from "./side.ts";
 
 const alive = 1;

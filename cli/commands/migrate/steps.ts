@@ -12,7 +12,7 @@ import {
 	waitUntilFrozen,
 	waitUntilStopped,
 } from "./freeze.ts";
-import type { Migration } from "./move.ts";
+import type { Migration } from "./migration.ts";
 import { assertSeparate, forgetOldLeader, forgetOldServers, reportMissing } from "./pools.ts";
 import { parseHost, gossipAddress, productName, type Side } from "./side.ts";
 

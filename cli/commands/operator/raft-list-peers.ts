@@ -3,7 +3,7 @@ import { isCompatible, requireArguments, simpleCommand } from "../../command.ts"
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { fittedColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { fallbackOnFailure } from "../unanswered.ts";
+import { fallbackOnFailure } from "../fallback-on-failure.ts";
 
 export const raftListPeers = simpleCommand({
 	usage: "[options]",

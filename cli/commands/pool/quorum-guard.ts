@@ -6,7 +6,7 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import { type CommandIo, isCompatible } from "../../command.ts";
 import { readServers } from "../doctor/servers.ts";
-import { fallbackOnFailure } from "../unanswered.ts";
+import { fallbackOnFailure } from "../fallback-on-failure.ts";
 
 /** The `-force` flag, shared by the commands that remove a server from the cluster. */
 export const forceFlags = {

@@ -3,7 +3,7 @@ import type { ServiceEntry } from "../../../lib/api/index.ts";
 import { containerKey } from "../../../lib/catalog/container-instances.ts";
 import { portZeroAdvice } from "../../../lib/net/port-zero.ts";
 import { oneLine } from "../../output/columns.ts";
-import { mapConcurrently } from "../doctor/in-turns.ts";
+import { mapConcurrently } from "../doctor/map-concurrently.ts";
 import type { RoutedService } from "./text.ts";
 
 /** Limits how many services are checked. The summaries do not include ports, so each service costs one request. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { encodeSnapshot } from "../../../agent/fsm/snapshot-form.ts";
+import { encodeSnapshot } from "../../../agent/fsm/snapshot-encoding.ts";
 import { recordTypes } from "../../../agent/fsm/snapshot-records.ts";
 import type { StateSnapshot } from "../../../agent/state/index.ts";
 import { decodeRecord, isDiscoState, readKvKey, recordNames, stateRecords } from "./state-records.ts";

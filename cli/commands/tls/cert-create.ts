@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { findKeyProblem } from "../../../lib/tls/key-fault.ts";
+import { findKeyProblem } from "../../../lib/tls/key-problem.ts";
 import { certificateBlocks, certificatesIn, readPemText } from "../../../lib/tls/pem.ts";
 import { createCertificate } from "../../../lib/x509/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";

@@ -1,6 +1,6 @@
 import { type Problem, type ProblemCode, unknownCodes, type Verdict } from "../problems.ts";
 import type { Facts, NoFacts } from "./facts.ts";
-import { about, type Finding, failure, problemsPerCodeMax } from "./found.ts";
+import { about, type Finding, failure, problemsPerCodeMax } from "./finding.ts";
 import { buildHeadline } from "./headline.ts";
 import { buildOverview } from "./overview.ts";
 import { accessRules } from "./rules/access-rules.ts";

@@ -8,7 +8,7 @@ import { openProvider } from "../dns/providers.ts";
 import { ProviderVariables } from "../dns/variables.ts";
 import type { RouteTable } from "../routes/types.ts";
 import { AddressChoice } from "./address-choice.ts";
-import { RecordCoordinator, type CoordinatorView } from "./board.ts";
+import { RecordCoordinator, type CoordinatorView } from "./coordinator.ts";
 import { requiredNames } from "./names.ts";
 import { ownAddresses } from "./own-addresses.ts";
 import { type Goal, RecordWriter, type WriterDependencies } from "./writer.ts";

@@ -5,7 +5,7 @@ import type { RecordLedger } from "../../../lib/routes/dns-records.ts";
 import { type HostChange, type HostProvider, markName, withParents } from "../dns/host-records.ts";
 import type { DnsRecord } from "../dns/message.ts";
 import { DnsError, type DnsProvider } from "../dns/provider.ts";
-import type { RecordCoordinator } from "./board.ts";
+import type { RecordCoordinator } from "./coordinator.ts";
 import type { Need } from "./names.ts";
 import { type HostPlan, planHost } from "./plan.ts";
 import { sendChanges } from "./send-changes.ts";

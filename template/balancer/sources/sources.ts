@@ -15,7 +15,7 @@ import { StoredRecords } from "./records.ts";
 import { RemoteTrust } from "./remote-trust.ts";
 import { readSavedRoutes, type SavedRoutes } from "./saved.ts";
 import { applyAddressTrust } from "./trust.ts";
-import { QuorumMonitor, withLocalContainers } from "./without-majority.ts";
+import { QuorumMonitor, withLocalContainers } from "./without-quorum.ts";
 
 /**
  * How long to wait for the agent before using the saved routes. Requests to an agent that hangs or has no leader take

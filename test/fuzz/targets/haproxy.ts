@@ -1,4 +1,4 @@
-import { parseBackends, parseInfo, parseServers } from "../../../template/haproxy/answers.ts";
+import { parseBackends, parseInfo, parseServers } from "../../../template/haproxy/parse-replies.ts";
 import { otherServers, parseSections, sectionText, extractStructure } from "../../../template/haproxy/section.ts";
 import { parseServerOptions } from "../../../template/haproxy/server-options.ts";
 import { catchExpected, type Target, withCode } from "../target.ts";

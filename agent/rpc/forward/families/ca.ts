@@ -4,7 +4,7 @@ import { timeBytes } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { sendRead, type Caller, sendWrite, toQueryMeta, servedRead, toWriteOptions } from "../caller.ts";
-import { autoEncryptOff } from "./refused-methods.ts";
+import { autoEncryptOff } from "./unsupported-methods.ts";
 import { signConsulCsr } from "./signing-requests.ts";
 
 /**

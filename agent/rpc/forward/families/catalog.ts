@@ -16,7 +16,7 @@ import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "..
 import { listedInstance } from "./convert.ts";
 import { nearestFirst } from "./near.ts";
 import { deregistrationFromWire, registrationFromWire, wireDeregistration, wireRegistration } from "./registration.ts";
-import { metaFilter, serviceFields, requestedTags } from "./service-question.ts";
+import { metaFilter, serviceFields, requestedTags } from "./service-request.ts";
 
 export function catalogClient(caller: Caller): CatalogEndpoints {
 	return {

@@ -7,7 +7,7 @@ import { sendRead, type Caller, servedRead } from "../caller.ts";
 import { nodeMetaOption } from "./catalog.ts";
 import { instanceRecord, wireInstance } from "./convert.ts";
 import { nearestFirst } from "./near.ts";
-import { metaFilter, serviceFields, requestedTags } from "./service-question.ts";
+import { metaFilter, serviceFields, requestedTags } from "./service-request.ts";
 
 export function healthClient(caller: Caller): HealthEndpoints {
 	return {

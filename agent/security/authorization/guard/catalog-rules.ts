@@ -14,7 +14,7 @@ import type {
 import { sameContent } from "../../../state/index.ts";
 import { nodeRead, nodeWrite, type Requester, serviceRead, serviceWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { mayReadInstance, mayReadNode, filterReadable, withView } from "./shown.ts";
+import { mayReadInstance, mayReadNode, filterReadable, withView } from "./filter-results.ts";
 import { listView, type View, cachedView } from "./views.ts";
 
 export const catalogRules: FamilyRules<"catalog"> = {

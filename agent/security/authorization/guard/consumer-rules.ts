@@ -4,7 +4,7 @@ import { routeKeys } from "../../../../lib/routes/index.ts";
 import { isMachineToken } from "./operator-rules.ts";
 import { agentRead, keyRead, keyWrite, nodeRead, nodeWrite, type Requester, serviceRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { withView } from "./shown.ts";
+import { withView } from "./filter-results.ts";
 
 const subjects = { service: serviceRead, node: nodeRead, key: keyRead, prefix: keyRead } as const;
 

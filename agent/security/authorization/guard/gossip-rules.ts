@@ -4,7 +4,7 @@ import type { CoordinateRecord } from "../../../state/index.ts";
 import type { TokenPermissions } from "../../policy/index.ts";
 import { eventRead, eventWrite, nodeRead, nodeWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { filterReadable } from "./shown.ts";
+import { filterReadable } from "./filter-results.ts";
 import { listView } from "./views.ts";
 
 export const coordinateRules: FamilyRules<"coordinate"> = {

@@ -2,7 +2,7 @@ import type { ReadOptions, Result } from "../../../endpoints/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
 import type { Requester } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { mayReadCheck, mayReadInstance, filterReadable } from "./shown.ts";
+import { mayReadCheck, mayReadInstance, filterReadable } from "./filter-results.ts";
 
 export const healthRules: FamilyRules<"health"> = {
 	node: { shows: filterChecks },

@@ -6,7 +6,7 @@ import { nodeDigests, type ServiceDigest, serviceDigests } from "../../../endpoi
 import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
 import { nodeRead, operatorRead, type Requester, serviceRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { mayReadCheck, mayReadInstance, withView } from "./shown.ts";
+import { mayReadCheck, mayReadInstance, withView } from "./filter-results.ts";
 import { listView, type View, cachedView } from "./views.ts";
 
 export const internalRules: FamilyRules<"internal"> = {

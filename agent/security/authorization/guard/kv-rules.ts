@@ -5,7 +5,7 @@ import { nodeClock } from "../../../../lib/node/index.ts";
 import type { KvRecord, KvWrite } from "../../../state/index.ts";
 import { keyList, keyRead, keyWrite, operatorWrite, type Requester } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { filterReadable, withView } from "./shown.ts";
+import { filterReadable, withView } from "./filter-results.ts";
 import { listView } from "./views.ts";
 
 export const kvRules: FamilyRules<"kv"> = {

@@ -6,7 +6,7 @@ import type { InstanceRecord, PreparedQueryContent, PreparedQueryRecord } from "
 import { anonymousToken } from "../../policy/index.ts";
 import { aclWrite, queryRead, queryWrite, Requester, type RuleDependencies } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { mayReadInstance, withView } from "./shown.ts";
+import { mayReadInstance, withView } from "./filter-results.ts";
 import { type View, cachedView } from "./views.ts";
 
 export const queryRules: FamilyRules<"query"> = {

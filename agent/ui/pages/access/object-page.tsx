@@ -10,7 +10,7 @@ import {
 	saveAclObject,
 } from "../../api/access.ts";
 import { useLive } from "../../api/live.ts";
-import { refusalFor } from "../../api/rights.ts";
+import { refusalFor } from "../../api/permissions.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { Form } from "../../components/form.tsx";

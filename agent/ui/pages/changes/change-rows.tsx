@@ -4,7 +4,7 @@ import { stateOfCheck, type TimelineEntry } from "../../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
 import { parentFolder, baseName } from "../../api/key-names.ts";
 import { undoChange } from "../../api/keys.ts";
-import { refusalFor } from "../../api/rights.ts";
+import { refusalFor } from "../../api/permissions.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { Diff } from "../../components/diff.tsx";

@@ -1,5 +1,5 @@
 import { removeServer } from "../../api/cluster.ts";
-import { refusalFor } from "../../api/rights.ts";
+import { refusalFor } from "../../api/permissions.ts";
 import { liveServers } from "../../api/situation.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";

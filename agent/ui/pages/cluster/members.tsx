@@ -3,7 +3,7 @@ import type { AgentMember } from "../../../../lib/api/index.ts";
 import { forceLeave, measureReachability } from "../../api/cluster.ts";
 import { isServer, describeVersion } from "../../api/members.ts";
 import { describeError } from "../../api/request.ts";
-import { refusalFor } from "../../api/rights.ts";
+import { refusalFor } from "../../api/permissions.ts";
 import { lostServers } from "../../api/situation.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";

@@ -1,7 +1,7 @@
 import type { AgentMember, AutopilotState } from "../../../../lib/api/index.ts";
 import { removeServer, type Server, transferLeadership } from "../../api/cluster.ts";
 import { describeVersion } from "../../api/members.ts";
-import { refusalFor } from "../../api/rights.ts";
+import { refusalFor } from "../../api/permissions.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { notify } from "../../components/notices.tsx";

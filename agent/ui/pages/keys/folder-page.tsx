@@ -5,7 +5,7 @@ import { baseName } from "../../api/key-names.ts";
 import { readFolder } from "../../api/keys.ts";
 import { useLive } from "../../api/live.ts";
 import { describeError } from "../../api/request.ts";
-import { refusalFor } from "../../api/rights.ts";
+import { refusalFor } from "../../api/permissions.ts";
 import { Button } from "../../components/button.tsx";
 import { Menu } from "../../components/menu.tsx";
 import { notify } from "../../components/notices.tsx";

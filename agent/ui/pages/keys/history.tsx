@@ -1,7 +1,7 @@
 import { type Signal, useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { type KeyValue, type Revision, readHistory } from "../../api/keys.ts";
-import { refusalFor } from "../../api/rights.ts";
+import { refusalFor } from "../../api/permissions.ts";
 import { Button } from "../../components/button.tsx";
 import { countChanges } from "../../components/changed-lines.ts";
 import { Diff } from "../../components/diff.tsx";

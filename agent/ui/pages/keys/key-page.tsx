@@ -3,7 +3,7 @@ import type { FunctionComponent } from "preact";
 import { useRef } from "preact/hooks";
 import { type KeyValue, type Revision, readKey } from "../../api/keys.ts";
 import { useLive } from "../../api/live.ts";
-import { refusalFor } from "../../api/rights.ts";
+import { refusalFor } from "../../api/permissions.ts";
 import { Button } from "../../components/button.tsx";
 import { Facts } from "../../components/facts.tsx";
 import { Icon } from "../../components/icon.tsx";

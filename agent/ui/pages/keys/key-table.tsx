@@ -5,7 +5,7 @@ import { isFolder } from "../../api/key-names.ts";
 import { readKey } from "../../api/keys.ts";
 import { useRead } from "../../api/live.ts";
 import { describeError } from "../../api/request.ts";
-import { refusalFor } from "../../api/rights.ts";
+import { refusalFor } from "../../api/permissions.ts";
 import { Button } from "../../components/button.tsx";
 import { Masked, RevealButton } from "../../components/secret.tsx";
 import { Name, Table, toggle } from "../../components/table.tsx";

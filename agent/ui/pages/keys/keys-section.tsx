@@ -2,7 +2,7 @@ import { isFolder } from "../../api/key-names.ts";
 import { getParameter, currentPage } from "../../router.ts";
 import { FolderPage } from "./folder-page.tsx";
 import { KeyPage } from "./key-page.tsx";
-import { parseKeyLocation } from "./key-place.ts";
+import { parseKeyLocation } from "./key-location.ts";
 import { KeySearch, SearchResults } from "./search.tsx";
 import { Tree } from "./tree.tsx";
 

@@ -1,5 +1,5 @@
 import { linkTo } from "../../router.ts";
-import { needsParameter } from "./key-place.ts";
+import { needsParameter } from "./key-location.ts";
 
 /** Returns the URL of a key or folder. */
 export function linkToKey(name: string): string {

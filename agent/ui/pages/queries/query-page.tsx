@@ -1,6 +1,6 @@
 import type { PreparedQuery } from "../../../../lib/api/index.ts";
 import { deleteQuery, saveQuery } from "../../api/queries.ts";
-import { refusalFor } from "../../api/rights.ts";
+import { refusalFor } from "../../api/permissions.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { Form } from "../../components/form.tsx";
@@ -8,7 +8,7 @@ import { notify } from "../../components/notices.tsx";
 import { Title } from "../../components/page.tsx";
 import { linkTo, navigate } from "../../router.ts";
 import { buildFields, buildQuery } from "./definition.ts";
-import { QueryTester } from "./trial.tsx";
+import { QueryTester } from "./query-tester.tsx";
 
 /** Shows a query's definition, and lets the user try it out. */
 export function QueryPage({ query }: { readonly query: PreparedQuery | undefined }) {

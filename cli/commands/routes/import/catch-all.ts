@@ -2,7 +2,7 @@ import { middlewareSetName } from "../../../../registrator/mapping/labels/traefi
 import { splitList, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { Middleware } from "./middlewares.ts";
 import { traefikContainerRouters } from "./own-routers.ts";
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 
 const anyHostRule = /^hostregexp\(`(?:\{\w+:(?:\.|\[[a-z0-9.-]+\])[+*]\}|\^?\.[+*]\$?)`\)$/i;
 /**

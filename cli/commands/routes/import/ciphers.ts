@@ -4,7 +4,7 @@
  */
 import { allCiphers, knownCiphers, tlsSuites } from "../../../../lib/tls/index.ts";
 import { splitList, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 
 /**
  * Returns the known ciphers that the TLS options allow. Allowing a cipher allows both its RSA and ECDSA variants,

@@ -5,7 +5,7 @@ import { importAcme } from "../import-acme.ts";
 import { readFile, readInputs } from "./files.ts";
 import { planImport } from "./plan.ts";
 import { formatImportReport } from "./report.ts";
-import { parseTraefikSetup } from "./set-up.ts";
+import { parseTraefikSetup } from "./setup.ts";
 import { computeChanges, commitChanges } from "./store.ts";
 
 const traefik = simpleCommand({

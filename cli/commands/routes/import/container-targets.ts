@@ -5,7 +5,7 @@ import { defaultName } from "../../../../registrator/mapping/labels/traefik-defa
 import { enableLabel } from "../../../../registrator/mapping/labels/traefik-labels.ts";
 import { parseRule } from "../../../../registrator/mapping/labels/traefik-rule.ts";
 import { isFalse, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";
 
 export interface ContainerTarget {

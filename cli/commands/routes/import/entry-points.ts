@@ -9,7 +9,7 @@ import {
 	type Options,
 	type Settings,
 } from "../../../../registrator/mapping/labels/translation.ts";
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";
 
 export interface EntryPoint {

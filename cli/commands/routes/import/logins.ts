@@ -2,7 +2,7 @@ import { parseForwardAuthAddress } from "../../../../registrator/mapping/labels/
 import { dockerNames } from "../../../../registrator/mapping/labels/neighbours.ts";
 import type { Neighbours } from "../../../../registrator/mapping/labels/translation.ts";
 import type { Middleware } from "./middlewares.ts";
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 
 /**
  * Returns the forward auth services that are not registered because they have no route, as a map from name to

@@ -1,7 +1,7 @@
 import { readSharedMiddlewares, serializeSettings } from "../../../../registrator/mapping/labels/traefik-labels.ts";
 import { middlewareSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
 import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 
 export type Provider = "file" | "docker";
 

@@ -1,5 +1,5 @@
 import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 import { groupSettings } from "./tree.ts";
 
 /** Returns the routers in the labels of Traefik's own container, in the same form as routers from a file. */

@@ -6,7 +6,7 @@ import { type ContainerDraft, inspectResponse } from "../../../../registrator/te
 import { plainMapping } from "../../../../registrator/testing/mapping.ts";
 import { planKeyChanges } from "./keys.ts";
 import { planImport } from "./plan.ts";
-import { parseTraefikSetup } from "./set-up.ts";
+import { parseTraefikSetup } from "./setup.ts";
 
 const user = "ada:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=";
 const says = (text: string) => expect.stringContaining(text);

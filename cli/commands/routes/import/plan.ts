@@ -13,7 +13,7 @@ import { entryPointOptions } from "./entry-points.ts";
 import { unregisteredLogins } from "./logins.ts";
 import { type Middleware, collectMiddlewares, type Provider } from "./middlewares.ts";
 import { type ExternalService, translateFileRouters } from "./routers.ts";
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 import { tlsOptionsSet } from "./tls-options.ts";
 import { type ReadFile, readBasicAuthUsers } from "./users.ts";
 import { balancerVariables } from "./variables.ts";

@@ -15,7 +15,7 @@ import type { Middleware } from "./middlewares.ts";
 import { traefikContainerRouters } from "./own-routers.ts";
 import { usesV3RuleSyntax } from "./rule-syntax.ts";
 import { type FileService, translateFileService } from "./services.ts";
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 import { invalidImport } from "./tree.ts";
 
 /** Limits the cost of comparing every router with every other one. */

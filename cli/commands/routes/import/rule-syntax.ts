@@ -1,4 +1,4 @@
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 
 /** Returns whether Traefik is known to have used the v3 rule syntax, under which v2 rules match nothing. */
 export function usesV3RuleSyntax({ traefik, settings }: TraefikSetup): boolean {

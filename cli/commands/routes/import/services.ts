@@ -3,7 +3,7 @@ import { table } from "../../../../registrator/mapping/labels/table.ts";
 import type { Service } from "../../../../registrator/mapping/labels/traefik-service.ts";
 import { isTrue, splitList, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import { type ContainerTarget, containersNamed, resolveDockerService, resolveUrlTarget } from "./container-targets.ts";
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";
 
 export interface FileService extends Omit<Service, "port"> {

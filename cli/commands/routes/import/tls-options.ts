@@ -1,7 +1,7 @@
 import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
 import type { Options, Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import { allowedCiphers, commonCiphers } from "./ciphers.ts";
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 
 /** Matches the keys of `clientAuth`, even if they are misspelled or misplaced. */
 const clientAuthKey = /client|auth|cafile|cert/;

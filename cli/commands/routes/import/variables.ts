@@ -5,7 +5,7 @@ import { splitList, type Settings } from "../../../../registrator/mapping/labels
 import { TemplateError } from "../../../../template/gotmpl/index.ts";
 import { readEntryPoints } from "./entry-points.ts";
 import { usesV3RuleSyntax } from "./rule-syntax.ts";
-import type { TraefikSetup } from "./set-up.ts";
+import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";
 
 const credentials = new Map([

@@ -1,5 +1,5 @@
 import type { Facts } from "../facts.ts";
-import { type Finding, failure, warning } from "../found.ts";
+import { type Finding, failure, warning } from "../finding.ts";
 import { isLoopback, isPublic, isWildcard } from "./addresses.ts";
 
 /** Rules about access without a token. */

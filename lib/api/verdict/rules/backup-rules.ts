@@ -2,7 +2,7 @@ import { aliveServersByIncarnation, describeIncarnation, readIncarnation, type T
 import { backupStateOf, isFromFuture, type VerdictOverview } from "../../index.ts";
 import { describeDuration } from "../duration.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Finding, failure, warning } from "../found.ts";
+import { about, type Finding, failure, warning } from "../finding.ts";
 
 type PoolFacts = Pick<Facts, "node" | "members" | "leader">;
 

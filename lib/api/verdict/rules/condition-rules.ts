@@ -1,6 +1,6 @@
 import { conditionTags, freeBytesMin, stateWarningPercent } from "../../index.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Finding, failure, warning } from "../found.ts";
+import { about, type Finding, failure, warning } from "../finding.ts";
 
 const aliveStatus = 1;
 

@@ -1,6 +1,6 @@
 import { deploymentKey } from "../../../catalog/deployments.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Finding, warning } from "../found.ts";
+import { about, type Finding, warning } from "../finding.ts";
 import { shellWord } from "../shell-word.ts";
 
 const namesMax = 5;

@@ -1,5 +1,5 @@
 import type { EtcdFact, Facts } from "../facts.ts";
-import { type Finding, failure, warning } from "../found.ts";
+import { type Finding, failure, warning } from "../finding.ts";
 
 /** Three quarters of etcd's default quota. */
 const databaseBytesMax = 1.5 * 1024 ** 3;

@@ -1,6 +1,6 @@
 import type { LostServer } from "../../index.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Finding, failure, joinHint, warning } from "../found.ts";
+import { about, type Finding, failure, joinHint, warning } from "../finding.ts";
 import { shellWord } from "../shell-word.ts";
 
 const namesMax = 10;

@@ -1,6 +1,6 @@
 import { freeBytesMin } from "../../index.ts";
 import type { Facts } from "../facts.ts";
-import { type Finding, failure, warning } from "../found.ts";
+import { type Finding, failure, warning } from "../finding.ts";
 import type { CertificateFact } from "../machine/certificates.ts";
 import { shellWord } from "../shell-word.ts";
 import { announcesFullDisk, diskAdvice } from "./condition-rules.ts";

@@ -1,6 +1,6 @@
 import { formatDuration } from "../../../duration.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Finding, failure, joinHint, warning } from "../found.ts";
+import { about, type Finding, failure, joinHint, warning } from "../finding.ts";
 import { shellWord } from "../shell-word.ts";
 import { isLoopback } from "./addresses.ts";
 import { actionableJoinFailure, requiredServerCount } from "./server-rules.ts";

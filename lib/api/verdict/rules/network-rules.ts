@@ -1,6 +1,6 @@
 import { unconnectedKeys } from "../../../catalog/unconnected-network.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Finding, failure } from "../found.ts";
+import { about, type Finding, failure } from "../finding.ts";
 import { shellWord } from "../shell-word.ts";
 
 /** Rules about Docker's networks. */

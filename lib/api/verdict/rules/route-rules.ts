@@ -1,7 +1,7 @@
 import { isCrashCode } from "../../consumers.ts";
 import type { MergedRoute } from "../../routes.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Finding, failure, warning } from "../found.ts";
+import { about, type Finding, failure, warning } from "../finding.ts";
 import { shellWord } from "../shell-word.ts";
 import { certificateProblems } from "./machine-rules.ts";
 import { isToolStarting } from "./tool-rules.ts";

@@ -1,6 +1,6 @@
 import { readIncarnation } from "../../incarnation.ts";
 import type { Facts, ServerFact } from "../facts.ts";
-import { about, type Finding, failure, joinHint, warning } from "../found.ts";
+import { about, type Finding, failure, joinHint, warning } from "../finding.ts";
 import { shellWord } from "../shell-word.ts";
 import { ownIncarnation } from "./backup-rules.ts";
 import { noLeaderOnEtcd } from "./etcd-rules.ts";

@@ -1,7 +1,7 @@
 import { shortInstanceName } from "../../../catalog/instance-name.ts";
 import { isMaintenanceCheck, type ProblemCode } from "../../index.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Finding, failure, warning } from "../found.ts";
+import { about, type Finding, failure, warning } from "../finding.ts";
 import { hideSecrets } from "../hide-secrets.ts";
 import { hasCounts } from "../service-rows.ts";
 import { shellWord } from "../shell-word.ts";

@@ -1,7 +1,7 @@
 import { isCrashCode, type Tool } from "../../consumers.ts";
 import type { Problem, ProblemCode } from "../../problems.ts";
 import type { Facts } from "../facts.ts";
-import { about, type Finding, failure, warning } from "../found.ts";
+import { about, type Finding, failure, warning } from "../finding.ts";
 
 /** A tool that is not ready counts as starting for this long. */
 const startMsMax = 10_000;

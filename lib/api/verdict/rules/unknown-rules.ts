@@ -1,5 +1,5 @@
 import type { Facts } from "../facts.ts";
-import { type Finding, warning } from "../found.ts";
+import { type Finding, warning } from "../finding.ts";
 
 /** Running tools report within this time after their agent starts or a new leader is elected. */
 const reportMsMax = 3_000;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { isSuccessReply, parseBackends, parseInfo, parseServers } from "./answers.ts";
+import { isSuccessReply, parseBackends, parseInfo, parseServers } from "./parse-replies.ts";
 import { detectFeatures } from "./features.ts";
 
 /** Replies recorded from HAProxy 2.4.0, 2.5.0, 2.6.12, 3.0.0 and 3.2.0. Unused lines of `show info` are omitted. */

@@ -10,7 +10,7 @@ import { countLeaderChanges } from "./leader-changes.ts";
 import type { RaftDuties } from "./leader-duties.ts";
 import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
 import { reportUnknownLeader } from "./unknown-leader.ts";
-import { waitForLeader } from "./until-led.ts";
+import { waitForLeader } from "./wait-for-leader.ts";
 
 /** The timeout for asking another server how much of the log it has applied. */
 const reportTimeoutMs = 1_000;

@@ -1,7 +1,7 @@
 import { accessWorkload } from "./access.ts";
-import { cachedResponsesWorkload } from "./cached-answers.ts";
+import { cachedResponsesWorkload } from "./cached-responses.ts";
 import type { Cluster } from "./cluster.ts";
-import type { WorkloadFactory } from "./guests.ts";
+import type { WorkloadFactory } from "./workloads.ts";
 import { memberChangesWorkload } from "./member-changes.ts";
 import { transfersWorkload } from "./transfers.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { parentFolder, foldersAbove, baseName } from "../../api/key-names.ts";
-import { parseKeyLocation, needsParameter } from "./key-place.ts";
+import { parseKeyLocation, needsParameter } from "./key-location.ts";
 
 it.each([
 	["", "", "", false],

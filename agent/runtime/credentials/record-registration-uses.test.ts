@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { LocalAgent } from "../../local/index.ts";
 import { compilePermissions, createPermissionsObserver, parsePolicy, UseLog } from "../../security/policy/index.ts";
-import { recordRegistrationUses } from "./note-registrations.ts";
+import { recordRegistrationUses } from "./record-registration-uses.ts";
 
 it("notes registrations that their tokens may not write", async () => {
 	const uses = new UseLog();

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { isVital } from "./refusals.ts";
+import { isVital } from "./overload.ts";
 
 it.each([
 	["PUT /v1/session/renew/6c4e7a0e?wait=1s", true],

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { AclToken } from "../../../client/index.ts";
-import { describeRecentDenials } from "./present-refusals.ts";
+import { describeRecentDenials } from "./recent-denials.ts";
 
 const use = (Permission: string, seen: Readonly<Record<string, number>>) => ({
 	Permission,

@@ -2,7 +2,7 @@ import { hasName, permissionNames } from "../../../agent/security/policy/index.t
 import type { AclExplainedList, AclExplainedNeed, AclExplainedRule, AclExplanation } from "../../../client/index.ts";
 import { quoteText } from "../../../lib/text/index.ts";
 import { wrapText } from "../../output/wrap.ts";
-import { indented } from "./shown.ts";
+import { indented } from "./print.ts";
 
 const partialText = `Not refused, but the response omits the entries that the anonymous token may not read.
 To see which, use a token with acl:read and -accessor-id=00000000-0000-0000-0000-000000000002.

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
-import { createReloadPolicy } from "./reloads.ts";
+import { createReloadPolicy } from "./reload-policy.ts";
 
 function started() {
 	const clock = new FakeClock();

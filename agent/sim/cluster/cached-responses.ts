@@ -1,6 +1,6 @@
 import { type Endpoints, openToAll } from "../../endpoints/index.ts";
 import { type TargetServer, type ClientWorld, Client, KeyHistories, runKeyClient } from "./clients.ts";
-import type { Workload, StartedServer } from "./guests.ts";
+import type { Workload, StartedServer } from "./workloads.ts";
 import { type CacheSabotage, HttpApi } from "./http-api.ts";
 
 const dir = "/v1/kv/cached/";

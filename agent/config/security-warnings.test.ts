@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { Identity } from "../security/identity/index.ts";
 import { loadAgentConfig } from "./load-config.ts";
-import { securityWarnings } from "./openness.ts";
+import { securityWarnings } from "./security-warnings.ts";
 
 function load(text: string) {
 	const config = loadAgentConfig(["-dev", "-hcl", text], { hostName: "here", env: {}, addresses: ["127.0.0.1"] });
